@@ -10,7 +10,7 @@ import sys
 import pytest
 from hypothesis import HealthCheck, settings
 
-from failsim.explore.runs.executors import cores
+from failsim.explore.runs.executors import cpu_count
 from tests.sizes import EXAMPLES, SIZE, SIZES
 
 # Tests start failsim hundreds of times, and where nothing is compiled for good each start takes twice as long.
@@ -44,7 +44,7 @@ def pytest_cmdline_main(config: pytest.Config) -> None:
 @pytest.hookimpl(optionalhook=True)
 def pytest_xdist_auto_num_workers() -> int:
     """One more than there are processors: many tests wait for a process that they have started."""
-    return cores() + 1
+    return cpu_count() + 1
 
 
 def pytest_configure(config: pytest.Config) -> None:

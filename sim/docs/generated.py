@@ -14,12 +14,12 @@ from typing import Any
 
 from failsim.cluster.profile import GENERATIONS
 from failsim.commands import cluster_exe, harmless_cmdlets, reg_exe, side_effects
-from failsim.commands.cmdlet_specs import FOLLOWED, PLAIN_ALIASES
-from failsim.commands.hints import INSTEAD
+from failsim.commands.cmdlet_specs import PLAIN_ALIASES, SUPPORTED_CMDLETS
+from failsim.commands.hints import ALTERNATIVES
 from failsim.history import events
 from failsim.report import fidelity, profile
 from failsim.scenario import schema
-from failsim.scenario.times import PATTERN
+from failsim.scenario.times import TIME_PATTERN
 
 REFERENCE = Path(__file__).parent / "reference"
 
@@ -32,7 +32,7 @@ def pages() -> dict[Path, str]:
         "harmless": harmless(),
         "history": history(),
         "numbers": numbers_of(),
-        "fidelity": fidelity.markdown(fidelity.read(), "facts.md"),
+        "fidelity": fidelity.markdown(fidelity.load_ledger(), "facts.md"),
     }
     return {REFERENCE / f"{name}.md": text for name, text in made.items()}
 
@@ -119,7 +119,7 @@ def _takes(found: dict[str, Any]) -> str:
         return "list of " + re.sub(r"\b(string|integer|mapping|time|list)(?= o[rf] |$)", r"\1s", _takes(items))
     if found.get("type") == "object":
         return "mapping"
-    if found.get("pattern") == PATTERN:
+    if found.get("pattern") == TIME_PATTERN:
         return "time"
     return str(found.get("type", "any"))
 
@@ -134,7 +134,7 @@ def _escaped(text: str) -> str:
 
 def typed() -> str:
     """Every command that `do:` takes, from the tables that its readers use."""
-    aliases = {name: [alias for alias, meant in PLAIN_ALIASES.items() if meant == name] for name in FOLLOWED}
+    aliases = {name: [alias for alias, meant in PLAIN_ALIASES.items() if meant == name] for name in SUPPORTED_CMDLETS}
     lines = [
         "# Commands in a scenario",
         "",
@@ -188,12 +188,14 @@ def typed() -> str:
         "| Cmdlet | Parameters | Aliases |",
         "| --- | --- | --- |",
     ]
-    for name, known in FOLLOWED.items():
+    for name, known in SUPPORTED_CMDLETS.items():
         parameters = _listed(f"-{each}" for each in known.modelled)
         lines.append(f"| `{name}` | {parameters} | {_listed(aliases[name])} |")
     lines += ["", "## Alternatives to unsupported commands", "", "| Command | What to do instead |", "| --- | --- |"]
-    for instead in dict.fromkeys(INSTEAD.values()):
-        lines.append(f"| {_listed(each for each in INSTEAD if INSTEAD[each] == instead)} | {_escaped(instead)} |")
+    for instead in dict.fromkeys(ALTERNATIVES.values()):
+        lines.append(
+            f"| {_listed(each for each in ALTERNATIVES if ALTERNATIVES[each] == instead)} | {_escaped(instead)} |"
+        )
     return "\n".join(lines) + "\n"
 
 
@@ -208,7 +210,7 @@ def harmless() -> str:
         "Programs": always,
         "Output, logging and the session": harmless_cmdlets.QUIET,
         "Cmdlets that failsim simulates": harmless_cmdlets.MODELLED,
-        "Read-only: the node and the cluster": harmless_cmdlets.LOOKING,
+        "Read-only: the node and the cluster": harmless_cmdlets.UNSIMULATED_READS,
         **{f"Read-only: {subject}": names for subject, names in harmless_cmdlets.READ_ONLY.items()},
         "Changes that are assumed not to affect checkpoints": harmless_cmdlets.UNRELATED,
     }
@@ -298,12 +300,12 @@ def numbers_of() -> str:
     for generation in GENERATIONS.values():
         lines += ["", f"## Profile {generation.name}", ""]
         lines += [f"Versions: {', '.join(generation.releases)}. The default is {generation.release}."]
-        for title, numbers in profile.chapters(generation):
+        for title, numbers in profile.setting_groups(generation):
             lines += ["", f"### {title}", "", "| Name | Value | Source |", "| --- | --- | --- |"]
             for name, number in numbers.items():
                 stands = generation.at(number, generation.release)
                 assumed = "assumed: " if stands.assumed else ""
-                value = profile.worth(title, name, stands)
+                value = profile.format_setting(title, name, stands)
                 lines.append(f"| `{name}` | {value} | {assumed}{_escaped(stands.source)} |")
     return "\n".join(lines) + "\n"
 

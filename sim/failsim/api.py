@@ -18,17 +18,17 @@ from msgspec.structs import asdict, replace
 
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.profile import Profile
-from failsim.commands.arguments import find
-from failsim.driver.core.choices import Pinned
+from failsim.commands.arguments import find_name
+from failsim.driver.core.choices import PinnedSource
 from failsim.explore import lossmap
 from failsim.explore.blame import SCHEDULES, Cure, blame_all
 from failsim.explore.check import check as run_check
 from failsim.explore.checker.search import AT_MOST
-from failsim.explore.owners import other_owners
+from failsim.explore.owners import check_other_owners
 from failsim.explore.repair.adviser import Adviser
-from failsim.explore.runs.rerun import again, scenario_of, tell
-from failsim.explore.runs.rerun import token as pack_token
-from failsim.explore.runs.token import unpack
+from failsim.explore.runs.rerun import make_token as pack_token
+from failsim.explore.runs.rerun import replay_recipe, run_scenario, scenario_of
+from failsim.explore.runs.token import decode_token
 from failsim.explore.shrink import Shrunk
 from failsim.explore.shrink import shrink as run_shrink
 from failsim.explore.shrinker.target import ShrinkError
@@ -36,16 +36,16 @@ from failsim.explore.sweep import sweep as run_sweep
 from failsim.history.events import AnyEvent
 from failsim.inventory.model import ClusterError
 from failsim.inventory.reader import read_cluster
-from failsim.inventory.to_scenario import Imported, imported
+from failsim.inventory.to_scenario import ImportedScenario, build_scenario
 from failsim.judge.conditions import OwnerCondition
 from failsim.results import Check, LossMap, Run, Sweep
 from failsim.scenario import loader
 from failsim.scenario.model import Scenario
-from failsim.scenario.times import microseconds
-from failsim.shells.input_validation import InputError, supplied
-from failsim.simulated.run import begun, images_at_end
+from failsim.scenario.times import to_microseconds
+from failsim.shells.input_validation import InputError, validate_inputs
+from failsim.simulated.run import images_at_end, start_run
 from failsim.syntax import yaml_writer
-from failsim.syntax.yaml_document import ScenarioError, nearest, quoted, read_bytes
+from failsim.syntax.yaml_document import ScenarioError, did_you_mean, quoted, read_bytes
 
 ScenarioOrPath = Scenario | str | PathLike[str]
 
@@ -56,21 +56,21 @@ def import_cluster(path: str | Path) -> Scenario:
     The scenario's `about` lists what was omitted or assumed. Raises `failsim.ClusterError` if it cannot be read.
     """
     try:
-        return scenario_imported(imported(read_cluster(path), "registry"))
+        return scenario_imported(build_scenario(read_cluster(path), "registry"))
     except ScenarioError as error:  # of names that no scenario can have
         raise ClusterError(
             f"{path}: cannot be imported: {error.problem}; remove that item, or collect the cluster again"
         ) from None
 
 
-def scenario_imported(found: Imported) -> Scenario:
+def scenario_imported(found: ImportedScenario) -> Scenario:
     """Load an imported cluster as a scenario that refers to no files. Raises `failsim.ScenarioError`."""
     with TemporaryDirectory(prefix="failsim-") as folder:
         write_imported(found, Path(folder, "cluster.yaml"))
         return replace(loader.load(Path(folder, "cluster.yaml")), file="")
 
 
-def write_imported(found: Imported, path: Path) -> None:
+def write_imported(found: ImportedScenario, path: Path) -> None:
     """Write an imported cluster as a scenario file, with its registry files. Raises `failsim.ClusterError`."""
     for name in found.files:
         if (parts := PureWindowsPath(name)).anchor or ".." in parts.parts:
@@ -126,29 +126,31 @@ def runbook(
     Results list `arguments`, `call`, `env` and `harmless` under `assumptions`. Raises `ValueError` for an invalid
     option, and `failsim.ScenarioError` with the location for an invalid script.
     """
-    from failsim.explore.next_failover import rehearsal  # noqa: PLC0415 - the shells are loaded where they are needed
+    from failsim.explore.next_failover import with_next_failover  # noqa: PLC0415 - the shells are loaded where they are needed
     from failsim.procedure.line_by_line import RUNBOOK_FILE, parse_pace  # noqa: PLC0415 - as above
-    from failsim.procedure.load import procedure  # noqa: PLC0415 - as above
-    from failsim.syntax.procedure_file import read_saved  # noqa: PLC0415 - as above
+    from failsim.procedure.load import load_procedure  # noqa: PLC0415 - as above
+    from failsim.syntax.procedure_file import read_procedure_file  # noqa: PLC0415 - as above
 
     cluster = as_scenario(cluster)
     name = str(file)
-    saved = read_saved(read_bytes(Path(file), name, RUNBOOK_FILE) if text is None else text, name, cluster.code_page)
-    node = None if on is None else find(on, cluster.cluster.nodes)
+    saved = read_procedure_file(
+        read_bytes(Path(file), name, RUNBOOK_FILE) if text is None else text, name, cluster.code_page
+    )
+    node = None if on is None else find_name(on, cluster.cluster.nodes)
     if on is not None and node is None:
-        raise InputError("on", f"{quoted(on)}: no such node{nearest(on, cluster.cluster.nodes)}")
+        raise InputError("on", f"{quoted(on)}: no such node{did_you_mean(on, cluster.cluster.nodes)}")
     try:
-        between = parse_pace(pace) if isinstance(pace, str) else None if pace is None else microseconds(pace, "pace")
+        between = parse_pace(pace) if isinstance(pace, str) else None if pace is None else to_microseconds(pace, "pace")
     except ValueError as error:
         raise InputError("pace", f"{quoted(pace)}: {error}") from None
-    inputs = supplied(arguments, call, env, harmless)
+    inputs = validate_inputs(arguments, call, env, harmless)
 
     def rehearse(under: Scenario) -> Scenario:
-        made = rehearsal(procedure(saved.text, name, under, on=node, pace=between, inputs=inputs))
+        made = with_next_failover(load_procedure(saved.text, name, under, on=node, pace=between, inputs=inputs))
         return replace(made, remarks=(*saved.remarks, *made.remarks)) if saved.remarks else made
 
     found = rehearse(cluster)
-    return (other_owners(found, cluster, rehearse, every=True).worst if any_owner else None) or found
+    return (check_other_owners(found, cluster, rehearse, every=True).worst if any_owner else None) or found
 
 
 def owner_conditions(file: str | Path, cluster: ScenarioOrPath, **options: Any) -> tuple[OwnerCondition, ...]:
@@ -162,7 +164,7 @@ def owner_conditions(file: str | Path, cluster: ScenarioOrPath, **options: Any) 
         return runbook(file, under, **{**options, "any_owner": False})
 
     cluster = as_scenario(cluster)
-    return other_owners(rehearse(cluster), cluster, rehearse, every=True).conditions
+    return check_other_owners(rehearse(cluster), cluster, rehearse, every=True).conditions
 
 
 def run(
@@ -189,8 +191,8 @@ def run(
     until = _end(until)
     scenario = _under(scenario, profile)
     chosen = scenario.cluster.policy if policy is None else Policy(policy)
-    source = None if choices is None else Pinned(choices)
-    told = tell(scenario, seed=seed, policy=chosen, until=until, source=source, pinned=choices, naive=naive)
+    source = None if choices is None else PinnedSource(choices)
+    told = run_scenario(scenario, seed=seed, policy=chosen, until=until, source=source, pinned=choices, naive=naive)
     replay = partial(pack_token, scenario, told, seed=seed, policy=chosen, until=until)
     return Run(
         told.history, replay, scenario.file, told.departure, Adviser(scenario, told.taken, chosen, until), told.monitor
@@ -213,7 +215,7 @@ def stream(
     """
     scenario = _under(scenario, profile)
     chosen = scenario.cluster.policy if policy is None else Policy(policy)
-    return begun(scenario, seed=seed, policy=chosen, until=_end(until), naive=naive).stream()
+    return start_run(scenario, seed=seed, policy=chosen, until=_end(until), naive=naive).stream()
 
 
 def replay(token: str, scenario: ScenarioOrPath | None = None) -> Run:
@@ -222,9 +224,9 @@ def replay(token: str, scenario: ScenarioOrPath | None = None) -> Run:
     `scenario` replaces the scenario that the token names, for example with an edited copy. Raises `failsim.TokenError`
     or `failsim.ScenarioError`.
     """
-    recipe = unpack(token)
+    recipe = decode_token(token)
     found = scenario_of(recipe) if scenario is None else as_scenario(scenario)
-    told = again(recipe, found)
+    told = replay_recipe(recipe, found)
     same = partial(pack_token, found, told, seed=recipe.seed, policy=recipe.policy, until=recipe.until)
     under = found if recipe.profile is None else found.under(recipe.profile)
     adviser = Adviser(under, told.taken, recipe.policy, recipe.until)
@@ -372,16 +374,16 @@ def shrink(token: str, scenario: ScenarioOrPath | None = None, *, write: str | N
     must stay the same. The default is the first failed expectation, then the first lost or stranded write, then the
     first anomaly. Raises `ValueError` or `failsim.ScenarioError`.
     """
-    recipe = unpack(token)
+    recipe = decode_token(token)
     found = scenario_of(recipe) if scenario is None else as_scenario(scenario)
-    told = again(recipe, found)
+    told = replay_recipe(recipe, found)
     if told.departure is not None:
         raise ShrinkError(f"the run diverged: {told.departure}")
     return run_shrink(found, recipe, told, write_label=write)
 
 
 def _end(until: int | str | None) -> int | None:
-    return None if until is None else microseconds(until, "until")
+    return None if until is None else to_microseconds(until, "until")
 
 
 def as_scenario(scenario: ScenarioOrPath) -> Scenario:

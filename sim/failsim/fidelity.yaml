@@ -368,14 +368,14 @@ chapters:
         statement: 'A resource''s checkpoints can be listed.'
         source: ['fact 18', 'MS-CMRP 3.1.4.3.1.23']
         strength: MUST
-        code: [failsim.driver.execution.listings.of_resource]
+        code: [failsim.driver.execution.listings.describe_resource]
         pins:
           - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
       - id: nested-keys
         statement: 'Nested keys can be checkpointed. Each has a separate file, and the files are restored in numerical order.'
         source: ['fact 21', 'fact 145']
         strength: assumed
-        code: [failsim.checkpoint.engine.add_checkpoint, failsim.cluster.database.listed]
+        code: [failsim.checkpoint.engine.add_checkpoint, failsim.cluster.database.listed_checkpoints]
         pins:
           - tests/stories/test_clauses.py::test_nested_keys_have_an_image_each_restored_in_the_order_of_their_numbers
         fixed: 'the order matters only where keys overlap, and the file numbers are the only stored order'
@@ -390,7 +390,7 @@ chapters:
         statement: 'A Physical Disk resource cannot have registry checkpoints. A scenario cannot declare one, and adding one fails with error 5068.'
         source: ['fact 2', 'fact 22']
         strength: assumed
-        code: [failsim.scenario.loader.load, failsim.driver.execution.cluster_commands.ask]
+        code: [failsim.scenario.loader.load, failsim.driver.execution.cluster_commands.run_cluster_command]
         pins:
           - tests/scenario/test_malformed.py::test_a_malformed_scenario_is_told_with_its_place
           - tests/stories/test_clauses.py::test_a_disk_takes_no_checkpoint
@@ -399,7 +399,7 @@ chapters:
         statement: 'Deleting a resource deletes its checkpoints and their files.'
         source: ['fact 8', 'MSDN checkpointing']
         strength: documented
-        code: [failsim.driver.handlers.cluster_changes.carry_out]
+        code: [failsim.driver.handlers.cluster_changes.apply_change]
         pins:
           - tests/stories/test_setup.py::test_deleting_a_resource_deletes_its_checkpoints_and_their_files
       - id: any-type
@@ -654,7 +654,7 @@ chapters:
         statement: 'A Generic Service that is disabled on its node (Start = 4) does not start. The resource fails with error 1058.'
         source: ['KB 290651']
         strength: documented
-        code: [failsim.cluster.application.disabled]
+        code: [failsim.cluster.application.check_service_disabled]
         pins:
           - tests/stories/test_as_documented.py::test_a_disabled_service_does_not_start
       - id: dependency-order-offline
@@ -708,7 +708,7 @@ chapters:
         statement: 'A poll interval of 0xFFFFFFFF means that the resource uses the interval of its resource type.'
         source: ['fact 63']
         strength: documented
-        code: [failsim.driver.handlers.polls.poll]
+        code: [failsim.driver.handlers.polls.start_polls]
         pins:
           - tests/stories/test_setup.py::test_properties_that_are_set_while_it_runs_act
           - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
@@ -716,7 +716,7 @@ chapters:
         statement: 'The more thorough IsAlive check runs every 60 s and detects a hung process.'
         source: ['fact 63', 'MSDN resource-types-isalivepollinterval']
         strength: documented
-        code: [failsim.cluster.resource.PollResource, failsim.cluster.conditions.Unwell]
+        code: [failsim.cluster.resource.PollResource, failsim.cluster.conditions.ProcessUnhealthy]
         pins:
           - scenarios/hung-service.yaml
       - id: hung-looks-alive
@@ -893,7 +893,7 @@ chapters:
         statement: 'Properties that have not been set show their documented defaults.'
         source: ['fact 63', 'fact 64', 'fact 65', 'fact 66', 'fact 67']
         strength: documented
-        code: [failsim.driver.execution.listings.of_resource, failsim.driver.execution.listings.of_group, failsim.cluster.properties.resource_default, failsim.cluster.properties.group_default]
+        code: [failsim.driver.execution.listings.describe_resource, failsim.driver.execution.listings.describe_group, failsim.cluster.properties.resource_default, failsim.cluster.properties.group_default]
         pins:
           - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
       - id: service-name
@@ -962,7 +962,7 @@ chapters:
         statement: 'A group is shown as Online, Offline, Partially Online, Failed or pending.'
         source: ['fact 59', 'fact 119', 'TechNet cc783967']
         strength: documented
-        code: [failsim.driver.execution.listings.group_word]
+        code: [failsim.driver.execution.listings.group_status]
         pins:
           - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
       - id: group-moves-whole
@@ -1125,14 +1125,14 @@ chapters:
         statement: 'Resume-ClusterNode -Failback moves the drained groups back, either immediately or according to each group''s failback policy.'
         source: ['fact 160']
         strength: documented
-        code: [failsim.driver.execution.cluster_commands._returning]
+        code: [failsim.driver.execution.cluster_commands._failback_operations]
         pins:
           - tests/stories/test_as_documented.py::test_drained_groups_return_when_they_are_told_to
       - id: drained-groups-stay
         statement: 'Without -Failback, Resume-ClusterNode does not move the drained groups back.'
         source: ['fact 160']
         strength: assumed
-        code: [failsim.driver.execution.cluster_commands._returning]
+        code: [failsim.driver.execution.cluster_commands._failback_operations]
         pins:
           - tests/stories/test_as_documented.py::test_drained_groups_return_when_they_are_told_to
         set: 'scenario: Resume-ClusterNode -Failback'
@@ -1225,7 +1225,7 @@ chapters:
         statement: 'When a regroup (a recalculation of cluster membership) removes a node, the remaining nodes log event 1135.'
         source: ['fact 44', 'KB 892422']
         strength: documented
-        code: [failsim.cluster.membership.go_on]
+        code: [failsim.cluster.membership.install_view]
         pins:
           - scenarios/heard-by-nobody.yaml
       - id: heartbeats-missed
@@ -1306,7 +1306,7 @@ chapters:
         statement: 'Among fully connected sets of nodes, a regroup prefers the set with the quorum owner, then the largest set, and then the set whose nodes are listed first.'
         source: ['fact 76']
         strength: assumed
-        code: [failsim.cluster.regroup.pruned_to]
+        code: [failsim.cluster.regroup.best_clique]
         pins:
           - tests/laws/test_membership.py::test_the_owner_of_the_disk_survives
           - tests/laws/test_membership.py::test_pruning_leaves_as_many_as_it_can
@@ -1323,7 +1323,7 @@ chapters:
         statement: 'The nodes that survive a regroup include the owner of the quorum resource.'
         source: ['fact 76', 'page Vogels et al., FTCS 1998']
         strength: documented
-        code: [failsim.cluster.quorum.decides]
+        code: [failsim.cluster.quorum.quorum_status]
         pins:
           - tests/laws/test_membership.py::test_one_side_goes_on_and_all_comes_back
           - scenarios/split-brain-avoided.yaml
@@ -1399,7 +1399,7 @@ chapters:
         statement: 'In Windows 2000 and later, the winning side of a network partition takes over the loser''s groups only after the loser has stopped.'
         source: ['fact 76', 'our default']
         strength: assumed
-        code: [failsim.cluster.conditions.Gone]
+        code: [failsim.cluster.conditions.NodeGone]
         pins:
           - tests/quality/test_planted_membership.py::test_a_planted_mistake_is_found
           - scenarios/wrong-side.yaml
@@ -1408,7 +1408,7 @@ chapters:
         statement: 'On NT 4.0, the owner of the quorum disk brings all groups online immediately, while the other node is still running its groups.'
         source: ['fact 167', 'KB 289863']
         strength: documented
-        code: [failsim.cluster.conditions.Gone]
+        code: [failsim.cluster.conditions.NodeGone]
         pins:
           - tests/stories/test_as_documented.py::test_on_nt_4_two_nodes_run_a_service_until_the_loser_withdraws
       - id: winner-takes-all
@@ -1531,7 +1531,7 @@ chapters:
         statement: 'Heartbeats, reservation renewals, health checks, retries, the arbitration wait, registry flushes, and policy periods are timed by the node''s clock. Boots, saves, and process starts are not.'
         source: ['our default']
         strength: assumed
-        code: [failsim.cluster.clocks.COUNTED, failsim.driver.core.world.World.counted]
+        code: [failsim.cluster.clocks.LOCAL_CLOCK_TIMERS, failsim.driver.core.world.World.counted]
         pins:
           - tests/stories/test_clocks.py::test_a_fast_clock_polls_too_often
           - tests/stories/test_clocks.py::test_a_drifting_clock_is_the_same_with_every_beat_simulated
@@ -1569,7 +1569,7 @@ chapters:
         statement: 'Every node has a vote, and so does a disk witness or file share witness. In the disk-only model, only the disk counts.'
         source: ['page Set-ClusterQuorum (FailoverClusters module)']
         strength: documented
-        code: [failsim.cluster.votes.configured, failsim.cluster.votes.Model]
+        code: [failsim.cluster.votes.configured_votes, failsim.cluster.votes.Model]
         pins:
           - tests/laws/test_votes.py::test_half_of_the_votes_is_not_enough
       - id: votes-usual-model
@@ -1584,14 +1584,14 @@ chapters:
         statement: 'A node with NodeWeight 0 has no vote and is never assigned one.'
         source: ['MSDN nodes-nodeweight', 'page windowsitpro 2013-06-17']
         strength: documented
-        code: [failsim.cluster.votes.configured, failsim.cluster.votes.adjusted]
+        code: [failsim.cluster.votes.configured_votes, failsim.cluster.votes.adjust_votes]
         pins:
           - tests/laws/test_votes.py::test_a_node_without_weight_is_never_given_a_vote
       - id: votes-dynamic
         statement: 'Dynamic quorum removes the votes of nodes that leave the cluster, and gives them back when the nodes rejoin.'
         source: ['MSDN clusters-dynamicquorum', 'page Savill, Mastering Windows Server 2016 Hyper-V, chapter 7']
         strength: documented
-        code: [failsim.cluster.votes.adjusted]
+        code: [failsim.cluster.votes.adjust_votes]
         pins:
           - tests/laws/test_votes.py::test_without_a_witness_the_last_man_stands
           - tests/laws/test_votes.py::test_one_that_comes_back_gets_its_vote_again
@@ -1600,14 +1600,14 @@ chapters:
         statement: 'In Windows Server 2012 R2 and later, the witness has a vote only if the number of voting nodes is even.'
         source: ['MSDN witnessdynamicweight', 'page askcore 2016-03-21, Behavior of Dynamic Witness']
         strength: documented
-        code: [failsim.cluster.votes.adjusted]
+        code: [failsim.cluster.votes.adjust_votes]
         pins:
           - tests/laws/test_votes.py::test_four_nodes_and_a_witness_run_down_to_one_node_and_the_witness
       - id: votes-never-below-three
         statement: 'In a cluster with a witness, the votes are never reduced below three. The last node stops if it loses the witness.'
         source: ['page askcore 2016-03-21, Behavior of Dynamic Witness']
         strength: documented
-        code: [failsim.cluster.votes.adjusted, failsim.cluster.votes.FEWEST_WITH_WITNESS]
+        code: [failsim.cluster.votes.adjust_votes, failsim.cluster.votes.FEWEST_WITH_WITNESS]
         pins:
           - tests/laws/test_votes.py::test_four_nodes_and_a_witness_run_down_to_one_node_and_the_witness
           - tests/laws/test_votes.py::test_a_last_node_that_loses_its_witness_has_no_quorum
@@ -1615,7 +1615,7 @@ chapters:
         statement: 'If the number of votes is even and no witness makes it odd, one node gives up its vote.'
         source: ['page dizdarevic.ba 2013-10', 'page dbi-services, minimal configurations II']
         strength: observed
-        code: [failsim.cluster.votes.adjusted]
+        code: [failsim.cluster.votes.adjust_votes]
         pins:
           - tests/laws/test_votes.py::test_of_two_nodes_without_a_witness_only_one_may_fail
           - tests/laws/test_votes.py::test_the_named_node_gives_up_its_vote_first
@@ -1631,7 +1631,7 @@ chapters:
         statement: 'The node that gives up its vote is not chosen again until the membership or the settings change.'
         source: ['page dizdarevic.ba 2013-10']
         strength: assumed
-        code: [failsim.cluster.votes.adjusted]
+        code: [failsim.cluster.votes.adjust_votes]
         pins:
           - tests/laws/test_votes.py::test_among_the_same_nodes_the_vote_stays_where_it_is
         set: 'quorum: lower_priority'
@@ -1639,7 +1639,7 @@ chapters:
         statement: 'Nodes use the latest vote assignment known to any of them or to their witness. Nodes with an outdated assignment cannot form the cluster.'
         source: ['fact 44', 'page Savill, Mastering Windows Server 2016 Hyper-V, chapter 7']
         strength: documented
-        code: [failsim.cluster.votes.newest]
+        code: [failsim.cluster.votes.newest_votes]
         pins:
           - tests/laws/test_votes.py::test_at_most_one_side_has_quorum
           - tests/laws/test_votes.py::test_those_who_agreed_last_include_whoever_goes_on
@@ -1664,7 +1664,7 @@ chapters:
         statement: 'After a regroup, a set of nodes keeps running if it has a majority of the votes. Otherwise, it stops with event 1177.'
         source: ['fact 44', 'page Set-ClusterQuorum (FailoverClusters module)']
         strength: documented
-        code: [failsim.cluster.quorum.by_votes, failsim.cluster.membership.GoOn.withdraw]
+        code: [failsim.cluster.quorum.quorum_by_votes, failsim.cluster.membership.GoOn.withdraw]
         pins:
           - scenarios/minority-gives-way.yaml
           - tests/stories/test_generations.py::test_a_half_without_a_witness_is_none
@@ -1696,7 +1696,7 @@ chapters:
         statement: 'In a two-node cluster without a witness, the node without a vote stops when the other node fails.'
         source: ['page dbi-services, minimal configurations II']
         strength: observed
-        code: [failsim.cluster.votes.adjusted]
+        code: [failsim.cluster.votes.adjust_votes]
         pins:
           - scenarios/the-one-vote.yaml
       - id: wsfc-witness-held
@@ -1766,14 +1766,14 @@ chapters:
         statement: 'With a disk witness, a node that missed changes forms the cluster from the witness''s copy of the cluster database.'
         source: ['fact 30', 'page Savill, Mastering Windows Server 2016 Hyper-V, chapter 7']
         strength: documented
-        code: [failsim.cluster.quorum.by_votes]
+        code: [failsim.cluster.quorum.quorum_by_votes]
         pins:
           - tests/stories/test_generations.py::test_with_a_disk_witness_a_node_that_was_away_forms_with_what_the_disk_knows
       - id: wsfc-disk-only
         statement: 'In the disk-only quorum model, one node is enough to run the cluster, and the cluster stops if the disk fails.'
         source: ['page Set-ClusterQuorum (FailoverClusters module)']
         strength: documented
-        code: [failsim.cluster.votes.configured, failsim.cluster.membership.WatchWitness]
+        code: [failsim.cluster.votes.configured_votes, failsim.cluster.membership.WatchWitness]
         pins:
           - tests/stories/test_generations.py::test_where_the_disk_alone_decides_one_node_is_enough_and_no_disk_is_the_end
       - id: wsfc-share-stamp
@@ -1821,14 +1821,14 @@ chapters:
         statement: 'The cluster database stores nodes, groups, and resources by ID, with their owners, dependencies, and properties.'
         source: ['fact 28', 'fact 117', 'KB 217147']
         strength: documented
-        code: [failsim.cluster.database.described]
+        code: [failsim.cluster.database.database_from_plan]
         pins:
           - tests/stories/test_setup.py::test_the_database_says_what_the_setup_is
       - id: list-in-database
         statement: 'A resource''s list of checkpoints is stored in the cluster database under Resources\GUID\RegSync.'
         source: ['fact 28', 'page suhde 2009-05-26']
         strength: observed
-        code: [failsim.cluster.database.list_key, failsim.cluster.database.listed]
+        code: [failsim.cluster.database.list_key, failsim.cluster.database.listed_checkpoints]
         pins:
           - tests/stories/test_setup.py::test_the_database_says_what_the_setup_is
           - scenarios/checkpoint-added.yaml
@@ -1836,7 +1836,7 @@ chapters:
         statement: 'Each node has a copy of the cluster database, and an update changes the copy on every active node.'
         source: ['fact 117', 'fact 87', 'KB 217147', 'KB 224999']
         strength: documented
-        code: [failsim.driver.core.databases.Databases, failsim.cluster.global_update.GlobalUpdate, failsim.judge.fate_database.of_database]
+        code: [failsim.driver.core.databases.Databases, failsim.cluster.global_update.GlobalUpdate, failsim.judge.fate_database.judge_database_write]
         pins:
           - scenarios/cluster-aware.yaml
           - tests/stories/test_database.py::test_a_story_is_told_as_it_is_written
@@ -1853,14 +1853,14 @@ chapters:
         statement: 'A node that fails to apply an update after the locker node applied it is removed from the cluster membership.'
         source: ['fact 87']
         strength: documented
-        code: [failsim.cluster.global_update.reach]
+        code: [failsim.cluster.global_update.propagate_update]
         pins:
           - tests/stories/test_database.py::test_a_story_is_told_as_it_is_written
       - id: locker-completes
         statement: 'If the sender of an update fails, the locker node completes the update if any node has applied it. Otherwise, the update is discarded.'
         source: ['fact 87']
         strength: assumed
-        code: [failsim.cluster.global_update.CompleteUpdate, failsim.driver.handlers.updates.missed]
+        code: [failsim.cluster.global_update.CompleteUpdate, failsim.driver.handlers.updates.handle_node_loss]
         pins:
           - tests/laws/test_database.py::test_an_update_is_in_every_member_or_in_none_whoever_dies
         fixed: 'no other behavior keeps updates atomic'
@@ -1868,7 +1868,7 @@ chapters:
         statement: 'The messages of a global update take no time.'
         source: ['fact 87']
         strength: assumed
-        code: [failsim.cluster.global_update.reach]
+        code: [failsim.cluster.global_update.propagate_update]
         pins:
           - tests/laws/test_database.py::test_an_update_is_in_every_member_or_in_none_whoever_dies
         set: 'timing: global_update'
@@ -1892,7 +1892,7 @@ chapters:
         statement: 'When the quorum log reaches its maximum size of 64 KB, the cluster takes a database checkpoint and resets the log.'
         source: ['fact 85', 'fact 91', 'KB 225081', 'KB 257897']
         strength: documented
-        code: [failsim.driver.handlers.updates._keep_up, failsim.cluster.quorum_log.size]
+        code: [failsim.driver.handlers.updates._checkpoint_if_due, failsim.cluster.quorum_log.size]
         pins:
           - tests/laws/test_database.py::test_a_full_log_is_begun_anew
       - id: log-size-of-a-witness
@@ -1914,7 +1914,7 @@ chapters:
         statement: 'The node that forms the cluster loads the database checkpoint, verifies it against the checksum in the quorum log, and replays the log.'
         source: ['fact 84', 'fact 83', 'KB 217147']
         strength: documented
-        code: [failsim.cluster.quorum_log.recover, failsim.driver.handlers.joining._form, failsim.driver.handlers.cluster_changes.adopt]
+        code: [failsim.cluster.quorum_log.recover, failsim.driver.handlers.joining._form, failsim.driver.handlers.cluster_changes.adopt_database]
         pins:
           - tests/stories/test_database.py::test_a_story_is_told_as_it_is_written
           - tests/laws/test_database.py::test_a_replay_is_the_fold_of_the_updates
@@ -1953,7 +1953,7 @@ chapters:
         statement: 'A reg.exe change under HKLM\Cluster affects only one node''s copy and is not replicated.'
         source: ['fact 23', 'MSDN cluster-database']
         strength: assumed
-        code: [failsim.driver.core.databases.Hive, failsim.driver.execution.writes.make]
+        code: [failsim.driver.core.databases.NodeDatabase, failsim.driver.execution.writes.apply_edits]
         pins:
           - tests/stories/test_clauses.py::test_reg_exe_changes_the_copy_of_one_node_alone
         fixed: 'the documentation says never to do this, and any other effects are unknown'
@@ -1961,7 +1961,7 @@ chapters:
         statement: 'An update is written to the node''s CLUSDB file as soon as it completes, and not before.'
         source: ['our default']
         strength: assumed
-        code: [failsim.driver.handlers.updates.departed]
+        code: [failsim.driver.handlers.updates.roll_back_node]
         pins:
           - tests/laws/test_database.py::test_an_update_is_in_every_member_or_in_none_whoever_dies
         fixed: 'the timing is not documented; a delayed flush would add losses with the cause unflushed'
@@ -1969,7 +1969,7 @@ chapters:
         statement: 'A change to the cluster configuration is a single global update, which is applied completely or not at all.'
         source: ['fact 87']
         strength: documented
-        code: [failsim.driver.handlers.cluster_changes.carry_out]
+        code: [failsim.driver.handlers.cluster_changes.apply_change]
         pins:
           - tests/stories/test_setup.py::test_the_database_says_what_the_setup_is
           - tests/stories/test_setup.py::test_a_resource_that_is_made_while_it_runs_keeps_what_is_written
@@ -1977,7 +1977,7 @@ chapters:
         statement: 'A database change is rejected on a node that is disconnected from the cluster.'
         source: ['fact 87']
         strength: documented
-        code: [failsim.driver.execution.registry_commands.begin_edits]
+        code: [failsim.driver.execution.registry_commands.run_registry_command]
         pins:
           - tests/stories/test_clauses.py::test_the_database_is_not_written_where_the_cluster_is_not_reached
           - scenarios/wrong-side.yaml
@@ -1985,7 +1985,7 @@ chapters:
         statement: 'Setting a private property writes a value under HKLM\Cluster.'
         source: ['fact 61']
         strength: documented
-        code: [failsim.driver.execution.registry_commands.begin_edits, failsim.cluster.database.parameter_key]
+        code: [failsim.driver.execution.registry_commands.run_registry_command, failsim.cluster.database.parameter_key]
         pins:
           - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/stories/test_setup.py::test_properties_that_are_set_while_it_runs_act
@@ -2291,7 +2291,7 @@ chapters:
         statement: 'Anything that a script reads from outside the simulation has an unknown value. A command that depends on such a value is skipped and reported.'
         source: ['our default']
         strength: assumed
-        code: [failsim.shells.powershell.library.skipped.leave_out, failsim.shells.protocol.PassOver]
+        code: [failsim.shells.powershell.library.skipped.skip_branch, failsim.shells.protocol.Skipped]
         pins:
           - tests/shells/test_doubt.py::test_a_script_that_depends_on_what_nobody_knows
           - tests/shells/test_doubt.py::test_a_batch_file_that_depends_on_what_nobody_knows
@@ -2300,7 +2300,7 @@ chapters:
         statement: 'A script command that only reads from outside the simulation does not fail.'
         source: ['our default']
         strength: assumed
-        code: [failsim.shells.powershell.library.skipped.leave_out]
+        code: [failsim.shells.powershell.library.skipped.skip_branch]
         pins:
           - tests/shells/test_doubt.py::test_a_script_that_depends_on_what_nobody_knows
         fixed: 'a script is assumed to run on computers that it was written for'
@@ -2308,7 +2308,7 @@ chapters:
         statement: 'In a collected cluster, the checkpoints of an offline resource match the registry of its owner node.'
         source: ['fact 31', 'our default']
         strength: assumed
-        code: [failsim.inventory.to_scenario.imported]
+        code: [failsim.inventory.to_scenario.build_scenario]
         pins:
           - tests/inventory/test_import.py::test_what_is_assumed_of_a_collected_cluster_is_said
         set: 'scenario: registry'
@@ -2316,7 +2316,7 @@ chapters:
         statement: 'All nodes of a collected cluster are up when the simulation starts, including nodes that were down during collection.'
         source: ['our default']
         strength: assumed
-        code: [failsim.inventory.to_scenario.imported]
+        code: [failsim.inventory.to_scenario.build_scenario]
         pins:
           - tests/inventory/test_import.py::test_what_is_assumed_of_a_collected_cluster_is_said
         set: 'scenario: steps'
@@ -2324,7 +2324,7 @@ chapters:
         statement: 'In a collected cluster, a resource of an unknown type is treated as a Generic Service.'
         source: ['our default']
         strength: assumed
-        code: [failsim.inventory.to_scenario.imported]
+        code: [failsim.inventory.to_scenario.build_scenario]
         pins:
           - tests/inventory/test_import.py::test_what_is_assumed_of_a_collected_cluster_is_said
         set: 'scenario: type'
@@ -2332,7 +2332,7 @@ chapters:
         statement: 'In a collected cluster, an online resource''s dependency on a resource that is not online is ignored.'
         source: ['our default']
         strength: assumed
-        code: [failsim.inventory.to_scenario.imported]
+        code: [failsim.inventory.to_scenario.build_scenario]
         pins:
           - tests/inventory/test_import.py::test_what_is_offline_stays_so_and_what_is_online_does_without_it
         set: 'scenario: depends_on'
@@ -2340,7 +2340,7 @@ chapters:
         statement: 'Set-ItemProperty keeps the type of an existing value if the data can be converted to it. Otherwise, the data determines the type.'
         source: ['fact 184']
         strength: documented
-        code: [failsim.shells.powershell.library.registry_values.in_kind, failsim.shells.powershell.library.registry_values.by_itself]
+        code: [failsim.shells.powershell.library.registry_values.to_registry_type, failsim.shells.powershell.library.registry_values.infer_value]
         pins:
           - tests/shells/test_powershell.py::test_it_leaves_the_registry_that_powershell_leaves
       - id: hive-format
@@ -2387,7 +2387,7 @@ chapters:
           - fact 185
           - page learn.microsoft.com/windows-server/administration/windows-commands/reg
         strength: documented
-        code: [failsim.commands.reg_exe.parse, failsim.driver.execution.edits.outcome]
+        code: [failsim.commands.reg_exe.parse, failsim.driver.execution.edits.compute_outcome]
         pins:
           - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/wine/test_reg_exe_against_wine.py::test_reg_lines_come_to_the_same_as_in_wine
@@ -2396,7 +2396,7 @@ chapters:
         statement: 'reg.exe returns exit code 0 for success and 1 for failure. reg compare returns 2 if it finds differences.'
         source: ['fact 108']
         strength: documented
-        code: [failsim.driver.execution.edits.outcome]
+        code: [failsim.driver.execution.edits.compute_outcome]
         pins:
           - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/wine/test_reg_exe_against_wine.py::test_reg_lines_come_to_the_same_as_in_wine
@@ -2404,7 +2404,7 @@ chapters:
         statement: 'reg.exe prints the same messages as on Windows.'
         source: ['fact 111']
         strength: observed
-        code: [failsim.driver.execution.edits.outcome]
+        code: [failsim.driver.execution.edits.compute_outcome]
         pins:
           - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
           - tests/wine/test_reg_exe_against_wine.py::test_reg_lines_come_to_the_same_as_in_wine
@@ -2427,7 +2427,7 @@ chapters:
         statement: 'A file that a command writes exists only on that node until it is copied to another.'
         source: ['fact 189', 'fact 190']
         strength: documented
-        code: [failsim.shells.filesystem.Disks, failsim.shells.file_commands.carried]
+        code: [failsim.shells.filesystem.FileSystem, failsim.shells.file_commands.run_file_command]
         pins:
           - tests/shells/test_files.py::test_what_lies_on_another_node_is_not_imported
           - tests/shells/test_files.py::test_a_copy_is_on_the_other_node
@@ -2435,7 +2435,7 @@ chapters:
         statement: 'A group''s network name resolves to the group''s owner node while the name is online.'
         source: ['fact 191']
         strength: documented
-        code: [failsim.cluster.plan.ClusterPlan.network_names, failsim.driver.execution.name_resolution.leads]
+        code: [failsim.cluster.plan.ClusterPlan.network_names, failsim.driver.execution.name_resolution.network_name_owners]
         pins:
           - tests/shells/test_network_names.py::test_a_network_name_leads_to_the_owner_of_its_group
       - id: reg-asks-nobody
@@ -2451,7 +2451,7 @@ chapters:
         statement: 'reg add with type REG_LINK stores the text as given.'
         source: ['Wine reg-link']
         strength: assumed
-        code: [failsim.commands.reg_exe.data]
+        code: [failsim.commands.reg_exe.parse_data]
         pins:
           - tests/wine/test_reg_exe_against_wine.py::test_reg_lines_come_to_the_same_as_in_wine
         fixed: 'the storage format is not documented'
@@ -2459,7 +2459,7 @@ chapters:
         statement: 'reg restore fails if the key or one of its subkeys is open.'
         source: ['fact 104', 'winreg RegRestoreKey']
         strength: documented
-        code: [failsim.driver.execution.registry_commands.begin_edits]
+        code: [failsim.driver.execution.registry_commands.run_registry_command]
         pins:
           - scenarios/open-regedit.yaml
           - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
@@ -2491,7 +2491,7 @@ chapters:
         statement: 'cluster.exe returns the Win32 error code as its exit code.'
         source: ['fact 122']
         strength: assumed
-        code: [failsim.driver.execution.results.conclude]
+        code: [failsim.driver.execution.results.conclude_command]
         pins:
           - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
         fixed: 'this is general knowledge, and it does not affect scripts that only test for 0'
@@ -2522,21 +2522,21 @@ chapters:
         statement: 'Piping a node or group to a cmdlet selects the objects that it owns, and piping a cluster selects that cluster. Undocumented pipeline input is not analyzed.'
         source: ['page learn.microsoft.com/powershell/module/failoverclusters']
         strength: documented
-        code: [failsim.shells.powershell.library.failover.take]
+        code: [failsim.shells.powershell.library.failover.process_input]
         pins:
           - tests/shells/test_cluster_commands.py::test_cluster_cmdlets
       - id: checkpoint-by-name
         statement: 'Remove-ClusterCheckpoint needs no resource name if only one resource has a checkpoint with the given name.'
         source: ['fact 35']
         strength: documented
-        code: [failsim.shells.powershell.library.failover.take]
+        code: [failsim.shells.powershell.library.failover.process_input]
         pins:
           - tests/shells/test_cluster_commands.py::test_a_checkpoint_is_found_by_its_name
       - id: first-cluster-name
         statement: 'If the scenario does not name the cluster, the first name passed to -Cluster or /cluster: becomes its name. Any other name refers to a different cluster.'
         source: ['our default']
         strength: assumed
-        code: [failsim.commands.cluster_names.why_other]
+        code: [failsim.commands.cluster_names.explain_other_cluster]
         pins:
           - tests/shells/test_cluster_commands.py::test_a_second_cluster
         set: 'scenario: cluster.name'
@@ -2544,7 +2544,7 @@ chapters:
         statement: 'A service is treated as not clustered if every resource''s service is known, and its name neither matches one of them nor could be the display name of one.'
         source: ['our default']
         strength: assumed
-        code: [failsim.commands.services.doubt_about]
+        code: [failsim.commands.services.explain_uncertainty]
         pins:
           - tests/shells/test_cluster_commands.py::test_service_names
         set: 'scenario: properties: ServiceName'
@@ -2552,14 +2552,14 @@ chapters:
         statement: 'The registry provider''s cmdlets work on HKLM: paths and support the documented value types.'
         source: ['fact 116', 'page about_Registry_Provider']
         strength: documented
-        code: [failsim.commands.cmdlets.parse, failsim.driver.execution.edits.outcome]
+        code: [failsim.commands.cmdlets.parse, failsim.driver.execution.edits.compute_outcome]
         pins:
           - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
       - id: set-keeps-type
         statement: 'Set-ItemProperty without -Type keeps a value''s type if the data can be converted to it.'
         source: ['fact 184', 'page github.com/PowerShell/PowerShell RegistryProvider.cs']
         strength: documented
-        code: [failsim.driver.execution.edits.outcome]
+        code: [failsim.driver.execution.edits.compute_outcome]
         pins:
           - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
       - id: net-exe
@@ -2575,7 +2575,7 @@ chapters:
         statement: 'Cryptographic checkpoints are documented, but failsim does not simulate them.'
         source: ['fact 25', 'MS-CMRP 3.1.1.1.1.1']
         strength: assumed
-        code: [failsim.commands.cluster_exe.parse, failsim.driver.execution.listings.of_resource]
+        code: [failsim.commands.cluster_exe.parse, failsim.driver.execution.listings.describe_resource]
         pins:
           - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
         fixed: 'they are not implemented, and a command that uses them reports this'
@@ -2598,14 +2598,14 @@ chapters:
         statement: 'In a batch file, %% becomes one percent sign. On the command line, it stays as two.'
         source: ['fact 186']
         strength: documented
-        code: [failsim.shells.batch.expansion.percent]
+        code: [failsim.shells.batch.expansion.expand_percent]
         pins:
           - tests/shells/test_batch.py::test_it_says_and_leaves_what_cmd_does
       - id: batch-files
         statement: 'Batch files are parsed as in cmd.exe: variables are expanded line by line, a block in parentheses is read as a whole, and errorlevel controls branching.'
         source: ['page learn.microsoft.com/windows-server/administration/windows-commands/cmd']
         strength: documented
-        code: [failsim.syntax.batch.read, failsim.shells.batch.interpreter.Batch]
+        code: [failsim.syntax.batch.parse_command, failsim.shells.batch.interpreter.BatchInterpreter]
         pins:
           - tests/shells/test_batch.py::test_it_says_and_leaves_what_cmd_does
           - tests/shells/test_batch.py::test_a_command_runs_however_it_is_started
@@ -2633,7 +2633,7 @@ chapters:
         statement: 'The fix for a lost change is to make it on the owner node while the resource is online.'
         source: ['fact 12', 'fact 46', 'KB 174070', 'KB 199756']
         strength: documented
-        code: [failsim.judge.advice.Rules.advice]
+        code: [failsim.judge.advice.FixRules.advice]
         pins:
           - tests/quality/test_advice.py::test_following_the_advice_cures_the_library
           - scenarios/online-edit.yaml
@@ -2641,7 +2641,7 @@ chapters:
         statement: 'If the change cannot be made online, the fix is to remove the checkpoint, correct the value, and add the checkpoint again.'
         source: ['fact 51', 'KB 912397']
         strength: documented
-        code: [failsim.judge.advice.Rules.advice]
+        code: [failsim.judge.advice.FixRules.advice]
         pins:
           - tests/quality/test_advice.py::test_following_the_advice_cures_the_library
           - scenarios/stuck-bad-value.yaml

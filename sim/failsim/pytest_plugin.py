@@ -183,9 +183,9 @@ class ScenarioItem(pytest.Item):
         self.scenario = scenario
         cluster = scenario.cluster
         self.add_marker(pytest.mark.failsim(profile=str(cluster.profile), policy=str(cluster.policy)))
-        from failsim.explore.runs.open_bounds import told  # noqa: PLC0415 - who has no scenarios imports nothing
+        from failsim.explore.runs.open_bounds import open_choice_names  # noqa: PLC0415 - who has no scenarios imports nothing
 
-        self.open = bool(told(scenario))
+        self.open = bool(open_choice_names(scenario))
         if self.open:
             self.add_marker("failsim_open")
         self.extra_keyword_matches.update(step.label for step in scenario.steps if step.label is not None)
@@ -194,7 +194,7 @@ class ScenarioItem(pytest.Item):
         """Run it. Raises OutcomeError."""
         from failsim.api import run  # noqa: PLC0415
         from failsim.report.account import notes  # noqa: PLC0415
-        from failsim.report.failure_text import golden, story  # noqa: PLC0415
+        from failsim.report.failure_text import explain_failures, render_golden  # noqa: PLC0415
 
         verdict = run(self.scenario)
         self.user_properties += [(NOTED, f"{verdict.file}: {line}") for line in notes(verdict)]
@@ -202,7 +202,11 @@ class ScenarioItem(pytest.Item):
             said = f"{verdict.file} has no expectations; add 'expect:', or save its result with --failsim-update"
             self.warn(pytest.PytestWarning(said))
         if verdict.passed is False:
-            told = [*story(verdict, verdict.failures), "", f"For the full timeline: failsim run {verdict.file}"]
+            told = [
+                *explain_failures(verdict, verdict.failures),
+                "",
+                f"For the full timeline: failsim run {verdict.file}",
+            ]
             raise OutcomeError(verdict.failures[0], told)
         if verdict.passed is None:
             raise OutcomeError(f"inconclusive: {verdict.undecided[0]}", list(verdict.undecided))
@@ -210,7 +214,7 @@ class ScenarioItem(pytest.Item):
             self._explore()
         elif self.open:
             self.user_properties.append((ONCE, verdict.file))
-        found = golden(verdict)
+        found = render_golden(verdict)
         if self.config.getoption("failsim_update"):
             self._update(found)
         else:
@@ -219,12 +223,16 @@ class ScenarioItem(pytest.Item):
     def _explore(self) -> None:
         """Check every schedule. Raises OutcomeError for a counterexample or an incomplete check."""
         from failsim.api import check, replay  # noqa: PLC0415
-        from failsim.report.failure_text import story  # noqa: PLC0415
+        from failsim.report.failure_text import explain_failures  # noqa: PLC0415
 
         checked = check(self.scenario)
         if checked.counterexample is not None:
             verdict = replay(checked.counterexample, self.scenario)
-            told = [*story(verdict, verdict.failures), "", f"To repeat this run: failsim replay {verdict.replay}"]
+            told = [
+                *explain_failures(verdict, verdict.failures),
+                "",
+                f"To repeat this run: failsim replay {verdict.replay}",
+            ]
             raise OutcomeError(f"fails for some timings: {(*verdict.failures, *checked.failures)[0]}", told)
         if not checked.passed:
             headline = f"inconclusive: no failure in {checked.schedules:,} timings, but the check is incomplete"
@@ -249,14 +257,14 @@ class ScenarioItem(pytest.Item):
         self.user_properties.append((UPDATED, _near(path)))
 
     def _compare(self, found: str) -> None:
-        from failsim.report.failure_text import facts  # noqa: PLC0415
+        from failsim.report.failure_text import golden_facts  # noqa: PLC0415
 
         path = self.golden
         name = _near(path)
         wanted = _read(path)
         if wanted == found or (wanted is None and not path.parent.is_dir()):
             return
-        if wanted is not None and facts(wanted) == facts(found):
+        if wanted is not None and golden_facts(wanted) == golden_facts(found):
             return
         if wanted is None:
             headline = f"golden verdict {name} not found; create it with 'pytest --failsim-update'"
@@ -382,8 +390,8 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestR
     """Append the verdicts of a failed test's runs to its report."""
     report = yield
     if report.failed and report.when == "call" and _RUNS in item.stash:
-        from failsim.report.failure_text import golden  # noqa: PLC0415
+        from failsim.report.failure_text import render_golden  # noqa: PLC0415
 
         for verdict in item.stash[_RUNS]:
-            report.sections.append((f"failsim: {verdict.file or verdict.begin.scenario}", golden(verdict)))
+            report.sections.append((f"failsim: {verdict.file or verdict.begin.scenario}", render_golden(verdict)))
     return report

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 from failsim.explore import check, lossmap, sweep
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Fault, Scenario
-from failsim.scenario.times import microseconds
+from failsim.scenario.times import to_microseconds
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -42,16 +42,16 @@ class Run(Verdict):
         """
         from failsim.report.moment import Moment  # noqa: PLC0415 - for those who look
 
-        return Moment(self, microseconds(time, "time"))
+        return Moment(self, to_microseconds(time, "time"))
 
     def __repr__(self) -> str:
         fates = (f"{label} {fate}" for label, found in self.fates.items() for fate, _ in found)
         return _summary(self, f"run of {self.file or self.begin.scenario!r}", _first_few(fates))
 
     def _repr_html_(self) -> str:
-        from failsim.report.notebook import run  # noqa: PLC0415 - for notebooks
+        from failsim.report.notebook import render_run  # noqa: PLC0415 - for notebooks
 
-        return run(self)
+        return render_run(self)
 
 
 class Check(check.Check, frozen=True, kw_only=True):
@@ -73,7 +73,7 @@ class Check(check.Check, frozen=True, kw_only=True):
         return _summary(self, f"check of {_name(self.scenario)}", count, _fates(self.writes))
 
     def _repr_html_(self) -> str:
-        from failsim.report.notebook import check as shown  # noqa: PLC0415 - for notebooks
+        from failsim.report.notebook import render_check as shown  # noqa: PLC0415 - for notebooks
 
         return shown(self.to_json())
 
@@ -96,7 +96,7 @@ class Sweep(sweep.Sweep, frozen=True, kw_only=True):
         return _summary(self, f"sweep of {_name(self.scenario)}", _many(self.seeds, "run"), _fates(self.writes))
 
     def _repr_html_(self) -> str:
-        from failsim.report.notebook import sweep as shown  # noqa: PLC0415 - for notebooks
+        from failsim.report.notebook import render_sweep as shown  # noqa: PLC0415 - for notebooks
 
         return shown(self.to_json())
 
@@ -132,7 +132,7 @@ class LossMap(lossmap.LossMap, frozen=True, kw_only=True):
         return _summary(self, f"loss map of {_name(self.scenario)}", _first_few(fates))
 
     def _repr_html_(self) -> str:
-        from failsim.report.notebook import loss_map as shown  # noqa: PLC0415 - for notebooks
+        from failsim.report.notebook import render_loss_map as shown  # noqa: PLC0415 - for notebooks
 
         return shown(self._named())
 

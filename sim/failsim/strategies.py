@@ -23,7 +23,7 @@ except ImportError:  # pragma: no cover - the tests have it
     ) from None
 
 from failsim.api import ScenarioOrPath, as_scenario, loads, run
-from failsim.explore.runs.rerun import tell, token
+from failsim.explore.runs.rerun import make_token, run_scenario
 from failsim.results import Run
 from failsim.scenario.model import Scenario
 from failsim.syntax.yaml_writer import write
@@ -69,8 +69,8 @@ def _schedules(draw: st.DrawFn, scenario: Scenario) -> Schedule:
         first = draw(st.integers(0, PARTS))
         return low + first * part + draw(st.integers(0, part - 1 if first < PARTS else rest))
 
-    told = tell(scenario, source=drawn, pinned={})
-    return Schedule(told.taken, token(scenario, told))
+    told = run_scenario(scenario, source=drawn, pinned={})
+    return Schedule(told.taken, make_token(scenario, told))
 
 
 def runs(scenario: ScenarioOrPath) -> st.SearchStrategy[Run]:

@@ -17,7 +17,7 @@ from functools import lru_cache
 
 import msgspec
 
-WESTERN = 1252
+WESTERN_CODE_PAGE = 1252
 """The Windows code page of Western Europe and the Americas."""
 
 UTF_8 = 65001
@@ -32,7 +32,7 @@ _OF_TWO_BYTES = (932, 936, 949, 950, 1361, UTF_8)
 """Multibyte code pages."""
 
 
-class Text(msgspec.Struct, frozen=True):
+class DecodedText(msgspec.Struct, frozen=True):
     """A file's text without its byte order mark. `encoding`: a codec name. `marked`: it had a byte order mark."""
 
     text: str
@@ -58,24 +58,24 @@ class TextError(ValueError):
         return f"{self.line}:{self.column}: {self.problem}"
 
 
-def read_text(data: bytes, code_page: int = WESTERN) -> Text:
+def read_text(data: bytes, code_page: int = WESTERN_CODE_PAGE) -> DecodedText:
     """Detect a file's encoding and decode it. Raises TextError."""
     for mark, encoding in _MARKS.items():
         if data.startswith(mark):
-            return Text(_ended(_strict(data[len(mark) :], encoding)), encoding, marked=True)
-    unmarked = _unmarked(data[:_HEAD])
+            return DecodedText(_strip_ctrl_z(_strict(data[len(mark) :], encoding)), encoding, marked=True)
+    unmarked = _detect_utf16(data[:_HEAD])
     if unmarked is not None:
-        return Text(_ended(_strict(data, unmarked)), unmarked)
+        return DecodedText(_strip_ctrl_z(_strict(data, unmarked)), unmarked)
     try:
-        return Text(_ended(data.decode("utf-8")), "utf-8")
+        return DecodedText(_strip_ctrl_z(data.decode("utf-8")), "utf-8")
     except UnicodeDecodeError:
         whole = _SEVERAL.findall(data)
         if len(whole) > len(_BEYOND_ASCII.findall(data)) - sum(map(len, whole)):
             _strict(data, "utf-8")  # mostly UTF-8: damaged, not in a code page
-    return Text(_ended(ansi(data, code_page)), f"cp{code_page}")
+    return DecodedText(_strip_ctrl_z(decode_ansi(data, code_page)), f"cp{code_page}")
 
 
-def ansi(data: bytes, code_page: int = WESTERN) -> str:
+def decode_ansi(data: bytes, code_page: int = WESTERN_CODE_PAGE) -> str:
     """Decode a Windows code page. An undefined byte becomes the control character with that number."""
     table = _table(code_page)
     if table is not None:
@@ -83,7 +83,7 @@ def ansi(data: bytes, code_page: int = WESTERN) -> str:
     return _strict(data, f"cp{code_page}")
 
 
-def bytes_in(text: str, encoding: str) -> bytes:
+def encode_text(text: str, encoding: str) -> bytes:
     """Encode a text in a `DecodedText.encoding`, reversing `read_text`. Raises UnicodeEncodeError."""
     table = _table(int(encoding[2:])) if encoding.startswith("cp") else None
     if table is not None:
@@ -107,7 +107,7 @@ def _table(code_page: int) -> str | None:
     return "".join(bytes((byte,)).decode(f"cp{code_page}", "ignore") or chr(byte) for byte in range(256))
 
 
-def _unmarked(head: bytes) -> str | None:
+def _detect_utf16(head: bytes) -> str | None:
     """Detect UTF-16 and its byte order from the positions of null bytes; None if there are only a few."""
     first, second = head[0::2].count(0), head[1::2].count(0)
     if 8 * (first + second) <= len(head):
@@ -117,7 +117,7 @@ def _unmarked(head: bytes) -> str | None:
     return "utf-16-le" if second else "utf-16-be"
 
 
-def _ended(text: str) -> str:
+def _strip_ctrl_z(text: str) -> str:
     return text.removesuffix("\x1a")
 
 

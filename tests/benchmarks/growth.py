@@ -20,8 +20,8 @@ from collections.abc import Iterable, Iterator
 from typing import Any, NamedTuple
 
 import failsim
-from failsim.explore.check import Check, Enough, check
-from failsim.explore.checker.search import HISTORIES, USUAL, Reduction
+from failsim.explore.check import Check, StopSearch, check
+from failsim.explore.checker.search import DEFAULT_REDUCTIONS, HISTORIES, Reduction
 from failsim.scenario.model import Scenario
 from tests.library import NAMES, scenario
 
@@ -178,7 +178,7 @@ def measured(case: Case, reductions: frozenset[Reduction], seconds: float) -> Me
 
     def stop(_done: int, _left: int) -> None:
         if next(asked) % 50 == 0 and time.process_time() - begun > seconds:  # to ask may take as long as a schedule
-            raise Enough("the time is over")
+            raise StopSearch("the time is over")
 
     checks = [check(each, reductions=reductions, progress=stop) for each in case.scenarios]
     return Measured(checks, time.process_time() - begun)
@@ -189,7 +189,7 @@ def main(seconds: float = 5, word: str = "", for_old: float | None = None) -> No
     print(f"{'':<46}{'by histories':>22}{'by states':>22}{'aim':>8}")
     for case in cases():
         if word in case.name:
-            old, new = measured(case, HISTORIES, for_old or seconds), measured(case, USUAL, seconds)
+            old, new = measured(case, HISTORIES, for_old or seconds), measured(case, DEFAULT_REDUCTIONS, seconds)
             aim = "" if case.aim is None else f"{case.aim} s"
             print(f"{case.name:<46}{old!s:>22}{new!s:>22}{aim:>8}{_differing(old, new)}", flush=True)
 

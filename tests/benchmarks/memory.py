@@ -12,7 +12,7 @@ import tracemalloc
 
 from failsim.driver.run import Run
 from failsim.scenario.model import Scenario
-from failsim.simulated.run import begun
+from failsim.simulated.run import start_run
 
 
 def peak(plan: Scenario, *, streamed: bool) -> tuple[int, int]:
@@ -21,7 +21,7 @@ def peak(plan: Scenario, *, streamed: bool) -> tuple[int, int]:
     gc.freeze()  # what was there before is looked through no more: a suite holds a lot
     tracemalloc.start()
     try:
-        running = begun(plan)
+        running = start_run(plan)
         gc.collect()
         tracemalloc.reset_peak()
         before, _ = tracemalloc.get_traced_memory()

@@ -27,7 +27,7 @@ from unittest.mock import patch
 
 import failsim
 from failsim.driver.run import Run
-from failsim.explore.checker.strategy import Work
+from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.checker.tally import Tally
 from failsim.scenario.model import Scenario
 from tests.benchmarks.throughput import shares_of
@@ -156,7 +156,7 @@ def explored(scenario: Scenario, edits: int) -> Explored:
     tally = Tally()
     start = time.process_time()
     with patch.object(Run, "step", counted):
-        for leaf in Work(scenario).search():
+        for leaf in CheckJob(scenario).search():
             tally.add(leaf)
     seconds = time.process_time() - start
     found = [{label: "+".join(fates) for label, fates, _ in come_to.writes} for come_to in tally.found]

@@ -17,7 +17,7 @@ from failsim.cluster.plan import ClusterPlan, GroupPlan, ResourcePlan
 from failsim.commands.requests import Command, SetValue, Shell, Target
 from failsim.registry import KeyPath, KeyTree, Value
 from failsim.scenario.model import At, Do, Scenario, Step
-from failsim.simulated.run import begun, run
+from failsim.simulated.run import run, start_run
 from tests.benchmarks.busy_cluster import busy, restless
 from tests.benchmarks.memory import peak
 from tests.benchmarks.sweep import bare_simpy
@@ -139,7 +139,7 @@ def _started(arguments: list[str]) -> Callable[[], object]:
 
 
 def _steps(each: Scenario) -> int:
-    running = begun(each)
+    running = start_run(each)
     count = 0
     while running.step():
         count += 1

@@ -26,7 +26,7 @@ import simpy
 
 import failsim
 from failsim.cluster.profile import Window
-from failsim.explore.runs.executors import cores, processes
+from failsim.explore.runs.executors import cpu_count, process_pool
 from failsim.scenario.model import After, Scenario
 from failsim.simulated.run import run
 from tests.library import scenario
@@ -46,12 +46,12 @@ def main(seeds: int = 4_000, rounds: int = 7) -> None:
     load = ", ".join(f"{each:.1f}" for each in os.getloadavg()) if hasattr(os, "getloadavg") else "unknown"
     print(
         f"{seeds:,} runs of an offline edit with a window, about {events} events each, {rounds} rounds; "
-        f"{cores()} processors, load before it {load}\n"
+        f"{cpu_count()} processors, load before it {load}\n"
     )
-    with processes(cores()) as pool:
+    with process_pool(cpu_count()) as pool:
         ways: dict[str, Callable[[], object]] = {
             "one": lambda: failsim.sweep(plan, seeds=seeds, jobs=1),
-            "all": lambda: failsim.sweep(plan, seeds=seeds, executor=pool, jobs=cores()),
+            "all": lambda: failsim.sweep(plan, seeds=seeds, executor=pool, jobs=cpu_count()),
             "bare": lambda: bare_simpy(seeds * events),
         }
         ways["all"]()  # its processes have imported what they need
@@ -63,10 +63,10 @@ def main(seeds: int = 4_000, rounds: int = 7) -> None:
     print(f"{'':<52}{'best':>12}{'median':>12}")
     show("one process: runs a second", [seeds / each.wall for each in one])
     show("- a second of processor", [seeds / each.cpu for each in one])
-    show(f"{cores()} processes: runs a second", [seeds / each.wall for each in many])
+    show(f"{cpu_count()} processes: runs a second", [seeds / each.wall for each in many])
     show("- a second of processor", [seeds / each.cpu for each in many])
     pairs = list(zip(one, many, strict=True))
-    show("scaling, by seconds that pass, %", [100 * alone.wall / cores() / all_.wall for alone, all_ in pairs])
+    show("scaling, by seconds that pass, %", [100 * alone.wall / cpu_count() / all_.wall for alone, all_ in pairs])
     show("scaling, by seconds of processor, %", [100 * alone.cpu / all_.cpu for alone, all_ in pairs])
     show("bare SimPy: events a second of processor", [seeds * events / each.cpu for each in bare])
     times = [judged.cpu / alone.cpu for judged, alone in zip(one, bare, strict=True)]

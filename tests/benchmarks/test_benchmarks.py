@@ -6,7 +6,7 @@ import pytest
 
 from failsim.driver.core import world
 from failsim.history.jsonl import to_lines
-from failsim.simulated.run import begun, run
+from failsim.simulated.run import run, start_run
 from tests.benchmarks import simulation
 from tests.benchmarks.busy_cluster import busy, restless
 from tests.benchmarks.memory import peak
@@ -41,7 +41,7 @@ def test_a_streamed_run_holds_no_more_the_longer_it_is(monkeypatch: pytest.Monke
 
 def test_a_streamed_history_is_the_history() -> None:
     plan = busy(2, 2, 600)
-    assert to_lines(begun(plan, seed=1).stream()) == to_lines(run(plan, seed=1)[0])
+    assert to_lines(start_run(plan, seed=1).stream()) == to_lines(run(plan, seed=1)[0])
 
 
 @pytest.mark.ci

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import pytest
 
-from failsim.explore.runs.outcome import Work
+from failsim.explore.runs.outcome import SweepJob
 from tests.benchmarks.sweep import cost, main, offline_edit
 
 
 def test_what_is_swept_has_more_than_one_schedule_and_one_fate() -> None:
-    found = {Work(offline_edit()).outcome(seed) for seed in range(10)}
+    found = {SweepJob(offline_edit()).outcome(seed) for seed in range(10)}
     assert [str(fate) for each in found for _, fates, _ in each.writes for fate in fates] == ["lost"]
-    assert any(Work(offline_edit()).told(seed).taken for seed in range(10))
+    assert any(SweepJob(offline_edit()).told(seed).taken for seed in range(10))
 
 
 def test_a_round_costs_this_process_and_those_that_it_has_started(capsys: pytest.CaptureFixture[str]) -> None:

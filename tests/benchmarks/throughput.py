@@ -26,7 +26,7 @@ from unittest.mock import patch
 import simpy
 
 from failsim.scenario.model import Scenario
-from failsim.simulated.run import begun
+from failsim.simulated.run import start_run
 
 Chain = list[int]
 """The instants at which one process wakes, in order."""
@@ -66,7 +66,7 @@ def throughput(plan: Scenario, *, naive: bool, rounds: int = 3) -> Throughput:
         waits=waits,
         processes=len(chains),
         history=history,
-        seconds=cheapest(lambda: begun(plan, naive=naive).finish(), rounds),
+        seconds=cheapest(lambda: start_run(plan, naive=naive).finish(), rounds),
         many=cheapest(lambda: bare(chains), rounds),
         one=cheapest(lambda: bare([list(range(1, waits + 1))]), rounds),
     )
@@ -128,7 +128,7 @@ PARTS = {
 
 def shares(plan: Scenario, *, naive: bool) -> dict[str, float]:
     """Which part of the time of a run is whose, the largest first."""
-    return shares_of(begun(plan, naive=naive).finish, PARTS)
+    return shares_of(start_run(plan, naive=naive).finish, PARTS)
 
 
 def shares_of(what: Callable[[], object], parts: dict[str, str]) -> dict[str, float]:
@@ -163,7 +163,7 @@ def _waits(plan: Scenario, *, naive: bool) -> tuple[list[Chain], int]:
         schedule(self, event, priority, delay)
 
     with patch.object(simpy.Environment, "schedule", noted):
-        history = begun(plan, naive=naive).finish()
+        history = start_run(plan, naive=naive).finish()
     end = history[-1].at
     return _dealt([(began, due) for began, due in waits if due <= end]), len(history)
 

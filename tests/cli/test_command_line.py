@@ -19,7 +19,7 @@ import failsim
 from failsim.cli import COMMANDS, main
 from failsim.history.jsonl import from_lines
 from failsim.judge.verdict import Verdict
-from failsim.report.scenario_result import show
+from failsim.report.scenario_result import show_scenario
 from tests import sizes
 from tests.library import NAMES, ROOT, scenario
 
@@ -371,7 +371,7 @@ def test_no_line_of_a_story_ends_with_blanks() -> None:
 @pytest.mark.parametrize("name", ["offline-edit", "shared-key", "cluster-aware"])
 def test_no_line_is_wider_than_the_terminal_but_commands_to_copy(width: int, name: str) -> None:
     out = io.StringIO()
-    show(failsim.run(scenario(name)), Console(file=out, width=width, highlight=False))
+    show_scenario(failsim.run(scenario(name)), Console(file=out, width=width, highlight=False))
     *lines, last = out.getvalue().splitlines()
     assert last.startswith("PASS: "), "the summary is never wrapped, so that it stays the last line"
     for line in lines:
@@ -381,7 +381,7 @@ def test_no_line_is_wider_than_the_terminal_but_commands_to_copy(width: int, nam
 def test_a_command_in_a_lane_is_cut_behind_a_backslash_or_a_hyphen() -> None:
     """A prompt that stands alone, or half a name, is no command that somebody recognises."""
     out = io.StringIO()
-    show(failsim.run(scenario("wrong-node")), Console(file=out, width=64, highlight=False))
+    show_scenario(failsim.run(scenario("wrong-node")), Console(file=out, width=64, highlight=False))
     lane = [line[8:].split("\u2502")[0].rstrip() for line in out.getvalue().splitlines()]
     assert ">" not in [line.strip() for line in lane]
     assert any(line.endswith("SOFTWARE\\") for line in lane), lane
@@ -395,7 +395,7 @@ def test_it_runs_from_any_folder(tmp_path: Path) -> None:
 @pytest.mark.parametrize("name", NAMES)
 def test_every_story_can_be_shown(name: str) -> None:
     out = io.StringIO()
-    show(failsim.run(scenario(name)), Console(file=out, width=100))
+    show_scenario(failsim.run(scenario(name)), Console(file=out, width=100))
     assert out.getvalue().splitlines()[-1].startswith("PASS: ")
 
 
@@ -403,7 +403,7 @@ def test_a_run_whose_time_stands_still_ends(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     """A process that dies of its registry, restarted for ever by timers that are all 0."""
-    monkeypatch.setattr("failsim.simulated.clock.AT_ONCE", 500)
+    monkeypatch.setattr("failsim.simulated.clock.MAX_EVENTS_PER_INSTANT", 500)
     scenario = tmp_path / "still.yaml"
     scenario.write_text(
         "scenario: for ever\ncluster:\n  nodes: [NODE1]\n"

@@ -19,8 +19,8 @@ from failsim.api import write_imported
 from failsim.cli import main
 from failsim.inventory import archive as collected_folder
 from failsim.inventory.reader import read_cluster
-from failsim.inventory.to_scenario import Imported
-from failsim.syntax.procedure_file import read_saved
+from failsim.inventory.to_scenario import ImportedScenario
+from failsim.syntax.procedure_file import read_procedure_file
 from failsim.syntax.yaml_document import SIZE_LIMIT
 
 KEY = r"HKLM\SOFTWARE\Contoso\Spooler"
@@ -141,16 +141,16 @@ def test_fix_uses_the_code_page_of_the_cluster(call):
 
 
 def test_mixed_line_endings_stay_with_their_lines():
-    assert read_saved(b"a\r\nb\nc\r\nd", "a.ps1").encode("b\nnew\na\nc\nd") == b"b\nnew\r\na\r\nc\r\nd"
+    assert read_procedure_file(b"a\r\nb\nc\r\nd", "a.ps1").encode("b\nnew\na\nc\nd") == b"b\nnew\r\na\r\nc\r\nd"
 
 
 def test_an_ascii_script_that_gains_other_characters_gets_a_mark():
-    assert read_saved(b"a\n", "a.ps1").encode("ö\n") == "ö\n".encode("utf-8-sig")
+    assert read_procedure_file(b"a\n", "a.ps1").encode("ö\n") == "ö\n".encode("utf-8-sig")
 
 
 def test_a_batch_file_is_saved_in_the_code_page_of_each_line():
     data = "rem ö\r\nchcp 1251\r\n".encode("cp850") + "rem ж\r\nchcp 65001\r\n".encode("cp1251") + "rem €".encode()
-    saved = read_saved(data, "a.cmd")
+    saved = read_procedure_file(data, "a.cmd")
     assert (saved.text, saved.encode(saved.text)) == ("rem ö\nchcp 1251\nrem ж\nchcp 65001\nrem €", data)
     with pytest.raises(UnicodeEncodeError):
         saved.encode("rem ж")
@@ -268,7 +268,7 @@ def test_a_node_name_that_is_no_file_name_is_refused(call, node):
 
 def test_an_import_writes_nothing_outside_its_folder():
     with pytest.raises(failsim.ClusterError, match="outside"):
-        write_imported(Imported({}, {"new/../../mine.reg": b""}, ()), Path("below/new.yaml"))
+        write_imported(ImportedScenario({}, {"new/../../mine.reg": b""}, ()), Path("below/new.yaml"))
     assert not Path("below").exists()
 
 

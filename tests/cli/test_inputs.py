@@ -8,8 +8,8 @@ from click.testing import CliRunner
 
 import failsim
 from failsim.cli import main
-from failsim.shells.detect import Form, detect
-from failsim.shells.environment import Surroundings, names_of
+from failsim.shells.detect import ProcedureForm, detect
+from failsim.shells.environment import ScriptEnvironment, names_of
 
 CLUSTER = r"""
 scenario: A print cluster
@@ -147,24 +147,29 @@ def test_the_library_takes_the_same():
 
 
 FORMS = {
-    "a prompt in comment help": ("a.ps1", "<#\n.EXAMPLE\nPS> .\\a.ps1\n#>\n$x = 1", Form.POWERSHELL, True),
-    "a prompt in a here-string": ("a.ps1", "$usage = @'\nIt's\nPS C:\\> .\\a.ps1\n'@", Form.POWERSHELL, True),
-    "a prompt in a long string": ("a.ps1", 'Write-Host "Usage:\nC:\\> a.ps1"', Form.POWERSHELL, True),
-    "a module": ("a.PSM1", FUNCTION, Form.POWERSHELL, True),
-    "a redirected program": ("a.cmd", r"C:\Windows\System32\reg.exe query HKLM >nul", Form.CMD, True),
-    "a prompt that is jumped over": ("a.cmd", "goto main\nC:\\> a.cmd 80\n:main\necho x", Form.CMD, True),
-    "a session that is named like a script": ("a.ps1", f"PS C:\\> {SET.format(1)}", Form.COMMANDS, False),
-    "plain commands": ("a.txt", ADD.format(1), Form.COMMANDS, False),
-    "a typed variable": ("a.txt", f"[int]$p = 1\n{SET.format('$p')}", Form.POWERSHELL, False),
-    "a typed list": ("a.txt", f"[ValidateCount(1,2)][int[]] $p = 1\n{SET.format('$p[0]')}", Form.POWERSHELL, False),
-    "a pasted variable of cmd": ("a.txt", f"set P=1\n{ADD.format('%P%')}", Form.CMD, False),
-    "sentences": ("a.txt", f"Hi team,\nplease change the port:\n\n    {ADD.format(1)}", Form.TICKET, False),
+    "a prompt in comment help": ("a.ps1", "<#\n.EXAMPLE\nPS> .\\a.ps1\n#>\n$x = 1", ProcedureForm.POWERSHELL, True),
+    "a prompt in a here-string": ("a.ps1", "$usage = @'\nIt's\nPS C:\\> .\\a.ps1\n'@", ProcedureForm.POWERSHELL, True),
+    "a prompt in a long string": ("a.ps1", 'Write-Host "Usage:\nC:\\> a.ps1"', ProcedureForm.POWERSHELL, True),
+    "a module": ("a.PSM1", FUNCTION, ProcedureForm.POWERSHELL, True),
+    "a redirected program": ("a.cmd", r"C:\Windows\System32\reg.exe query HKLM >nul", ProcedureForm.CMD, True),
+    "a prompt that is jumped over": ("a.cmd", "goto main\nC:\\> a.cmd 80\n:main\necho x", ProcedureForm.CMD, True),
+    "a session that is named like a script": ("a.ps1", f"PS C:\\> {SET.format(1)}", ProcedureForm.COMMANDS, False),
+    "plain commands": ("a.txt", ADD.format(1), ProcedureForm.COMMANDS, False),
+    "a typed variable": ("a.txt", f"[int]$p = 1\n{SET.format('$p')}", ProcedureForm.POWERSHELL, False),
+    "a typed list": (
+        "a.txt",
+        f"[ValidateCount(1,2)][int[]] $p = 1\n{SET.format('$p[0]')}",
+        ProcedureForm.POWERSHELL,
+        False,
+    ),
+    "a pasted variable of cmd": ("a.txt", f"set P=1\n{ADD.format('%P%')}", ProcedureForm.CMD, False),
+    "sentences": ("a.txt", f"Hi team,\nplease change the port:\n\n    {ADD.format(1)}", ProcedureForm.TICKET, False),
 }
 
 
 @pytest.mark.parametrize(("file", "text", "form", "is_file"), FORMS.values(), ids=FORMS)
 def test_the_form_of_a_procedure_is_detected(file, text, form, is_file):
-    found = detect(text, file, Surroundings(names_of(failsim.loads(CLUSTER).cluster), "NODE1"))
+    found = detect(text, file, ScriptEnvironment(names_of(failsim.loads(CLUSTER).cluster), "NODE1"))
     assert (found.form, found.is_file) == (form, is_file)
 
 

@@ -19,7 +19,7 @@ from typing import Any
 import pytest
 
 import failsim
-from failsim.explore.runs.executors import processes
+from failsim.explore.runs.executors import process_pool
 from tests.library import ROOT
 
 pytestmark = pytest.mark.skipif(not sys.platform.startswith("linux"), reason="asks /proc what runs")
@@ -147,5 +147,5 @@ def test_it_says_what_is_complete_and_what_to_do(name: str, to_all: bool, folder
 
 def test_no_process_of_a_pool_starts_later_when_it_could_be_interrupted() -> None:
     before = set(multiprocessing.active_children())
-    with processes(2):
+    with process_pool(2):
         assert len(set(multiprocessing.active_children()) - before) == 2

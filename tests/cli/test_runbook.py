@@ -13,7 +13,7 @@ from rich.console import Console
 
 import failsim
 from failsim.cli import main
-from failsim.report.runbook import Context, show_runbook
+from failsim.report.runbook import RunbookContext, show_runbook
 from tests.library import ROOT, RUNBOOKS, rehearsed, scenario
 
 CLUSTER = str(ROOT / "scenarios" / "offline-edit.yaml")
@@ -216,7 +216,7 @@ def test_a_later_line_may_replace_an_earlier_one() -> None:
 def test_it_fits_the_terminal(path: Path, width: int) -> None:
     out = io.StringIO()
     found = rehearsed(path)
-    context = Context(file="FILE", timeline=True)
+    context = RunbookContext(file="FILE", timeline=True)
     show_runbook(failsim.run(found), context, Console(file=out, width=width, highlight=False))
     for line in out.getvalue().splitlines()[:-1]:  # findings, commands and the last line are never wrapped
         assert len(line) <= width or re.match("      |FILE:|  Hint: ", line) or " " not in line.strip(), line

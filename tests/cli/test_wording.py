@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from failsim.judge.wording import joined, line_ranges
+from failsim.judge.wording import join_with_and, line_ranges
 from tests.cli.test_inputs import SET, START, STOP, folder, runbook  # noqa: F401 - the fixture
 from tests.cli.test_results import EDIT, PATH, call
 
@@ -55,6 +55,6 @@ def test_a_file_without_steps_points_to_runbook():
 
 
 def test_lists():
-    assert [joined(["A", "B", "C"][:n]) for n in (1, 2, 3)] == ["A", "A and B", "A, B and C"]
+    assert [join_with_and(["A", "B", "C"][:n]) for n in (1, 2, 3)] == ["A", "A and B", "A, B and C"]
     assert line_ranges([9, 7, 8, 12]) == "lines 7-9, 12"
     assert line_ranges(range(1, 24, 2)).endswith(", 19 and 2 more")

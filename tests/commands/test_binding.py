@@ -5,17 +5,17 @@ from __future__ import annotations
 import pytest
 
 import failsim
-from failsim.commands.arguments import Code, CommandError, Files, Names
+from failsim.commands.arguments import ClusterNames, CommandError, CommandErrorCode, FileReaders
 from failsim.commands.binding import Argument, bind
-from failsim.commands.cmdlet_specs import FOLLOWED, cmdlet
+from failsim.commands.cmdlet_specs import SUPPORTED_CMDLETS, cmdlet
 from failsim.commands.parse import parse_command
 from failsim.commands.requests import Request
-from failsim.shells.environment import Surroundings
+from failsim.shells.environment import ScriptEnvironment
 from failsim.shells.powershell.script import script
-from failsim.shells.protocol import Answer, End, Enter, Say
+from failsim.shells.protocol import Answer, End, Execute, Print
 
-NAMES = Names(("NODE1", "NODE2"), ("Web",), ("Site", "Disk"), {"SiteSvc": "Site"})
-NO_FILES = Files(lambda _: None, lambda _: None)
+NAMES = ClusterNames(("NODE1", "NODE2"), ("Web",), ("Site", "Disk"), {"SiteSvc": "Site"})
+NO_FILES = FileReaders(lambda _: None, lambda _: None)
 
 
 def plain(line: str) -> Request:
@@ -24,11 +24,11 @@ def plain(line: str) -> Request:
 
 def in_script(text: str) -> list[object]:
     """The requests of a script whose commands all succeed, and what it prints."""
-    machine, found = script(text, Surroundings(NAMES, "NODE1")), list[object]()
+    machine, found = script(text, ScriptEnvironment(NAMES, "NODE1")), list[object]()
     asked = machine.resume(None)
     while not isinstance(asked, End):
-        if isinstance(asked, Enter | Say):
-            found.append(asked.command.request if isinstance(asked, Enter) else asked.output)
+        if isinstance(asked, Execute | Print):
+            found.append(asked.command.request if isinstance(asked, Execute) else asked.output)
         asked = machine.resume(Answer())
     return found
 
@@ -60,18 +60,18 @@ def test_a_line_gives_the_same_request_on_both_routes(line: str, same_as: str) -
 @pytest.mark.parametrize(
     ("line", "code"),
     [
-        ("Stop-ClusterResource Site,Disk", Code.WRONG_TYPE),
-        ("Move-ClusterGroup Web -Node NODE1,NODE2", Code.WRONG_TYPE),
-        ("Suspend-ClusterNode NODE1 -Drain:false", Code.WRONG_TYPE),
-        ("Move-ClusterGroup -N Web", Code.AMBIGUOUS_PARAMETER),
-        ("Stop-ClusterGroup Web -Err Stop", Code.AMBIGUOUS_PARAMETER),
-        ("Stop-ClusterGroup Web -Verbose -vb", Code.DUPLICATE_PARAMETER),
-        ("Stop-ClusterGroup -Name -IgnoreLocked", Code.MISSING_VALUE),
-        ("Stop-ClusterGroup Web -IgnoreLocked $false", Code.EXTRA_ARGUMENT),
-        ("Move-ClusterGroup Web -Confirm:$false", Code.UNKNOWN_PARAMETER),
+        ("Stop-ClusterResource Site,Disk", CommandErrorCode.WRONG_TYPE),
+        ("Move-ClusterGroup Web -Node NODE1,NODE2", CommandErrorCode.WRONG_TYPE),
+        ("Suspend-ClusterNode NODE1 -Drain:false", CommandErrorCode.WRONG_TYPE),
+        ("Move-ClusterGroup -N Web", CommandErrorCode.AMBIGUOUS_PARAMETER),
+        ("Stop-ClusterGroup Web -Err Stop", CommandErrorCode.AMBIGUOUS_PARAMETER),
+        ("Stop-ClusterGroup Web -Verbose -vb", CommandErrorCode.DUPLICATE_PARAMETER),
+        ("Stop-ClusterGroup -Name -IgnoreLocked", CommandErrorCode.MISSING_VALUE),
+        ("Stop-ClusterGroup Web -IgnoreLocked $false", CommandErrorCode.EXTRA_ARGUMENT),
+        ("Move-ClusterGroup Web -Confirm:$false", CommandErrorCode.UNKNOWN_PARAMETER),
     ],
 )
-def test_a_binding_error_is_the_same_on_both_routes(line: str, code: Code) -> None:
+def test_a_binding_error_is_the_same_on_both_routes(line: str, code: CommandErrorCode) -> None:
     with pytest.raises(CommandError) as caught:
         plain(line)
     assert caught.value.code is code
@@ -92,22 +92,22 @@ def test_a_large_number_without_a_type_is_a_qword() -> None:
 def test_a_parameter_that_is_not_listed_is_not_modelled() -> None:
     arguments = [Argument("Depth"), Argument("", 2), Argument("", "x")]
     assert bind(cmdlet("Get-Thing", "Path", "", "Path"), arguments).unmodelled == ["Depth"]
-    assert bind(FOLLOWED["Start-ClusterGroup"], [Argument("Choose")]).unmodelled == ["ChooseBestNode"]
+    assert bind(SUPPORTED_CMDLETS["Start-ClusterGroup"], [Argument("Choose")]).unmodelled == ["ChooseBestNode"]
 
 
 @pytest.mark.parametrize(
     ("line", "code"),
     [
-        ("Start-ClusterGroup Web -ChooseBestNode", Code.NOT_MODELLED),
-        ("sc delete SiteSvc", Code.NOT_MODELLED),
-        ("reg query HKCU\\Software", Code.OTHER_HIVE),
-        ('cluster group "Cluster Group"', Code.CORE_OBJECT),
-        ("cluster group Wbe", Code.UNKNOWN_NAME),
-        ("net stop w32time", Code.UNCLUSTERED_SERVICE),
-        ("net stop rpcss /y", Code.UNCERTAIN_SERVICE),
+        ("Start-ClusterGroup Web -ChooseBestNode", CommandErrorCode.NOT_MODELLED),
+        ("sc delete SiteSvc", CommandErrorCode.NOT_MODELLED),
+        ("reg query HKCU\\Software", CommandErrorCode.OTHER_HIVE),
+        ('cluster group "Cluster Group"', CommandErrorCode.CORE_OBJECT),
+        ("cluster group Wbe", CommandErrorCode.UNKNOWN_NAME),
+        ("net stop w32time", CommandErrorCode.UNCLUSTERED_SERVICE),
+        ("net stop rpcss /y", CommandErrorCode.UNCERTAIN_SERVICE),
     ],
 )
-def test_an_error_has_a_code(line: str, code: Code) -> None:
+def test_an_error_has_a_code(line: str, code: CommandErrorCode) -> None:
     with pytest.raises(CommandError) as caught:
         plain(line)
     assert caught.value.code is code

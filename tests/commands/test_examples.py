@@ -9,10 +9,10 @@ import pytest
 
 import failsim
 from failsim.commands import cluster_exe, cmdlets, reg_exe
-from failsim.commands.cmdlet_specs import FOLLOWED
 from failsim.commands.cmdlet_specs import PLAIN_ALIASES as ALIASES
+from failsim.commands.cmdlet_specs import SUPPORTED_CMDLETS
 from failsim.history import events
-from failsim.shells.lowering import shell_for
+from failsim.shells.lowering import shell_for_line
 from tests import sizes
 from tests.commands.examples import BASE, ROWS, Row
 
@@ -63,7 +63,7 @@ def test_a_line_does_the_same_in_a_script() -> None:
     rows = [row for row in ROWS if row.refused is None and not row.line.startswith(("@", "reg restore"))]
     for row in random.Random(1).sample(rows, min(sizes.TYPED_TWICE, len(rows))):
         quoted = row.line.replace("'", "''")
-        script = f"  - script: '{quoted}'\n    shell: {shell_for(row.line)}\n"
+        script = f"  - script: '{quoted}'\n    shell: {shell_for_line(row.line)}\n"
         plain = left(scenario(*row.before, row.line), row.profile)
         assert left(scenario(*row.before) + script, row.profile) == plain, row.line
 
@@ -94,7 +94,7 @@ def test_every_documented_word_is_in_the_table() -> None:
     missing += [
         f"reg {verb}" for verb in reg_exe.UNMODELLED if not any(line.startswith(f"reg {verb} ") for line in lines)
     ]
-    for cmdlet in (*FOLLOWED, *cmdlets.UNMODELLED_CMDLETS):
+    for cmdlet in (*SUPPORTED_CMDLETS, *cmdlets.UNMODELLED_CMDLETS):
         if not any(re.search(rf"(^|\| ){cmdlet.lower()}( |$)", line) for line in lines):
             missing.append(cmdlet)
     for cmdlet, parameters in cmdlets.UNMODELLED.items():

@@ -14,7 +14,7 @@ from functools import cache
 import pytest
 
 import failsim
-from failsim.cli.exit_codes import status
+from failsim.cli.exit_codes import exit_code_for_runs
 from failsim.procedure.load import is_script, taken_for_talk
 from tests.procedure.procedures import PROCEDURES
 
@@ -63,7 +63,7 @@ def dropped(seed: int) -> str:
     except failsim.ScenarioError:
         return ""
     listed = at > plan and any("Planted" in said for said in taken_for_talk(scenario).values())
-    return "" if listed or status([failsim.run(scenario)]) else text
+    return "" if listed or exit_code_for_runs([failsim.run(scenario)]) else text
 
 
 @pytest.mark.parametrize("seed", range(3 * len(WRAPPINGS)))

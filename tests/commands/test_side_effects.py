@@ -7,7 +7,7 @@ import pytest
 from failsim.commands import harmless_cmdlets
 from failsim.commands.side_effects import is_harmless, may_change
 from failsim.shells.powershell.library.table import CMDLETS
-from failsim.shells.protocol import Note, PassOver
+from failsim.shells.protocol import Note, Skipped
 from tests.shells.alone import Alone
 
 HARMLESS = """
@@ -138,4 +138,4 @@ def test_the_table_says_which_modelled_cmdlets_change_something():
     ],
 )
 def test_powershell_uses_the_table(text, unresolved):
-    assert len([ask for ask in Alone(text).asked if isinstance(ask, PassOver | Note)]) == unresolved
+    assert len([ask for ask in Alone(text).asked if isinstance(ask, Skipped | Note)]) == unresolved

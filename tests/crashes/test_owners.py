@@ -15,20 +15,20 @@ from failsim.checkpoint.engine import OWN_SOURCE, SOURCE, STORE_DAMAGED
 from failsim.checkpoint.store import Contested, Found
 from failsim.cluster.membership import RESERVATION_LOST
 from failsim.cluster.plan import ClusterPlan, GroupPlan, ResourcePlan
-from failsim.driver.core.quorum_disk import Report
+from failsim.driver.core.quorum_disk import DiskReport
 from failsim.driver.run import Run
 from failsim.history import events
 from failsim.history.events import AnyEvent
 from failsim.live import files as live_files
+from failsim.live.backend import LiveBackend
 from failsim.live.cluster_service import ClusterService
 from failsim.live.disk import LiveDisk
 from failsim.live.files import RealFiles
-from failsim.live.ground import LiveGround
 from failsim.live.run import run
 from failsim.registry import KeyPath, Win32
 from failsim.scenario.model import Scenario
-from failsim.simulated.disk import Damaged, QuorumDisk
-from failsim.simulated.run import begun
+from failsim.simulated.disk import DamagedFile, QuorumDisk
+from failsim.simulated.run import start_run
 from tests.crashes.scripts import tree, undo
 
 STORY = r"""
@@ -48,7 +48,7 @@ def story(*steps: str) -> Scenario:
 
 def played(scenario: Scenario, acts: Callable[[Run, QuorumDisk], None]) -> tuple[QuorumDisk, tuple[AnyEvent, ...]]:
     """The disk and the history at the end of a run, in which `acts` does something to it after every step."""
-    running = begun(scenario)
+    running = start_run(scenario)
     disk = running.world.disk
     assert isinstance(disk, QuorumDisk)
     while running.step():
@@ -97,8 +97,12 @@ def damaging(start: str) -> Callable[[Run, QuorumDisk], None]:
             return
         for files in disk.files.values():
             for name, contents in list(files.items()):
-                if name.startswith(start) and not isinstance(contents, Damaged) and not name.endswith(store.DAMAGED):
-                    files[name] = Damaged(contents)
+                if (
+                    name.startswith(start)
+                    and not isinstance(contents, DamagedFile)
+                    and not name.endswith(store.DAMAGED)
+                ):
+                    files[name] = DamagedFile(contents)
 
     return acts
 
@@ -161,7 +165,7 @@ def test_an_owner_that_was_overtaken_is_refused_and_told_by_whom(tmp_path: Path)
     assert disk.save(CHECKPOINT, tree(1), "NODE1") is None
     claimed(tmp_path, "RIVAL")
     assert disk.save(CHECKPOINT, tree(2), "NODE2") is Win32.QUORUM_OWNER_ALIVE
-    assert disk.reports == [Report("NODE1", Contested("RIVAL", 2))]
+    assert disk.reports == [DiskReport("NODE1", Contested("RIVAL", 2))]
     assert disk.save(CHECKPOINT, tree(2), "NODE2") is Win32.NOT_READY
     assert disk.quarantine(CHECKPOINT, undo(1), "NODE2") is Win32.NOT_READY
     image = disk.load(CHECKPOINT, "NODE2")
@@ -196,18 +200,18 @@ def test_an_undo_file_of_an_owner_that_was_overtaken_is_not_answered(tmp_path: P
 def test_a_disk_that_another_process_has_reserved_is_not_taken_over(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(live_files, "RELEASE", 0.0)
+    monkeypatch.setattr(live_files, "LOCK_TIMEOUT", 0.0)
     disk = live_disk(tmp_path)
     other = live_files.Reservation(tmp_path)
     assert other.reserve("RIVAL") is None
     assert disk.take_over("NODE1") is Win32.QUORUM_OWNER_ALIVE
-    assert disk.reports == [Report("NODE1", Contested("RIVAL", 0))]
+    assert disk.reports == [DiskReport("NODE1", Contested("RIVAL", 0))]
 
 
 def test_the_loser_s_cluster_service_stops(tmp_path: Path) -> None:
     """On real processes: 5034 for the save, 1038 with the rival's name, and the group goes to the other node."""
 
-    def rival(_: LiveGround) -> None:
+    def rival(_: LiveBackend) -> None:
         claimed(tmp_path / "cluster" / "quorum", "RIVAL")
 
     steps = EDIT % ("10s", "NODE1"), "{at: 60s, do: cluster group}"

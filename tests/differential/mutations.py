@@ -18,11 +18,11 @@ from failsim.shells.batch import builtins as batch_commands
 from failsim.shells.batch import loops
 from failsim.shells.powershell.library import methods
 from failsim.shells.powershell.library.table import TAKE
-from failsim.shells.powershell.runtime.compiler import Part
-from failsim.shells.powershell.runtime.values import Block
+from failsim.shells.powershell.runtime.compiler import Emitter
+from failsim.shells.powershell.runtime.values import ScriptBlock
 from failsim.shells.powershell.vm import functions
 from failsim.shells.powershell.vm.control_ops import STEPS
-from failsim.shells.powershell.vm.interpreter import Running
+from failsim.shells.powershell.vm.interpreter import PowerShellVM
 from tests.differential.forms import WEIGHTS, forms
 from tests.differential.generator import IN_ROUNDS, MAIN, Pair, generate
 from tests.differential.traces import simulate
@@ -42,8 +42,8 @@ def _replaced(
 
 def _rewritten(name: str, rewrite: Callable[..., tuple[Any, ...]]) -> Any:
     """A patch that compiles a statement from other parts than those that were written."""
-    real = getattr(Part, name)
-    return patch.object(Part, name, lambda part, at, *parts: real(part, at, *rewrite(*parts)))
+    real = getattr(Emitter, name)
+    return patch.object(Emitter, name, lambda part, at, *parts: real(part, at, *rewrite(*parts)))
 
 
 def _drop_method(_: Any, frame: Any, arguments: int, *__: Any) -> None:
@@ -55,41 +55,46 @@ def _is_function(stage: Any) -> bool:
 
 
 MUTATIONS: dict[str, Any] = {
-    "pipeline: not compiled": _replaced(Part, "_pipeline", lambda _, __, elements: len(elements) > 1),
-    "pipeline: passes no objects on": _replaced(Running, "_feed", by=lambda shell, _: shell.frames.pop()),
-    "if: not compiled": _replaced(Part, "_if"),
-    "foreach: not compiled": _replaced(Part, "_foreach"),
+    "pipeline: not compiled": _replaced(Emitter, "_pipeline", lambda _, __, elements: len(elements) > 1),
+    "pipeline: passes no objects on": _replaced(PowerShellVM, "_feed", by=lambda shell, _: shell.frames.pop()),
+    "if: not compiled": _replaced(Emitter, "_if"),
+    "foreach: not compiled": _replaced(Emitter, "_foreach"),
     "foreach: empty body": _rewritten("_foreach", lambda label, name, over, _: (label, name, over, [])),
-    "for: not compiled": _replaced(Part, "_for"),
-    "while: not compiled": _replaced(Part, "_while"),
-    "do: not compiled": _replaced(Part, "_do"),
-    "switch: not compiled": _replaced(Part, "_switch"),
+    "for: not compiled": _replaced(Emitter, "_for"),
+    "while: not compiled": _replaced(Emitter, "_while"),
+    "do: not compiled": _replaced(Emitter, "_do"),
+    "switch: not compiled": _replaced(Emitter, "_switch"),
     "switch: no clauses": _rewritten("_switch", lambda label, flags, over, _: (label, flags, over, [])),
-    "try: not compiled": _replaced(Part, "_try"),
+    "try: not compiled": _replaced(Emitter, "_try"),
     "catch: empty handlers": _rewritten(
         "_try", lambda body, catches, final: (body, [(kinds, []) for kinds, _ in catches], final)
     ),
     "finally: not compiled": _rewritten("_try", lambda body, catches, _: (body, catches, None)),
     "trap: handler not run": patch.dict(STEPS, {"trap": lambda _, frame, *__: frame.values.pop()}),
-    "named-blocks: not compiled": _replaced(Part, "section"),
+    "named-blocks: not compiled": _replaced(Emitter, "section"),
     "named-blocks: not run": patch.dict(STEPS, {"section": _nothing}),
     "subexpression: is null": _replaced(
-        Part, "value", lambda _, node: node[0] in ("sub", "many"), lambda part, node: part.step(node[1], "push", None)
+        Emitter,
+        "value",
+        lambda _, node: node[0] in ("sub", "many"),
+        lambda part, node: part.step(node[1], "push", None),
     ),
-    "function: not run": _replaced(functions, "take", lambda _, stage, __: _is_function(stage)),
-    "script-block: not run": _replaced(functions, "take", lambda _, stage, __: isinstance(stage.call.name, Block)),
-    "called-file: not run": _replaced(functions, "take", lambda _, stage, __: stage.where.whole.source.file),
+    "function: not run": _replaced(functions, "process_input", lambda _, stage, __: _is_function(stage)),
+    "script-block: not run": _replaced(
+        functions, "process_input", lambda _, stage, __: isinstance(stage.call.name, ScriptBlock)
+    ),
+    "called-file: not run": _replaced(functions, "process_input", lambda _, stage, __: stage.where.whole.source.file),
     "method: step does nothing": patch.dict(STEPS, {"method": _drop_method}),
-    "method: returns null": _replaced(methods, "method", by=lambda _, frame, *__: frame.values.append(None)),
+    "method: returns null": _replaced(methods, "call_method", by=lambda _, frame, *__: frame.values.append(None)),
     "foreach-object: does nothing": patch.dict(TAKE, {"ForEach-Object": _nothing}),
     "invoke-command: does nothing": patch.dict(TAKE, {"Invoke-Command": _nothing}),
     "invoke-expression: does nothing": patch.dict(TAKE, {"Invoke-Expression": _nothing}),
     "set-itemproperty: does nothing": patch.dict(TAKE, {"Set-ItemProperty": _nothing}),
     "stop-clusterresource: does nothing": patch.dict(TAKE, {"Stop-ClusterResource": _nothing}),
-    "batch-if: does nothing": _replaced(batch_commands, "decide"),
-    "batch-for: does nothing": _replaced(loops, "begin"),
-    "batch-call: does nothing": patch.dict(batch_commands.INNER, {"call": _nothing}),
-    "batch-goto: does nothing": patch.dict(batch_commands.INNER, {"goto": _nothing}),
+    "batch-if: does nothing": _replaced(batch_commands, "run_if"),
+    "batch-for: does nothing": _replaced(loops, "start_loop"),
+    "batch-call: does nothing": patch.dict(batch_commands.BUILTINS, {"call": _nothing}),
+    "batch-goto: does nothing": patch.dict(batch_commands.BUILTINS, {"goto": _nothing}),
 }
 
 

@@ -9,7 +9,7 @@ from tempfile import TemporaryDirectory
 from typing import NamedTuple
 
 import failsim
-from failsim.cli.exit_codes import status
+from failsim.cli.exit_codes import exit_code_for_runs
 from failsim.history import events
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
@@ -67,7 +67,7 @@ def simulate(script: Script) -> Simulated:
             verdict = failsim.run(failsim.runbook(save(script, Path(folder)), cluster()))
         except failsim.ScenarioError as error:
             return Simulated(2, (), (error.problem,))
-    return Simulated(status([verdict]), trace_of(verdict), tuple(each.why for each in verdict.passed_over))
+    return Simulated(exit_code_for_runs([verdict]), trace_of(verdict), tuple(each.why for each in verdict.passed_over))
 
 
 def trace_of(verdict: Verdict) -> Trace:

@@ -25,12 +25,12 @@ from typing import Any
 from unittest.mock import patch
 
 import failsim
-from failsim.driver.core.choices import Seeded
+from failsim.driver.core.choices import SeededSource
 from failsim.driver.run import RunError
 from failsim.explore.check import Check, check
-from failsim.explore.checker.symbolic_choices import OpenChoices
-from failsim.explore.runs.outcome import outcome
-from failsim.explore.runs.rerun import tell
+from failsim.explore.checker.symbolic_choices import SymbolicChoices
+from failsim.explore.runs.outcome import outcome_of
+from failsim.explore.runs.rerun import run_scenario
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import At, Scenario
 
@@ -150,7 +150,7 @@ class Times:
     """Faults that strike where we say, and else what a seed draws."""
 
     def __init__(self, seed: int, at: int) -> None:
-        self.others, self.at = Seeded(seed), at
+        self.others, self.at = SeededSource(seed), at
 
     def __call__(self, name: str, low: int, high: int) -> int:
         if name.startswith("may/"):
@@ -161,11 +161,11 @@ class Times:
 def contradiction(found: Scenario, checked: Check, runs: int, seed: int) -> str | None:
     """What one of so many runs shows that no schedule of the check does."""
     draw = random.Random(seed)
-    history = tell(found, seed=seed).history
+    history = run_scenario(found, seed=seed).history
     for number in range(runs):
         end, near = history[-1].at, draw.choice(history).at + draw.choice((-1, 0, 1))
         at = draw.randint(0, end) if number % 3 == 0 else max(0, near)
-        told = tell(found, source=Times(draw.randrange(1000), at), pinned={})
+        told = run_scenario(found, source=Times(draw.randrange(1000), at), pinned={})
         new = _unknown(checked, Verdict(told.history, monitor=told.monitor))
         if new is not None:
             return f"{new}, with {told.taken}"
@@ -175,7 +175,7 @@ def contradiction(found: Scenario, checked: Check, runs: int, seed: int) -> str 
 
 
 def _unknown(checked: Check, verdict: Verdict) -> str | None:
-    come_to = outcome(verdict)
+    come_to = outcome_of(verdict)
     for label, fates, causes in come_to.writes:
         known = checked.writes.get(label)
         if known is None or "+".join(fates) not in known.fates:
@@ -241,11 +241,11 @@ def old_window() -> Iterator[None]:
         latest = max(getattr(time, "high", time) for time in times) + 60_000_000
         return check(found, at_most=at_most)
 
-    def cut(self: OpenChoices, subject: str, low: int, high: int, drawn: int | None = None) -> int:
+    def cut(self: SymbolicChoices, subject: str, low: int, high: int, drawn: int | None = None) -> int:
         return between(self, subject, low, min(high, latest) if subject.startswith("may/") else high, drawn)
 
-    between = OpenChoices.between
-    with patch.object(OpenChoices, "between", cut), patch.dict(globals(), explored=explored):
+    between = SymbolicChoices.between
+    with patch.object(SymbolicChoices, "between", cut), patch.dict(globals(), explored=explored):
         yield
 
 

@@ -19,13 +19,13 @@ from unittest.mock import patch
 
 import failsim
 from failsim.cluster.effects import Operation
-from failsim.driver.core.flights import Flight
+from failsim.driver.core.pending_effects import PendingEffect
 from failsim.driver.core.world import World
 from failsim.explore.check import check
 from failsim.explore.checker import symbolic_choices
 from failsim.explore.checker.fingerprint import Fingerprints
 from failsim.explore.checker.partial_order import to_be_first
-from failsim.explore.checker.path import Path
+from failsim.explore.checker.path import SymbolicPath
 from failsim.scenario.model import Scenario
 from tests.explore.attack import made
 from tests.library import NAMES, scenario
@@ -46,7 +46,7 @@ class Orders:
         self.scenario, self.draw, self.share, self.tried = of, random.Random(seed), share, 0
         self.prints = Fingerprints()
 
-    def __call__(self, world: World, ready: Sequence[Flight]) -> list[int]:
+    def __call__(self, world: World, ready: Sequence[PendingEffect]) -> list[int]:
         found = to_be_first(world, ready)
         if len(found) < len(ready) and self.draw.random() < self.share:
             self.tried += 1
@@ -77,7 +77,7 @@ class Orders:
 
     def state(self, world: World, choose: Choose) -> object:
         """What the world comes to when all that is due at this instant has gone on."""
-        path: Path = world.choices.path  # type: ignore[attr-defined]
+        path: SymbolicPath = world.choices.path  # type: ignore[attr-defined]
         with _kept(path):
             copy = world.copy()
             clock = copy.clock
@@ -93,9 +93,9 @@ class Orders:
 
 
 @contextmanager
-def _kept(path: Path) -> Iterator[None]:
+def _kept(path: SymbolicPath) -> Iterator[None]:
     """The path is afterwards as it was."""
-    kept = {name: getattr(path, name) for name in Path.__slots__}
+    kept = {name: getattr(path, name) for name in SymbolicPath.__slots__}
     path.follow(path.region.copy(), path.now, ())
     try:
         yield

@@ -14,7 +14,7 @@ from unittest.mock import patch
 import failsim
 from failsim.explore.check import check
 from failsim.explore.checker import strategy
-from failsim.explore.checker.search import HISTORIES, USUAL
+from failsim.explore.checker.search import DEFAULT_REDUCTIONS, HISTORIES
 from failsim.scenario.model import Scenario
 from tests.benchmarks.growth import answers
 from tests.explore.attack import made
@@ -32,7 +32,7 @@ def differing(of: Scenario, at_most: int = MOST) -> str | None:
     if not old.complete:
         raise ValueError(old.left[0])
     with patch.object(strategy, "MANY", JOINED_AFTER):
-        new = check(of, at_most=at_most, reductions=USUAL)
+        new = check(of, at_most=at_most, reductions=DEFAULT_REDUCTIONS)
     if answers(old) == answers(new) and new.complete:
         return None
     return f"{answers(old)} by histories, and by states {answers(new)} {new.left}"

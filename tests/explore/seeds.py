@@ -27,8 +27,8 @@ from pathlib import Path
 from typing import NamedTuple
 
 import failsim
-from failsim.explore.runs.executors import cores, dask, processes
-from failsim.explore.runs.outcome import Work
+from failsim.explore.runs.executors import cpu_count, dask_executor, process_pool
+from failsim.explore.runs.outcome import SweepJob
 from failsim.explore.sweep import Share, Sweep
 from failsim.history.jsonl import digest
 from tests.library import NAMES, ROOT, scenario
@@ -94,10 +94,10 @@ def swept(seeds: int) -> tuple[list[Pick], list[tuple[str, int]]]:
     rest: list[tuple[str, int]] = []
     share, more = divmod(seeds, len(differing()))
     counts = dict.fromkeys(NAMES, 1) | {name: share + (at < more) for at, name in enumerate(differing())}
-    with processes(cores()) as pool:
+    with process_pool(cpu_count()) as pool:
         for name, count in counts.items():
             found = failsim.sweep(scenario(name), seeds=count, executor=pool if count > SOME else None)
-            tokens = {0: Work(scenario(name)).token(0)} | {each.first_seed: each.replay for each in shares(found)}
+            tokens = {0: SweepJob(scenario(name)).token(0)} | {each.first_seed: each.replay for each in shares(found)}
             firsts += [Pick(name, seed, token) for seed, token in tokens.items()]
             rest += [(name, seed) for seed in range(count) if seed not in tokens]
     return firsts, rest
@@ -106,7 +106,7 @@ def swept(seeds: int) -> tuple[list[Pick], list[tuple[str, int]]]:
 @cache
 def differing() -> list[str]:
     """The scenarios in which seeds differ: in some run something is chosen that is not the first option."""
-    return [name for name in NAMES if any(Work(scenario(name)).told(seed).taken for seed in range(SOME))]
+    return [name for name in NAMES if any(SweepJob(scenario(name)).told(seed).taken for seed in range(SOME))]
 
 
 def shares(found: Sweep) -> Iterator[Share]:
@@ -121,7 +121,7 @@ def shares(found: Sweep) -> Iterator[Share]:
 def chosen(rest: list[tuple[str, int]], many: int) -> Iterator[Pick]:
     """So many of these runs, the same ones each time."""
     for name, seed in random.Random(6).sample(rest, min(many, len(rest))):
-        yield Pick(name, seed, Work(scenario(name)).token(seed))
+        yield Pick(name, seed, SweepJob(scenario(name)).token(seed))
 
 
 def made(picks: Iterable[Pick]) -> Digests:
@@ -130,7 +130,7 @@ def made(picks: Iterable[Pick]) -> Digests:
 
 
 def _seeded(pick: Pick) -> str:
-    return digest(Work(scenario(pick.name)).told(pick.seed).history)
+    return digest(SweepJob(scenario(pick.name)).told(pick.seed).history)
 
 
 def _repeated(pick: Pick) -> str:
@@ -149,7 +149,7 @@ def differences(picks: list[Pick], expected: Digests, found: Digests) -> Iterato
 def ways() -> Iterator[Way]:
     """Everybody who makes runs."""
     yield Way(f"this process, {_named(sys.version_info[:3])}", made)
-    yield Way(f"a pool of {cores()} processes", by_pool)
+    yield Way(f"a pool of {cpu_count()} processes", by_pool)
     yield Way("a Dask cluster of 2 workers", by_dask)
     pythons = other_pythons()
     yield from (Way(_named(version), partial(by_python, python)) for python, version in pythons)
@@ -163,7 +163,7 @@ def _named(version: Iterable[int]) -> str:
 
 def by_pool(picks: list[Pick]) -> Digests:
     """Make them in spawned processes, each of which hashes strings in its own way."""
-    with processes(cores()) as pool:
+    with process_pool(cpu_count()) as pool:
         return _handed(pool, picks)
 
 
@@ -177,7 +177,7 @@ def by_dask(picks: list[Pick]) -> Digests | None:
         LocalCluster(
             n_workers=2, threads_per_worker=1, processes=True, dashboard_address=None, silence_logs=50
         ) as cluster,
-        dask(cluster.scheduler_address) as (executor, _),
+        dask_executor(cluster.scheduler_address) as (executor, _),
     ):
         return _handed(executor, picks)
 

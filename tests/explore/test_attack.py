@@ -7,8 +7,8 @@ import pytest
 import failsim
 from failsim.explore.check import check
 from failsim.explore.lossmap import loss_map
-from failsim.explore.runs.outcome import outcome
-from failsim.explore.runs.rerun import tell
+from failsim.explore.runs.outcome import outcome_of
+from failsim.explore.runs.rerun import run_scenario
 from failsim.judge.verdict import Verdict
 from tests.explore.attack import attack, attacked, made, old_window
 
@@ -45,10 +45,12 @@ def test_a_fault_is_tried_until_the_run_ends() -> None:
     found = failsim.loads(CHAINED.replace("CHOICES", ""))
     checked = check(found)
     assert set(checked.writes["edit"].fates) == {"kept", "lost"}
-    end = tell(found).history[-1].at
-    last = tell(found, pinned={}, source=lambda name, low, _: end - 1 if "/at/" in name else max(low, "may" in name))
+    end = run_scenario(found).history[-1].at
+    last = run_scenario(
+        found, pinned={}, source=lambda name, low, _: end - 1 if "/at/" in name else max(low, "may" in name)
+    )
     assert any(event.at == end - 1 for event in last.history)
-    ((_, fates, _),) = outcome(Verdict(last.history)).writes
+    ((_, fates, _),) = outcome_of(Verdict(last.history)).writes
     assert "+".join(fates) in checked.writes["edit"].fates
     window = loss_map(found, ["may/1/at/1"])
     assert window.windows == (("may/1/at/1", (0, end)),)

@@ -17,10 +17,10 @@ import failsim
 from failsim.cluster.profile import Window
 from failsim.commands.requests import DeleteKey
 from failsim.explore.blame import Cure, blame, blame_all
-from failsim.explore.repair.counterfactual import Case, Repeated
-from failsim.explore.runs.rerun import tell
+from failsim.explore.repair.counterfactual import LossCase, RepeatableRun
+from failsim.explore.runs.rerun import run_scenario
 from failsim.history.fates import Fate
-from failsim.judge.advice import GONE
+from failsim.judge.advice import LOSS_FATES
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import At, Scenario
 from tests import sizes
@@ -48,7 +48,9 @@ WITHOUT_AT_MOST = 0.01
 def fates(plan: Scenario, label: str, cure: Cure, seed: int | None = None) -> set[Fate]:
     """What becomes in the changed procedure, run as anybody would, of what was lost."""
     policy = None if cure.change.policy is None else str(cure.change.policy)
-    lost = {(write.key, write.value) for write in failsim.run(plan, seed=seed).writes[label] if write.fate in GONE}
+    lost = {
+        (write.key, write.value) for write in failsim.run(plan, seed=seed).writes[label] if write.fate in LOSS_FATES
+    }
     found = failsim.run(cure.scenario, policy=policy).writes[label]
     return {write.fate for write in found if (write.key, write.value) in lost}
 
@@ -128,9 +130,9 @@ def test_what_was_not_followed_to_the_end_is_not_called_verified() -> None:
     plan = failsim.loads(WINDOW)
     cure = failsim.blame(plan)["edit"]
     assert cure is not None
-    told = tell(plan)
-    run = Repeated(plan, Verdict(told.history), told.taken, None, None)
-    part = Case(run, *run.losses().values()).verified(cure.change, 3)
+    told = run_scenario(plan)
+    run = RepeatableRun(plan, Verdict(told.history), told.taken, None, None)
+    part = LossCase(run, *run.losses().values()).verified(cure.change, 3)
     assert (cure.verified.complete, cure.verified.everywhere) == (True, True)
     assert (part.schedules, part.complete, part.breaks, part.everywhere) == (3, False, None, False)
 

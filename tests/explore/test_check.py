@@ -12,13 +12,13 @@ import pytest
 
 import failsim
 from failsim.cli import main
-from failsim.driver.core.choices import Pinned
+from failsim.driver.core.choices import PinnedSource
 from failsim.explore.check import Check, check
-from failsim.explore.checker.search import ALL, HISTORIES, USUAL, Leaf, Reduction, Search
-from failsim.explore.checker.shortest import shortest
-from failsim.explore.checker.strategy import Part, Runs, Work, explore
+from failsim.explore.checker.search import ALL, DEFAULT_REDUCTIONS, HISTORIES, Leaf, Reduction, Search
+from failsim.explore.checker.shortest import shorten_witnesses
+from failsim.explore.checker.strategy import CheckJob, PartialSearch, RunCache, explore
 from failsim.explore.checker.tally import Tally
-from failsim.explore.runs.outcome import Outcome, outcome
+from failsim.explore.runs.outcome import Outcome, outcome_of
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
 from failsim.simulated.run import run
@@ -29,7 +29,7 @@ from tests.library import NAMES, ROOT, scenario
 
 def come_to(leaf: Leaf) -> Outcome:
     """What a schedule comes to, whichever label was written first."""
-    found = outcome(Verdict(leaf.history()))
+    found = outcome_of(Verdict(leaf.history()))
     return msgspec.structs.replace(found, writes=tuple(sorted(found.writes)))
 
 
@@ -78,7 +78,7 @@ def test_every_schedule_is_a_run_of_the_simulated_world(case: Case) -> None:
     """As many as `sizes.SCHEDULES` says, from all over the search."""
     for leaf in case.leaves[:: -(-len(case.leaves) // sizes.SCHEDULES)]:
         for times in (leaf.region.earliest(), leaf.region.roundest()):
-            history, taken = run(case.scenario, source=Pinned(leaf.choices(times)))
+            history, taken = run(case.scenario, source=PinnedSource(leaf.choices(times)))
             assert history == leaf.history(times)
             assert taken == leaf.choices(times)
 
@@ -102,7 +102,7 @@ def every_run(found: Scenario) -> Iterator[Outcome]:
     while True:
         counting = Counting(script)
         history, _ = run(found, source=counting)
-        shown = outcome(Verdict(history))
+        shown = outcome_of(Verdict(history))
         yield msgspec.structs.replace(shown, writes=tuple(sorted(shown.writes)))
         script = [*script, *[0] * (len(counting.options) - len(script))]
         while script and script[-1] + 1 == counting.options[len(script) - 1]:
@@ -122,7 +122,8 @@ def test_brute_force_comes_to_the_same_outcomes(name: str) -> None:
 
 
 @pytest.mark.parametrize(
-    "reductions", sizes.late([USUAL, ALL, *(ALL - {one} for one in Reduction if ALL - {one} != USUAL)])
+    "reductions",
+    sizes.late([DEFAULT_REDUCTIONS, ALL, *(ALL - {one} for one in Reduction if ALL - {one} != DEFAULT_REDUCTIONS)]),
 )
 def test_what_is_left_out_shows_nothing_new(case: Case, reductions) -> None:
     """With the usual reductions, with all, and with all but one, the outcomes are the same."""
@@ -133,11 +134,11 @@ def test_the_shortest_schedule_of_each_outcome_is_as_short_with_reductions(case:
     """As few departures from the run without a seed, and as few events."""
 
     def ranks(reductions: frozenset[Reduction]) -> dict[Outcome, tuple[int, int]]:
-        work = Work(case.scenario, reductions=reductions)
-        tally = explore(work, Part(Tally(), [()]), at_most=100_000).tally
-        return {each: found.witness.rank[:2] for each, found in shortest(work, Runs(work), tally).items()}
+        work = CheckJob(case.scenario, reductions=reductions)
+        tally = explore(work, PartialSearch(Tally(), [()]), at_most=100_000).tally
+        return {each: found.witness.rank[:2] for each, found in shorten_witnesses(work, RunCache(work), tally).items()}
 
-    assert ranks(USUAL) == ranks(frozenset())
+    assert ranks(DEFAULT_REDUCTIONS) == ranks(frozenset())
 
 
 @cache
@@ -152,7 +153,7 @@ def test_the_library_is_checked_whole_and_no_seed_shows_what_the_check_did_not(n
     assert found.left == ()
     for seed in range(sizes.SEEDS if found.schedules > 1 else 1):
         verdict = failsim.run(scenario(name), seed=seed)
-        for label, fates, _ in outcome(verdict).writes:
+        for label, fates, _ in outcome_of(verdict).writes:
             assert "+".join(fates) in found.writes[label].fates
         assert verdict.passed or found.failing
     if name == "maintenance-window":  # heartbeats that only count have no order among what else happens

@@ -3,8 +3,8 @@
 import pytest
 
 import failsim
-from failsim.cli.exit_codes import status
-from failsim.explore.repair.autofix import corrected
+from failsim.cli.exit_codes import exit_code_for_runs
+from failsim.explore.repair.autofix import corrected_text
 from tests.procedure.procedures import MAIL, PROCEDURES, SCAN
 
 LOSSY = [each for each in PROCEDURES if each.status == 1]
@@ -12,7 +12,7 @@ LOSSY = [each for each in PROCEDURES if each.status == 1]
 
 def fixed(file, cluster, text, on=None):
     read = failsim.loads(cluster)
-    return corrected(text, lambda other: failsim.runbook(file, read, text=other, on=on))
+    return corrected_text(text, lambda other: failsim.runbook(file, read, text=other, on=on))
 
 
 NO_SAFE_FIX = {
@@ -29,7 +29,7 @@ NO_SAFE_FIX = {
 def test_what_loses_something_is_put_right(procedure):
     text, verdict = fixed(procedure.file, procedure.cluster, procedure.text, procedure.on)
     if procedure.file in NO_SAFE_FIX:
-        assert (text, status([verdict])) == (procedure.text, 1)
+        assert (text, exit_code_for_runs([verdict])) == (procedure.text, 1)
         return
     assert text != procedure.text
     first = failsim.run(
@@ -40,7 +40,7 @@ def test_what_loses_something_is_put_right(procedure):
     assert all(write.survives for write in again.writes)
     # A command that the cluster already rejects in the original text is not corrected, and still fails the procedure.
     rejected = any(each.subject == "commands" for each in first.failed) and again.failed
-    assert status([again]) == (1 if rejected else 3 if verdict.passed_over else 0)
+    assert exit_code_for_runs([again]) == (1 if rejected else 3 if verdict.passed_over else 0)
 
 
 OFF, ON = 'cluster res "Mail Relay" /offline', 'cluster res "Mail Relay" /online'
@@ -197,7 +197,7 @@ REMOVE = "Remove-ClusterCheckpoint 'Mail Relay' -CheckpointName 'SOFTWARE\\Corvi
 def test_the_text_stays_whole(file, text, right):
     made, verdict = fixed(file, MAIL, text)
     assert made == right
-    assert status([verdict]) == (3 if verdict.passed_over else 0)
+    assert exit_code_for_runs([verdict]) == (3 if verdict.passed_over else 0)
 
 
 def test_a_checkpoint_that_is_gone_for_good_is_told_where_all_survives():
@@ -228,7 +228,7 @@ def test_a_key_in_a_variable_is_reached_on_the_owner():
 
 def test_the_checkpoint_of_a_renamed_key_goes_along():
     made, verdict = fixed("a.ps1", MAIL, "Rename-Item HKLM:\\SOFTWARE\\Corvin\\Relay Relay2\n")
-    assert status([verdict]) == 0
+    assert exit_code_for_runs([verdict]) == 0
     assert ADD.replace("\\Relay", "\\Relay2") in made
 
 

@@ -10,7 +10,7 @@ import pytest
 
 import failsim
 from failsim.explore import sweep as module
-from failsim.explore.runs.executors import DaskError, dask
+from failsim.explore.runs.executors import DaskError, dask_executor
 from tests.library import scenario
 
 distributed = pytest.importorskip("distributed", reason="a Dask cluster needs the extra dask")
@@ -38,7 +38,7 @@ def test_a_worker_killed_in_the_middle_changes_nothing(monkeypatch: pytest.Monke
                 killed.append(pids[0])
                 os.kill(pids[0], signal.SIGKILL)
 
-        with dask(cluster.scheduler_address) as (executor, many):
+        with dask_executor(cluster.scheduler_address) as (executor, many):
             assert many == 2
             swept = failsim.sweep(found, seeds=seeds, executor=executor, jobs=many, progress=progress)
     assert killed
@@ -49,7 +49,7 @@ def test_no_scheduler_is_one_line(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("failsim.explore.runs.executors.PATIENCE", "1s")
     with (
         pytest.raises(DaskError, match=r"no Dask scheduler at 'tcp://127.0.0.1:1'") as refused,
-        dask("tcp://127.0.0.1:1"),
+        dask_executor("tcp://127.0.0.1:1"),
     ):
         pass
     assert "\n" not in str(refused.value)

@@ -11,7 +11,7 @@ import pytest
 import failsim
 from failsim.cli import explore, main, runbook
 from failsim.explore.check import Check, check
-from failsim.explore.disturbances import disturbed
+from failsim.explore.disturbances import disturbed_scenarios
 
 CLUSTER = r"""scenario: A colleague is about
 cluster:
@@ -49,7 +49,7 @@ def test_what_may_does_not_take(entry: str, problem: str) -> None:
 
 def test_each_usual_disturbance_is_tried_alone_and_can_be_replayed() -> None:
     change = failsim.loads(CLUSTER + EDIT + "expect: {writes: {port: kept}}\n")
-    tried = dict(disturbed(change))
+    tried = dict(disturbed_scenarios(change))
     assert list(tried) == ["A fails", "A restarts", "R fails", "somebody moves G"]
     for each in tried.values():
         assert len(each.may) == 1
@@ -114,7 +114,7 @@ def test_a_script_that_gives_up_after_a_time_is_explored_with_it(late: str) -> N
         Set-ItemProperty HKLM:\SOFTWARE\R Port 8080
     """
     plan = failsim.runbook("wait.ps1", failsim.loads(CLUSTER + EDIT), text=script)
-    moved = next(each for what, each in disturbed(plan) if what.startswith("somebody moves"))
+    moved = next(each for what, each in disturbed_scenarios(plan) if what.startswith("somebody moves"))
     checked = check(moved)
     assert {"kept", "stranded"} <= set(checked.writes["line 10"].fates)
     assert checked.writes["line 10"].without

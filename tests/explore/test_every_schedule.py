@@ -11,12 +11,12 @@ from rich.console import Console
 import failsim
 from failsim.cli import main
 from failsim.explore.check import Check, check
-from failsim.explore.disturbances import disturbed
+from failsim.explore.disturbances import disturbed_scenarios
 from failsim.explore.lossmap import loss_map
 from failsim.explore.sweep import sweep
 from failsim.history.account import Entry, Location, Status
 from failsim.judge.monitor import Monitor
-from failsim.judge.state_key import key
+from failsim.judge.state_key import state_key
 from failsim.report.check import show_check
 from failsim.scenario.model import Scenario
 
@@ -85,13 +85,13 @@ def test_states_differ_by_unresolved_commands_but_not_by_unreached_ones() -> Non
     for status, same in ((Status.NOT_REACHED, True), (Status.UNRESOLVED, False), (Status.ASSUMED, False)):
         other = plain.copy()
         other.note(Entry(status, Location(1), "setup.exe", "for a reason"))
-        assert (key(other) == key(plain)) is same
+        assert (state_key(other) == state_key(plain)) is same
 
 
 def test_a_script_is_disturbed_where_its_undisturbed_run_does_nothing() -> None:
     text = f"""Start-Sleep 30
         if ((Get-ClusterGroup G).OwnerNode.Name -eq 'B') {{ {EDIT} }}"""
-    tried = dict(disturbed(failsim.runbook("change.ps1", failsim.loads(QUICK), text=text)))
+    tried = dict(disturbed_scenarios(failsim.runbook("change.ps1", failsim.loads(QUICK), text=text)))
     assert list(tried) == ["A fails", "A restarts", "B fails", "B restarts", "R fails", "somebody moves G"]
     assert list(check(tried["somebody moves G"]).failing) == [
         "writes: line 2: expected kept or superseded, found stranded (wrong-node)"
@@ -100,7 +100,7 @@ def test_a_script_is_disturbed_where_its_undisturbed_run_does_nothing() -> None:
 
 def test_a_command_that_a_disturbance_rejects_is_tolerated() -> None:
     scenario = failsim.runbook("change.txt", failsim.loads(QUICK), text=f"{EDIT}\nMove-ClusterGroup G -Node B")
-    result = check(dict(disturbed(scenario))["B fails"])
+    result = check(dict(disturbed_scenarios(scenario))["B fails"])
     assert result.passed
     strict = failsim.loads(result.scenario.text.replace("survive-unless-rejected", "survive"))
     assert {line.split(": ")[0] for line in check(strict).failing} == {"commands"}

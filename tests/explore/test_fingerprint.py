@@ -8,9 +8,9 @@ from typing import Any
 import pytest
 
 from failsim.cluster.state import Cluster
-from failsim.driver.core.flights import Running
+from failsim.driver.core.pending_effects import RunningOperation
 from failsim.driver.core.world import World
-from failsim.explore.checker.fingerprint import SHORT_SIGHTED
+from failsim.explore.checker.fingerprint import RESET_BY_WAIT
 from failsim.simulated.run import run
 from tests.benchmarks.growth import procedure, real
 from tests.library import NAMES, scenario
@@ -23,7 +23,7 @@ class PlanAlone:
         self.plan = cluster.plan
 
 
-def forget(running: Running) -> int:
+def forget(running: RunningOperation) -> int:
     """Take away the clusters that a waiting operation has seen; how many there were."""
     generator: Any = running.generator
     found = 0
@@ -43,8 +43,8 @@ def forgotten(monkeypatch) -> list[int]:
     found: list[int] = []
 
     def forgetting(old: Any) -> Any:
-        def wait(world: World, running: Running, *rest: Any) -> object:
-            if isinstance(running.operation, SHORT_SIGHTED):
+        def wait(world: World, running: RunningOperation, *rest: Any) -> object:
+            if isinstance(running.operation, RESET_BY_WAIT):
                 found.append(forget(running))
             return old(world, running, *rest)
 

@@ -11,10 +11,10 @@ import pytest
 
 import failsim
 from failsim.cli import main
-from failsim.driver.core.choices import Seeded
-from failsim.explore.runs.guided import guided
-from failsim.explore.runs.rerun import tell
-from failsim.explore.sampling.journal import NAME, RecordError
+from failsim.driver.core.choices import SeededSource
+from failsim.explore.runs.guided import guided_source
+from failsim.explore.runs.rerun import run_scenario
+from failsim.explore.sampling.journal import NAME, JournalError
 from failsim.history.jsonl import to_lines
 from tests.library import ROOT, scenario
 
@@ -39,7 +39,7 @@ may:
 
 def drawn(of: failsim.Scenario, seed: int, *, plain: bool = False) -> dict[str, int]:
     """What the run of the seed decides, by the names of its choices."""
-    source = Seeded(seed) if plain else guided(of, seed)
+    source = SeededSource(seed) if plain else guided_source(of, seed)
     found = {}
 
     def noting(name: str, low: int, high: int) -> int:
@@ -47,7 +47,7 @@ def drawn(of: failsim.Scenario, seed: int, *, plain: bool = False) -> dict[str, 
         assert low <= number <= high, f"{name}: {number} lies outside [{low}, {high}]"
         return number
 
-    tell(of, source=noting, pinned={})
+    run_scenario(of, source=noting, pinned={})
     return found
 
 
@@ -92,7 +92,7 @@ def test_a_guided_sweep_is_the_same_whoever_runs_it_and_each_first_run_is_repeat
     for share in found.writes["edit"].fates.values():
         again = failsim.replay(share.replay)
         assert again.diverged is None
-        told = tell(of, source=guided(of, share.first_seed))
+        told = run_scenario(of, source=guided_source(of, share.first_seed))
         assert to_lines(again.history) == to_lines(told.history)
 
 
@@ -101,7 +101,7 @@ def test_it_goes_on_where_it_was_stopped_and_no_plain_sweep_goes_on_there(tmp_pa
     whole = failsim.sweep(of, seeds=SEEDS, guided=True)
     failsim.sweep(of, seeds=SEEDS // 2, guided=True, out=tmp_path)
     assert failsim.sweep(of, seeds=SEEDS, guided=True, out=tmp_path) == whole
-    with pytest.raises(RecordError, match=f"{NAME}: this sweep was created with --guided"):
+    with pytest.raises(JournalError, match=f"{NAME}: this sweep was created with --guided"):
         failsim.sweep(of, seeds=SEEDS, out=tmp_path)
 
 

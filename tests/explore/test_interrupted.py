@@ -13,7 +13,7 @@ from contextlib import suppress
 import pytest
 
 from failsim.explore.check import check
-from failsim.explore.checker.search import Search, uncollected
+from failsim.explore.checker.search import Search, gc_disabled
 from failsim.explore.checker.tally import Tally
 from tests import sizes
 from tests.library import ROOT, scenario
@@ -89,7 +89,7 @@ def test_what_a_search_made_goes_with_it() -> None:
 
     def left_by(leaves: int) -> int:
         gc.collect()
-        with uncollected():
+        with gc_disabled():
             search, tally = Search(scenario("maintenance-window")), Tally()
             for _, leaf in zip(range(leaves), search, strict=False):
                 tally.add(leaf)

@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from failsim.explore.sampling.confidence import interval
+from failsim.explore.sampling.confidence import confidence_interval
 
 
 def at_least(count: int, runs: int, share: float) -> Fraction:
@@ -22,7 +22,7 @@ def at_least(count: int, runs: int, share: float) -> Fraction:
 def test_each_end_leaves_a_fortieth_beyond_it(counted: tuple[int, int]) -> None:
     """Clopper and Pearson: at the low end `count` or more has chance 0.025, at the high end `count` or fewer."""
     count, runs = counted
-    low, high = interval(count, runs)
+    low, high = confidence_interval(count, runs)
     assert low <= count / runs <= high
     assert (low == 0.0) if count == 0 else abs(at_least(count, runs, low) - Fraction(1, 40)) < 1e-12
     assert (high == 1.0) if count == runs else abs(1 - at_least(count + 1, runs, high) - Fraction(1, 40)) < 1e-12
@@ -39,12 +39,12 @@ def test_each_end_leaves_a_fortieth_beyond_it(counted: tuple[int, int]) -> None:
     ],
 )
 def test_known_intervals(count: int, runs: int, low: float, high: float) -> None:
-    assert interval(count, runs) == pytest.approx((low, high), rel=1e-6)
+    assert confidence_interval(count, runs) == pytest.approx((low, high), rel=1e-6)
 
 
 @given(st.integers(1, 10**7).flatmap(lambda runs: st.tuples(st.integers(0, runs), st.just(runs))))
 def test_it_is_found_for_any_counts(counted: tuple[int, int]) -> None:
-    low, high = interval(*counted)
-    mirrored = interval(counted[1] - counted[0], counted[1])
+    low, high = confidence_interval(*counted)
+    mirrored = confidence_interval(counted[1] - counted[0], counted[1])
     assert 0.0 <= low <= counted[0] / counted[1] <= high <= 1.0
     assert mirrored == pytest.approx((1 - high, 1 - low), abs=1e-9)

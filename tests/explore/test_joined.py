@@ -9,10 +9,10 @@ from unittest.mock import patch
 import pytest
 
 import failsim
-from failsim.explore.check import Enough, check
+from failsim.explore.check import StopSearch, check
 from failsim.explore.checker import strategy
-from failsim.explore.checker.search import HISTORIES, Search, uncollected
-from failsim.explore.checker.state_merging import START, Joined
+from failsim.explore.checker.search import HISTORIES, Search, gc_disabled
+from failsim.explore.checker.state_merging import START, MergingSearch
 from failsim.explore.checker.tally import Tally
 from failsim.scenario.model import Scenario
 from tests.benchmarks.growth import answers, procedure
@@ -31,11 +31,11 @@ MANY = sized(100, 400, 1_000)
 def differing(of: Scenario) -> object:
     """What joined classes do not come to, and what only they do; None where histories are too many."""
     by_histories, tally = Search(of, reductions=HISTORIES), Tally()
-    with uncollected():
+    with gc_disabled():
         for leaf in islice(by_histories.ways(), MANY):
             if leaf is not None:
                 tally.add(leaf)
-        joined = Joined(Search(of))
+        joined = MergingSearch(Search(of))
         for _ in joined.follow():
             pass
     if by_histories.left or joined.reasons:
@@ -57,7 +57,7 @@ def test_so_they_do_in_random_scenarios() -> None:
 
 def test_what_only_two_things_at_one_instant_come_to_is_not_lost() -> None:
     """Node A crashes between the flush of its registry and the next edit, which come at one instant."""
-    joined = Joined(Search(failsim.loads(json.dumps(made(119)))))
+    joined = MergingSearch(Search(failsim.loads(json.dumps(made(119)))))
     for _ in joined.follow():
         pass
     assert ("fates", "w0", "stranded") in joined.outcomes()[START]
@@ -77,7 +77,7 @@ def test_a_time_that_ends_while_schedules_are_shortened_leaves_the_proof() -> No
     def progress(_done, left):
         if not left:
             ended.append(True)
-            raise Enough("the time is over")
+            raise StopSearch("the time is over")
 
     ended = []
     with patch.object(strategy, "SHORTER", 0):

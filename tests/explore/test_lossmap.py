@@ -11,9 +11,9 @@ from hypothesis import strategies as st
 
 import failsim
 from failsim.cli import main
-from failsim.driver.core.choices import Pinned
+from failsim.driver.core.choices import PinnedSource
 from failsim.explore.lossmap import Fates, LossMap, Piece
-from failsim.explore.runs.outcome import outcome
+from failsim.explore.runs.outcome import outcome_of
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
 from failsim.simulated.run import run
@@ -44,8 +44,8 @@ def made(save: str, crash: str = "{between: [10s, 40s]}") -> Scenario:
 
 def fates_of(found: Scenario, choices: dict[str, int]) -> Fates:
     """What becomes of the writes in the run of these choices."""
-    history, _ = run(found, source=Pinned(choices))
-    return tuple((label, "+".join(fates)) for label, fates, _ in outcome(Verdict(history)).writes)
+    history, _ = run(found, source=PinnedSource(choices))
+    return tuple((label, "+".join(fates)) for label, fates, _ in outcome_of(Verdict(history)).writes)
 
 
 @given(PIECES)

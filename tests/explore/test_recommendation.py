@@ -13,14 +13,14 @@ from msgspec.structs import replace
 import failsim
 from failsim.cli import runbook as rehearsing
 from failsim.cli.runbook import recommendation, runbook
-from failsim.explore.repair.autofix import correction
-from failsim.explore.repair.trial import baseline
+from failsim.explore.repair.autofix import find_correction
+from failsim.explore.repair.trial import run_baseline
 from failsim.explore.runs.scenario_codec import pack_scenario, unpack_scenario
 from failsim.history.fates import Fate
 from failsim.judge.machine_keys import is_machine_wide
 from failsim.judge.verdict import Verdict
 from failsim.registry import KeyPath
-from failsim.report.terminal import command, console
+from failsim.report.terminal import console, show_command
 from failsim.scenario.model import Scenario
 
 APP = r"SOFTWARE\Fabrikam\App"
@@ -88,7 +88,7 @@ def test_the_terminal_and_the_page_recommend_what_fix_does(tmp_path: Path) -> No
     file, cluster, page = tmp_path / "a.ps1", tmp_path / "a.yaml", tmp_path / "a.html"
     file.write_text(script, encoding="utf-8")
     cluster.write_text(text(), encoding="utf-8")
-    expected = recommendation(correction(script, lambda other: failsim.runbook("a.ps1", plan(), text=other)))
+    expected = recommendation(find_correction(script, lambda other: failsim.runbook("a.ps1", plan(), text=other)))
     assert expected.startswith("Fix: ")
     for more in (["--page", str(page)], ["--check"]):
         printed = " ".join(CliRunner().invoke(runbook, [str(file), "--cluster", str(cluster), *more]).output.split())
@@ -196,15 +196,15 @@ def test_an_explicit_delete_is_made_permanent() -> None:
 
 def test_a_trial_says_what_is_worse() -> None:
     wipe = rf"New-Item HKLM:\{APP}\Queues -Force"
-    assert not baseline(plan(STOP, EDIT, START)).trial(plan(EDIT, STOP, START)).worse
-    assert baseline(plan(EDIT)).trial(plan(EDIT, STOP)).down == {"App": "Offline"}
-    assert baseline(plan(EDIT)).trial(plan(STOP, EDIT, START)).lost == {(f"hklm\\{APP.lower()}", "port")}
-    assert baseline(plan(STOP, wipe, START)).trial(plan(wipe, STOP, START)).wipes
+    assert not run_baseline(plan(STOP, EDIT, START)).trial(plan(EDIT, STOP, START)).worse
+    assert run_baseline(plan(EDIT)).trial(plan(EDIT, STOP)).down == {"App": "Offline"}
+    assert run_baseline(plan(EDIT)).trial(plan(STOP, EDIT, START)).lost == {(f"hklm\\{APP.lower()}", "port")}
+    assert run_baseline(plan(STOP, wipe, START)).trial(plan(wipe, STOP, START)).wipes
 
 
 def test_a_trial_repeats_the_choices_of_the_original_run() -> None:
     scenario = failsim.loads(text(EDIT).replace("10s", "{between: [1s, 1h]}"))
-    original = baseline(scenario, seed=7)
+    original = run_baseline(scenario, seed=7)
     assert original.trial(scenario).verdict.writes[1].at == original.verdict.writes[1].at > 1_000_000
 
 
@@ -212,5 +212,5 @@ def test_a_command_that_the_output_cannot_show_is_not_offered_for_copying() -> N
     raw = io.BytesIO()
     with io.TextIOWrapper(raw, encoding="ascii") as stream:
         for data in ("Zurich", "Zürich"):
-            command(console(stream), f"reg add HKLM\\{APP} /v Site /d {data}")
+            show_command(console(stream), f"reg add HKLM\\{APP} /v Site /d {data}")
         assert raw.getvalue().count(b"Do not copy") == 1

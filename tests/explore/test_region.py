@@ -1,6 +1,6 @@
 """Regions: beats that have to lie on their grids."""
 
-from failsim.explore.checker.region import Grid, Region
+from failsim.explore.checker.region import BeatGrid, Region
 from failsim.explore.checker.zone import Zone
 
 
@@ -14,7 +14,7 @@ def test_a_beat_that_leaves_no_place_for_another_is_found_out_early(monkeypatch)
         zone.require(0, beat, 0)
     zone.fix(last, one, 1)
     for beat, base, interval in ((first, 0, 1), (free, 0, 1), (one, first, 8), (last, 0, 8)):
-        region.grids[beat] = Grid(beat, 0, 0, base, interval)
+        region.grids[beat] = BeatGrid(beat, 0, 0, base, interval)
     tried = []
     fix = Zone.fix
     monkeypatch.setattr(Zone, "fix", lambda *given: (tried.append(given[1:]), fix(*given)))

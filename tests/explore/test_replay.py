@@ -15,8 +15,8 @@ import failsim
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.plan import ClusterPlan, GroupPlan, ResourcePlan
 from failsim.commands.requests import Command, SetValue, Shell, Target
-from failsim.explore.runs.scenario_codec import PackedError, pack_scenario, unpack_scenario
-from failsim.explore.runs.token import Recipe, TokenError, pack, unpack
+from failsim.explore.runs.scenario_codec import ScenarioDecodeError, pack_scenario, unpack_scenario
+from failsim.explore.runs.token import ReplayRecipe, TokenError, decode_token, encode_token
 from failsim.history.jsonl import to_lines
 from failsim.registry import KeyPath, KeyTree, Value
 from failsim.scenario.model import At, Do, Scenario, Step
@@ -82,7 +82,7 @@ def test_every_scenario_survives_packing_field_by_field(name: str) -> None:
 def test_bytes_from_a_stranger_are_no_code_and_no_traceback(data: bytes) -> None:
     try:
         found = unpack_scenario(data)
-    except PackedError:
+    except ScenarioDecodeError:
         return
     assert isinstance(found, Scenario)
 
@@ -94,23 +94,23 @@ def test_every_mistyped_character_is_noticed() -> None:
             wrong = token[:at] + other + token[at + 1 :]
             if wrong != token:
                 with pytest.raises(TokenError):
-                    unpack(wrong)
+                    decode_token(wrong)
 
 
 @given(st.text(alphabet=string.ascii_letters + string.digits + "-_ !", max_size=80), st.sampled_from(["", "fs1-"]))
 def test_what_is_no_token_is_refused_in_one_line(text: str, prefix: str) -> None:
     with pytest.raises(TokenError) as refused:
-        unpack(prefix + text)
+        decode_token(prefix + text)
     assert "\n" not in str(refused.value)
 
 
 def test_white_space_that_a_tracker_adds_is_no_part_of_a_token() -> None:
     token = failsim.run(scenario("maintenance-window"), seed=3).replay
-    assert unpack(f"  {token[:30]}\n  {token[30:60]} {token[60:]}\r\n") == unpack(token)
+    assert decode_token(f"  {token[:30]}\n  {token[30:60]} {token[60:]}\r\n") == decode_token(token)
 
 
 recipes = st.builds(
-    Recipe,
+    ReplayRecipe,
     file=st.text(max_size=20),
     sha256=st.sampled_from(["", "00" * 8, "0123456789abcdef"]),
     policy=st.none() | st.sampled_from(Policy),
@@ -122,9 +122,9 @@ recipes = st.builds(
 
 
 @given(recipes)
-def test_a_token_says_what_it_was_told(recipe: Recipe) -> None:
-    assert unpack(pack(recipe)) == recipe
-    assert list(unpack(pack(recipe)).choices) == list(recipe.choices)
+def test_a_token_says_what_it_was_told(recipe: ReplayRecipe) -> None:
+    assert decode_token(encode_token(recipe)) == recipe
+    assert list(decode_token(encode_token(recipe)).choices) == list(recipe.choices)
 
 
 def divergence(before: str, after: str, seed: int = 5) -> str | None:

@@ -3,8 +3,8 @@
 import pytest
 
 import failsim
-from failsim.explore.repair.autofix import correction
-from failsim.shells.tracing import Ran, recording
+from failsim.explore.repair.autofix import find_correction
+from failsim.shells.tracing import TracedCall, recording
 from tests.procedure.procedures import MAIL, SCAN
 
 KEY, SCAN_KEY = "HKLM:\\SOFTWARE\\Corvin\\Relay", "HKLM:\\SOFTWARE\\Lumen\\Scan"
@@ -21,7 +21,7 @@ DRY = "-WhatIf:$using:WhatIfPreference"
 
 def fix(file, *lines, cluster=MAIL):
     read = failsim.loads(cluster)
-    return correction("\n".join(lines), lambda text: failsim.runbook(file, read, text=text))
+    return find_correction("\n".join(lines), lambda text: failsim.runbook(file, read, text=text))
 
 
 def test_recording_sees_harmless_commands_and_leaves_the_history_alone():
@@ -29,7 +29,7 @@ def test_recording_sees_harmless_commands_and_leaves_the_history_alone():
     with recording() as records:
         recorded = failsim.run(scenario)
     assert recorded.history == failsim.run(scenario).history
-    copies = [each for each in records if isinstance(each.action, Ran) and each.action.name == "robocopy"]
+    copies = [each for each in records if isinstance(each.action, TracedCall) and each.action.name == "robocopy"]
     assert [(each.line, each.action.arguments[:2]) for each in copies] == [(2, ("=E:", "=F:"))]
 
 

@@ -12,8 +12,8 @@ from collections.abc import Iterator
 import pytest
 
 import failsim
-from failsim.explore.runs.pinned_scenario import renumbered
-from failsim.explore.shrink import measure
+from failsim.explore.runs.pinned_scenario import select_steps
+from failsim.explore.shrink import size_key
 from failsim.explore.shrinker.target import ShrinkError
 from failsim.syntax.yaml_document import compose
 from failsim.syntax.yaml_writer import write
@@ -55,7 +55,7 @@ def check(run: failsim.Verdict, write_id: str, small: failsim.Shrunk) -> None:
     for gone in range(len(document["steps"])):
         kept = [each for each in range(len(document["steps"])) if each != gone]
         try:
-            less = failsim.run(failsim.loads(write({**renumbered(document, kept), "expect": {}})))
+            less = failsim.run(failsim.loads(write({**select_steps(document, kept), "expect": {}})))
         except failsim.ScenarioError:
             continue
         assert (before.fate, before.cause) not in less.fates.get(label, ()), f"step {gone + 1} is not needed"
@@ -211,8 +211,8 @@ def test_where_there_is_nothing_to_shrink_that_is_said() -> None:
 
 def test_the_measure_is_an_order() -> None:
     document = compose(NOISY.encode(), "noisy").data()
-    assert measure(document) == measure(compose(write(document).encode(), "again").data())
-    assert measure({**document, "steps": document["steps"][:-1]}) < measure(document)
+    assert size_key(document) == size_key(compose(write(document).encode(), "again").data())
+    assert size_key({**document, "steps": document["steps"][:-1]}) < size_key(document)
 
 
 def main(count: int) -> None:

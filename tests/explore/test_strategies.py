@@ -10,7 +10,7 @@ import pytest
 from hypothesis import HealthCheck, find, given, settings
 
 import failsim
-from failsim.explore.runs.token import unpack
+from failsim.explore.runs.token import decode_token
 from failsim.history.jsonl import to_lines
 from failsim.strategies import Schedule, runs, scenarios, schedules
 from tests import sizes
@@ -37,7 +37,7 @@ def lost(run: failsim.Verdict) -> bool:
 def test_the_smallest_lost_edit_takes_one_choice_that_is_not_the_first() -> None:
     """It shrinks towards the empty map: the edit just after the service is stopped, no crash, the shortest saves."""
     found = find(runs(WINDOW), lost, settings=settings(calm, max_examples=100))
-    assert list(unpack(found.replay).choices) == ["step/1/1"]
+    assert list(decode_token(found.replay).choices) == ["step/1/1"]
     assert found.writes["edit"].cause in (failsim.Cause.OFFLINE_EDIT, failsim.Cause.PENDING_EDIT)
     (edit,) = found.writes["edit"]
     assert 30_000_000 <= edit.at <= 32_000_000

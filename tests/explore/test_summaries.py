@@ -10,9 +10,9 @@ import pytest
 import failsim
 from failsim.cli import main
 from failsim.explore.sampling.journal import NAME
-from failsim.report.failure_text import facts, golden
+from failsim.report.failure_text import golden_facts, render_golden
 from failsim.report.markdown import markdown
-from failsim.report.regions import words
+from failsim.report.regions import describe_region
 from tests.library import ROOT, scenario
 
 RACE, OFFLINE, SAFE = (
@@ -75,7 +75,7 @@ def test_a_region_is_described_by_the_conditions_that_matter() -> None:
     assert not drawing.overlapping
     assert failsim.loss_map(scenario("race-with-failover"), "edit").overlapping
     document = drawing.to_json()
-    assert {each["fates"]["edit"]: words(each, document) for each in document["regions"]} == {
+    assert {each["fates"]["edit"]: describe_region(each, document) for each in document["regions"]} == {
         "lost": "step 2 (crash NODE1) comes within 0.3 s after step 1 (edit)",
         "kept": "step 2 (crash NODE1) comes at least 0.3 s after step 1 (edit)",
         "rejected": "step 2 (crash NODE1) comes at the same time as or before step 1 (edit)",
@@ -97,7 +97,7 @@ def test_a_region_is_described_by_the_conditions_that_matter() -> None:
 def test_implied_bounds_are_left_out(a: list[int], b: list[int], both: dict[str, list[int]], said: str) -> None:
     axes = {name: {"name": name, "instant": True} for name in "AB"}
     document = {"windows": {"A": [0, 10], "B": [0, 10]}, "axes": axes}
-    assert words({"bounds": {"A": a, "B": b}, **both}, document) == said
+    assert describe_region({"bounds": {"A": a, "B": b}, **both}, document) == said
 
 
 def unexpected_anomaly() -> failsim.Scenario:
@@ -131,8 +131,8 @@ def test_a_stored_sweep_lists_an_unresolved_command_once_in_the_current_wording(
 
 
 def test_a_golden_verdict_does_not_depend_on_the_wording_of_an_unexpected_anomaly() -> None:
-    text = golden(failsim.run(unexpected_anomaly()))
+    text = render_golden(failsim.run(unexpected_anomaly()))
     older = text.replace("latest change to", "newest write of")
     assert older != text
-    assert facts(older) == facts(text)
-    assert facts(text.replace("unexpected stale-read", "unexpected diverged")) != facts(text)
+    assert golden_facts(older) == golden_facts(text)
+    assert golden_facts(text.replace("unexpected stale-read", "unexpected diverged")) != golden_facts(text)

@@ -21,8 +21,8 @@ import pytest
 import failsim
 from failsim.cli import main
 from failsim.explore import sweep as module
-from failsim.explore.runs.executors import processes
-from failsim.explore.sampling.journal import NAME, RecordError
+from failsim.explore.runs.executors import process_pool
+from failsim.explore.sampling.journal import NAME, JournalError
 from failsim.history.jsonl import to_lines
 from tests import sizes
 from tests.library import ROOT, scenario
@@ -68,7 +68,7 @@ def test_run_17_is_the_run_of_seed_17(plain: failsim.Sweep) -> None:
 
 def test_it_does_not_matter_who_runs_the_seeds(plain: failsim.Sweep, monkeypatch: pytest.MonkeyPatch) -> None:
     found = scenario("maintenance-window")
-    with processes(2) as pool:
+    with process_pool(2) as pool:
         assert failsim.sweep(found, seeds=SEEDS, executor=pool) == plain
     monkeypatch.setattr(module, "BATCH", 200)
     with ThreadPoolExecutor(3) as threads:
@@ -110,7 +110,7 @@ def test_a_run_that_breaks_failsim_itself_fails_the_sweep(monkeypatch: pytest.Mo
     def broken(_: object) -> NoReturn:
         raise AssertionError("the history does not explain NODE1")
 
-    monkeypatch.setattr("failsim.driver.run.settle", broken)
+    monkeypatch.setattr("failsim.driver.run.audit_run", broken)
     found = failsim.sweep(scenario("offline-edit"), seeds=3)
     assert found.failures == (
         "internal error in failsim, please report it: the history does not explain NODE1 "
@@ -136,7 +136,7 @@ def test_a_record_cut_or_damaged_anywhere_loses_and_repeats_no_seed(
         folder.mkdir()
         (folder / NAME).write_bytes(wrong)
         if number % 2 == 0 and at < data.index(b"\n"):
-            with pytest.raises(RecordError, match="not a sweep log"):
+            with pytest.raises(JournalError, match="not a sweep log"):
                 failsim.sweep(found, seeds=SEEDS, out=folder)
         else:
             assert failsim.sweep(found, seeds=SEEDS, out=folder) == plain, at
@@ -163,7 +163,7 @@ def test_a_record_of_something_else_is_refused(tmp_path: Path) -> None:
         lambda: failsim.sweep(scenario("maintenance-window"), seeds=2, out=WINDOW),
     ]
     for wrong in wrongs:
-        with pytest.raises(RecordError) as refused:
+        with pytest.raises(JournalError) as refused:
             wrong()
         assert "\n" not in str(refused.value)
 

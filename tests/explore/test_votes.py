@@ -9,9 +9,9 @@ import pytest
 import failsim
 from failsim.driver.run import RunError
 from failsim.explore.check import check
-from failsim.explore.checker.search import USUAL, Reduction
+from failsim.explore.checker.search import DEFAULT_REDUCTIONS, Reduction
 from failsim.explore.checker.vote_reduction import may_be_drawn
-from failsim.explore.sampling.journal import RecordError
+from failsim.explore.sampling.journal import JournalError
 from failsim.history import events
 from failsim.scenario.model import Scenario
 from tests import sizes
@@ -69,7 +69,7 @@ def test_seeds_draw_it_and_the_history_says_who_has_one() -> None:
 def test_it_is_drawn_in_no_schedule_where_it_cannot_matter() -> None:
     """One failure of three nodes leaves two that hear each other: whoever of them has the vote, both go on."""
     one = cluster("A, B, C", "", may="{fault: crash, node: A, at_most: 1}")
-    all_ways = check(one, reductions=USUAL - {Reduction.TIES})
+    all_ways = check(one, reductions=DEFAULT_REDUCTIONS - {Reduction.TIES})
     assert check(one).schedules < all_ways.schedules
     assert set(check(one).writes["edit"].fates) == set(all_ways.writes["edit"].fates)
     orderly = cluster("A, B, C", "  - {do: Stop-ClusterNode C}\n  - {do: Stop-ClusterNode B}\n")
@@ -85,7 +85,10 @@ def test_what_is_left_out_shows_nothing_new() -> None:
         document["cluster"]["quorum"] = {"model": "NodeMajority"}
         try:
             found = failsim.loads(failsim.syntax.yaml_writer.write(document))
-            least, most = (check(found, at_most=60, reductions=each) for each in (USUAL, USUAL - {Reduction.TIES}))
+            least, most = (
+                check(found, at_most=60, reductions=each)
+                for each in (DEFAULT_REDUCTIONS, DEFAULT_REDUCTIONS - {Reduction.TIES})
+            )
         except (failsim.ScenarioError, RunError):
             continue
         if least.complete and most.complete:
@@ -117,6 +120,6 @@ def test_a_sweep_from_before_it_was_drawn_is_refused_and_left_as_it_is(tmp_path:
         patched.setattr("failsim.explore.sweep.may_be_drawn", lambda scenario: False)
         failsim.sweep(found, seeds=2, out=tmp_path)
     before = (tmp_path / "sweep.log").read_bytes()
-    with pytest.raises(RecordError, match="assigns quorum votes differently; choose another folder"):
+    with pytest.raises(JournalError, match="assigns quorum votes differently; choose another folder"):
         failsim.sweep(found, seeds=3, out=tmp_path)
     assert (tmp_path / "sweep.log").read_bytes() == before

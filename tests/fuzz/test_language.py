@@ -10,7 +10,7 @@ import json
 import random
 
 import failsim
-from failsim.commands.parse import CommandError, Files, Names, parse_command
+from failsim.commands.parse import ClusterNames, CommandError, FileReaders, parse_command
 from tests import sizes
 from tests.commands.examples import BASE, ROWS
 from tests.commands.test_examples import step
@@ -54,13 +54,13 @@ def garbled(rng: random.Random) -> str:
 def test_a_garbled_line_is_taken_or_told_in_one_line() -> None:
     rng = random.Random(5)
     plan = failsim.loads(f"{BASE}steps: []\n").cluster
-    names = Names(plan.nodes, tuple(plan.groups), tuple(plan.resources), {"Spool": "Spooler"})
+    names = ClusterNames(plan.nodes, tuple(plan.groups), tuple(plan.resources), {"Spool": "Spooler"})
     taken = 0
     for _ in range(sizes.GARBLED_COMMANDS):
         line = garbled(rng)
         mistake: CommandError | None = None
         try:
-            parse_command(line, names, Files(lambda _: None, lambda _: None))
+            parse_command(line, names, FileReaders(lambda _: None, lambda _: None))
         except CommandError as error:
             mistake = error
         taken += mistake is None

@@ -5,7 +5,7 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 import failsim
-from failsim.explore.runs.token import pack, unpack
+from failsim.explore.runs.token import decode_token, encode_token
 from failsim.history import events
 from failsim.history.facts import facts_digest
 from failsim.history.jsonl import digest
@@ -24,7 +24,7 @@ def test_words_are_no_facts_and_data_is() -> None:
 
 def test_a_token_with_the_digest_of_every_word_is_still_recognised() -> None:
     run = failsim.run(failsim.load(ROOT / "scenarios" / "offline-edit.yaml"), seed=3)
-    first = pack(replace(unpack(run.replay), history=digest(run.history)))
+    first = encode_token(replace(decode_token(run.replay), history=digest(run.history)))
     for token in (first, run.replay):
         assert failsim.replay(token).diverged is None
-    assert failsim.replay(pack(replace(unpack(run.replay), history="0" * 64))).diverged is not None
+    assert failsim.replay(encode_token(replace(decode_token(run.replay), history="0" * 64))).diverged is not None

@@ -13,7 +13,7 @@ from failsim.driver.run import Run
 from failsim.history import events
 from failsim.history.events import AnyEvent
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value, as_typed
-from failsim.simulated.run import begun
+from failsim.simulated.run import start_run
 from tests.inventory.collected import Found
 
 VENDOR = KeyPath.parse(r"SOFTWARE\Contoso")
@@ -174,7 +174,7 @@ class Lived:
             "steps": self.steps,
         }
         text = yaml.safe_dump(document, sort_keys=False)
-        run = begun(replace(failsim.loads(text), registry=self.trees))
+        run = start_run(replace(failsim.loads(text), registry=self.trees))
         return run, run.finish()
 
     def _stands(self, edit: Found) -> bool:

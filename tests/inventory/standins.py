@@ -23,7 +23,7 @@ from failsim.driver.execution import cmdlet_objects, listings
 from failsim.driver.run import Run
 from failsim.history import events
 from failsim.registry import KeyPath
-from failsim.shells.protocol import Thing
+from failsim.shells.protocol import CmdletObject
 from tests.differential.pwsh import PWSH, require_pwsh
 
 SCRIPT = str(files("failsim").joinpath("data", "collector.ps1"))
@@ -77,11 +77,11 @@ class Collector:
             "language": language,
             "refusal": refusal,
             "state": None,
-            "name": world.plan.name or listings.NAME,
+            "name": world.plan.name or listings.CLUSTER_NAME,
             "quorum": {"QuorumType": str(world.plan.quorum.model), "QuorumResource": world.plan.quorum.witness},
             "nodes": [
                 {
-                    **_plain(cmdlet_objects.node(world.cluster, node)),
+                    **_plain(cmdlet_objects.node_object(world.cluster, node)),
                     "Closed": node in closed,
                     "Silent": node in silent,
                     "LogBegins": _file_time(BEFORE + 1_000_000 * number),
@@ -90,7 +90,7 @@ class Collector:
                 for number, node in enumerate(world.plan.nodes)
             ],
             "groups": [
-                {**_plain(cmdlet_objects.group(world.cluster, name)), "OwnerNodes": group.preferred_owners}
+                {**_plain(cmdlet_objects.group_object(world.cluster, name)), "OwnerNodes": group.preferred_owners}
                 for name, group in world.cluster.plan.groups.items()
             ],
             "resources": [_resource(world, name, (parameters or {}).get(name, {})) for name in world.cluster.resources],
@@ -143,19 +143,22 @@ def _file_time(microseconds: int) -> int:
     return START + 10 * microseconds
 
 
-def _plain(thing: Thing) -> dict[str, Any]:
-    return {name: _plain(each) if isinstance(each, Thing) else each for name, each in thing.properties.items()}
+def _plain(thing: CmdletObject) -> dict[str, Any]:
+    return {name: _plain(each) if isinstance(each, CmdletObject) else each for name, each in thing.properties.items()}
 
 
 def _resource(world: World, name: str, more: Mapping[str, object] | str) -> dict[str, Any]:
     cluster, root = world.cluster, world.database.root
-    stored = {each: value.plain() for each, value in listings.stored(cluster.plan, root, name, common=False).items()}
+    stored = {
+        each: value.plain()
+        for each, value in listings.stored_properties(cluster.plan, root, name, common=False).items()
+    }
     private = {} if isinstance(more, str) else {**stored, **more}
     return {
-        **_plain(cmdlet_objects.resource(cluster, name)),
+        **_plain(cmdlet_objects.resource_object(cluster, name)),
         "OwnerNodes": reconfiguration.possible_owners(cluster, name),
         "DependencyExpression": " and ".join(f"([{need}])" for need in cluster.plan.resources[name].depends_on),
-        "Checkpoints": [{"Name": str(each.key)} for each in database.listed(world.plan, root, name)],
+        "Checkpoints": [{"Name": str(each.key)} for each in database.listed_checkpoints(world.plan, root, name)],
         "Private": [{"Name": each, "Value": value} for each, value in private.items()],
         "Error": more if isinstance(more, str) else "",
     }

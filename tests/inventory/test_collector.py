@@ -13,7 +13,7 @@ from failsim import audit, import_cluster
 from failsim.cli import main
 from failsim.inventory import Cluster, read_cluster
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value, diff
-from failsim.simulated.run import begun
+from failsim.simulated.run import start_run
 from tests import sizes
 from tests.inventory.collected import found
 from tests.inventory.lived import SERVICES, VENDOR, Lived
@@ -87,7 +87,7 @@ EDIT = ("Spooler", KEY.hklm, "Port", "NODE2")
 def small(folder: Path, registry: dict[str, KeyTree] | None = None, more: str = "", **given: object) -> Collector:
     """A run of `SMALL`, with `more` steps, collected."""
     scenario = failsim.loads(SMALL + more)
-    run = begun(scenario if registry is None else replace(scenario, registry=registry))
+    run = start_run(scenario if registry is None else replace(scenario, registry=registry))
     return Collector(run, run.finish(), folder, **given)
 
 

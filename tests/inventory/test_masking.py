@@ -16,7 +16,7 @@ import failsim
 from failsim.inventory import read_cluster
 from failsim.inventory.model import mask_of
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value, write_reg
-from failsim.simulated.run import begun
+from failsim.simulated.run import start_run
 from tests.inventory.planted import (
     APP,
     ERROR,
@@ -61,7 +61,7 @@ def collect(folder: Path, planted: Sequence[Planted], second: Sequence[Planted] 
         "Spooler": {each.name: each.value.plain() for each in planted if each.where == PARAMETER},
         "Broken": " ".join(each.filled(each.text) for each in planted if each.where == ERROR),
     }
-    run = begun(replace(failsim.loads(CLUSTER), registry=trees))
+    run = start_run(replace(failsim.loads(CLUSTER), registry=trees))
     return Collector(run, run.finish(), folder, parameters=parameters, **given).said
 
 

@@ -16,7 +16,7 @@ from msgspec.structs import replace
 import failsim
 from failsim.api import write_imported
 from failsim.inventory import read_cluster
-from failsim.inventory.to_scenario import imported
+from failsim.inventory.to_scenario import build_scenario
 from tests import sizes
 from tests.inventory.lived import SERVICES, VENDOR, Lived
 from tests.inventory.test_collector import collected
@@ -54,7 +54,7 @@ def procedure(rng: random.Random, lived: Lived) -> list[dict[str, Any]]:
 def test_what_is_kept_on_the_imported_cluster_is_kept_on_the_cluster(tmp_path: Path, seed: int) -> None:
     lived = Lived(seed)
     collected(lived, tmp_path / "collected")
-    write_imported(imported(read_cluster(tmp_path / "collected"), "my"), tmp_path / "my.yaml")
+    write_imported(build_scenario(read_cluster(tmp_path / "collected"), "my"), tmp_path / "my.yaml")
     document = yaml.safe_load((tmp_path / "my.yaml").read_text(encoding="utf-8"))
     document["steps"] = procedure(random.Random(seed), lived)
     (tmp_path / "my.yaml").write_text(yaml.safe_dump(document, sort_keys=False), encoding="utf-8")

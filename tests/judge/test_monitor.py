@@ -16,9 +16,9 @@ import failsim
 from failsim.cluster.profile import Profile
 from failsim.judge.anomalies import anomalies
 from failsim.judge.fate import judge
-from failsim.judge.monitor import Monitor, watched
-from failsim.judge.state_key import Ahead, key
-from failsim.simulated.run import begun
+from failsim.judge.monitor import Monitor, monitor_history
+from failsim.judge.state_key import FutureEvents, state_key
+from failsim.simulated.run import start_run
 from tests.reference.timeline import S, Timeline, generate, to_yaml
 
 CUT = 240 * S
@@ -36,14 +36,14 @@ def verdict(monitor: Monitor) -> object:
 def test_a_copy_goes_on_by_itself(seed: int) -> None:
     profile = (Profile.NT4, Profile.WSFC)[seed % 2]
     history = failsim.run(failsim.loads(to_yaml(generate(seed))), profile=profile).history
-    whole, middle = watched(history), len(history) // 2
+    whole, middle = monitor_history(history), len(history) // 2
     first = Monitor(history[0])
     for event in history[1:middle]:
         first.take(event)
-    other, before = first.copy(), key(first)
+    other, before = first.copy(), state_key(first)
     for event in history[middle:]:
         assert other.take(event) == event
-    assert (key(first), key(other), verdict(other)) == (before, key(whole), verdict(whole))
+    assert (state_key(first), state_key(other), verdict(other)) == (before, state_key(whole), verdict(whole))
 
 
 def variants(seed: int) -> Iterator[tuple[Timeline, int]]:
@@ -70,14 +70,14 @@ def test_equal_keys_come_to_equal_verdicts(seed: int) -> None:
     found: dict[object, object] = {}
     runs = 0
     for timeline, half in variants(seed):
-        run = begun(failsim.loads(to_yaml(timeline)).under(Profile.WSFC), ledger=Monitor)
+        run = start_run(failsim.loads(to_yaml(timeline)).under(Profile.WSFC), ledger=Monitor)
         monitor = run.world.recorder.ledger
         assert isinstance(monitor, Monitor)
         while run.world.now < CUT - 20 * S:
             assert run.step()
         steps = frozenset(range(half + 1, len(timeline["acts"]) + 1))
         adds = any(act["kind"] == "add" for act in timeline["acts"][half:])
-        state = key(monitor, Ahead(checkpoints=adds, steps=steps))
+        state = state_key(monitor, FutureEvents(checkpoints=adds, steps=steps))
         run.finish()
         assert found.setdefault(state, verdict(monitor)) == verdict(monitor)
         runs += 1

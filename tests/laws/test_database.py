@@ -24,8 +24,8 @@ from failsim.checkpoint.store import Tenure
 from failsim.cluster import quorum_log
 from failsim.cluster.database import ROOT
 from failsim.cluster.effects import Sleep
-from failsim.cluster.global_update import Apply, Ask, Conclude, Copy, GlobalUpdate, WriteAhead, applied
-from failsim.cluster.quorum_log import Unusable, replayed
+from failsim.cluster.global_update import Apply, Ask, Conclude, DatabaseCopy, GlobalUpdate, WriteAhead, apply_update
+from failsim.cluster.quorum_log import Unusable, replay_log
 from failsim.driver.run import Run
 from failsim.history import events
 from failsim.registry import (
@@ -42,7 +42,7 @@ from failsim.registry import (
     apply_reg,
 )
 from failsim.simulated.disk import QuorumDisk
-from failsim.simulated.run import begun
+from failsim.simulated.run import start_run
 from tests import sizes
 from tests.crashes.disk import Disk
 
@@ -91,7 +91,7 @@ def test_an_update_is_in_every_member_or_in_none_whoever_dies(dies: str, fault: 
     """Sent by N2, N1 is the locker; a node goes at every point of it (fact 87)."""
     outcomes = set()
     for point in POINTS:
-        run = begun(lines(UPDATE, f"at: {point}ms, fault: {fault}, node: {dies}"))
+        run = start_run(lines(UPDATE, f"at: {point}ms, fault: {fault}, node: {dies}"))
         for _ in watched(run):
             pass
         history = run.finish()
@@ -114,7 +114,7 @@ def test_two_deaths_in_an_update(second: int) -> None:
     """The sender dies, and whoever completes the update as well."""
     for first, others in product((10_050, 10_150, 10_250, 10_350), (("N2", "N1"), ("N2", "N3"), ("N1", "N3"))):
         faults = [f"at: {at}ms, fault: crash, node: {node}" for at, node in zip((first, second), others, strict=True)]
-        run = begun(lines(UPDATE, *faults))
+        run = start_run(lines(UPDATE, *faults))
         for _ in watched(run):
             pass
         run.finish()
@@ -124,7 +124,7 @@ def test_two_deaths_in_an_update(second: int) -> None:
 def test_an_update_waits_for_the_one_before_it() -> None:
     """One lock: both are in every copy, in the order in which they were sent."""
     first, second = (UPDATE.replace("/d 1", f"/d {data}").replace("edit", f"edit{data}") for data in (1, 2))
-    run = begun(lines(first, second.replace("10s", "10050ms")))
+    run = start_run(lines(first, second.replace("10s", "10050ms")))
     for _ in watched(run):
         pass
     run.finish()
@@ -136,7 +136,7 @@ def test_an_update_waits_for_the_one_before_it() -> None:
 def test_who_joins_in_an_update_has_it() -> None:
     """Whoever comes back while one is under way waits, and takes the whole of it."""
     for wait in range(0, 500, 50):
-        run = begun(lines("at: 1s, fault: stop-service, node: N3", "at: 30s, fault: start-service, node: N3",
+        run = start_run(lines("at: 1s, fault: stop-service, node: N3", "at: 30s, fault: start-service, node: N3",
                           UPDATE.replace("10s", f"{34_600 + wait}ms")))  # fmt: skip
         for _ in watched(run):
             pass
@@ -214,7 +214,7 @@ def test_members_agree_at_every_quiet_instant(batch: int) -> None:
 
 def judged_whole(seed: int) -> None:
     """Run a timeline to its end, with every law asked on the way."""
-    run = begun(timeline(seed))
+    run = start_run(timeline(seed))
     for _ in watched(run):
         pass
     history = run.finish()
@@ -237,22 +237,22 @@ entries: st.SearchStrategy[RegEntry] = st.one_of(
     st.builds(RegDeleteKey, below),
 )
 updates = st.lists(st.lists(entries, max_size=3).map(tuple), max_size=6)
-START = Copy(3, EMPTY.with_key(ROOT))
+START = DatabaseCopy(3, EMPTY.with_key(ROOT))
 
 
 def numbered(listed: list[tuple[RegEntry, ...]]) -> list[LogRecord]:
     return [LogRecord(4 + place, each) for place, each in enumerate(listed)]
 
 
-def fold(records: list[LogRecord]) -> Copy:
+def fold(records: list[LogRecord]) -> DatabaseCopy:
     """An independent reference: every update in its order."""
     root = START.root
     for record in records:
         root = apply_reg(root, RegFile(5, record.entries))
-    return Copy(3 + len(records), root)
+    return DatabaseCopy(3 + len(records), root)
 
 
-def file_of(copy: Copy) -> DatabaseFile:
+def file_of(copy: DatabaseCopy) -> DatabaseFile:
     tree = copy.root.at(ROOT)
     assert tree is not None
     return DatabaseFile(sequence=copy.sequence, tree=tree)
@@ -264,11 +264,11 @@ def test_a_replay_is_the_fold_of_the_updates(listed: list[tuple[RegEntry, ...]],
     records = numbered(listed)
     place = min(checkpoint, len(records))
     for first in (0, place):
-        found = replayed(file_of(fold(records[:place])), tuple(records[first:]))
+        found = replay_log(file_of(fold(records[:place])), tuple(records[first:]))
         assert found.copy == fold(records)
         assert found.replayed == len(records) - place
     if place + 2 <= len(records):
-        gap = replayed(file_of(fold(records[:place])), tuple(records[place + 1 :]))
+        gap = replay_log(file_of(fold(records[:place])), tuple(records[place + 1 :]))
         assert (gap.copy, gap.unusable) == (None, Unusable.LOG)
 
 
@@ -287,12 +287,12 @@ def test_the_files_are_read_as_they_were_written(listed: list[tuple[RegEntry, ..
 
 
 def test_an_update_is_the_next_one_or_none() -> None:
-    assert applied(START, LogRecord(5, ())) is Win32.CLUSTER_DATABASE_SEQMISMATCH
-    assert applied(START, LogRecord(4, ())) == Copy(4, START.root)
+    assert apply_update(START, LogRecord(5, ())) is Win32.CLUSTER_DATABASE_SEQMISMATCH
+    assert apply_update(START, LogRecord(4, ())) == DatabaseCopy(4, START.root)
 
 
 def test_a_copy_has_the_number_of_its_updates() -> None:
-    run = begun(lines(*(UPDATE.replace("edit", f"w{at}").replace("10s", f"{at}s") for at in (10, 20, 30))))
+    run = start_run(lines(*(UPDATE.replace("edit", f"w{at}").replace("10s", f"{at}s") for at in (10, 20, 30))))
     run.finish()
     assert {copy.sequence for copy in run.world.database.copies.values()} == {3}
 
@@ -302,7 +302,7 @@ def test_a_full_log_is_begun_anew() -> None:
     steps = ["at: 1s, fault: crash, node: N3"]
     steps += [f"at: {30 + number}s, do: cluster res R /priv Size={number}" for number in range(9)]
     scenario = lines(*steps, length="0s, quorum_log_size: 600")
-    run = begun(scenario)
+    run = start_run(scenario)
     lengths = []
     while run.step():
         log = run.world.disk.log
@@ -361,16 +361,16 @@ def read(disk: Disk) -> Any:
 
 def test_a_checkpoint_that_is_not_the_logs_own_is_not_used() -> None:
     """It reads, and has the number that it should, and is another one (fact 84: the checksum record)."""
-    disk = QuorumDisk(begun(lines(UPDATE)).world.plan)
+    disk = QuorumDisk(start_run(lines(UPDATE)).world.plan)
     assert disk.take_over("N1") is None
     assert disk.checkpoint(START, "N1") is None
-    other = Copy(START.sequence, apply_reg(START.root, RegFile(5, FOUR.entries)))
+    other = DatabaseCopy(START.sequence, apply_reg(START.root, RegFile(5, FOUR.entries)))
     disk.files[""]["Chk001.tmp"] = file_of(other)
     assert disk.recovered("N1").unusable is Unusable.CHECKPOINT
 
 
 def test_the_simulated_disk_keeps_the_files_by_their_names() -> None:
-    run = begun(lines("at: 1s, fault: crash, node: N3", "at: 30s, do: cluster res R /priv Size=1"))
+    run = start_run(lines("at: 1s, fault: crash, node: N3", "at: 30s, do: cluster res R /priv Size=1"))
     run.finish()
     disk = run.world.disk
     assert isinstance(disk, QuorumDisk)

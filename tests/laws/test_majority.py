@@ -11,7 +11,7 @@ import pytest
 
 import failsim
 from failsim.cluster.plan import ClusterPlan
-from failsim.cluster.votes import Model, adjusted, configured
+from failsim.cluster.votes import Model, adjust_votes, configured_votes
 from failsim.history import events
 from failsim.history.events import AnyEvent
 from failsim.history.jsonl import to_lines
@@ -40,7 +40,9 @@ def broken_laws(history: tuple[AnyEvent, ...], plan: ClusterPlan) -> Iterator[st
     """What a history tells that must not be: a minority that acts or saves, a resource online twice, or not at all."""
     begin = history[0]
     assert isinstance(begin, events.Begin)
-    votes = adjusted(plan.quorum, plan.nodes, configured(plan.quorum, plan.nodes), plan.nodes, plan.quorum.has_witness)
+    votes = adjust_votes(
+        plan.quorum, plan.nodes, configured_votes(plan.quorum, plan.nodes), plan.nodes, plan.quorum.has_witness
+    )
     having, witness = votes.nodes, votes.witness
     online: dict[str, str | None] = {name: each.node for name, each in begin.resources.items()}
     sight = at_start(begin)

@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 import failsim
-from failsim.cluster.regroup import Hearing, pruned_to, sides
+from failsim.cluster.regroup import Hearing, best_clique, sides
 from failsim.history import events
 from failsim.history.jsonl import to_lines
 from failsim.simulated.run import run
@@ -92,7 +92,7 @@ def test_pruning_leaves_as_many_as_it_can(heard: Hearing) -> None:
     both = {pair for pair in heard if pair[::-1] in heard}
     subsets = [[node for bit, node in enumerate(NODES) if number >> bit & 1] for number in range(1, 2 ** len(NODES))]
     fitting = [each for each in subsets if all((a, b) in both for a in each for b in each if a != b)]
-    assert len(pruned_to(NODES, heard, None)) == max(map(len, fitting))
+    assert len(best_clique(NODES, heard, None)) == max(map(len, fitting))
 
 
 # --- clauses --------------------------------------------------------------------------------------------------------

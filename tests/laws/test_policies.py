@@ -17,7 +17,7 @@ from hypothesis import strategies as st
 import failsim
 from failsim.checkpoint.engine import NOT_QUARANTINED
 from failsim.checkpoint.policy import Policy, reconcile
-from failsim.commands.parse import Files, Names, parse_command
+from failsim.commands.parse import ClusterNames, FileReaders, parse_command
 from failsim.history import events
 from failsim.history.ledger import Ledger
 from failsim.judge.verdict import Verdict
@@ -198,8 +198,8 @@ def value_at(tree: KeyTree, made: events.Write) -> object:
 
 def with_steps(plan: Scenario, verdict: Verdict, *lines: tuple[str, str]) -> Scenario:
     """The scenario, and after its end these commands, each typed on a node; it then ends a while later."""
-    names = Names(plan.cluster.nodes, tuple(plan.cluster.groups), tuple(plan.cluster.resources))
-    files = Files(lambda _: None, lambda _: None)
+    names = ClusterNames(plan.cluster.nodes, tuple(plan.cluster.groups), tuple(plan.cluster.resources))
+    files = FileReaders(lambda _: None, lambda _: None)
     steps = [
         Step(
             act=Do((parse_command(line, names, files),), node=node),

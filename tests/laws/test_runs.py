@@ -13,7 +13,7 @@ import failsim
 from failsim.history.jsonl import digest, from_lines, to_lines
 from failsim.history.ledger import HistoryError
 from failsim.judge.verdict import Verdict
-from failsim.simulated.run import begun
+from failsim.simulated.run import start_run
 from tests.library import NAMES, ROOT, scenario
 
 TEN = NAMES[:: max(1, len(NAMES) // 10)][:10]
@@ -22,8 +22,8 @@ TEN = NAMES[:: max(1, len(NAMES) // 10)][:10]
 @pytest.mark.parametrize("name", TEN)
 def test_a_world_copied_at_any_point_goes_on_as_the_original(name: str) -> None:
     """A world is immutable data and the answers that its operations have received."""
-    whole = begun(scenario(name)).finish()
-    run = begun(scenario(name))
+    whole = start_run(scenario(name)).finish()
+    run = start_run(scenario(name))
     copies = 0
     while True:
         assert run.copy().finish() == whole

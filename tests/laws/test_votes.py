@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from failsim.cluster.votes import Model, QuorumConfiguration, Votes, adjusted, configured, newest
+from failsim.cluster.votes import Model, QuorumConfiguration, Votes, adjust_votes, configured_votes, newest_votes
 
 NAMES = tuple(f"NODE{number}" for number in range(1, 8))
 WITNESS = "witness"
@@ -41,7 +41,7 @@ def test_at_most_one_side_has_quorum(
 ) -> None:
     """Each side decides by the newest votes that any of it knows; only one that has quorum agrees on others."""
     quorum, nodes, splits = history
-    known: dict[str, Votes] = dict.fromkeys((*nodes, WITNESS), configured(quorum, nodes))
+    known: dict[str, Votes] = dict.fromkeys((*nodes, WITNESS), configured_votes(quorum, nodes))
     for sides, with_witness in splits:
         quorate = []
         for side in (1, 2, 3):
@@ -49,12 +49,12 @@ def test_at_most_one_side_has_quorum(
             witness = with_witness == side and quorum.has_witness and bool(present)
             if not present:
                 continue
-            votes = newest(known[each] for each in (*present, *([WITNESS] if witness else ())))
+            votes = newest_votes(known[each] for each in (*present, *([WITNESS] if witness else ())))
             if votes.suffice(present, witness):
                 quorate.append((present, witness, votes))
         assert len(quorate) <= 1, f"{quorate} all have quorum"
         for present, witness, votes in quorate:
-            agreed = adjusted(quorum, nodes, votes, present, witness)
+            agreed = adjust_votes(quorum, nodes, votes, present, witness)
             if agreed.lots and agreed.lots != votes.lots:
                 agreed = agreed.without(agreed.lots[chance % len(agreed.lots)])
             assert agreed.suffice(present, witness), f"{present} agree on {agreed}, by which they have none"
@@ -67,7 +67,7 @@ def test_those_who_agreed_last_include_whoever_goes_on(
 ) -> None:
     """Whoever goes on knows the newest votes: so it has the newest database as well, or its witness knows of one."""
     quorum, nodes, splits = history
-    known: dict[str, Votes] = dict.fromkeys((*nodes, WITNESS), configured(quorum, nodes))
+    known: dict[str, Votes] = dict.fromkeys((*nodes, WITNESS), configured_votes(quorum, nodes))
     for sides, with_witness in splits:
         for side in (1, 2, 3):
             present = [node for node in nodes if sides[node] == side]
@@ -75,22 +75,22 @@ def test_those_who_agreed_last_include_whoever_goes_on(
             heard = (*present, *([WITNESS] if witness else ()))
             if not present:
                 continue
-            votes = newest(known[each] for each in heard)
+            votes = newest_votes(known[each] for each in heard)
             if votes.suffice(present, witness):
-                assert votes.agreed == newest(known.values()).agreed
-                known |= dict.fromkeys(heard, adjusted(quorum, nodes, votes, present, witness))
+                assert votes.agreed == newest_votes(known.values()).agreed
+                known |= dict.fromkeys(heard, adjust_votes(quorum, nodes, votes, present, witness))
 
 
 def run_down(
     quorum: QuorumConfiguration, nodes: Sequence[str], gone: Sequence[str], *, witness: bool = True
 ) -> list[set[str]]:
     """Who has a vote after each of these has gone, one by one; `witness` among them where it has one."""
-    votes, members, found = configured(quorum, nodes), list(nodes), []
-    votes = adjusted(quorum, nodes, votes, members, witness)
+    votes, members, found = configured_votes(quorum, nodes), list(nodes), []
+    votes = adjust_votes(quorum, nodes, votes, members, witness)
     for node in gone:
         members.remove(node)
         assert votes.suffice(members, witness), f"{members} have no quorum by {votes}"
-        votes = adjusted(quorum, nodes, votes, members, witness)
+        votes = adjust_votes(quorum, nodes, votes, members, witness)
         found.append({*votes.nodes, *([WITNESS] if votes.witness else ())})
     return found
 
@@ -98,11 +98,11 @@ def run_down(
 def test_who_was_away_counts_by_the_votes_of_today() -> None:
     """Savill, Mastering Windows Server 2016 Hyper-V: one whose database is behind does not form a cluster with it."""
     three = NAMES[:3]
-    before = configured(DYNAMIC, three)
-    today = adjusted(DYNAMIC, three, before, NAMES[:2], False)
-    assert newest((before, today)) == newest((today, before)) == today
+    before = configured_votes(DYNAMIC, three)
+    today = adjust_votes(DYNAMIC, three, before, NAMES[:2], False)
+    assert newest_votes((before, today)) == newest_votes((today, before)) == today
     assert before.suffice(("NODE1", "NODE3"), False)
-    assert not newest((today, before)).suffice(("NODE1", "NODE3"), False)
+    assert not newest_votes((today, before)).suffice(("NODE1", "NODE3"), False)
 
 
 DYNAMIC = QuorumConfiguration(model=Model.NODE_MAJORITY, dynamic=True, dynamic_witness=True, tie_breaker=True)
@@ -121,7 +121,7 @@ def test_four_nodes_and_a_witness_run_down_to_one_node_and_the_witness() -> None
 
 def test_a_last_node_that_loses_its_witness_has_no_quorum() -> None:
     """askcore 2016-03-21: "the cluster will not continue running"."""
-    votes = adjusted(WITH_DISK, NAMES[:2], configured(WITH_DISK, NAMES[:2]), ("NODE1",), True)
+    votes = adjust_votes(WITH_DISK, NAMES[:2], configured_votes(WITH_DISK, NAMES[:2]), ("NODE1",), True)
     assert votes.suffice(("NODE1",), True)
     assert not votes.suffice(("NODE1",), False)
 
@@ -134,29 +134,29 @@ def test_without_a_witness_the_last_man_stands() -> None:
 
 def test_of_two_nodes_without_a_witness_only_one_may_fail() -> None:
     """dbi-services, minimal configurations II: the node that has the vote survives the other, not the other way."""
-    votes = adjusted(DYNAMIC, NAMES[:2], configured(DYNAMIC, NAMES[:2]), NAMES[:2], False)
+    votes = adjust_votes(DYNAMIC, NAMES[:2], configured_votes(DYNAMIC, NAMES[:2]), NAMES[:2], False)
     assert votes.suffice(("NODE2",), False)
     assert not votes.suffice(("NODE1",), False)
 
 
 def test_one_that_leaves_hands_its_vote_over() -> None:
     """dbi-services, minimal configurations II: one that is shut down gracefully gives its vote to the other."""
-    both = adjusted(DYNAMIC, NAMES[:2], configured(DYNAMIC, NAMES[:2]), NAMES[:2], False)
-    assert adjusted(DYNAMIC, NAMES[:2], both, ("NODE1",), False).nodes == {"NODE1"}
+    both = adjust_votes(DYNAMIC, NAMES[:2], configured_votes(DYNAMIC, NAMES[:2]), NAMES[:2], False)
+    assert adjust_votes(DYNAMIC, NAMES[:2], both, ("NODE1",), False).nodes == {"NODE1"}
 
 
 def test_one_that_comes_back_gets_its_vote_again() -> None:
     """Savill, Mastering Windows Server 2016 Hyper-V: "When a node joins the cluster, it gets its vote back."""
     three, two = NAMES[:3], NAMES[:2]
-    left = adjusted(DYNAMIC, three, configured(DYNAMIC, three), two, False)
+    left = adjust_votes(DYNAMIC, three, configured_votes(DYNAMIC, three), two, False)
     assert left.nodes == {"NODE2"}
-    assert adjusted(DYNAMIC, three, left, three, False).nodes == set(three)
+    assert adjust_votes(DYNAMIC, three, left, three, False).nodes == set(three)
 
 
 def test_the_named_node_gives_up_its_vote_first() -> None:
     """LowerQuorumPriorityNodeID (dizdarevic.ba 2013-10)."""
     quorum = QuorumConfiguration(model=Model.NODE_MAJORITY, dynamic=True, tie_breaker=True, lower_priority="NODE3")
-    assert adjusted(quorum, NAMES[:4], configured(quorum, NAMES[:4]), NAMES[:4], False).nodes == {
+    assert adjust_votes(quorum, NAMES[:4], configured_votes(quorum, NAMES[:4]), NAMES[:4], False).nodes == {
         "NODE1",
         "NODE2",
         "NODE4",
@@ -166,18 +166,18 @@ def test_the_named_node_gives_up_its_vote_first() -> None:
 def test_among_the_same_nodes_the_vote_stays_where_it_is() -> None:
     """Another agreement among them draws no lots; one among others does, whoever had none before."""
     four = NAMES[:4]
-    drawn = adjusted(DYNAMIC, four, configured(DYNAMIC, four), four, False).without("NODE3")
-    assert adjusted(DYNAMIC, four, drawn, four, False) is drawn
-    three = adjusted(DYNAMIC, four, drawn, NAMES[:3], False)
+    drawn = adjust_votes(DYNAMIC, four, configured_votes(DYNAMIC, four), four, False).without("NODE3")
+    assert adjust_votes(DYNAMIC, four, drawn, four, False) is drawn
+    three = adjust_votes(DYNAMIC, four, drawn, NAMES[:3], False)
     assert (three.nodes, three.lots) == (set(NAMES[:3]), ())
-    assert adjusted(DYNAMIC, four, three, four, False).held == (frozenset(NAMES[1:4]), False)
+    assert adjust_votes(DYNAMIC, four, three, four, False).held == (frozenset(NAMES[1:4]), False)
 
 
 def test_a_node_without_weight_is_never_given_a_vote() -> None:
     """MSDN nodes-nodeweight; "dynamic quorum can't give it a vote" (windowsitpro 2013-06-17)."""
     quorum = QuorumConfiguration(model=Model.NODE_MAJORITY, dynamic=True, tie_breaker=True, without_vote=("NODE3",))
-    assert configured(quorum, NAMES[:3]).nodes == {"NODE1", "NODE2"}
-    assert "NODE3" not in adjusted(quorum, NAMES[:3], configured(quorum, NAMES[:3]), NAMES[:3], False).nodes
+    assert configured_votes(quorum, NAMES[:3]).nodes == {"NODE1", "NODE2"}
+    assert "NODE3" not in adjust_votes(quorum, NAMES[:3], configured_votes(quorum, NAMES[:3]), NAMES[:3], False).nodes
 
 
 @pytest.mark.parametrize(
@@ -195,5 +195,5 @@ def test_a_node_without_weight_is_never_given_a_vote() -> None:
 )
 def test_half_of_the_votes_is_not_enough(model: Model, nodes: int, witness: bool, suffices: bool) -> None:
     """Of four nodes, by Set-ClusterQuorum's models, without dynamic quorum; `DiskOnly`: the disk alone decides."""
-    votes = configured(QuorumConfiguration(model=model), NAMES[:4])
+    votes = configured_votes(QuorumConfiguration(model=model), NAMES[:4])
     assert votes.suffice(NAMES[:nodes], witness) is suffices

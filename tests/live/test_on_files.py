@@ -23,16 +23,16 @@ from failsim.driver.run import RunError
 from failsim.history import events
 from failsim.judge.verdict import Verdict
 from failsim.live import machine as live_machine
+from failsim.live.backend import LiveBackend
 from failsim.live.files import RealFiles
-from failsim.live.ground import LiveGround
-from failsim.live.run import LiveRun, run, unreal
+from failsim.live.run import LiveRun, run, unsupported_reason
 from tests import sizes
 from tests.library import NAMES, scenario
 
 AT_ONCE = 1e6
 """A speed at which no real time passes between events."""
 
-LIVE = [name for name in NAMES if unreal(scenario(name)) is None]
+LIVE = [name for name in NAMES if unsupported_reason(scenario(name)) is None]
 
 
 def told(verdict: Verdict) -> dict[str, Any]:
@@ -78,7 +78,7 @@ def test_a_broken_interpreter_is_noticed(broken: str, tmp_path: Path) -> None:
     """Either the history does not explain the registries any more, or the verdicts differ."""
     verb, instead = BROKEN[broken]
     noticed = 0
-    with patch.object(live_machine.RegistryOf, verb, instead):
+    with patch.object(live_machine.RegistryProxy, verb, instead):
         for name in ("offline-edit", "change-while-online", "resurrected-value", "shared-key"):
             try:
                 live = run(scenario(name), tmp_path / name, speed=AT_ONCE)
@@ -120,7 +120,7 @@ def busy() -> failsim.Scenario:
 class Killer(threading.Thread):
     """Kills all of a node, or its cluster service alone, at a moment of real time."""
 
-    def __init__(self, ground: LiveGround, seed: int) -> None:
+    def __init__(self, ground: LiveBackend, seed: int) -> None:
         super().__init__(daemon=True)
         drawn = random.Random(seed)
         self.ground = ground
@@ -234,7 +234,7 @@ def test_only_an_empty_folder_is_taken(tmp_path: Path) -> None:
 def test_a_socket_is_for_its_user_alone(tmp_path: Path) -> None:
     modes: list[int] = []
 
-    def look(ground: LiveGround) -> None:
+    def look(ground: LiveBackend) -> None:
         modes.extend(path.stat().st_mode & 0o777 for path in ground.sockets.iterdir())
         modes.append(ground.sockets.stat().st_mode & 0o777 & ~0o100)
 

@@ -22,7 +22,7 @@ import pytest
 import failsim
 from failsim.driver.run import RunError
 from failsim.judge.verdict import Verdict
-from failsim.live.ground import LiveGround
+from failsim.live.backend import LiveBackend
 from failsim.live.run import LiveRun, run
 from failsim.live.wine import Prefix
 from failsim.live.wine_registry import WineRegistry
@@ -42,7 +42,7 @@ def needed() -> None:
 
 
 def on_wine(
-    asked: failsim.Scenario, folder: Path, *, speed: float = AT_ONCE, watch: Callable[[LiveGround], None] | None = None
+    asked: failsim.Scenario, folder: Path, *, speed: float = AT_ONCE, watch: Callable[[LiveBackend], None] | None = None
 ) -> LiveRun:
     return run(asked, folder / "cluster", ground="wine", speed=speed, watch=watch)
 
@@ -217,7 +217,7 @@ until: 90s
 def test_kill_9_of_a_wineserver_takes_what_was_not_flushed(tmp_path: Path) -> None:
     """Killed by another hand, between the edit at 30 s and the lazy writer at 50 s: three seconds of real time."""
 
-    def kill(ground: LiveGround) -> None:
+    def kill(ground: LiveBackend) -> None:
         while ground.clock.now < 30_000_000:
             time.sleep(0.01)
         time.sleep(1)  # the edit is being made, on a busy machine too
@@ -323,7 +323,7 @@ def test_wine_ends_by_itself_where_nobody_is_left_to_end_it(
 def test_nobody_else_can_reach_a_node(tmp_path: Path) -> None:
     modes: list[int] = []
 
-    def look(ground: LiveGround) -> None:
+    def look(ground: LiveBackend) -> None:
         modes.extend(path.stat().st_mode & 0o777 for path in ground.sockets.iterdir())
         for node in ("NODE1", "NODE2"):
             server = Prefix(tmp_path / "cluster" / node).server_folder()

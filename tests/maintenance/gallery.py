@@ -16,8 +16,8 @@ import msgspec
 import failsim
 from failsim.history.fates import Cause, Fate
 from failsim.judge.verdict import Verdict
-from failsim.report.failure_text import golden
-from failsim.report.markdown import prose
+from failsim.report.failure_text import render_golden
+from failsim.report.markdown import escape_markdown
 from failsim.report.timeline import timeline
 from tests.library import NAMES, ROOT, RUNBOOKS, rehearsed, scenario
 
@@ -86,12 +86,15 @@ def _entry(name: str, verdict: Verdict) -> str:
     for write in verdict.writes:
         cause = f" ({write.cause})" if write.cause else ""
         fates.setdefault(write.label or f"write {write.id}", {})[f"{write.fate}{cause}"] = None
-    told = "; ".join(f"{prose(label)}: {' and '.join(found)}" for label, found in fates.items()) or NO_WRITES.lower()
-    title = prose(verdict.begin.scenario)
+    told = (
+        "; ".join(f"{escape_markdown(label)}: {' and '.join(found)}" for label, found in fates.items())
+        or NO_WRITES.lower()
+    )
+    title = escape_markdown(verdict.begin.scenario)
     links = f"[{name}.yaml](../../scenarios/{name}.yaml), [full result](../verdicts/scenarios/{name}.txt)"
     return (
         f"### {title}\n\n"
-        f"**What happens:** {prose(' '.join(scenario(name).about.split()))}\n\n"
+        f"**What happens:** {escape_markdown(' '.join(scenario(name).about.split()))}\n\n"
         f"**Result:** {told}\n\n"
         f"![Timeline: {title}. Result: {told}.]({name}.svg)\n\n"
         f"Files: {links}\n"
@@ -105,7 +108,7 @@ def run_all() -> dict[str, Verdict]:
 
 def runbook_verdicts() -> dict[str, bytes]:
     """The golden verdicts of the library's runbooks, by their files' names."""
-    return {path.name: golden(failsim.run(rehearsed(path))).encode("utf-8") for path in RUNBOOKS}
+    return {path.name: render_golden(failsim.run(rehearsed(path))).encode("utf-8") for path in RUNBOOKS}
 
 
 def drawn_from(verdict: Verdict) -> str:
@@ -149,7 +152,7 @@ def _put(folder: Path, files: dict[str, bytes]) -> int:
 def main() -> int:
     """Rebuild both."""
     verdicts = run_all()
-    texts = {f"{name}.txt": golden(verdict).encode("utf-8") for name, verdict in verdicts.items()}
+    texts = {f"{name}.txt": render_golden(verdict).encode("utf-8") for name, verdict in verdicts.items()}
     pictures = {f"{name}.svg": thumbnail(verdict) for name, verdict in verdicts.items()}
     print(f"{_put(VERDICTS, texts) + _put(RUNBOOK_VERDICTS, runbook_verdicts())} golden verdicts changed")
     print(f"{_put(GALLERY, {**pictures, 'README.md': index(verdicts).encode('utf-8')})} files of the gallery changed")

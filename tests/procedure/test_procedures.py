@@ -5,7 +5,7 @@ import re
 import pytest
 
 import failsim
-from failsim.cli.exit_codes import status
+from failsim.cli.exit_codes import exit_code_for_runs
 from tests.procedure.procedures import PROCEDURES
 
 FROM_BEST = ("kept", "superseded", "unprotected", "stranded", "lost", "rejected")
@@ -20,7 +20,7 @@ def test_a_procedure_is_judged_right(procedure):
         line = int(re.match(r"line (\d+)", write.label)[1])
         fates[line] = max(fates.get(line, "kept"), str(write.fate), key=FROM_BEST.index)
     assert fates == {line: fate for line, fate in procedure.lines.items() if fate != "not run"}, procedure.why
-    assert status([verdict]) == procedure.status, procedure.why
+    assert exit_code_for_runs([verdict]) == procedure.status, procedure.why
 
 
 def test_a_row_that_is_not_run_does_not_go_on_in_the_next():

@@ -15,7 +15,7 @@ from dataclasses import dataclass, field
 
 from failsim.driver.run import Run
 from failsim.history import events
-from failsim.simulated.run import begun
+from failsim.simulated.run import start_run
 from tests.laws.membership import bound, in_the_end, objections, recovery, timeline
 
 SIZES = {"nt4": (2, 8), "wsfc": (2, 16)}
@@ -46,7 +46,7 @@ def campaign(least: int, profile: str = "nt4") -> dict[int, Tally]:
 
 def play(seed: int, size: int, profile: str, tally: Tally) -> None:
     """One run, counted and judged."""
-    running = begun(timeline(seed, nodes=(size, size), profile=profile), seed=seed)
+    running = start_run(timeline(seed, nodes=(size, size), profile=profile), seed=seed)
     tally.runs += 1
     try:
         due = settled(running)

@@ -16,7 +16,7 @@ from collections.abc import Mapping
 from hashlib import blake2b
 from itertools import pairwise
 
-from failsim.driver.core.choices import Seeded, Source
+from failsim.driver.core.choices import ChoiceSource, SeededSource
 from failsim.history import events
 from failsim.history.events import AnyEvent
 from failsim.scenario.model import Scenario
@@ -26,9 +26,9 @@ def _number(*parts: object) -> int:
     return int.from_bytes(blake2b("/".join(map(str, parts)).encode(), digest_size=8).digest(), "big")
 
 
-def priorities(_: Scenario, seed: int) -> Source:
+def priorities(_: Scenario, seed: int) -> ChoiceSource:
     """Early or late by priority; one choice in four, and whether faults strike and when, uniformly."""
-    plain = Seeded(seed)
+    plain = SeededSource(seed)
 
     def decide(name: str, low: int, high: int) -> int:
         subject = name.rpartition("/")[0]
@@ -42,9 +42,9 @@ def priorities(_: Scenario, seed: int) -> Source:
     return decide
 
 
-def swarm(_: Scenario, seed: int) -> Source:
+def swarm(_: Scenario, seed: int) -> ChoiceSource:
     """Half of the windows, timers and kinds of fault are open, the others take the quiet option."""
-    plain = Seeded(seed)
+    plain = SeededSource(seed)
 
     def decide(name: str, low: int, high: int) -> int:
         site, subject, *_ = name.split("/")
@@ -62,9 +62,9 @@ class Campaign:
         self._kept: list[dict[str, int]] = []
         self._known: set[tuple[str, str]] = set()
 
-    def source(self) -> Source:
+    def source(self) -> ChoiceSource:
         """What decides the next run."""
-        plain = Seeded(self._rng.getrandbits(48))
+        plain = SeededSource(self._rng.getrandbits(48))
         if not self._kept or self._rng.random() < 0.5:
             return plain
         base = self._rng.choice(self._kept)

@@ -26,13 +26,13 @@ import msgspec
 from hypothesis import HealthCheck, Phase, given, settings
 from hypothesis import strategies as st
 
-from failsim.driver.core.choices import Pinned, Seeded, Source
+from failsim.driver.core.choices import ChoiceSource, PinnedSource, SeededSource
 from failsim.explore.checker.search import Leaf
-from failsim.explore.checker.strategy import Work
-from failsim.explore.runs.executors import cores, processes
-from failsim.explore.runs.guided import guided
-from failsim.explore.runs.outcome import Outcome, outcome
-from failsim.explore.runs.rerun import tell
+from failsim.explore.checker.strategy import CheckJob
+from failsim.explore.runs.executors import cpu_count, process_pool
+from failsim.explore.runs.guided import guided_source
+from failsim.explore.runs.outcome import Outcome, outcome_of
+from failsim.explore.runs.rerun import run_scenario
 from failsim.history.events import AnyEvent
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
@@ -70,7 +70,7 @@ def seen(of: Scenario, telling: Tell) -> Seen:
     try:
         history = telling()
         verdict = Verdict(history)
-        return Seen(outcome(verdict), str(verdict.resources), frozenset(_broken_laws(of, history)))
+        return Seen(outcome_of(verdict), str(verdict.resources), frozenset(_broken_laws(of, history)))
     except Exception as broken:  # whatever a mistake leads to: it does not go unnoticed
         return Seen(broken=type(broken).__name__)
 
@@ -115,7 +115,7 @@ class Checked(msgspec.Struct, frozen=True):
 
 def by_check(mistake: Mistake, of: Scenario, at_most: int) -> Checked:
     """Explore the schedules as `failsim.check` does, those that depart least first."""
-    search = Work(of).search()
+    search = CheckJob(of).search()
     leaves, number = iter(search), 0
     while number < at_most:
         with planted(mistake.part, mistake.name):
@@ -132,18 +132,18 @@ def by_check(mistake: Mistake, of: Scenario, at_most: int) -> Checked:
 
 
 def _replayed(of: Scenario, leaf: Leaf) -> Seen:
-    return seen(of, lambda: tell(of, source=Pinned(leaf.choices())).history)
+    return seen(of, lambda: run_scenario(of, source=PinnedSource(leaf.choices())).history)
 
 
-Draw = Callable[[Scenario, int], Source]
+Draw = Callable[[Scenario, int], ChoiceSource]
 """What decides the run of a seed."""
 
 UNIFORM, GUIDED, COVERAGE = "uniform", "guided", "coverage"
 DRAWS: dict[str, Draw] = {
-    UNIFORM: lambda _, seed: Seeded(seed),
+    UNIFORM: lambda _, seed: SeededSource(seed),
     "priorities": priorities,
     "swarm": swarm,
-    GUIDED: guided,
+    GUIDED: guided_source,
 }
 
 
@@ -166,8 +166,8 @@ class Swept:
         return self._right[seed]
 
 
-def _told(of: Scenario, source: Source) -> tuple[AnyEvent, ...]:
-    return tell(of, source=source, pinned={}).history
+def _told(of: Scenario, source: ChoiceSource) -> tuple[AnyEvent, ...]:
+    return run_scenario(of, source=source, pinned={}).history
 
 
 def needed(shows: Callable[[int], bool], runs: int) -> float | None:
@@ -195,12 +195,12 @@ def by_coverage(mistake: Mistake, of: Scenario, runs: int) -> float | None:
     for _ in range(runs):
         with planted(mistake.part, mistake.name):
             try:
-                told = tell(of, source=campaign.source(), pinned={})
+                told = run_scenario(of, source=campaign.source(), pinned={})
             except Exception:  # what a mistake leads to
                 shown.append(True)
                 continue
         campaign.learn(told.taken, told.history)
-        telling = partial(_told, of, Pinned(told.taken))
+        telling = partial(_told, of, PinnedSource(told.taken))
         shown.append(mistake.shown_by(of, telling, partial(seen, of, telling)))
     return needed(shown.__getitem__, runs)
 
@@ -223,7 +223,7 @@ def by_strategies(mistake: Mistake, of: Scenario, examples: int) -> int | None:
         tried += 1
         with planted(mistake.part, mistake.name):
             choices = dict(data.draw(schedules(of)))
-        telling = partial(_told, of, Pinned(choices))
+        telling = partial(_told, of, PinnedSource(choices))
         assert not mistake.shown_by(of, telling, partial(seen, of, telling))
 
     try:
@@ -405,7 +405,7 @@ def _summary(rows: list[Row]) -> str:
 def main() -> int:
     """Measure every mistake and write the report."""
     by_work = sorted(SCENARIOS, key=lambda name: -sum(each.scenario == name for each in MISTAKES))
-    with processes(cores()) as pool:
+    with process_pool(cpu_count()) as pool:
         rows = [row for some in pool.map(measured, by_work) for row in some]
     rows.sort(key=lambda row: MISTAKES.index(row.mistake))
     REPORT.parent.mkdir(parents=True, exist_ok=True)

@@ -16,12 +16,12 @@ import pytest
 
 import failsim
 from failsim.cluster.profile import Profile
-from failsim.commands.parse import Files, Names, parse_command
+from failsim.commands.parse import ClusterNames, FileReaders, parse_command
 from failsim.history import events
 from failsim.history.fates import Fate
 from failsim.judge import advice
-from failsim.judge.history_index import COMING
-from failsim.judge.registry_commands import edit_command, typed
+from failsim.judge.history_index import ONLINE_OR_STARTING
+from failsim.judge.registry_commands import edit_command, top_level_writes
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.scenario.model import After, Do, Scenario, Step
 from tests import sizes
@@ -64,8 +64,8 @@ def losses(verdict: Verdict) -> list[Loss]:
 
 def followed(plan: Scenario, loss: Loss, lines: Sequence[str]) -> Verdict:
     """The run in which these commands were typed instead of taking that step."""
-    names = Names(plan.cluster.nodes, tuple(plan.cluster.groups), tuple(plan.cluster.resources))
-    files = Files(lambda _: None, lambda _: None)
+    names = ClusterNames(plan.cluster.nodes, tuple(plan.cluster.groups), tuple(plan.cluster.resources))
+    files = FileReaders(lambda _: None, lambda _: None)
     own = plan.steps[loss.step].when
     cure = [
         Step(
@@ -108,7 +108,9 @@ def cures(verdict: Verdict, loss: Loss) -> Iterator[tuple[str, tuple[str, ...]]]
     for resource in resources:
         host, group = reading.host_at(resource, index), reading.begin.resources[resource].group
         offline = (
-            [] if reading.state_at(resource, index) in COMING else [f'cluster resource "{resource}" /offline /wait']
+            []
+            if reading.state_at(resource, index) in ONLINE_OR_STARTING
+            else [f'cluster resource "{resource}" /offline /wait']
         )
         online = f'cluster resource "{resource}" /online /wait'
         for node in (host, *(each for each in reading.begin.nodes if each != host)):
@@ -135,7 +137,7 @@ def edits(verdict: Verdict, loss: Loss, node: str) -> list[str]:
     """The command's changes as commands on that node."""
     reading = verdict.reading
     command = reading.writes[loss.writes[0].id][1].command
-    made = typed([event for _, event in reading.writes.values() if event.command == command])
+    made = top_level_writes([event for _, event in reading.writes.values() if event.command == command])
     return [line for line in (edit_command(event, node) for event in made) if line is not None]
 
 
@@ -229,7 +231,7 @@ def test_where_no_command_would_have_helped_in_the_library_none_does(name: str) 
 @pytest.mark.ci
 def test_rules_that_do_not_ask_what_comes_after_are_found_out(monkeypatch: pytest.MonkeyPatch) -> None:
     """By sabotage: rules that err advise what does not help where nobody can try; what is tried is not advised."""
-    monkeypatch.setattr(advice, "would_stand", lambda *_: True)
+    monkeypatch.setattr(advice, "would_survive", lambda *_: True)
     wrong = 0
     for seed in range(100):
         plan = random_plan(seed)

@@ -18,13 +18,13 @@ from failsim.checkpoint.policy import Policy
 from failsim.cluster import database
 from failsim.cluster.plan import QuorumPlan
 from failsim.cluster.profile import COUNTS, GENERATIONS, TIMERS
-from failsim.report.fidelity import MEANINGS, Clause, Strength, markdown, read, show
+from failsim.report.fidelity import MEANINGS, Clause, Strength, load_ledger, markdown, show_ledger
 from tests import sizes
 from tests.cli.test_command_line import called, process
 from tests.library import ROOT
 from tests.quality.citations import facts, resolves
 
-LEDGER = read()
+LEDGER = load_ledger()
 CLAUSES = tuple(LEDGER.clauses())
 
 FIXED_AT_MOST = 62
@@ -175,7 +175,7 @@ def test_disagreements_name_their_clauses() -> None:
 @pytest.mark.parametrize("width", [40, 80, 200])
 def test_the_table_fits_its_terminal(width: int) -> None:
     out = io.StringIO()
-    show(LEDGER, Console(file=out, width=width, highlight=False))
+    show_ledger(LEDGER, Console(file=out, width=width, highlight=False))
     text = out.getvalue()
     assert [line for line in text.splitlines() if len(line) > width and " " in line.strip()] == []
     assert " ".join(text.split()).count("assumed: ") >= 50
@@ -183,7 +183,7 @@ def test_the_table_fits_its_terminal(width: int) -> None:
 
 def test_both_listings_explain_every_strength() -> None:
     out = io.StringIO()
-    show(LEDGER, Console(file=out, width=200, highlight=False))
+    show_ledger(LEDGER, Console(file=out, width=200, highlight=False))
     for strength in Strength:
         assert f"{strength}: {MEANINGS[strength]}" in out.getvalue()
         assert f"| {strength} | {MEANINGS[strength]} |" in markdown(LEDGER)

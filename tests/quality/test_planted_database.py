@@ -17,12 +17,12 @@ from failsim.checkpoint.effects import Op
 from failsim.checkpoint.files import DatabaseFile, LogFile, LogRecord, read_file
 from failsim.checkpoint.store import Tenure, aside_name, put
 from failsim.cluster import effects, global_update, quorum_log
-from failsim.cluster.global_update import CompleteUpdate, Copy, GlobalUpdate, reach
+from failsim.cluster.global_update import CompleteUpdate, DatabaseCopy, GlobalUpdate, propagate_update
 from failsim.driver import interpreter
 from failsim.driver.core.world import World
 from failsim.driver.handlers import database_disk, joining, updates
 from failsim.history.ledger import HistoryError
-from failsim.simulated.run import begun, run
+from failsim.simulated.run import run, start_run
 from tests.laws import test_database as laws
 from tests.reference.test_reference import differences
 from tests.reference.timeline import with_updates
@@ -32,7 +32,7 @@ Break = Callable[[pytest.MonkeyPatch], None]
 
 TAKE, REPLAYED, CHECKPOINT, FORM = (
     quorum_log.take_checkpoint,
-    quorum_log.replayed,
+    quorum_log.replay_log,
     database_disk.checkpoint,
     joining._form,
 )
@@ -59,7 +59,7 @@ def twice(checkpoint: DatabaseFile, records: tuple[LogRecord, ...]) -> Any:
     return REPLAYED(checkpoint, (*records, *again))
 
 
-def keeping_records(tenure: Tenure, copy: Copy) -> Op[Any]:
+def keeping_records(tenure: Tenure, copy: DatabaseCopy) -> Op[Any]:
     """A checkpoint whose log still has what was in the old one."""
     old = yield from read_file(quorum_log.LOG)
     log = yield from TAKE(tenure, copy)
@@ -70,7 +70,7 @@ def keeping_records(tenure: Tenure, copy: Copy) -> Op[Any]:
     return longer
 
 
-def log_first(tenure: Tenure, copy: Copy) -> Op[Any]:
+def log_first(tenure: Tenure, copy: DatabaseCopy) -> Op[Any]:
     """The log names a checkpoint that is not durable yet."""
     checkpoint = DatabaseFile(sequence=copy.sequence, tree=quorum_log.tree_of(copy))
     log = LogFile(checkpoint="Chk009.tmp", digest=quorum_log.digest(checkpoint))
@@ -91,27 +91,27 @@ def newer_clusdb(world: World, running: Any, effect: effects.FormDatabase) -> No
         FORM(world, running, effect)
 
 
-def without_advance(copy: Copy, update: LogRecord) -> Copy:
-    return Copy(copy.sequence, updates.applied_to(copy.root, update))
+def without_advance(copy: DatabaseCopy, update: LogRecord) -> DatabaseCopy:
+    return DatabaseCopy(copy.sequence, updates.applied_to(copy.root, update))
 
 
 def locker_last(self: GlobalUpdate, members: tuple[str, ...]) -> Op[Any]:
     yield global_update.WriteAhead(self.ticket)
-    yield from reach(members[::-1], self.ticket)
+    yield from propagate_update(members[::-1], self.ticket)
     return None
 
 
 def locker_alone(self: GlobalUpdate, members: tuple[str, ...]) -> Op[Any]:
     """Acknowledged when the locker has it."""
     yield global_update.WriteAhead(self.ticket)
-    yield from reach(members[:1], self.ticket)
+    yield from propagate_update(members[:1], self.ticket)
     return None
 
 
 MISTAKES: dict[str, tuple[Break, set[str]]] = {
-    "log replayed twice": (put_at(quorum_log, "replayed", twice), {"crash of the disk"}),
+    "log replayed twice": (put_at(quorum_log, "replay_log", twice), {"crash of the disk"}),
     "replay skips the last record": (
-        put_at(quorum_log, "replayed", lambda checkpoint, records: REPLAYED(checkpoint, records[:-1])),
+        put_at(quorum_log, "replay_log", lambda checkpoint, records: REPLAYED(checkpoint, records[:-1])),
         {"log saves", "logged in order", "crash of the disk"},
     ),
     "checkpoint not verified": (
@@ -127,7 +127,7 @@ MISTAKES: dict[str, tuple[Break, set[str]]] = {
         {"everybody", "outdated start"},
     ),
     "log not reset at a checkpoint": (put_at(quorum_log, "take_checkpoint", keeping_records), {"full log"}),
-    "log that is full not noticed": (put_at(updates, "_keep_up", lambda *_: None), {"full log", "interval"}),
+    "log that is full not noticed": (put_at(updates, "_checkpoint_if_due", lambda *_: None), {"full log", "interval"}),
     "log names a checkpoint before it is there": (
         put_at(quorum_log, "take_checkpoint", log_first),
         {"crash of the disk"},
@@ -140,7 +140,7 @@ MISTAKES: dict[str, tuple[Break, set[str]]] = {
     "a newer CLUSDB preferred": (performed(effects.FormDatabase, newer_clusdb), {"outdated start"}),
     "the log never asked": (performed(effects.FormDatabase, lambda *_: None), {"log saves", "log damaged"}),
     "joiner keeps its own copy": (performed(effects.JoinDatabase, lambda *_: None), {"joiner", "random"}),
-    "number of the update not advanced": (put_at(updates, "applied", without_advance), {"numbers"}),
+    "number of the update not advanced": (put_at(updates, "apply_update", without_advance), {"numbers"}),
     "members apply before the locker": (put_at(GlobalUpdate, "spread", locker_last), {"locker first"}),
     "acknowledged by the locker alone": (put_at(GlobalUpdate, "spread", locker_alone), {"everybody", "random"}),
     "a member that failed stays one": (put_at(global_update, "stop_service", nothing), {"frozen member", "minority"}),
@@ -152,7 +152,7 @@ MISTAKES: dict[str, tuple[Break, set[str]]] = {
         performed(global_update.WriteAhead, lambda *_: None),
         {"not logged, not made", "log saves"},
     ),
-    "who dies in an update keeps it": (put_at(updates, "departed", lambda *_: None), {"two deaths"}),
+    "who dies in an update keeps it": (put_at(updates, "roll_back_node", lambda *_: None), {"two deaths"}),
 }
 """Mistake → what it is, and the stories and laws that are named for it; "random": some timeline of MOST."""
 
@@ -205,7 +205,7 @@ def tells(name: str) -> None:
     assert fates(story.scenario()) == story.fates
     if story.tells:
         assert told(run(story.scenario())[0]) == story.tells
-    begun(story.scenario()).finish()
+    start_run(story.scenario()).finish()
 
 
 def caught(name: str) -> bool:

@@ -15,19 +15,19 @@ from msgspec.structs import replace
 import failsim
 from failsim.checkpoint.effects import Op
 from failsim.cluster import conditions, effects, membership, network, quorum, regroup, state
-from failsim.cluster.conditions import Gone, MayJoin, Unrenewed
+from failsim.cluster.conditions import MayJoin, NodeGone, ReservationAtRisk
 from failsim.cluster.membership import GoOn
 from failsim.cluster.reconfiguration import EvictNode
 from failsim.cluster.regroup import Side, hearing, sides
 from failsim.cluster.state import Cluster, with_view
 from failsim.driver import interpreter
-from failsim.driver.core.flights import Running
+from failsim.driver.core.pending_effects import RunningOperation
 from failsim.driver.core.world import World
 from failsim.driver.handlers import images
 from failsim.driver.handlers import membership as driver
 from failsim.history import events
 from failsim.history.events import AnyEvent
-from failsim.simulated.run import begun
+from failsim.simulated.run import start_run
 from tests.laws import membership as laws
 from tests.laws.membership import Oracle, in_the_end, objections, timeline
 
@@ -53,7 +53,7 @@ def without_asking(self: GoOn) -> Op[None]:
     yield from self.clean_up(membership.at_stage(cluster, self.nodes, state.Stage.PRUNING))
 
 
-def granted(world: World, running: Running, effect: effects.Reserve) -> bool:
+def granted(world: World, running: RunningOperation, effect: effects.Reserve) -> bool:
     """A disk that ignores reservations, though nobody said so."""
     world.report(running, events.Reservation, effect.node, action="granted")
     world.changed(replace(world.cluster, reserved_by=effect.node))
@@ -92,7 +92,7 @@ def joins_at_once(self: MayJoin, cluster: Cluster) -> bool:
     return self.node not in cluster.view.members
 
 
-def undefended(self: Unrenewed, cluster: Cluster) -> bool:
+def undefended(self: ReservationAtRisk, cluster: Cluster) -> bool:
     return not cluster.owns_quorum(self.node)
 
 
@@ -163,7 +163,7 @@ MISTAKES: dict[str, tuple[Break, Catcher]] = {
         put(quorum, "challenge", waits_once),
         laws.two_owners,
     ),
-    "an owner does not renew what was broken": (put(Unrenewed, "holds", undefended), laws.two_owners),
+    "an owner does not renew what was broken": (put(ReservationAtRisk, "holds", undefended), laws.two_owners),
     "an owner that was refused goes on": (put(membership, "renew", refused_and_goes_on), laws.down_at_once),
     "a minority goes on": (
         put(GoOn, "prune", without_asking),
@@ -175,7 +175,7 @@ MISTAKES: dict[str, tuple[Break, Catcher]] = {
         put(regroup, "hearing", one_way_is_enough),
         laws.survivors_hear,
     ),
-    "five heartbeats missed are enough": (put(membership, "counted", one_too_many), laws.missed_enough),
+    "five heartbeats missed are enough": (put(membership, "count_missed", one_too_many), laws.missed_enough),
     "one network missed is enough": (
         everywhere("may_regroup", one_network_is_enough, membership, conditions),
         laws.missed_enough,
@@ -184,7 +184,7 @@ MISTAKES: dict[str, tuple[Break, Catcher]] = {
     "the epoch is not advanced": (put(state, "with_view", same_epoch), laws.epochs),
     JOINS: (put(MayJoin, "holds", joins_at_once), laws.joins_when_settled),
     "an evicted node joins": (put(EvictNode, "applied", as_it_was), laws.joins_when_settled),
-    "groups are taken from nodes that run": (put(Gone, "holds", lambda *_: True), laws.running_twice),
+    "groups are taken from nodes that run": (put(NodeGone, "holds", lambda *_: True), laws.running_twice),
     "a save needs no way to the quorum disk": (put(images, "_cut_off", lambda *_: None), laws.saved_from_afar),
     "who was put out is not told": (put(Cluster, "outcasts", lambda *_: ()), None),
 }
@@ -200,7 +200,7 @@ def test_a_planted_mistake_is_found(mistake: str, monkeypatch: pytest.MonkeyPatc
 
 def timelines_until_found(mistake: str, catcher: Catcher, patch: pytest.MonkeyPatch) -> int:
     """How many timelines it takes until this oracle objects; the model's own assertion of one view is off."""
-    patch.setattr(driver, "is_sound", lambda _: False)
+    patch.setattr(driver, "is_arbitration_sound", lambda _: False)
     told = [failsim.loads(STORIES[mistake])] if mistake in STORIES else map(timeline, range(ENOUGH))
     for seed, plan in enumerate(told):
         history = until_it_breaks(plan, seed)
@@ -212,7 +212,7 @@ def timelines_until_found(mistake: str, catcher: Catcher, patch: pytest.MonkeyPa
 
 def until_it_breaks(plan: failsim.Scenario, seed: int) -> tuple[AnyEvent, ...]:
     """The history of a run, as far as the model gets: an assertion of its own may end it."""
-    running = begun(plan, seed=seed)
+    running = start_run(plan, seed=seed)
     told: list[AnyEvent] = []
     with suppress(AssertionError):
         told += running.stream()

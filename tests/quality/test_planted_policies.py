@@ -15,8 +15,8 @@ import pytest
 from failsim.checkpoint.effects import Op
 from failsim.cluster import effects, group, resource
 from failsim.cluster.application import Reads
-from failsim.cluster.conditions import Unwell
-from failsim.cluster.properties import NEVER, failback_window, failover_threshold, of_resource
+from failsim.cluster.conditions import ProcessUnhealthy
+from failsim.cluster.properties import NEVER, failback_window, failover_threshold, resource_property
 from failsim.cluster.state import Cluster
 from failsim.driver.core.world import World
 from failsim.driver.handlers import node_registries, polls, processes
@@ -45,10 +45,10 @@ def stated(name: str, value: Callable[[int], int]) -> Break:
     """Take another number for a common property of resources."""
 
     def wrong(plan: Any, of: str, asked: str) -> int:
-        found = of_resource(plan, of, asked)
+        found = resource_property(plan, of, asked)
         return value(found) if asked == name else found
 
-    return put(resource, "of_resource", wrong)
+    return put(resource, "resource_property", wrong)
 
 
 def window_backwards(plan: Any, of: str) -> tuple[int, int] | None:
@@ -86,7 +86,7 @@ MISTAKES: dict[str, tuple[Break, set[str]]] = {
     "possible owners ignored": (put(Cluster, "may_own", lambda *_: True), {"possible owners"}),
     "preferred owners ignored": (put(Cluster, "_owners", in_order_of_setup), {"preferred owners"}),
     "IsAlive never asked": (put(polls, "_begin_polls", only_looks), {"hang", "hung-service"}),
-    "LooksAlive asks as closely as IsAlive": (put(resource, "ProcessGone", Unwell), {"hang", "hung-service"}),
+    "LooksAlive asks as closely as IsAlive": (put(resource, "ProcessGone", ProcessUnhealthy), {"hang", "hung-service"}),
     "a process that hangs is not ended": (put(resource, "terminate_process", nothing), {"hang", "hang while starting"}),
     "pending for ever": (
         put(processes, "_pending_timeout", lambda *_: 2**50),
@@ -103,7 +103,7 @@ MISTAKES: dict[str, tuple[Break, set[str]]] = {
         {"window", "window missed", "failback-in-change"},
     ),
     "failback window from its end to its start": (put(group, "failback_window", window_backwards), {"window"}),
-    "failback although prevented": (put(group, "of_group", lambda *_: 1), {"no failback"}),
+    "failback although prevented": (put(group, "group_property", lambda *_: 1), {"no failback"}),
     "failback never": (put(group.FailBack, "is_due", lambda *_: False), {"failback", "failback-in-change"}),
     "a process lives with any registry": (
         put(processes, "read_keys", lambda *_: None),

@@ -19,7 +19,7 @@ from failsim.cluster.membership import WatchWitness
 from failsim.cluster.quorum import Quorum
 from failsim.cluster.reservation import Reservation
 from failsim.cluster.state import Cluster
-from failsim.cluster.votes import QuorumConfiguration, Votes, adjusted, configured
+from failsim.cluster.votes import QuorumConfiguration, Votes, adjust_votes, configured_votes
 from failsim.driver.handlers import images, updates
 from failsim.driver.handlers import membership as carried
 from tests import sizes
@@ -60,17 +60,17 @@ def below_three(quorum: QuorumConfiguration, nodes: Any, before: Votes, members:
     only = [each for each in nodes if each in members]
     if quorum.dynamic and len(only) == 1:
         return Votes(frozenset(only), witness=False, agreed=before.agreed + 1)
-    return adjusted(quorum, nodes, before, members, witness)
+    return adjust_votes(quorum, nodes, before, members, witness)
 
 
 def without_members(quorum: QuorumConfiguration, nodes: Any, before: Votes, members: Any, witness: bool) -> Votes:
     """Whoever is gone keeps its vote."""
-    return adjusted(quorum, nodes, before, nodes, witness)
+    return adjust_votes(quorum, nodes, before, nodes, witness)
 
 
 def counted_twice(quorum: QuorumConfiguration, nodes: Any) -> Votes:
     """A node whose NodeWeight is 0 has a vote all the same."""
-    return configured(replace(quorum, without_vote=()), nodes)
+    return configured_votes(replace(quorum, without_vote=()), nodes)
 
 
 def preempted_unregistered(disk: Reservation, node: str) -> Reservation:

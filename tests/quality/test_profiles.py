@@ -13,7 +13,7 @@ from failsim.cluster.plan import under
 from failsim.cluster.profile import COUNTS, GENERATIONS, TIMERS, Profile, timing
 from failsim.cluster.properties import failover_threshold, group_default, resource_default
 from failsim.cluster.votes import Model
-from failsim.report.profile import differences, show
+from failsim.report.profile import show_differences, show_profile
 from failsim.report.terminal import console
 from tests.library import NAMES, scenario
 
@@ -115,18 +115,18 @@ def test_every_scenario_of_the_library_is_one_of_the_other_generation_too(name: 
 
 @ALL
 def test_the_listing_shows_every_number(generation: Generation, capsys: pytest.CaptureFixture[str]) -> None:
-    show(generation.name, None, console(width=100))
+    show_profile(generation.name, None, console(width=100))
     text = capsys.readouterr().out
     for name in numbers(generation):
         assert f" {name}: " in text
-    differences(console(width=100))
+    show_differences(console(width=100))
     assert "FailoverThreshold" in capsys.readouterr().out
 
 
 @ALL
 def test_the_listing_shows_units_and_meanings(generation: Generation, capsys: pytest.CaptureFixture[str]) -> None:
     for release in generation.releases:
-        show(generation.name, release, console(width=100))
+        show_profile(generation.name, release, console(width=100))
         text = capsys.readouterr().out
         assert not re.search("0xFFFFFFFF|4294967295", text)
         for line in ("PendingTimeout: 180000 ms (3min)", "FailoverPeriod: 6 hours", "FailbackWindowEnd: not set"):

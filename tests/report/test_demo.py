@@ -12,7 +12,7 @@ import pytest
 from rich.console import Console
 
 import failsim
-from failsim.report.demo import play
+from failsim.report.demo import run_demo
 from tests.library import ROOT
 
 CALL = [sys.executable, "-m", "failsim", "demo", "--pause", "--page", os.devnull]
@@ -21,7 +21,7 @@ PROMPT = b"Press any key to see the fix..."
 
 def test_the_loss_fits_one_screen_and_the_fix_follows_the_pause() -> None:
     out, screens = io.StringIO(), []
-    assert play(
+    assert run_demo(
         Console(file=out, width=80),
         lambda: (ROOT / "scenarios" / "offline-edit.yaml").read_text(encoding="utf-8"),
         lambda text: failsim.run(failsim.loads(text)),

@@ -26,7 +26,7 @@ from failsim.judge.verdict import Verdict  # noqa: E402
 from failsim.report import figures  # noqa: E402
 from failsim.report.colors import COLOURS  # noqa: E402
 from failsim.report.figures import Region  # noqa: E402
-from failsim.report.folder import MISSING  # noqa: E402
+from failsim.report.folder import MATPLOTLIB_MISSING  # noqa: E402
 from failsim.report.timeline import timeline  # noqa: E402
 from tests.library import NAMES, ROOT, scenario  # noqa: E402
 from tests.report import hostile  # noqa: E402
@@ -261,7 +261,7 @@ def test_without_matplotlib_the_extra_is_named() -> None:
         "    try:\n        result.plot()\n    except ImportError as error:\n        print(error)\n"
     )
     out = subprocess.run([sys.executable, "-c", script], cwd=ROOT, capture_output=True, text=True, check=True).stdout
-    assert out.splitlines() == [MISSING] * 4
+    assert out.splitlines() == [MATPLOTLIB_MISSING] * 4
 
 
 def test_shares_are_drawn_as_they_are() -> None:

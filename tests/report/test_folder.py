@@ -14,7 +14,14 @@ from hypothesis import strategies as st
 import failsim
 from failsim.cli import main
 from failsim.judge.verdict import Verdict
-from failsim.report.folder import MISSING, RESERVED, Form, files, legal, write
+from failsim.report.folder import (
+    MATPLOTLIB_MISSING,
+    RESERVED,
+    ReportFormat,
+    render_reports,
+    sanitize_filename,
+    write_reports,
+)
 from tests.library import ROOT, scenario
 
 EDIT = ROOT / "scenarios" / "offline-edit.yaml"
@@ -60,7 +67,9 @@ def test_a_failing_scenario_is_reported_with_status_1(capsys: pytest.CaptureFixt
 def test_namesakes_get_files_of_their_own() -> None:
     verdict = failsim.run(scenario("offline-edit"))
     names = ["a/x.yaml", "b/X.yaml", "c\\x.yaml", "x-2.yaml", "junit.yaml", "AUX.yaml", ""]
-    made = files([Verdict(verdict.history, file=name) for name in names], {Form.MARKDOWN, Form.JUNIT})
+    made = render_reports(
+        [Verdict(verdict.history, file=name) for name in names], {ReportFormat.MARKDOWN, ReportFormat.JUNIT}
+    )
     assert list(made) == [
         "x.md", "X-2.md", "x-3.md", "x-2-2.md", "junit-2.md", "AUX-.md", "scenario.md", "junit.xml",
     ]  # fmt: skip
@@ -70,21 +79,21 @@ def test_pages_of_several_have_an_index() -> None:
     """Which no scenario's page takes the place of; pages of one, and other forms, have none."""
     verdict = failsim.run(scenario("offline-edit"))
     both = [Verdict(verdict.history, file=name) for name in ("a.yaml", "index.yaml")]
-    assert list(files(both, {Form.PAGE})) == ["a.html", "index-2.html", "index.html"]
-    assert "index.html" not in files(both[:1], {Form.PAGE})
-    assert "index.html" not in files(both, {Form.MARKDOWN})
+    assert list(render_reports(both, {ReportFormat.PAGE})) == ["a.html", "index-2.html", "index.html"]
+    assert "index.html" not in render_reports(both[:1], {ReportFormat.PAGE})
+    assert "index.html" not in render_reports(both, {ReportFormat.MARKDOWN})
 
 
 @given(st.text())
 def test_a_name_is_legal_on_ntfs(name: str) -> None:
     """No reserved character or device, no dot or blank at the end; and what is legal stays as it is."""
-    made = legal(name)
+    made = sanitize_filename(name)
     assert made
     assert not set(made) & set('<>:"/\\|?*')
     assert all(ord(char) >= 32 for char in made)
     assert made[-1] not in ". "
     assert made.split(".")[0].rstrip().lower() not in RESERVED
-    assert legal(made) == made
+    assert sanitize_filename(made) == made
 
 
 def test_nothing_is_half_written(tmp_path: Path) -> None:
@@ -92,10 +101,10 @@ def test_nothing_is_half_written(tmp_path: Path) -> None:
     (tmp_path / "b" / "stays").touch()
     (tmp_path / "a").write_bytes(b"old")
     with pytest.raises(IsADirectoryError):
-        write(tmp_path, {"a": b"new", "b": b"new"})
+        write_reports(tmp_path, {"a": b"new", "b": b"new"})
     assert sorted(path.name for path in tmp_path.iterdir()) == ["a", "b"]
     assert (tmp_path / "a").read_bytes() == b"old"
-    assert write(tmp_path, {"a": b"new"}) == [tmp_path / "a"]
+    assert write_reports(tmp_path, {"a": b"new"}) == [tmp_path / "a"]
     assert (tmp_path / "a").read_bytes() == b"new"
 
 
@@ -128,9 +137,9 @@ def without_matplotlib(*arguments: str) -> subprocess.CompletedProcess[str]:
 def test_without_matplotlib_the_extra_is_named(tmp_path: Path) -> None:
     """Where a figure is asked for, nothing is written; where everything is, all the rest."""
     asked = without_matplotlib("report", str(EDIT), "--form", "figure", "--out", str(tmp_path / "a"))
-    assert (asked.returncode, asked.stdout, asked.stderr) == (2, "", f"failsim: {MISSING}\n")
-    assert "pip install matplotlib" in MISSING
+    assert (asked.returncode, asked.stdout, asked.stderr) == (2, "", f"failsim: {MATPLOTLIB_MISSING}\n")
+    assert "pip install matplotlib" in MATPLOTLIB_MISSING
     assert not (tmp_path / "a").exists()
     every = without_matplotlib("report", str(EDIT), "--out", str(tmp_path / "b"))
-    assert (every.returncode, every.stderr) == (0, f"failsim: figures were skipped: {MISSING}\n")
+    assert (every.returncode, every.stderr) == (0, f"failsim: figures were skipped: {MATPLOTLIB_MISSING}\n")
     assert len(every.stdout.split()) == 4

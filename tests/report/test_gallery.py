@@ -8,7 +8,7 @@ from importlib.util import find_spec
 import pytest
 
 from failsim.judge.verdict import Verdict
-from failsim.report.failure_text import golden
+from failsim.report.failure_text import render_golden
 from tests.library import NAMES
 from tests.maintenance import gallery
 
@@ -66,7 +66,7 @@ def test_a_thumbnail_is_current(name: str) -> None:
 
 def test_a_golden_verdict_is_small_and_plain() -> None:
     for name, verdict in library().items():
-        text = golden(verdict)
+        text = render_golden(verdict)
         assert len(text) < 8000, name
         assert all(line == line.rstrip() for line in text.splitlines()), name
         assert "/tmp" not in text

@@ -5,8 +5,8 @@ from __future__ import annotations
 import io
 
 import failsim
-from failsim.report.failure_text import facts, golden
-from failsim.report.terminal import console, timeline
+from failsim.report.failure_text import golden_facts, render_golden
+from failsim.report.terminal import console, show_timeline
 
 CLUSTER = r"""scenario: A service with two keys
 cluster:
@@ -23,7 +23,7 @@ steps:
 
 def shown(scenario: str) -> str:
     out = io.StringIO()
-    timeline(failsim.run(failsim.loads(scenario)), console(out, width=160))
+    show_timeline(failsim.run(failsim.loads(scenario)), console(out, width=160))
     return " ".join(out.getvalue().split())
 
 
@@ -38,7 +38,7 @@ def test_a_save_is_told_with_its_key_where_a_resource_has_several() -> None:
 
 
 def test_a_golden_verdict_holds_to_facts_and_not_to_sentences() -> None:
-    found = golden(failsim.run(failsim.loads(CLUSTER)))
-    assert facts(found.replace("an operator", "somebody")) == facts(found)
+    found = render_golden(failsim.run(failsim.loads(CLUSTER)))
+    assert golden_facts(found.replace("an operator", "somebody")) == golden_facts(found)
     for other in (found.replace("port: kept", "port: lost"), found.replace("Port = 81", "Port = 80")):
-        assert facts(other) != facts(found)
+        assert golden_facts(other) != golden_facts(found)

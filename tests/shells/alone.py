@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from typing import Any
 
-from failsim.commands.arguments import Names
+from failsim.commands.arguments import ClusterNames
 from failsim.commands.requests import RegistryRequest
-from failsim.driver.execution.cmdlet_objects import keys_of
-from failsim.driver.execution.edits import outcome
+from failsim.driver.execution.cmdlet_objects import key_objects
+from failsim.driver.execution.edits import compute_outcome
 from failsim.history.events import Change
 from failsim.registry import KeyPath, KeyTree, Type, Value
-from failsim.shells.environment import Surroundings
+from failsim.shells.environment import ScriptEnvironment
 from failsim.shells.powershell.runtime import values
 from failsim.shells.powershell.script import script
-from failsim.shells.protocol import Answer, Clock, End, Enter, Look
+from failsim.shells.protocol import Answer, Clock, End, Execute, Query
 
 KEY = KeyPath.parse("SOFTWARE\\Contoso\\T")
 START = {"": {"Name": ["String", "hello"], "Port": ["DWord", 80]}, "\\Sub": {"In": ["DWord", 1]}}
@@ -52,7 +52,7 @@ class Alone:
 
     def __init__(self, text: str, start: dict[str, Any] = START, *, copies: bool = False, only: int = 10**9) -> None:
         self.root = tree_of(start)
-        self.shell = script(text, Surroundings(Names(("NODE1", "NODE2"), (), ()), "NODE1"), collects=True)
+        self.shell = script(text, ScriptEnvironment(ClusterNames(("NODE1", "NODE2"), (), ()), "NODE1"), collects=True)
         self.asked: list[Any] = []
         asked = self.shell.resume(None)
         while not isinstance(asked, End) and len(self.asked) + 1 < only:
@@ -67,12 +67,14 @@ class Alone:
     def answer(self, asked: Any) -> Answer:
         if isinstance(asked, Clock):
             return Answer(now=0)
-        if not isinstance(asked, Enter | Look) or not isinstance(asked.command.request, RegistryRequest):
+        if not isinstance(asked, Execute | Query) or not isinstance(asked.command.request, RegistryRequest):
             return Answer()
         request = asked.command.request
-        found = outcome(request, asked.command.shell, self.root)
-        if isinstance(asked, Look):
-            return Answer(found.status, found.error and found.error.title, found.output, keys_of(request, self.root))
+        found = compute_outcome(request, asked.command.shell, self.root)
+        if isinstance(asked, Query):
+            return Answer(
+                found.status, found.error and found.error.title, found.output, key_objects(request, self.root)
+            )
         if found.error is None:
             for edit in found.edits:
                 if edit.change is Change.SET:
@@ -91,13 +93,13 @@ class Alone:
 
 
 def _type(item: Any) -> str:
-    if isinstance(item, values.Thing):
+    if isinstance(item, values.PSObject):
         return item.kind.removeprefix("System.")
-    return "Collections.Hashtable" if isinstance(item, values.Table) else values.type_name(item)
+    return "Collections.Hashtable" if isinstance(item, values.Hashtable) else values.type_name(item)
 
 
 def _text(item: Any) -> str:
-    if isinstance(item, values.Thing) and item.kind == values.CUSTOM:
+    if isinstance(item, values.PSObject) and item.kind == values.CUSTOM:
         return ""
     if isinstance(item, list):
         return [{"type": values.full_name(each), "value": values.text_of(each)} for each in item]

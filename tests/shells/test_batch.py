@@ -8,11 +8,11 @@ import pytest
 from msgspec.structs import replace
 
 import failsim
-from failsim.commands.arguments import Names
+from failsim.commands.arguments import ClusterNames
 from failsim.history import events
 from failsim.scenario.model import Script, Step
-from failsim.shells.batch.interpreter import Batch
-from failsim.shells.environment import Surroundings
+from failsim.shells.batch.interpreter import BatchInterpreter
+from failsim.shells.environment import ScriptEnvironment
 
 CASES = [json.loads(line) for line in Path(__file__).with_name("batch.jsonl").read_text("utf-8").splitlines()]
 KEY = "HKLM\\SOFTWARE\\Contoso\\T"
@@ -158,8 +158,8 @@ def test_what_is_not_run_is_said(cluster, text, why):
      "for /l %%i in (1,1,99999999) do echo %%i>>x.txt", ":a\ncluster res Spooler\ngoto a"],
 )  # fmt: skip
 def test_what_never_ends_is_one_line(cluster, text):
-    names = Names(("NODE1",), (), ("Spooler",))
-    batch = Batch(text, Surroundings(names, "NODE1"))
+    names = ClusterNames(("NODE1",), (), ("Spooler",))
+    batch = BatchInterpreter(text, ScriptEnvironment(names, "NODE1"))
     ask = batch.resume(None)
     while type(ask).__name__ != "End":
         ask = batch.resume(None)
@@ -194,13 +194,13 @@ def test_a_garbled_file_is_run_or_ends_with_a_line():
     """Neither a traceback nor a hang."""
     words = "if for do else in not call_:x :x goto_x set_/a == /f reg %%a %~dp0 %A:~ 2>&1 || | & < > ^ ( ) ! % * @"
     pieces = [*(word.replace("_", " ") for word in words.split()), '"', " ", "\n", "\x1a"]
-    source, names = random.Random(7), Names(("NODE1",), (), ())
+    source, names = random.Random(7), ClusterNames(("NODE1",), (), ())
     for _ in range(GARBLED):
         text = list(source.choice(CASES)["text"])
         for _ in range(source.randrange(1, 8)):
             at = source.randrange(len(text) + 1)
             text[at : at + source.randrange(3)] = [source.choice(pieces)]
-        batch = Batch("".join(text), Surroundings(names, "NODE1"))
+        batch = BatchInterpreter("".join(text), ScriptEnvironment(names, "NODE1"))
         for _ in range(40):
             ask = batch.resume(None)
             assert "\n" not in getattr(ask, "why", "")

@@ -6,19 +6,19 @@ import pytest
 from msgspec.structs import replace
 
 import failsim
-from failsim.commands.arguments import Names
+from failsim.commands.arguments import ClusterNames
 from failsim.history.account import Location
 from failsim.scenario.model import Script, Step
 from failsim.shells.batch import builtins, loops, programs
-from failsim.shells.batch.interpreter import Batch
-from failsim.shells.batch.state import Shell
-from failsim.shells.environment import Surroundings
+from failsim.shells.batch.interpreter import BatchInterpreter
+from failsim.shells.batch.state import BatchState
+from failsim.shells.environment import ScriptEnvironment
 from failsim.shells.inputs import Inputs
-from failsim.shells.protocol import Answer, End, Enter, Note, PassOver, Pause
+from failsim.shells.protocol import Answer, End, Execute, Note, Pause, Skipped
 from tests.shells.test_batch import CLUSTER, KEY
 
 EDIT = f"reg add {KEY} /v Port /t REG_DWORD /d 1 /f"
-NAMES = Names(("NODE1", "NODE2"), ("Print",), ("Spooler",), {"Spooler": "Spooler"})
+NAMES = ClusterNames(("NODE1", "NODE2"), ("Print",), ("Spooler",), {"Spooler": "Spooler"})
 FILES = {
     "edit.cmd": f"@echo off\n{EDIT}".encode(),
     "library.cmd": f"goto %1\n:a\n{EDIT}\nexit /b\n:b\nfor %%x in () do {EDIT}\nexit /b".encode(),
@@ -28,7 +28,9 @@ FILES = {
 
 
 def started(text, **inputs):
-    return Batch(text.replace("EDIT", EDIT), Surroundings(NAMES, "NODE1", FILES, inputs=Inputs(**inputs)))
+    return BatchInterpreter(
+        text.replace("EDIT", EDIT), ScriptEnvironment(NAMES, "NODE1", FILES, inputs=Inputs(**inputs))
+    )
 
 
 def asks(text, **inputs):
@@ -48,13 +50,13 @@ def account(text, **inputs):
     for ask in asks(text, **inputs):
         if isinstance(ask, Note):
             found.append(f"{ask.entry.location}: {ask.entry.status}: {ask.entry.why}")
-        elif isinstance(ask, PassOver):
+        elif isinstance(ask, Skipped):
             found.append(f"{ask.location}: unresolved: {ask.why}")
     return found
 
 
 def entered(text, **inputs):
-    return [ask.command.text for ask in asks(text, **inputs) if isinstance(ask, Enter)]
+    return [ask.command.text for ask in asks(text, **inputs) if isinstance(ask, Execute)]
 
 
 FORMS = [
@@ -97,9 +99,14 @@ def _nothing(*_, **__):
     ("owner", "name"),
     [
         *((builtins, "decide"), (loops, "begin"), (loops, "over_text"), (programs, "_known")),
-        *((Batch, "_count"), (Batch, "_in_turn"), (Batch, "_pipe_on"), (Batch, "_read")),
-        *((Shell, "each"), (Shell, "collect"), (Shell, "start"), (Shell, "call")),
-        *((builtins.INNER, "goto"), (builtins.INNER, "call"), (programs.STARTERS, "psexec")),
+        *(
+            (BatchInterpreter, "_count"),
+            (BatchInterpreter, "_in_turn"),
+            (BatchInterpreter, "_pipe_on"),
+            (BatchInterpreter, "_read"),
+        ),
+        *((BatchState, "each"), (BatchState, "collect"), (BatchState, "start"), (BatchState, "call")),
+        *((builtins.BUILTINS, "goto"), (builtins.BUILTINS, "call"), (programs.PROGRAM_HANDLERS, "psexec")),
     ],
     ids=lambda part: part if isinstance(part, str) else "",
 )
@@ -197,16 +204,16 @@ def test_every_command_after_a_failure_is_listed_once():
 
 
 def test_commands_in_called_files_have_their_own_location():
-    assert [ask.location for ask in asks("\ncall edit.cmd") if isinstance(ask, Enter)] == [Location(2, "edit.cmd", 2)]
+    assert [ask.location for ask in asks("\ncall edit.cmd") if isinstance(ask, Execute)] == [Location(2, "edit.cmd", 2)]
     missed = [ask.entry for ask in asks("call library.cmd a\n\ncall library.cmd b") if isinstance(ask, Note)]
     assert [entry.location for entry in missed] == [Location(6, "library.cmd", 3)]
-    nested = [ask.location for ask in asks("powershell -File edit.ps1") if isinstance(ask, Enter | PassOver)]
+    nested = [ask.location for ask in asks("powershell -File edit.ps1") if isinstance(ask, Execute | Skipped)]
     assert nested == [Location(2, "edit.ps1", 1), Location(3, "edit.ps1", 1)]
 
 
 def test_powershell_gets_its_own_arguments_and_the_variables_of_the_batch_file():
     def value(text):
-        (enter,) = (ask for ask in asks(text, arguments=("9",)) if isinstance(ask, Enter))
+        (enter,) = (ask for ask in asks(text, arguments=("9",)) if isinstance(ask, Execute))
         return enter.command.request.value.plain()
 
     assert value("powershell -File port.ps1") == 3
@@ -271,5 +278,5 @@ def test_a_declared_command_is_an_assumption_and_hides_nothing_else():
     ],
 )
 def test_an_unresolved_line_names_the_option_that_settles_it(text, remedy):
-    (told,) = (ask for ask in asks(text) if isinstance(ask, PassOver))
+    (told,) = (ask for ask in asks(text) if isinstance(ask, Skipped))
     assert remedy in told.why.remedy

@@ -5,7 +5,7 @@ import json
 import pytest
 
 import failsim
-from failsim.shells.powershell.library.skipped import Survey
+from failsim.shells.powershell.library.skipped import EffectAnalysis
 from tests.shells.test_accounting import port, run
 
 TABLE = "$edit = @{ Path = 'KEY'; Name = 'Port'; Value = 7 }\n"
@@ -39,8 +39,8 @@ def test_a_command_that_cannot_begin_is_abandoned_every_time():
 
 
 def test_a_function_is_not_surveyed_once_for_every_path_to_it(monkeypatch):
-    surveys, survey = [], Survey.of
-    monkeypatch.setattr(Survey, "of", lambda self, doubt: surveys.append(doubt) or survey(self, doubt))
+    surveys, survey = [], EffectAnalysis.of
+    monkeypatch.setattr(EffectAnalysis, "of", lambda self, doubt: surveys.append(doubt) or survey(self, doubt))
     functions = "".join(f"function F{depth} {{ F{depth + 1}; F{depth + 1} }}\n" for depth in range(12))
     verdict = run(f"function F12 {{ EDIT }}\n{functions}if (Get-Process x) {{ F0 }}")
     assert verdict.to_json()["passed_over"][0]["line"] == 1

@@ -11,9 +11,9 @@ from pathlib import Path
 
 import pytest
 
-from failsim.shells.powershell.runtime.values import Unclear, text_of
-from failsim.shells.protocol import PassOver
-from failsim.syntax.errors import SyntaxProblem
+from failsim.shells.powershell.runtime.values import UnknownValueError, text_of
+from failsim.shells.protocol import Skipped
+from failsim.syntax.errors import ParseError
 from tests.shells.alone import Alone
 
 FILES = {
@@ -26,9 +26,9 @@ def compared(case):
     try:
         ran = Alone(case["text"], copies=True)
         output = [text_of(item) for item in ran.output]
-    except (SyntaxProblem, Unclear):
+    except (ParseError, UnknownValueError):
         return "said"
-    if any(isinstance(each, PassOver) for each in ran.asked):
+    if any(isinstance(each, Skipped) for each in ran.asked):
         return "said"
     return "same" if output == case["output"] else "differs"
 

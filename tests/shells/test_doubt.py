@@ -5,7 +5,7 @@ import json
 import pytest
 
 import failsim
-from failsim.cli.exit_codes import status
+from failsim.cli.exit_codes import exit_code_for_runs
 
 KEY = "SOFTWARE\\Contoso\\S"
 GROUPS = {"Print": {"preferred_owners": ["NODE1"], "resources": {"Spooler": {"checkpoints": [KEY]}}}}
@@ -26,7 +26,7 @@ def run(file: str, text: str) -> tuple[list[int], list[int]]:
     """The lines that write, and those that are not run."""
     cluster = failsim.loads(json.dumps(CLUSTER))
     verdict = failsim.run(failsim.runbook(file, cluster, text=text.replace("EDIT", REG if ".cmd" in file else EDIT)))
-    assert status([verdict]) == (3 if verdict.passed_over else 0)
+    assert exit_code_for_runs([verdict]) == (3 if verdict.passed_over else 0)
     return [int(write.label.split()[1]) for write in verdict.writes], sorted(each.line for each in verdict.passed_over)
 
 

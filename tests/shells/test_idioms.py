@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 import failsim
-from failsim.cli.exit_codes import status
+from failsim.cli.exit_codes import exit_code_for_runs
 from tests.tickets.test_tickets import CLUSTER
 
 SHORT = {
@@ -38,7 +38,7 @@ def found(ending, text):
         text = re.sub(rf"\b{short}\b", whole.replace("\\", "\\\\"), text)
     verdict = failsim.run(failsim.runbook(f"change{ending}", failsim.loads(CLUSTER), text=text.replace(" ¦ ", "\n")))
     seats = verdict.to_json()["registry"]["LIC2"].get(r"HKLM\SOFTWARE\Kestrel\License", {}).get("Seats")
-    return {0: str(seats), 1: "lost", 3: "open"}[status([verdict])]
+    return {0: str(seats), 1: "lost", 3: "open"}[exit_code_for_runs([verdict])]
 
 
 @pytest.mark.parametrize(("ending", "right", "text"), IDIOMS)

@@ -6,7 +6,7 @@ import pytest
 
 import failsim
 from failsim.shells.powershell.runtime.compiler import Compiler
-from failsim.syntax.powershell.parser import read
+from failsim.syntax.powershell.parser import parse_script
 from tests.shells.test_doubt import CLUSTER, EDIT
 
 VALID = [
@@ -27,7 +27,7 @@ VALID = [
 
 @pytest.mark.parametrize("text", VALID)
 def test_valid_syntax_is_accepted(text):
-    assert Compiler(text).script(read(text)).steps
+    assert Compiler(text).script(parse_script(text)).steps
 
 
 def verdict_of(text):

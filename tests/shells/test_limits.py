@@ -6,7 +6,7 @@ import sys
 import pytest
 
 import failsim
-from failsim.cli.exit_codes import status
+from failsim.cli.exit_codes import exit_code_for_runs
 from failsim.explore.runs import executors
 from failsim.shells import safe_patterns
 from failsim.syntax.yaml_document import ScenarioError
@@ -28,13 +28,13 @@ def run(file: str, text: str):
 
 
 def reasons(verdict) -> str:
-    assert status([verdict]) == 3
+    assert exit_code_for_runs([verdict]) == 3
     return str([*verdict.passed_over, *verdict.unresolved])
 
 
 @pytest.fixture
 def few_steps(monkeypatch):
-    monkeypatch.setattr(safe_patterns, "MOST_STEPS", 500)
+    monkeypatch.setattr(safe_patterns, "MAX_STEPS", 500)
 
 
 @pytest.mark.usefixtures("few_steps")
@@ -72,7 +72,7 @@ def test_findstr_has_the_same_limit(then):
 
 def test_a_wildcard_with_many_stars_has_an_answer():
     verdict = run("a.ps1", f"if (('a' * 60) -notlike ('*a' * 20 + '*b')) {{ {EDIT} }}")
-    assert (status([verdict]), len(verdict.writes)) == (0, 1)
+    assert (exit_code_for_runs([verdict]), len(verdict.writes)) == (0, 1)
 
 
 def test_a_replacement_cannot_grow_without_limit():
@@ -99,7 +99,7 @@ def test_a_long_line_in_a_ticket_is_reported_and_the_rest_is_analyzed(line, why)
 
 @pytest.mark.parametrize("length", [2_000, 40_000])
 def test_a_long_line_can_be_marked_as_harmless(length):
-    assert status([run("a.txt", f"{TICKET}# failsim: harmless\n{'A' * length}")]) == 0
+    assert exit_code_for_runs([run("a.txt", f"{TICKET}# failsim: harmless\n{'A' * length}")]) == 0
 
 
 def test_a_long_line_in_a_pasted_session_is_reported():
@@ -108,7 +108,7 @@ def test_a_long_line_in_a_pasted_session_is_reported():
 
 def test_padding_and_long_commands_are_within_the_limits():
     verdict = run("a.txt", f"{TICKET}reg add HKLM\\{KEY} /v Blob /d {'A' * 5_000} /f\n\nThanks,{' ' * 5_000}Bea")
-    assert (status([verdict]), len(verdict.writes)) == (0, 2)
+    assert (exit_code_for_runs([verdict]), len(verdict.writes)) == (0, 2)
 
 
 @pytest.mark.parametrize(
@@ -125,7 +125,7 @@ def test_padding_and_long_commands_are_within_the_limits():
 )
 def test_a_long_expression_has_an_answer_both_run_and_surveyed(condition):
     verdict = run("a.ps1", f"if (Get-Process x) {{ {condition} }}\nif ({condition}) {{ {EDIT} }}")
-    assert (status([verdict]), len(verdict.writes)) == (0, 1)
+    assert (exit_code_for_runs([verdict]), len(verdict.writes)) == (0, 1)
 
 
 @pytest.mark.parametrize(
@@ -175,5 +175,5 @@ def test_a_pool_has_no_more_workers_than_windows_allows(platform, workers, monke
     monkeypatch.setattr(executors, "ProcessPoolExecutor", Pool)
     monkeypatch.setattr(executors.multiprocessing, "get_context", str)
     monkeypatch.setattr(sys, "platform", platform)
-    with executors.processes(64) as pool:
+    with executors.process_pool(64) as pool:
         assert (pool.size, pool.started) == (workers, workers)

@@ -13,7 +13,7 @@ from failsim.history import events
 from failsim.registry import KeyPath, Value
 from failsim.scenario.model import Script, Step
 from failsim.shells import launch
-from failsim.shells.protocol import Answer, Clock, End, Enter, Look, PassOver, Pause, Say
+from failsim.shells.protocol import Answer, Clock, End, Execute, Pause, Print, Query, Skipped
 from failsim.shells.reasons import MARK_HARMLESS
 
 
@@ -63,16 +63,16 @@ class Patient:
         self.line += 1
         match self.line:
             case 1:
-                return Enter(_on(ResourceVerb.OFFLINE), "line 1")
+                return Execute(_on(ResourceVerb.OFFLINE), "line 1")
             case 2:
-                return Look(_on(ResourceVerb.STATUS))
+                return Query(_on(ResourceVerb.STATUS))
             case 3:
                 value = SetValue(Target(KEY), "Port", Value.dword(self.looks))
-                return Enter(Command("reg add", Shell.REG, value), "line 3")
+                return Execute(Command("reg add", Shell.REG, value), "line 3")
             case 4:
-                return Say("echo", f"{answer.output}", "line 4")
+                return Print("echo", f"{answer.output}", "line 4")
             case 5:
-                return Enter(_on(ResourceVerb.ONLINE, 60_000_000), "line 5")
+                return Execute(_on(ResourceVerb.ONLINE, 60_000_000), "line 5")
             case 6:
                 return Clock()
         return End(0 if answer.now > 1_000_000 else 1, "it is over", accounted=True)
@@ -136,7 +136,7 @@ class Passer:
         if self.begun:
             return End(accounted=True)
         self.begun = True
-        return PassOver(7, "setup.exe /quiet", "nobody knows what it changes")
+        return Skipped(7, "setup.exe /quiet", "nobody knows what it changes")
 
 
 def test_what_a_script_passes_over_is_in_the_verdict() -> None:

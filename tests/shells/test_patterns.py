@@ -7,7 +7,7 @@ import re
 import pytest
 
 from failsim.shells import safe_patterns
-from failsim.shells.safe_patterns import PatternLimitError, compiled
+from failsim.shells.safe_patterns import PatternLimitError, compile_bounded
 from tests import sizes
 
 ATOMS = ("a", "b", "ab", ".", "[ab]", r"\w", "A", r"\1", "(?(1)a|b)")
@@ -36,7 +36,7 @@ def test_the_counted_search_finds_the_same_matches_as_re():
         pattern = draw.choice(("{}", "{}", "([ab]+)?{}" + draw.choice(ATOMS[-2:]))).format(expression(draw))
         text = "".join(draw.choices("aab ", k=draw.randint(0, 7)))
         try:
-            counted = list(safe_patterns._Search(compiled(pattern), text).starts())
+            counted = list(safe_patterns._Search(compile_bounded(pattern), text).starts())
         except PatternLimitError:  # some nested repetitions are that costly even on seven characters
             stopped += 1
             continue
@@ -48,7 +48,7 @@ def test_the_counted_search_finds_the_same_matches_as_re():
 @pytest.mark.parametrize("pattern", ["a*b", "a*?b", "a{64}b", "a{2,65}?b$", "^a{0,64}", "a+$"])
 def test_runs_end_in_the_right_place_at_the_edges_of_blocks(pattern, length):
     text = "a" * length + "b" + "a" * length
-    assert list(safe_patterns._Search(compiled(pattern), text).starts()) == [
+    assert list(safe_patterns._Search(compile_bounded(pattern), text).starts()) == [
         m.start() for m in re.finditer(pattern, text)
     ]
 
@@ -61,7 +61,7 @@ def test_wildcards_match_as_in_fnmatch():
 
 
 def steps(pattern: str, text: str) -> int:
-    search = safe_patterns._Search(compiled(pattern), text)
+    search = safe_patterns._Search(compile_bounded(pattern), text)
     list(search.starts())
     return search.steps
 
@@ -83,12 +83,12 @@ def test_a_wildcard_does_not_backtrack():
 )
 @pytest.mark.parametrize("method", ["search", "fullmatch", "finditer"])
 def test_a_backtracking_pattern_stops_at_the_limit(pattern, method, monkeypatch):
-    monkeypatch.setattr(safe_patterns, "MOST_STEPS", 500)
+    monkeypatch.setattr(safe_patterns, "MAX_STEPS", 500)
     with pytest.raises(PatternLimitError, match="more than 805 steps"):
-        getattr(compiled(pattern), method)("a" * 60 + "!")
+        getattr(compile_bounded(pattern), method)("a" * 60 + "!")
 
 
 @pytest.mark.parametrize("pattern", ["a" * 20_001, "(" * 51 + ")" * 51, "(" * 2000 + ")" * 2000], ids=len)
 def test_a_pattern_that_is_too_long_or_too_deep_is_not_compiled(pattern):
     with pytest.raises(PatternLimitError):
-        compiled(pattern)
+        compile_bounded(pattern)

@@ -10,7 +10,7 @@ import pytest
 import failsim
 from failsim.shells.powershell.vm import interpreter
 from failsim.shells.protocol import End
-from failsim.syntax.errors import SyntaxProblem
+from failsim.syntax.errors import ParseError
 from tests import sizes
 from tests.shells.alone import KEY, START, Alone, tree_of
 
@@ -94,7 +94,7 @@ def problem_of(text):
     """What is wrong with a script; None: it ran to its end."""
     try:
         assert isinstance(Alone(text).end, End)
-    except SyntaxProblem as problem:
+    except ParseError as problem:
         return problem
     return None
 

@@ -21,7 +21,7 @@ from click.testing import CliRunner
 
 import failsim
 from failsim.cli.examples import examples
-from failsim.judge.fate import causes
+from failsim.judge.fate import render_cause_table
 from failsim.scenario.model import FaultKind
 from tests.library import ROOT
 
@@ -129,7 +129,7 @@ def test_every_word_of_a_verdict_is_explained() -> None:
 
 
 def test_the_page_of_causes_shows_them_in_the_order_in_which_the_judge_tries_them() -> None:
-    assert causes() in (DOCS / "reference" / "fates.md").read_text(encoding="utf-8")
+    assert render_cause_table() in (DOCS / "reference" / "fates.md").read_text(encoding="utf-8")
 
 
 def test_every_fault_is_explained() -> None:

@@ -10,7 +10,7 @@ import pytest
 
 import failsim
 from failsim.report.markdown import markdown
-from failsim.report.scenario_result import show
+from failsim.report.scenario_result import show_scenario
 from failsim.report.terminal import console
 from tests.library import ROOT
 
@@ -66,7 +66,7 @@ def test_on_the_wrong_node_it_is_typed_on_the_right_one(tmp_path: Path) -> None:
 
 def test_what_fared_alike_is_told_once(tidy: failsim.Run) -> None:
     out = io.StringIO()
-    show(tidy, console(out, width=100))
+    show_scenario(tidy, console(out, width=100))
     for text in (out.getvalue(), markdown(tidy)):
         assert f"to 0 on NODE1, and made {MANY - 1} more changes with the same command." in " ".join(text.split())
         assert "Printer7" not in text

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from typing import Any
 
-from failsim.syntax.powershell.parser import read
+from failsim.syntax.powershell.parser import parse_script
 
 _OPERATORS = {"+": "plus", "-": "minus", "*": "multiply", "/": "divide", "%": "rem", "f": "format", "..": "dotdot"}
 _ASSIGNED = {
@@ -24,7 +24,7 @@ _LINED = ("while", "do", "foreach", "function", "return", "exit", "throw", "chai
 
 def seen(text: str) -> Any:
     """A text as lists: kinds, lines of statements, names in small letters. Raises SyntaxProblem."""
-    return _Seen(text)(read(text))
+    return _Seen(text)(parse_script(text))
 
 
 class _Seen:

@@ -11,8 +11,8 @@ from typing import Any
 
 import pytest
 
-from failsim.syntax.errors import SyntaxProblem
-from failsim.syntax.powershell.parser import read
+from failsim.syntax.errors import ParseError
+from failsim.syntax.powershell.parser import parse_script
 from tests.procedure.procedures import PROCEDURES
 from tests.syntax.grammar import seen
 
@@ -27,7 +27,7 @@ def rows(name: str) -> list[Any]:
 def test_powershell_sees_the_same(row: Any) -> None:
     try:
         found = seen(row["text"])
-    except SyntaxProblem:
+    except ParseError:
         found = None
     assert found == row["sees"]
 
@@ -49,7 +49,7 @@ def ours(text: str) -> list[tuple[int, str]]:
         for each in part.values() if isinstance(part, dict) else part if isinstance(part, tuple | list) else ():
             walk(each)
 
-    walk(read(text))
+    walk(parse_script(text))
     return [(text.count("\n", 0, at) + 1, name) for at, name in sorted(found)]
 
 

@@ -5,9 +5,9 @@ import pickle
 import pytest
 
 import failsim
-from failsim.cli.exit_codes import status
+from failsim.cli.exit_codes import exit_code_for_runs
 from failsim.history.events import PassedOver
-from failsim.tickets.misspelled_commands import resemblance
+from failsim.tickets.misspelled_commands import find_lookalike
 from tests.tickets.test_tickets import CLUSTER, EDIT, found
 
 STOP, START = 'Stop-ClusterResource "License Server"', 'Start-ClusterResource "License Server"'
@@ -26,7 +26,7 @@ def run(text):
 def unresolved(text):
     verdict = run(text)
     assert all(each.remedy for each in verdict.unresolved)
-    assert status([verdict]) == (3 if verdict.unresolved else 0)
+    assert exit_code_for_runs([verdict]) == (3 if verdict.unresolved else 0)
     return sorted(each.location.line for each in verdict.unresolved)
 
 
@@ -118,7 +118,7 @@ def test_what_resembles_a_changing_command_is_not_ignored(command, ticket):
     ],
 )
 def test_ordinary_text_resembles_no_changing_command(text):
-    assert not resemblance(text)
+    assert not find_lookalike(text)
 
 
 @pytest.mark.parametrize(
@@ -177,7 +177,7 @@ def test_a_ticket_without_an_understood_change_is_inconclusive(text, lines):
 
 def test_a_change_that_a_false_condition_skips_is_not_reached():
     verdict = run(f"If the role is on LIC2, run:\n{EDIT}")
-    assert (status([verdict]), [each.location.line for each in verdict.not_reached]) == (0, [2])
+    assert (exit_code_for_runs([verdict]), [each.location.line for each in verdict.not_reached]) == (0, [2])
 
 
 @pytest.mark.parametrize(

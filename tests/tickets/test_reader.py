@@ -4,25 +4,25 @@ import random
 
 import pytest
 
-from failsim.commands.arguments import Names
+from failsim.commands.arguments import ClusterNames
 from failsim.registry import KeyPath, KeyTree, Value
 from failsim.tickets import reader
-from failsim.tickets.entities import Thing
-from failsim.tickets.items import Claim, Instruction, Left
+from failsim.tickets.entities import Entity
+from failsim.tickets.items import Instruction, Precondition, Unparsed
 from failsim.tickets.node_mentions import OWNER
 
-NAMES = Names(("SQLN1", "SQLN2"), ("Print Group",), ("Spooler",))
+NAMES = ClusterNames(("SQLN1", "SQLN2"), ("Print Group",), ("Spooler",))
 PORT = "reg add HKLM\\SOFTWARE\\Contoso /v Port /t REG_DWORD /d 8080 /f"
 OFF, ON = "cluster res Spooler /offline", "cluster res Spooler /online"
 
 
 def read(*given):
-    found = reader.read(*given)
+    found = reader.parse_ticket(*given)
     return found and found.steps
 
 
 def typed(text):
-    return [(each.line, each.nodes, each.text) for each in read(text, NAMES) if not isinstance(each, Left)]
+    return [(each.line, each.nodes, each.text) for each in read(text, NAMES) if not isinstance(each, Unparsed)]
 
 
 TEXTS = {
@@ -144,7 +144,7 @@ def test_what_has_no_prose_is_typed_as_it_stands(text):
     "step", ["Run setup.exe", "Edit the registry as agreed", "Restart the server", "Import the port"]
 )
 def test_an_instruction_that_is_not_understood_is_told(step):
-    (left,) = (each for each in read(f"1. {step}\n2. {PORT}", NAMES) if isinstance(each, Left))
+    (left,) = (each for each in read(f"1. {step}\n2. {PORT}", NAMES) if isinstance(each, Unparsed))
     assert (left.line, left.text) == (1, step)
 
 
@@ -173,7 +173,7 @@ def test_an_instruction_that_is_not_understood_is_told(step):
 )
 def test_a_plain_step_is_a_command(step, command):
     found = read(f"1. {step}\n2. On SQLN1: {PORT}", NAMES)
-    assert [each for each in found if not isinstance(each, Claim)] == [
+    assert [each for each in found if not isinstance(each, Precondition)] == [
         Instruction(1, command, (), "-Cluster" in command if "timeout" not in command else None),
         Instruction(2, PORT, ("SQLN1",)),
     ]
@@ -263,7 +263,7 @@ def test_a_node_that_is_back_is_no_plan_for_a_failure():
 
 def test_what_stays_online_is_talk():
     text = f"1. Look\n   PS C:\\> Get-ClusterGroup\n2. SQL stays ONLINE. Change the port\n   PS C:\\> {PORT}\n"
-    assert not any(isinstance(each, Left) for each in read(text, NAMES))
+    assert not any(isinstance(each, Unparsed) for each in read(text, NAMES))
 
 
 @pytest.mark.parametrize(
@@ -275,8 +275,8 @@ def test_what_stays_online_is_talk():
     ],
 )
 def test_a_name_with_brackets_is_one_name(step, command):
-    names = Names(("A", "B"), ("SQL Server (SALES)",), ("SQL IP", "SQL Server", "SQL Agent"))
-    assert [each.text for each in read(step, names) if not isinstance(each, Left)] == [command]
+    names = ClusterNames(("A", "B"), ("SQL Server (SALES)",), ("SQL IP", "SQL Server", "SQL Agent"))
+    assert [each.text for each in read(step, names) if not isinstance(each, Unparsed)] == [command]
 
 
 def test_both_nodes_beside_a_command_are_those_of_this_command():
@@ -318,8 +318,8 @@ def test_two_things_in_a_sentence_are_two_commands():
     ]
 
 
-ROLE, SPOOLER = Thing("Group", "Print Group"), Thing("Resource", "Spooler")
-NODES = [Thing("Node", "SQLN1"), Thing("Node", "SQLN2")]
+ROLE, SPOOLER = Entity("Group", "Print Group"), Entity("Resource", "Spooler")
+NODES = [Entity("Node", "SQLN1"), Entity("Node", "SQLN2")]
 
 
 @pytest.mark.parametrize(
@@ -341,8 +341,8 @@ NODES = [Thing("Node", "SQLN1"), Thing("Node", "SQLN2")]
 )
 def test_what_is_said_of_the_cluster_is_held_against_it(step, claims):
     found = read(f"1. {step}\n2. {PORT}", NAMES)
-    assert [(each.thing, each.state, each.node) for each in found if isinstance(each, Claim)] == claims
-    assert [each.text for each in found if not isinstance(each, Claim)] == [PORT]
+    assert [(each.thing, each.state, each.node) for each in found if isinstance(each, Precondition)] == claims
+    assert [each.text for each in found if not isinstance(each, Precondition)] == [PORT]
 
 
 @pytest.mark.parametrize("step", ["Port = 80", "Port: 80", "Port should be 80 again."])
@@ -352,7 +352,7 @@ def test_a_word_on_a_value_that_was_set_is_told(step):
 
 def test_a_state_beside_a_command_is_to_be_so():
     for text in (f"| with the Spooler stopped | {PORT} |", f"1. Run `{PORT}` while the Spooler is offline."):
-        assert [type(each) for each in read(text, NAMES)] == [Claim, Instruction]
+        assert [type(each) for each in read(text, NAMES)] == [Precondition, Instruction]
 
 
 def test_any_text_is_read():
@@ -380,7 +380,7 @@ def test_a_sentence_may_end_too_early():
     assert read("1. Set `Port` to 5 in `HKLM\\SOFTWARE\\Contoso\\Relay`=", NAMES)
 
 
-HOSPITAL = Names(("MED1", "MED2", "MED3"), ("PACS Role", "HL7 Role"), ("PACS Gateway", "HL7 Router"))
+HOSPITAL = ClusterNames(("MED1", "MED2", "MED3"), ("PACS Role", "HL7 Role"), ("PACS Gateway", "HL7 Router"))
 TIMEOUT = "reg add HKLM\\SOFTWARE\\Halden\\Pacs /v Timeout /t REG_DWORD /d 60 /f"
 
 

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 import failsim
-from failsim.cli.exit_codes import status
+from failsim.cli.exit_codes import exit_code_for_runs
 
 CLUSTER = r"""scenario: A license server
 cluster:
@@ -35,7 +35,7 @@ def found(text: str) -> str:
         return f"refused: {error}"
     if any(str(write.fate) != "kept" for write in verdict.writes):
         return "lost"
-    return "kept" if status([verdict]) == 0 else "open"
+    return "kept" if exit_code_for_runs([verdict]) == 0 else "open"
 
 
 @pytest.mark.parametrize(("head", "text"), TICKETS, ids=[head for head, _ in TICKETS])

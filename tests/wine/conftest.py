@@ -8,12 +8,12 @@ from pathlib import Path
 
 import pytest
 
-from failsim.live.wine import Agent, Prefix, missing
+from failsim.live.wine import Agent, Prefix, missing_tools
 
 
 def demanded() -> None:
     """Fail in CI, skip elsewhere, where Wine or its compiler is missing."""
-    absent = missing()
+    absent = missing_tools()
     if absent is not None and os.environ.get("FAILSIM_CI") == "1":
         pytest.fail(f"CI needs Wine: {absent}")
     if absent is not None:

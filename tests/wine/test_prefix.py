@@ -73,7 +73,7 @@ def test_a_running_prefix_is_not_copied(machine: Prefix, tmp_path: Path) -> None
 
 def test_what_is_missing_is_one_line_that_helps(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setenv("PATH", str(tmp_path))
-    told = wine.missing()
+    told = wine.missing_tools()
     assert told is not None
     assert "\n" not in told
     assert "apt-get install" in told

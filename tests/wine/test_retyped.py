@@ -8,8 +8,8 @@ from __future__ import annotations
 import pytest
 
 from failsim.history import events
-from failsim.judge.cluster_commands import Tool
-from failsim.live.wine import Agent, Ran
+from failsim.judge.cluster_commands import CommandWriter
+from failsim.live.wine import Agent, ProgramResult
 from failsim.registry import KeyTree, Value
 from tests import sizes
 from tests.syntax.quoting import cases
@@ -20,7 +20,7 @@ WORDS = [
 ]
 
 
-def commands(tool: Tool, words: list[str], count: int, pieces: tuple[str, ...]) -> dict[str, events.Write]:
+def commands(tool: CommandWriter, words: list[str], count: int, pieces: tuple[str, ...]) -> dict[str, events.Write]:
     """The lines for these words and for so many random writes. tests/syntax/quoting runs those that need PowerShell."""
     writes = [cases.write(cases.HOME / "words", word, Value.sz(word)) for word in words]
     lines: dict[str, events.Write] = {}
@@ -33,7 +33,7 @@ def commands(tool: Tool, words: list[str], count: int, pieces: tuple[str, ...]) 
     return lines
 
 
-def check(agent: Agent, lines: dict[str, events.Write], runs: list[Ran]) -> None:
+def check(agent: Agent, lines: dict[str, events.Write], runs: list[ProgramResult]) -> None:
     """The registry has exactly these values, and the only output is one message of reg.exe for each."""
     keys = agent.query_key(cases.HOME).walk()
     found = {(path, name): value for path, key in keys for name, value in key.values.items()}
@@ -53,15 +53,15 @@ def empty_key(agent: Agent) -> None:
 @pytest.mark.parametrize("batch", [False, True], ids=["prompt", "batch file"])
 def test_every_word_arrives_unchanged_and_nothing_else_runs(agent: Agent, batch: bool) -> None:
     """In ASCII, because both kinds of input are read in the console's code page."""
-    lines = commands(Tool("nt4", batch=batch), WORDS, sizes.QUOTED_IN_WINE, cases.ASCII)
+    lines = commands(CommandWriter("nt4", batch=batch), WORDS, sizes.QUOTED_IN_WINE, cases.ASCII)
     text = "".join(f"{line}\r\n" for line in ("@echo off", "echo begin", *lines, "exit"))
     (agent.prefix.folder / "drive_c" / "quoted.cmd").write_bytes(text.encode("ascii"))
     ran = agent.run(r"cmd /c C:\quoted.cmd" if batch else "cmd", typed=text, seconds=60 + len(lines))
-    check(agent, lines, [Ran(ran.status, ran.output.partition("begin")[2], ran.errors)])
+    check(agent, lines, [ProgramResult(ran.status, ran.output.partition("begin")[2], ran.errors)])
 
 
 def test_other_scripts_and_typographic_quotes_arrive_unchanged(agent: Agent) -> None:
     lines = commands(
-        Tool("nt4"), ["\u201cŁ\u201d & \u2018漢\u2019 %ä% 😀"], sizes.QUOTED_IN_WINE // 40, cases.PRINTABLE
+        CommandWriter("nt4"), ["\u201cŁ\u201d & \u2018漢\u2019 %ä% 😀"], sizes.QUOTED_IN_WINE // 40, cases.PRINTABLE
     )
     check(agent, lines, [agent.run(f"cmd /c {line}", seconds=60) for line in lines])

@@ -16,7 +16,7 @@ from types import ModuleType
 import click
 
 from failsim import __version__
-from failsim.cli.exit_codes import Ending
+from failsim.cli.exit_codes import ExitCodeGroup
 
 GROUPS = {
     "Check a change": {
@@ -96,7 +96,7 @@ class _Commands(UserDict[str, click.Command]):
 LISTED = _Commands({name: click.Command(name, help=begins) for name, (_, begins) in COMMANDS.items()})
 
 
-class _Failsim(Ending):
+class _Failsim(ExitCodeGroup):
     def format_commands(self, _: click.Context, formatter: click.HelpFormatter) -> None:
         """List the commands by task, aligned across the groups, without importing any."""
         width = max(map(len, COMMANDS))
@@ -123,13 +123,13 @@ def _suggestion(name: str) -> str:
     """Return a hint for an unknown command, starting with `; `; empty if nothing is close."""
     from difflib import get_close_matches  # noqa: PLC0415 - --help must start quickly
 
-    from failsim.scenario.misplaced import next_step  # noqa: PLC0415
+    from failsim.scenario.misplaced import suggest_command  # noqa: PLC0415
 
     is_file = os.path.isfile(name) or bool(os.path.splitext(name)[1])
     close = [] if is_file else get_close_matches(name.lower(), [*COMMANDS, "--help", "--version"], n=1)
     if close and (not os.path.isdir(name) or name.lower() in close[0]):
         return f"; did you mean '{close[0]}'?"
-    return f"; {next_step(name)}" if is_file or (name and os.path.isdir(name)) else ""
+    return f"; {suggest_command(name)}" if is_file or (name and os.path.isdir(name)) else ""
 
 
 @click.group(

@@ -17,7 +17,7 @@ from failsim.inventory.model import ClusterError
 from failsim.report.audit import show_audit
 from failsim.report.page.audit import audit_page
 from failsim.report.terminal import console
-from failsim.scenario.misplaced import SCENARIO_SUFFIXES, argument
+from failsim.scenario.misplaced import SCENARIO_SUFFIXES, quote_argument
 
 
 @click.command(
@@ -42,7 +42,7 @@ def audit(cluster: str, page: str | None, as_json: bool) -> int:
     disagree), or that all findings are of a kind that may be intentional: differs, unprotected, shared or unsettled.
     """
     if Path(cluster).suffix.lower() in SCENARIO_SUFFIXES and not os.path.isdir(cluster):
-        typed = argument(cluster)
+        typed = quote_argument(cluster)
         fail(
             f"{cluster}: audit needs a folder collected from a real cluster (see 'failsim collector'); "
             f"for a YAML file, use 'failsim run {typed}' or 'failsim runbook SCRIPT --cluster {typed}'"

@@ -13,7 +13,7 @@ from failsim.api import loads, run
 from failsim.cli import options, output
 from failsim.cli.exit_codes import fail
 from failsim.judge.verdict import Verdict
-from failsim.report.demo import play
+from failsim.report.demo import run_demo
 from failsim.report.page import comparison, write
 from failsim.report.terminal import console
 
@@ -44,7 +44,7 @@ def demo(page: str, scenario: str | None, pause: bool) -> int:
             return f"Could not write the web page {page}: {error.strerror}. Use --page to choose another path."
 
     wait = partial(click.pause, "Press any key to see the fix...") if pause else None
-    return 0 if play(console(), _scenario, lambda text: run(loads(text)), side_by_side, scenario, wait) else 1
+    return 0 if run_demo(console(), _scenario, lambda text: run(loads(text)), side_by_side, scenario, wait) else 1
 
 
 def _scenario() -> str:

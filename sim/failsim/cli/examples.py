@@ -11,7 +11,7 @@ import click
 from failsim.cli import options
 from failsim.cli.exit_codes import fail
 from failsim.report.terminal import console, printable, say
-from failsim.syntax.yaml_document import compose, nearest, quoted
+from failsim.syntax.yaml_document import compose, did_you_mean, quoted
 
 _PACKAGE = Path(__file__).resolve().parent.parent
 _FOLDERS = (_PACKAGE / "data" / "scenarios", _PACKAGE.parent.parent / "scenarios")
@@ -54,7 +54,7 @@ def _file_of(name: str, known: dict[str, str]) -> str:
     if name.lower() in known.values():
         return name.lower()
     if name.lower() not in known:
-        close = nearest(name, known)
+        close = did_you_mean(name, known)
         hint = close if close.endswith("?") else "; 'failsim examples' lists them"
         fail(f"failsim: unknown example {quoted(name)}{hint}")
     return known[name.lower()]

@@ -28,7 +28,7 @@ PIPE_CLOSED = 128 + 13
 """The shell's exit code for SIGPIPE, which means neither pass nor fail."""
 
 
-class Ending(click.Group):
+class ExitCodeGroup(click.Group):
     """A command group that reports usage errors like other invalid input: one line and exit code 2."""
 
     def main(self, args: Sequence[str] | None = None, *rest: Any, **kwargs: Any) -> NoReturn:
@@ -70,11 +70,11 @@ class Ending(click.Group):
 
     def invoke(self, ctx: click.Context) -> Any:
         # Before click sees them: it would write an empty line for Ctrl-C, and exit with 1 for a closed pipe.
-        with ending_with(INTERRUPTED), _ending_at_closed_pipe():
+        with on_interrupt(INTERRUPTED), _ending_at_closed_pipe():
             return super().invoke(ctx)
 
 
-def meant_option(word: str, ctx: click.Context) -> str | None:
+def suggest_option(word: str, ctx: click.Context) -> str | None:
     """The option that a word in PowerShell style names: `--any-owner` for `-AnyOwner`."""
     names = (name for each in ctx.command.get_params(ctx) for name in each.opts if name.startswith("--"))
     typed = word.replace(":", "=").partition("=")[0].replace("-", "").lower()
@@ -86,7 +86,7 @@ def _usage_message(error: click.ClickException, words: Sequence[str]) -> str:
     """Click's message, unless it split a word such as `-Seed` into one-letter options."""
     if isinstance(error, click.NoSuchOption) and error.ctx is not None and not error.option_name.startswith("--"):
         for word in words:
-            if option := meant_option(word, error.ctx):
+            if option := suggest_option(word, error.ctx):
                 return f"unknown option {word!r}; did you mean '{option}'?"
     if isinstance(error, click.NoSuchOption) and error.option_name == "--cluster":
         return "this command has no --cluster option; to check a script, use 'failsim runbook SCRIPT --cluster FILE'"
@@ -112,7 +112,7 @@ def _write_nowhere() -> None:
 
 
 @contextmanager
-def ending_with(line: str | Callable[[], str]) -> Iterator[None]:
+def on_interrupt(line: str | Callable[[], str]) -> Iterator[None]:
     """On Ctrl-C in the block, print this message and exit with code 130."""
     try:
         yield
@@ -121,28 +121,28 @@ def ending_with(line: str | Callable[[], str]) -> Iterator[None]:
 
 
 def _interrupted(line: str) -> NoReturn:
-    note(line)
+    print_stderr(line)
     sys.exit(130)
 
 
 def fail(line: str) -> NoReturn:
     """Print one line to standard error and exit with code 2."""
-    note(line)
+    print_stderr(line)
     sys.exit(2)
 
 
-def note(line: str) -> None:
+def print_stderr(line: str) -> None:
     """Print one line to standard error."""
     text = " ".join(line.split())
     encoding = sys.stderr.encoding or "ascii"
     print(text.encode(encoding, "replace").decode(encoding), file=sys.stderr)
 
 
-def status(verdicts: Sequence[Verdict]) -> int:
+def exit_code_for_runs(verdicts: Sequence[Verdict]) -> int:
     """Return 3 if a replay diverged, and report it; otherwise the exit code for the verdicts."""
     for verdict in verdicts:
         if verdict.diverged is not None:
-            note(f"{verdict.file or verdict.begin.scenario}: the replay diverged: {verdict.diverged}")
+            print_stderr(f"{verdict.file or verdict.begin.scenario}: the replay diverged: {verdict.diverged}")
     if any(verdict.diverged is not None for verdict in verdicts):
         return 3
     return status_of(*(verdict.passed for verdict in verdicts))

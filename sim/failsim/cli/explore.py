@@ -12,26 +12,26 @@ import click
 from failsim import api
 from failsim.checkpoint.policy import Policy
 from failsim.cli import options
-from failsim.cli.exit_codes import fail, note, status_of
-from failsim.cli.options import load, runs_of
+from failsim.cli.exit_codes import fail, print_stderr, status_of
+from failsim.cli.options import exit_on_run_error, load
 from failsim.cli.output import print_json, write
 from failsim.explore.blame import SCHEDULES
-from failsim.explore.check import Check, Enough
+from failsim.explore.check import Check, StopSearch
 from failsim.explore.check import check as run_check
-from failsim.explore.checker.search import AT_MOST, HISTORIES, USUAL, Reduction
+from failsim.explore.checker.search import AT_MOST, DEFAULT_REDUCTIONS, HISTORIES, Reduction
 from failsim.explore.lossmap import LossMap, MapError, loss_map
 from failsim.explore.runs.executors import DaskError
-from failsim.explore.runs.executors import dask as on_dask
-from failsim.explore.sampling.journal import RecordError
+from failsim.explore.runs.executors import dask_executor as on_dask
+from failsim.explore.sampling.journal import JournalError
 from failsim.explore.sweep import SweepError
 from failsim.judge.result import decide, exit_code
-from failsim.report.blame import masked, show_blame
+from failsim.report.blame import masked_writes, show_blame
 from failsim.report.check import EVERY_TIMING, show_check
-from failsim.report.explored import conclude
-from failsim.report.lossmap import fates_on, show_map
+from failsim.report.explored import show_conclusion
+from failsim.report.lossmap import fates_by_label, show_map
 from failsim.report.page import exploration
-from failsim.report.progress import drawn, searching
-from failsim.report.summary import counted
+from failsim.report.progress import progress_bar, search_progress
+from failsim.report.summary import format_count
 from failsim.report.sweep import show_sweep
 from failsim.report.terminal import console
 from failsim.scenario.model import Scenario
@@ -89,9 +89,9 @@ def sweep(
     done = 0
     try:
         with (
-            runs_of(found),
+            exit_on_run_error(found),
             nullcontext((None, jobs)) if dask is None else on_dask(dask) as (executor, many),
-            drawn("runs") as draw,
+            progress_bar("runs") as draw,
         ):
 
             def progress(finished: int, of: int) -> None:
@@ -112,11 +112,11 @@ def sweep(
             )
     except (DaskError, SweepError) as error:
         fail(f"failsim: {error}")
-    except RecordError as error:
+    except JournalError as error:
         fail(str(error))
     except KeyboardInterrupt:
         kept = f"saved in {out}; run the same command to resume" if out else "use --out DIR to save progress"
-        note(f"{scenario}: interrupted after {done:,} of {seeds:,} runs; {kept}")
+        print_stderr(f"{scenario}: interrupted after {done:,} of {seeds:,} runs; {kept}")
         return 130
     document = result.to_json()
     if page is not None:
@@ -160,7 +160,7 @@ def blame(
     Exit code: 0 if every loss has a fix, 1 if one has none, 3 if a command could not be analyzed.
     """
     loaded = load(scenario, profile)
-    with runs_of(loaded):
+    with exit_on_run_error(loaded):
         verdict = api.run(loaded, seed=seed, policy=policy, until=until)
     found = api.blame(loaded, seed=seed, policy=policy, until=until, at_most=at_most or SCHEDULES)
     documents = {label: None if cure is None else cure.to_json() for label, cure in found.items()}
@@ -169,7 +169,7 @@ def blame(
     else:
         show_blame(verdict, documents, console())
     uncured = [label for label, cure in found.items() if cure is None]
-    return exit_code(decide(failures=[*uncured, *masked(verdict)], unresolved=verdict.unresolved))
+    return exit_code(decide(failures=[*uncured, *masked_writes(verdict)], unresolved=verdict.unresolved))
 
 
 @click.command(
@@ -183,7 +183,7 @@ def blame(
 @click.option("--at-most", type=click.IntRange(min=1), metavar="N", help="Stop after N timings (default: 100000).")
 @options.within
 @options.jobs_searching
-@options.searched
+@options.search_algorithm
 @options.policy
 @options.profile
 @options.until_each
@@ -233,10 +233,10 @@ def check(
     Exit code: 0 if every timing meets the scenario's expectations, 1 if one does not, 3 if inconclusive.
     """
     found = load(scenario, profile)
-    with runs_of(found):
+    with exit_on_run_error(found):
         result = None
         if page is not None or not windows:
-            how = HISTORIES if search == "histories" else USUAL
+            how = HISTORIES if search == "histories" else DEFAULT_REDUCTIONS
             result = search_all(found, policy, until, at_most or AT_MOST, jobs or 1, within, how)
         stopped = result is not None and result.interrupted
         drawing = _map(found, windows, policy, until, at_most or AT_MOST) if windows and not stopped else None
@@ -249,7 +249,7 @@ def check(
         _write_page(page, result.to_json(), found, None if drawing is None else drawing.to_json())
     for each in (result, drawing):
         if each is not None and each.interrupted:
-            return interrupted(scenario, each)
+            return report_interrupted(scenario, each)
     return status_of(*(each.passed for each in (result, drawing) if each is not None))
 
 
@@ -260,7 +260,7 @@ def search_all(
     at_most: int,
     jobs: int,
     within: int | None = None,
-    reductions: frozenset[Reduction] = USUAL,
+    reductions: frozenset[Reduction] = DEFAULT_REDUCTIONS,
     since: float | None = None,
 ) -> Check:
     """Check every schedule for at most `within` microseconds of real time, showing progress.
@@ -268,12 +268,12 @@ def search_all(
     `since`: the start of that time limit, if several searches share it; by default now.
     """
     begun = time.monotonic() if since is None else since
-    with searching() as (told, draw):
+    with search_progress() as (told, draw):
 
         def progress(done: int, left: int) -> None:
             draw(done, left)
             if within is not None and time.monotonic() - begun > within / 1_000_000:
-                raise Enough(f"--within {format_time(within)} was reached")
+                raise StopSearch(f"--within {format_time(within)} was reached")
 
         return run_check(
             scenario,
@@ -287,9 +287,9 @@ def search_all(
         )
 
 
-def interrupted(name: str, found: Check | LossMap) -> int:
+def report_interrupted(name: str, found: Check | LossMap) -> int:
     """Report how far an interrupted check got, and return exit code 130."""
-    note(f"{name}: interrupted after {counted(found.schedules, 'timing')}; the check is incomplete")
+    print_stderr(f"{name}: interrupted after {format_count(found.schedules, 'timing')}; the check is incomplete")
     return 130
 
 
@@ -297,7 +297,7 @@ def _map(
     scenario: Scenario, windows: tuple[str, ...], policy: Policy | None, until: int | None, at_most: int
 ) -> LossMap:
     try:
-        with drawn("timings") as draw:
+        with progress_bar("timings") as draw:
             return loss_map(
                 scenario,
                 windows,
@@ -325,7 +325,7 @@ def _show(scenario: Scenario, result: Check | None, drawing: LossMap | None, *, 
                 document |= {key: mapped[key] for key in ("passed", "failures", "left")}
         show_check(document, lambda token: api.replay(token, scenario), out, expect, verbose=verbose)
     elif mapped is not None:
-        conclude(mapped, fates_on(mapped), expect, EVERY_TIMING, out)
+        show_conclusion(mapped, fates_by_label(mapped), expect, EVERY_TIMING, out)
 
 
 def _write_page(

@@ -13,26 +13,26 @@ import click
 
 from failsim import api
 from failsim.checkpoint.policy import Policy
-from failsim.cli.exit_codes import fail, note, status_of
+from failsim.cli.exit_codes import fail, print_stderr, status_of
 from failsim.cli.output import as_checked, write
 from failsim.cli.procedure_input import read_procedure
 from failsim.explore.check import Check
-from failsim.explore.repair.autofix import Correction, correction, shell_of
+from failsim.explore.repair.autofix import Correction, find_correction, shell_of
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.verdict import Verdict
-from failsim.judge.warnings import of_another_cluster
+from failsim.judge.warnings import wrong_cluster_warning
 from failsim.overwrite_guard import check_output
 from failsim.procedure.load import taken_for_talk
 from failsim.report.findings import NOT_REACHED, NOT_RUN, WARNING, as_lines, findings, notes
-from failsim.report.ignored_sentences import talk_as_lines, without
+from failsim.report.ignored_sentences import drop_unresolved, ignored_as_lines
 from failsim.report.result_lines import check_summary, procedure_summary
-from failsim.report.summary import WORDS
+from failsim.report.summary import RESULT_WORDS
 from failsim.scenario.model import Scenario
-from failsim.syntax.procedure_file import Saved, read_saved
+from failsim.syntax.procedure_file import ProcedureFile, read_procedure_file
 from failsim.syntax.yaml_document import one_line
-from failsim.text import WESTERN
+from failsim.text import WESTERN_CODE_PAGE
 
-_SIGNS = {"cmd": "@rem", "powershell": "#", "prose": "//"}
+_COMMENT_PREFIXES = {"cmd": "@rem", "powershell": "#", "prose": "//"}
 _MARKED = re.compile(r"\A(?:@rem|#|//) NOT (?:CORRECTED|VERIFIED|DECIDED|PROVED)\b.*\n")
 """The warning line that an earlier incomplete fix added."""
 _SIGNED = re.compile(r"^# SIG # Begin signature block", re.MULTILINE)
@@ -57,7 +57,7 @@ def fix(
     explored: Callable[[str], Check] | None,
     *,
     owners: Callable[[str], Sequence[OwnerCondition]],
-    code_page: int = WESTERN,
+    code_page: int = WESTERN_CODE_PAGE,
     out: str | None = None,
     diff: bool = False,
 ) -> int:
@@ -67,13 +67,13 @@ def fix(
     `explored` checks every schedule of a text, if it is to be proved. `owners` finds the owners that its pass needs.
     """
     data = read_procedure(file)[1] if text is None else text
-    saved = read_saved(data, file, code_page)
+    saved = read_procedure_file(data, file, code_page)
     given = _MARKED.sub("", saved.text)
     if out is not None:
         check_output(Path(out))  # before the search, which can take long
-    result = correction(given, rehearse, policy)
+    result = find_correction(given, rehearse, policy)
     made, verdict = result.text, result.verdict
-    said, passed, told = _left(verdict), verdict.passed, list[str]()
+    said, passed, told = _remaining_problem(verdict), verdict.passed, list[str]()
     conditions = owners(made) if passed else ()
     summary = procedure_summary(verdict, conditions)
     if explored is not None and not said:
@@ -82,27 +82,27 @@ def fix(
         passed, summary = checked.passed, check_summary(as_checked(checked), {}, conditions)
         said = "" if passed else "NOT VERIFIED: --check did not pass, so a change may still be lost"
     if said:
-        made = f"{_SIGNS[shell_of(rehearse(made))]} {said}\n{made}"
+        made = f"{_COMMENT_PREFIXES[shell_of(rehearse(made))]} {said}\n{made}"
     # Findings name the input file and its line numbers, unless the fix has changed the text.
     cited, name = (saved.text, file) if result.text == given else (made, out or f"{file} (corrected)")
     if cited != result.text:
         verdict = api.run(rehearse(cited), policy=policy)
     _deliver(file, data, saved, made, out, diff=diff)
     for line in (*saved.remarks, *(f"{file}: {each}" for each in _summary(result, saved, made))):
-        note(one_line(line))
-    talk = without(taken_for_talk(rehearse(cited)), verdict.unresolved)
+        print_stderr(one_line(line))
+    talk = drop_unresolved(taken_for_talk(rehearse(cited)), verdict.unresolved)
     found = (*findings(verdict), *notes(verdict.assumptions))
-    for line in (*talk_as_lines(talk, name), *as_lines(found, name), *told):
-        note(line)
+    for line in (*ignored_as_lines(talk, name), *as_lines(found, name), *told):
+        print_stderr(line)
     keys = dict.fromkeys(event.key for _, event in verdict.reading.writes.values()) if result.text != given else ()
-    for other in dict.fromkeys(of_another_cluster(verdict.begin, key) for key in keys):
+    for other in dict.fromkeys(wrong_cluster_warning(verdict.begin, key) for key in keys):
         if other is not None:  # making this change survive may be worse than losing it
-            note(f"{file}: {other}")
-    note(f"{WORDS[passed]}: {'with the fix, ' * (result.text != given)}{summary}")
+            print_stderr(f"{file}: {other}")
+    print_stderr(f"{RESULT_WORDS[passed]}: {'with the fix, ' * (result.text != given)}{summary}")
     return status_of(passed)
 
 
-def _deliver(file: str, data: bytes, saved: Saved, made: str, out: str | None, *, diff: bool) -> None:
+def _deliver(file: str, data: bytes, saved: ProcedureFile, made: str, out: str | None, *, diff: bool) -> None:
     """Write the text or its diff. A terminal gets characters; a file or a pipe gets the input's encoding."""
     try:
         encoded = data if made == saved.text and not saved.is_mail else saved.encode(made)
@@ -131,7 +131,7 @@ def _diff(old_name: str, new_name: str, old: str, new: str) -> str:
     return "".join(line if line.endswith("\n") else f"{line}\n\\ No newline at end of file\n" for line in lines)
 
 
-def _diff_bytes(old_name: str, new_name: str, saved: Saved, made: str, old: bytes, new: bytes) -> bytes:
+def _diff_bytes(old_name: str, new_name: str, saved: ProcedureFile, made: str, old: bytes, new: bytes) -> bytes:
     """A diff of the bytes, which `patch` can apply; in UTF-8 if the file's lines do not end with the byte LF."""
     if saved.is_mail or saved.encoding.startswith("utf-16") or "\r" in saved.endings:
         return _diff(old_name, new_name, saved.text, made).encode("utf-8", "replace")
@@ -139,7 +139,7 @@ def _diff_bytes(old_name: str, new_name: str, saved: Saved, made: str, old: byte
     return _diff(*texts).encode("latin-1")
 
 
-def _summary(result: Correction, saved: Saved, made: str) -> Iterator[str]:
+def _summary(result: Correction, saved: ProcedureFile, made: str) -> Iterator[str]:
     """The summary of the fix or the reason for refusing one, and any steps needed before using the text."""
     yield from (f"fix: {each}" for each in result.summary)
     if result.refusal:
@@ -154,7 +154,7 @@ def _summary(result: Correction, saved: Saved, made: str) -> Iterator[str]:
         yield "the output is the decoded text of the email in UTF-8, not an email file"
 
 
-def _left(verdict: Verdict) -> str:
+def _remaining_problem(verdict: Verdict) -> str:
     """Return the warning for a corrected text that still fails or is inconclusive; empty if it passes."""
     if verdict.passed:
         return ""

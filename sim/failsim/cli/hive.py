@@ -7,7 +7,7 @@ from pathlib import Path
 
 import click
 
-from failsim.cli.exit_codes import fail, note
+from failsim.cli.exit_codes import fail, print_stderr
 from failsim.cli.options import examples
 from failsim.cli.output import write
 from failsim.overwrite_guard import protect
@@ -15,7 +15,7 @@ from failsim.registry import KeyPath
 from failsim.registry.files import FileError, RegistryFile, as_hive, as_reg, read_file, read_two, remarks_on
 from failsim.report.hive import show_difference, show_file
 from failsim.report.terminal import console
-from failsim.text import WESTERN, is_code_page
+from failsim.text import WESTERN_CODE_PAGE, is_code_page
 
 EPILOG = """\b
 Examples:
@@ -48,9 +48,9 @@ _page = click.option(
     "--code-page",
     type=int,
     metavar="NUMBER",
-    default=WESTERN,
+    default=WESTERN_CODE_PAGE,
     callback=_known,
-    help=f"Windows code page of ANSI .reg files (default: {WESTERN}).",
+    help=f"Windows code page of ANSI .reg files (default: {WESTERN_CODE_PAGE}).",
 )
 
 
@@ -142,7 +142,7 @@ def _read(name: str, key: KeyPath | None, code_page: int) -> RegistryFile:
 
 def _remark(file: RegistryFile) -> None:
     for line in remarks_on(file, file.source):
-        note(line)
+        print_stderr(line)
 
 
 def _bytes(name: str) -> bytes:

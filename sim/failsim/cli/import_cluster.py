@@ -9,13 +9,13 @@ import click
 
 from failsim.api import scenario_imported, write_imported
 from failsim.cli import options
-from failsim.cli.exit_codes import fail, note
-from failsim.cli.output import say_written
+from failsim.cli.exit_codes import fail, print_stderr
+from failsim.cli.output import report_written
 from failsim.cluster.profile import Profile
 from failsim.inventory.archive import is_collected
 from failsim.inventory.model import ClusterError
 from failsim.inventory.reader import read_cluster
-from failsim.inventory.to_scenario import imported
+from failsim.inventory.to_scenario import build_scenario
 from failsim.scenario.loader import load
 from failsim.scenario.model import Scenario
 from failsim.syntax.yaml_document import ScenarioError, one_line
@@ -32,14 +32,14 @@ def load_cluster(name: str, profile: str | None = None) -> Scenario:
                 f"{name}: cannot determine the owner node of resource '{lost[0]}'; add a file with the output of "
                 "'Get-ClusterResource | ConvertTo-Json'"
             )
-        found = imported(cluster, "registry")
+        found = build_scenario(cluster, "registry")
         scenario = scenario_imported(found)
     except ClusterError as error:
         fail(str(error))
     except ScenarioError as error:
         fail(f"{name}: cannot convert the cluster to a scenario: {error.problem}")
     for line in found.notes:
-        note(one_line(line))
+        print_stderr(one_line(line))
     return scenario if profile is None else scenario.under(Profile(profile))
 
 
@@ -66,7 +66,7 @@ def import_(cluster: str, out: str) -> None:
         if each.exists() or each.is_symlink():
             fail(f"{each}: already exists; choose another name for --out")
     try:
-        found = imported(read_cluster(cluster), folder.name)
+        found = build_scenario(read_cluster(cluster), folder.name)
         with TemporaryDirectory(prefix="failsim-") as trial:  # write the scenario only if it loads
             write_imported(found, Path(trial, path.name))
             load(Path(trial, path.name))
@@ -78,5 +78,5 @@ def import_(cluster: str, out: str) -> None:
     except OSError as error:
         fail(f"{out}: cannot write the file: {error.strerror}; check that the folder exists and is writable")
     for line in found.notes:
-        note(one_line(line))
-    say_written(out)
+        print_stderr(one_line(line))
+    report_written(out)

@@ -8,7 +8,7 @@ from contextlib import contextmanager
 import click
 
 from failsim.checkpoint.policy import Policy
-from failsim.cli.exit_codes import fail, note
+from failsim.cli.exit_codes import fail, print_stderr
 from failsim.cluster.profile import Profile
 from failsim.driver.run import RunError
 from failsim.scenario.loader import load as load_file
@@ -62,7 +62,7 @@ jobs = click.option(
 jobs_searching = click.option(
     "--jobs", type=click.IntRange(min=1), metavar="N", help="Number of worker processes (default: 1)."
 )
-searched = click.option(
+search_algorithm = click.option(
     "--search", type=click.Choice(["states", "histories"]), default="states", hidden=True, help="Search algorithm."
 )
 as_json = click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
@@ -86,12 +86,12 @@ def load(name: str, profile: str | None = None) -> Scenario:
     except ScenarioError as error:
         fail(str(error))
     for line in scenario.remarks:
-        note(line)
+        print_stderr(line)
     return scenario if profile is None else scenario.under(Profile(profile))
 
 
 @contextmanager
-def runs_of(scenario: Scenario) -> Iterator[None]:
+def exit_on_run_error(scenario: Scenario) -> Iterator[None]:
     """Turn a RunError in the block into an error message with the scenario's name, and exit."""
     try:
         yield

@@ -13,17 +13,17 @@ from typing import Any, BinaryIO
 import click
 
 from failsim import api
-from failsim.cli.exit_codes import fail, note
+from failsim.cli.exit_codes import fail, print_stderr
 from failsim.explore.check import Check
 from failsim.history.jsonl import to_lines
 from failsim.judge.verdict import Verdict
 from failsim.overwrite_guard import check_output
 from failsim.report import exercise, folder
-from failsim.report.checked import Checked, Failing
-from failsim.report.scenario_result import show
+from failsim.report.checked import CheckFailure, CheckResultData
+from failsim.report.scenario_result import show_scenario
 from failsim.report.terminal import console
 
-FORMS = tuple(each.value for each in folder.Form)
+FORMS = tuple(each.value for each in folder.ReportFormat)
 
 
 def print_json(documents: Sequence[Mapping[str, Any]]) -> None:
@@ -33,20 +33,20 @@ def print_json(documents: Sequence[Mapping[str, Any]]) -> None:
 
 
 def print_verdict(verdict: Verdict, *, verbose: bool = False) -> None:
-    show(verdict, console(), verbose=verbose)
+    show_scenario(verdict, console(), verbose=verbose)
 
 
-def as_checked(check: Check) -> Checked:
+def as_checked(check: Check) -> CheckResultData:
     """The data that reports need of a check, with the shortest run to each failure."""
     tokens = dict.fromkeys(shown.replay for shown in check.failing.values() if shown.replay)
     runs = {token: api.replay(token, check.scenario) for token in tokens}
-    return Checked(
+    return CheckResultData(
         passed=check.passed,
         schedules=check.schedules,
         complete=check.complete,
         interrupted=check.interrupted,
         failing=tuple(
-            Failing(line, shown.schedules, shown.replay, shown.departures, runs.get(shown.replay))
+            CheckFailure(line, shown.schedules, shown.replay, shown.departures, runs.get(shown.replay))
             for line, shown in check.failing.items()
         ),
         writing=tuple(check.writes),
@@ -60,9 +60,9 @@ def as_checked(check: Check) -> Checked:
     )
 
 
-def ask(verdict: Verdict) -> bool:
+def prompt_for_guess(verdict: Verdict) -> bool:
     """Print the quiz question. In a terminal, wait for Enter and return True; otherwise return False."""
-    exercise.ask(verdict, console())
+    exercise.show_exercise(verdict, console())
     if not (sys.stdin and sys.stdin.isatty() and sys.stdout.isatty()):
         return False
     click.prompt("Press Enter to see the answer.", default="", show_default=False, prompt_suffix="", hide_input=True)
@@ -71,17 +71,17 @@ def ask(verdict: Verdict) -> bool:
 
 def write_reports(name: str, verdicts: Sequence[Verdict], asked: Sequence[str]) -> list[Path]:
     """Write the requested reports. By default, write all that are available and report those skipped."""
-    forms = {folder.Form(each) for each in asked or folder.ALL}
-    if folder.Form.FIGURE in forms and not folder.can_draw():
+    forms = {folder.ReportFormat(each) for each in asked or folder.DEFAULT_FORMATS}
+    if folder.ReportFormat.FIGURE in forms and not folder.can_draw():
         if asked:
-            fail(f"failsim: {folder.MISSING}")
-        note(f"failsim: figures were skipped: {folder.MISSING}")
-        forms.remove(folder.Form.FIGURE)
-    reports = folder.files(verdicts, forms)
+            fail(f"failsim: {folder.MATPLOTLIB_MISSING}")
+        print_stderr(f"failsim: figures were skipped: {folder.MATPLOTLIB_MISSING}")
+        forms.remove(folder.ReportFormat.FIGURE)
+    reports = folder.render_reports(verdicts, forms)
     for report in reports:
         check_output(Path(name, report))
     try:
-        return folder.write(Path(name), reports)
+        return folder.write_reports(Path(name), reports)
     except OSError as error:
         fail(f"{error.filename or name}: cannot be written: {error.strerror}; choose another folder")
 
@@ -93,18 +93,18 @@ def write_history(name: str, verdict: Verdict) -> None:
 
 def write(name: str, data: bytes) -> None:
     """Write a file atomically and report it."""
-    with writing(name) as file:
+    with atomic_writer(name) as file:
         file.write(data)
-    say_written(name)
+    report_written(name)
 
 
-def say_written(name: str) -> None:
+def report_written(name: str) -> None:
     """Report a written file on standard error, so that standard output has only the result."""
-    note(f"Wrote {name}")
+    print_stderr(f"Wrote {name}")
 
 
 @contextmanager
-def writing(name: str) -> Iterator[BinaryIO]:
+def atomic_writer(name: str) -> Iterator[BinaryIO]:
     """Open a file for atomic replacement. A pipe or device is written directly."""
     path = Path(name)
     check_output(path)

@@ -11,7 +11,7 @@ from failsim.cli.output import print_json
 from failsim.cluster.profile import GENERATIONS, Profile
 from failsim.history.schema import schema as of_history
 from failsim.report import fidelity as ledgers
-from failsim.report.profile import differences, show
+from failsim.report.profile import show_differences, show_profile
 from failsim.report.terminal import console
 from failsim.scenario.schema import schema as of_scenario
 from failsim.syntax.yaml_document import one_of
@@ -32,13 +32,13 @@ def fidelity(as_json: bool, as_markdown: bool) -> int:
     """
     if as_json and as_markdown:
         raise click.UsageError("--json and --markdown cannot be used together")
-    ledger = ledgers.read()
+    ledger = ledgers.load_ledger()
     if as_json:
         print_json([msgspec.to_builtins(ledger)])
     elif as_markdown:
         click.echo(ledgers.markdown(ledger), nl=False)
     else:
-        ledgers.show(ledger, console())
+        ledgers.show_ledger(ledger, console())
     return 0
 
 
@@ -59,12 +59,12 @@ def profile(name: str | None, release: str | None) -> None:
     if name is None:
         if release is not None:
             fail("failsim: --release requires a profile, as in 'failsim profile wsfc --release 2016'")
-        differences(console())
+        show_differences(console())
         return
     known = GENERATIONS[Profile(name)].releases
     if release is not None and release not in known:
         fail(f"failsim: unknown release {release!r} for profile '{name}'; must be {one_of(known)}")
-    show(Profile(name), release, console())
+    show_profile(Profile(name), release, console())
 
 
 @click.command(

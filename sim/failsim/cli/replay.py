@@ -6,12 +6,12 @@ import click
 
 from failsim import api
 from failsim.cli import options
-from failsim.cli.exit_codes import fail, note, status
+from failsim.cli.exit_codes import exit_code_for_runs, fail, print_stderr
 from failsim.cli.options import load
 from failsim.cli.output import print_json, print_verdict, write_history
 from failsim.cli.output import write as write_file
-from failsim.explore.runs.rerun import is_other, scenario_of
-from failsim.explore.runs.token import TokenError, unpack
+from failsim.explore.runs.rerun import is_other_scenario, scenario_of
+from failsim.explore.runs.token import TokenError, decode_token
 from failsim.explore.shrink import Shrunk
 from failsim.explore.shrinker.target import ShrinkError
 from failsim.judge.verdict import Verdict
@@ -59,14 +59,14 @@ def replay(
     if not shrink and (write is not None or out is not None):
         raise click.UsageError("--write and --out require --shrink")
     try:
-        recipe = unpack(token)
+        recipe = decode_token(token)
         found = scenario_of(recipe) if scenario is None else load(scenario)
     except TokenError as error:
         fail(f"failsim: {error}")
     except ScenarioError as error:
         fail(str(error))
-    if is_other(recipe, found):
-        note(f"{found.file}: warning: this scenario differs from the one that the token was created from")
+    if is_other_scenario(recipe, found):
+        print_stderr(f"{found.file}: warning: this scenario differs from the one that the token was created from")
     verdict: Verdict = api.replay(token, found)
     if shrink and verdict.diverged is None:
         smallest = _shrunk(token, found, write)
@@ -82,7 +82,7 @@ def replay(
         print_json([verdict.to_json()])
     elif not shrink or out is not None or verdict.diverged is not None:
         print_verdict(verdict, verbose=verbose)
-    return status([verdict])
+    return exit_code_for_runs([verdict])
 
 
 def _shrunk(token: str, scenario: Scenario, write: str | None) -> Shrunk:
@@ -90,5 +90,5 @@ def _shrunk(token: str, scenario: Scenario, write: str | None) -> Shrunk:
         smallest = api.shrink(token, scenario, write=write)
     except ShrinkError as error:
         fail(f"failsim: {error}")
-    note(f"steps and faults: reduced from {smallest.steps_before} to {smallest.steps}")
+    print_stderr(f"steps and faults: reduced from {smallest.steps_before} to {smallest.steps}")
     return smallest

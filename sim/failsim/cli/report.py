@@ -10,10 +10,10 @@ import click
 from failsim import api
 from failsim.checkpoint.policy import Policy
 from failsim.cli import options
-from failsim.cli.exit_codes import ending_with, note, status
-from failsim.cli.options import POLICIES, PROFILES, load, runs_of
+from failsim.cli.exit_codes import exit_code_for_runs, on_interrupt, print_stderr
+from failsim.cli.options import POLICIES, PROFILES, exit_on_run_error, load
 from failsim.cli.output import FORMS, write, write_reports
-from failsim.report.failure_text import in_a_line
+from failsim.report.failure_text import summarize_writes
 from failsim.report.page import comparison
 from failsim.report.terminal import console, say
 
@@ -62,17 +62,17 @@ def report(
     Prints the path of each file that it writes.
     """
     verdicts = []
-    with ending_with(INTERRUPTED):
+    with on_interrupt(INTERRUPTED):
         for scenario in [load(name, profile) for name in scenarios]:
-            with runs_of(scenario):
+            with exit_on_run_error(scenario):
                 verdicts.append(api.run(scenario, seed=seed, policy=policy, until=until))
         paths = write_reports(folder, verdicts, forms)
     for path in paths:
         click.echo(path)
     for verdict in verdicts:  # a CI log shows these lines but not the files
         for failure in verdict.failures:
-            note(f"{verdict.file}: {failure}")
-    return status(verdicts)
+            print_stderr(f"{verdict.file}: {failure}")
+    return exit_code_for_runs(verdicts)
 
 
 @click.command(
@@ -106,15 +106,15 @@ def compare(
     if len(set(settings)) < 2:
         raise click.UsageError("need at least two runs; give two scenarios, --policy twice, or --profile twice")
     verdicts = {}
-    with ending_with(INTERRUPTED):
+    with on_interrupt(INTERRUPTED):
         for name, policy, profile in settings:
             parts = (name if len(scenarios) > 1 else None, policy, profile)
             setting = ", ".join(part for part in parts if part is not None)
             scenario = load(name, profile)
-            with runs_of(scenario):
+            with exit_on_run_error(scenario):
                 verdicts[setting] = api.run(scenario, seed=seed, policy=policy)
         write(page, comparison(verdicts).encode("ascii"))
     out = console()
     for setting, verdict in verdicts.items():
-        say(out, f"{setting}: {in_a_line(verdict)}", hang=2)
+        say(out, f"{setting}: {summarize_writes(verdict)}", hang=2)
     return 0

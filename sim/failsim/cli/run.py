@@ -11,24 +11,17 @@ import click
 from failsim import api
 from failsim.checkpoint.policy import Policy
 from failsim.cli import options
-from failsim.cli.exit_codes import ending_with, fail, status
-from failsim.cli.options import load, runs_of
-from failsim.cli.output import (
-    ask,
-    print_json,
-    say_written,
-    write_history,
-    write_reports,
-    writing,
-)
+from failsim.cli.exit_codes import exit_code_for_runs, fail, on_interrupt
+from failsim.cli.options import exit_on_run_error, load
+from failsim.cli.output import atomic_writer, print_json, prompt_for_guess, report_written, write_history, write_reports
 from failsim.explore.runs import open_bounds
 from failsim.history.jsonl import to_lines
 from failsim.judge.verdict import Verdict
-from failsim.report.scenario_result import show, show_briefly, show_total
+from failsim.report.scenario_result import show_briefly, show_scenario, show_total
 from failsim.report.terminal import console
 from failsim.scenario.model import Scenario
 
-ONE = "the run is incomplete and nothing was saved; use --until TIME for a shorter run"
+INCOMPLETE_RUN = "the run is incomplete and nothing was saved; use --until TIME for a shorter run"
 
 
 @click.command(
@@ -95,13 +88,13 @@ def run(
 
     def interrupted() -> str:
         if alone:
-            return f"{loaded[0].file}: interrupted: {ONE}"
+            return f"{loaded[0].file}: interrupted: {INCOMPLETE_RUN}"
         next_one = loaded[min(len(verdicts), len(loaded) - 1)].file
         return f"failsim: interrupted: {len(verdicts)} of {len(loaded)} scenarios finished; continue with {next_one}"
 
-    with ending_with(interrupted):
+    with on_interrupt(interrupted):
         for scenario in loaded:
-            with runs_of(scenario):
+            with exit_on_run_error(scenario):
                 verdicts.append(api.run(scenario, seed=seed, policy=policy, until=until, naive=naive))
             if not alone and not as_json:
                 show_briefly(verdicts[-1], console())
@@ -109,28 +102,28 @@ def run(
         write_history(history, verdicts[0])
     if images is not None:
         _write_images(images, loaded[0], seed, policy, until)
-        say_written(images)
+        report_written(images)
     if folder is not None:
         write_reports(folder, verdicts, ())
-        say_written(folder)
+        report_written(folder)
     if as_json:
         print_json([verdict.to_json() for verdict in verdicts])
     elif alone:
-        if guess and not ask(verdicts[0]):
+        if guess and not prompt_for_guess(verdicts[0]):
             return 0
         notes = _other_timings(loaded)
         if not loaded[0].steps:
             hint = f"failsim runbook SCRIPT --cluster {scenarios[0]}"
             notes.insert(0, f"This file has no steps. To check a script against this cluster, run: {hint}")
-        show(verdicts[0], console(), verbose=verbose, notes=notes, token=verbose or seed is not None)
+        show_scenario(verdicts[0], console(), verbose=verbose, notes=notes, token=verbose or seed is not None)
     else:
         show_total(verdicts, console(), _other_timings(loaded))
-    return status(verdicts)
+    return exit_code_for_runs(verdicts)
 
 
 def _other_timings(scenarios: Sequence[Scenario]) -> list[str]:
     """A note if the scenarios allow more timings than the one that was run."""
-    found = [scenario.file for scenario in scenarios if open_bounds.told(scenario)]
+    found = [scenario.file for scenario in scenarios if open_bounds.open_choice_names(scenario)]
     if not found:
         return []
     if len(scenarios) == 1:
@@ -148,9 +141,9 @@ def _stream(
     as_json: bool,
 ) -> int:
     count, digest = 0, sha256()
-    with runs_of(scenario):
+    with exit_on_run_error(scenario):
         events = api.stream(scenario, seed=seed, policy=policy, until=until, naive=naive)
-    with ending_with(f"{scenario.file}: interrupted: {ONE}"), writing(name) as file:
+    with on_interrupt(f"{scenario.file}: interrupted: {INCOMPLETE_RUN}"), atomic_writer(name) as file:
         for count, event in enumerate(events, 1):  # noqa: B007 - count is used after the loop
             line = to_lines((event,))
             digest.update(line)

@@ -16,28 +16,28 @@ import click
 from failsim import api
 from failsim.checkpoint.policy import Policy
 from failsim.cli import options
-from failsim.cli.exit_codes import fail, meant_option, note, status
-from failsim.cli.explore import interrupted, search_all
+from failsim.cli.exit_codes import exit_code_for_runs, fail, print_stderr, suggest_option
+from failsim.cli.explore import report_interrupted, search_all
 from failsim.cli.fix import fix, fix_options
 from failsim.cli.import_cluster import load_cluster
-from failsim.cli.options import runs_of
+from failsim.cli.options import exit_on_run_error
 from failsim.cli.output import as_checked, print_json, write
 from failsim.cli.procedure_input import read_procedure
 from failsim.commands.transcript import text_of
 from failsim.explore.check import Check
 from failsim.explore.checker.search import AT_MOST
-from failsim.explore.disturbances import disturbed as disturbances
-from failsim.explore.owners import Owners, other_owners
-from failsim.explore.repair.autofix import Correction, Rehearse, correction
+from failsim.explore.disturbances import disturbed_scenarios as disturbances
+from failsim.explore.owners import OwnerResults, check_other_owners
+from failsim.explore.repair.autofix import Correction, Rehearse, find_correction
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.result import combined, exit_code
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import disturbance
+from failsim.judge.wording import describe_disturbance
 from failsim.procedure.load import is_script, taken_for_talk
-from failsim.report.findings import Finding, as_lines, as_sarif, findings, notes, of_schedules
-from failsim.report.ignored_sentences import Talk, talk_as_json, talk_as_lines, without
+from failsim.report.findings import Finding, as_lines, as_sarif, findings, merge_findings, notes
+from failsim.report.ignored_sentences import IgnoredText, drop_unresolved, ignored_as_json, ignored_as_lines
 from failsim.report.page.procedure import procedure_page
-from failsim.report.runbook import Context, show_checked, show_runbook
+from failsim.report.runbook import RunbookContext, show_checked, show_runbook
 from failsim.report.terminal import console
 from failsim.scenario.model import Fault, Scenario, Script
 from failsim.shells.input_validation import InputError
@@ -68,7 +68,7 @@ class _WithScriptArguments(click.Command):
             if error.option_name.startswith("--"):
                 raise
             for word in own:
-                if option := meant_option(word, ctx):
+                if option := suggest_option(word, ctx):
                     ctx.fail(f"unknown option {word!r}; did you mean '{option}'? Script arguments go last, after '--'")
             stray = [next((word for word in own if word.startswith(error.option_name)), error.option_name)]
         if stray:
@@ -182,7 +182,7 @@ def runbook(
     """
     _refuse_conflicts(click.get_current_context().params)
     if fixes and out is not None:
-        note("failsim: --scenario is ignored with --fix; use --out FILE to save the corrected script")
+        print_stderr("failsim: --scenario is ignored with --fix; use --out FILE to save the corrected script")
     under = load_cluster(cluster, profile)
     file, text = read_procedure(file)
     if pace is None and every and not is_script(file):
@@ -204,7 +204,7 @@ def runbook(
 
     def owners(made: str) -> Sequence[OwnerCondition]:
         elsewhere = partial(rehearse, made, None if every else pace)
-        return other_owners(single_run(made), under, elsewhere, every=False, policy=policy).conditions
+        return check_other_owners(single_run(made), under, elsewhere, every=False, policy=policy).conditions
 
     with _wrong_input(under):
         if fixes:
@@ -213,15 +213,15 @@ def runbook(
             return fix(file, text, single_run, policy, explored, owners=owners, **delivery)
         found = rehearse(text)
     for line in found.remarks:
-        note(line)
+        print_stderr(line)
     if out is not None and not any_owner:
         _write(out, found)
     result = explore(found) if every else None
     verdict = None if every else api.run(found, seed=seed, policy=policy)
-    conditions, worst = Owners()
+    conditions, worst = OwnerResults()
     if result is None or result.passed:
         with _wrong_input(under):
-            conditions, worst = other_owners(
+            conditions, worst = check_other_owners(
                 found,
                 under,
                 lambda other: rehearse(text, cluster=other),
@@ -244,11 +244,11 @@ def runbook(
     outcome = result or verdict
     # With conditions on the owner, a correction for one owner would break the procedure for the other.
     if shown_to_people and not conditions and outcome is not None and outcome.passed is False:
-        with runs_of(under):
-            fixed = (correction if every or page is not None else _quick_correction)(given, single_run, policy)
+        with exit_on_run_error(under):
+            fixed = (find_correction if every or page is not None else _quick_correction)(given, single_run, policy)
         recommended = SEARCH_FURTHER if fixed is None else recommendation(fixed)
     last = found.steps[-1].act
-    context = Context(
+    context = RunbookContext(
         file=file,
         talk=taken_for_talk(found),
         script_node=_script_node(found),
@@ -312,7 +312,7 @@ def _in_words(pace: str) -> str:
 def _write_page(
     name: str,
     verdict: Verdict,
-    context: Context,
+    context: RunbookContext,
     text: str,
     fixed: Correction | None,
     cluster: Scenario,
@@ -323,8 +323,8 @@ def _write_page(
         verdict,
         text,
         fixed.text if fixed is not None and fixed.summary and fixed.verdict.passed else None,
-        _rests_on(cluster, context.pace, result, meanwhile),
-        without(context.talk, verdict.unresolved),
+        _assumption_lines(cluster, context.pace, result, meanwhile),
+        drop_unresolved(context.talk, verdict.unresolved),
         proved=True if result is None else combined(*(each.passed for each in (result, *meanwhile.values()))),
         conditions=context.conditions,
         recommended=context.recommended,
@@ -332,16 +332,16 @@ def _write_page(
     write(name, shown.encode("utf-8", "surrogatepass"))
 
 
-def _print_run(verdict: Verdict, context: Context, form: str | None, *, as_json: bool) -> int:
+def _print_run(verdict: Verdict, context: RunbookContext, form: str | None, *, as_json: bool) -> int:
     """Print the result of one run, and return the exit code."""
-    talk, conditions = without(context.talk, verdict.unresolved), context.conditions
+    talk, conditions = drop_unresolved(context.talk, verdict.unresolved), context.conditions
     if form is not None:
         _print_findings(list(findings(verdict)), notes(verdict.assumptions, conditions), context.file, talk, form)
     elif as_json:
-        print_json([{**verdict.to_json(), **talk_as_json(talk), **_conditions_as_json(conditions)}])
+        print_json([{**verdict.to_json(), **ignored_as_json(talk), **_conditions_as_json(conditions)}])
     else:
         show_runbook(verdict, replace(context, talk=talk), console())
-    return status([verdict])
+    return exit_code_for_runs([verdict])
 
 
 class _OutOfTrialsError(Exception):
@@ -359,7 +359,7 @@ def _quick_correction(text: str, rehearse: Rehearse, policy: Policy | None) -> C
         return rehearse(other)
 
     try:
-        return correction(text, limited, policy)
+        return find_correction(text, limited, policy)
     except _OutOfTrialsError:
         return None
 
@@ -375,7 +375,7 @@ def recommendation(fixed: Correction) -> str:
 def _wrong_input(cluster: Scenario) -> Iterator[None]:
     """Exit with a one-line error if the procedure or an input is invalid."""
     try:
-        with runs_of(cluster):
+        with exit_on_run_error(cluster):
             yield
     except ScenarioError as error:
         fail(str(error))
@@ -387,9 +387,9 @@ def _conditions_as_json(conditions: Sequence[OwnerCondition]) -> dict[str, Any]:
     return {"owner_conditions": [each.to_json() for each in conditions]} if conditions else {}
 
 
-def _print_findings(found: list[Finding], noted: list[Finding], file: str, talk: Talk, form: str) -> None:
-    for line in (*talk_as_lines(talk, file), *as_lines(noted if form == "lines" else (), file)):
-        note(line)  # to standard error: these are not findings, and CI may fail on any finding
+def _print_findings(found: list[Finding], noted: list[Finding], file: str, talk: IgnoredText, form: str) -> None:
+    for line in (*ignored_as_lines(talk, file), *as_lines(noted if form == "lines" else (), file)):
+        print_stderr(line)  # to standard error: these are not findings, and CI may fail on any finding
     for line in as_lines(found, file) if form == "lines" else [json.dumps(as_sarif(found, file, noted), indent=2)]:
         click.echo(line)
 
@@ -401,7 +401,7 @@ def _shortest(result: Check) -> Iterator[Verdict]:
         yield api.replay(token, result.scenario)
 
 
-def _rests_on(cluster: Scenario, pace: str, result: Check | None, meanwhile: dict[str, Check]) -> Iterator[str]:
+def _assumption_lines(cluster: Scenario, pace: str, result: Check | None, meanwhile: dict[str, Check]) -> Iterator[str]:
     """Yield the report's sentences on what was assumed and what was explored."""
     yield f"The cluster and its registry values start as described in the cluster file ({cluster.title})."
     yield f"The time between lines is {pace}." if pace else "The script runs without pauses."
@@ -414,7 +414,7 @@ def _rests_on(cluster: Scenario, pace: str, result: Check | None, meanwhile: dic
         yield from (f"Result of --check: {line}" for line in result.failures or result.left)
     for what, other in meanwhile.items():
         outcome = "; ".join(other.failures or other.left) or "no change is lost"
-        yield f"If {disturbance(what)} during the procedure: {outcome}."
+        yield f"If {describe_disturbance(what)} during the procedure: {outcome}."
 
 
 def _write(name: str, scenario: Scenario) -> None:
@@ -427,23 +427,23 @@ def _print_check(
     result: Check,
     meanwhile: dict[str, Check],
     default_run: Callable[[], Verdict],
-    context: Context,
+    context: RunbookContext,
     form: str | None,
     *,
     as_json: bool,
 ) -> int:
     """Print the result of all schedules, also with disturbances, and return the exit code."""
     name, conditions, results = context.file, context.conditions, [result, *meanwhile.values()]
-    talk = without(context.talk, result.unresolved)
+    talk = drop_unresolved(context.talk, result.unresolved)
     others = {what: other.to_json() for what, other in meanwhile.items()}
-    document = {**result.to_json(), "file": name, **talk_as_json(talk), **_conditions_as_json(conditions)}
+    document = {**result.to_json(), "file": name, **ignored_as_json(talk), **_conditions_as_json(conditions)}
     document |= {"disturbed": others} if others else {}
     if form is not None:
         runs = (run for each in results if each is result or each.failing for run in _shortest(each))
         broken = (why for each in results for why, shown in each.failing.items() if not shown.replay)
         left = (*broken, *(line for each in results for line in each.unfinished))
         unresolved = (entry for each in results for entry in each.unresolved)
-        found = of_schedules(runs, left, unresolved, result.not_reached)
+        found = merge_findings(runs, left, unresolved, result.not_reached)
         _print_findings(found, notes(result.assumptions, conditions), name, talk, form)
     elif as_json:
         print_json([document])
@@ -451,5 +451,5 @@ def _print_check(
         disturbed = {what: as_checked(other) for what, other in meanwhile.items()}
         show_checked(as_checked(result), disturbed, default_run(), replace(context, talk=talk), console())
     if results[-1].interrupted:
-        return interrupted(name, results[-1])
+        return report_interrupted(name, results[-1])
     return exit_code(*(each.passed for each in results))

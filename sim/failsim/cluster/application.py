@@ -70,7 +70,7 @@ def service_key(service: str) -> KeyPath:
     return physical(KeyPath(("SYSTEM", "CurrentControlSet", "Services", service)))
 
 
-def disabled(service: str, root: KeyTree) -> Misfit | None:
+def check_service_disabled(service: str, root: KeyTree) -> Misfit | None:
     """Return the offending Start value if the service is disabled, else None."""
     key = service_key(service)
     tree = root.at(key)
@@ -80,7 +80,7 @@ def disabled(service: str, root: KeyTree) -> Misfit | None:
     return Misfit(key, "Start", found, "2 or 3: a disabled service does not start, error 1058")
 
 
-def misfit(needs: tuple[Need, ...], root: KeyTree) -> Misfit | None:
+def first_unmet_need(needs: tuple[Need, ...], root: KeyTree) -> Misfit | None:
     """Return the first need that `root` (HKEY_LOCAL_MACHINE) does not satisfy."""
     for need in needs:
         tree = root.at(need.key)

@@ -13,7 +13,9 @@ import msgspec
 
 MILLION = 1_000_000
 
-COUNTED = frozenset({"arbitration_wait", "checkpoint_retry", "registry_flush", "heartbeat", "reservation_renewal"})
+LOCAL_CLOCK_TIMERS = frozenset(
+    {"arbitration_wait", "checkpoint_retry", "registry_flush", "heartbeat", "reservation_renewal"}
+)
 """The timers of `timing:` that a node counts by its clock; polls and the periods of policies are counted too."""
 
 
@@ -32,4 +34,4 @@ class NodeClock(msgspec.Struct, frozen=True):
         return -(-length * MILLION // (MILLION + self.drift)) if self.drift else length
 
 
-TRUE = NodeClock()
+EXACT_CLOCK = NodeClock()

@@ -107,7 +107,7 @@ class MayJoin(Condition, frozen=True):
         return settled and heard and not kept_out
 
 
-class Left(Condition, frozen=True):
+class GroupLeft(Condition, frozen=True):
     """The group has moved to another node, or none of its resources still runs on this one."""
 
     node: str
@@ -135,7 +135,7 @@ class NodeIs(Condition, frozen=True):
         return cluster.nodes[self.node].state in self.states
 
 
-class Started(Condition, frozen=True):
+class NodeStarted(Condition, frozen=True):
     """The node's service is a member or is waiting out its quarantine; with `or_down`, also if it has given up."""
 
     node: str
@@ -151,7 +151,7 @@ class Started(Condition, frozen=True):
         return cluster.is_up(self.node) or kept_out or (self.or_down and seen.state is NodeState.DOWN)
 
 
-class Missing(Condition, frozen=True):
+class HeartbeatMatters(Condition, frozen=True):
     """The node's next heartbeat has an effect. Counts of missed heartbeats stop at `most`.
 
     It has one if a count changes, a listener can start a regroup, or a removed node learns of its removal.
@@ -172,7 +172,7 @@ class Missing(Condition, frozen=True):
         counted_out = tuple([link for link, count in self.missed if count >= self.most])
         if silent != counted_out or len(silent) != len(self.missed):
             return True
-        if any(loses(cluster, self.node)) or cluster.outcasts(self.node):
+        if any(lossy_links(cluster, self.node)) or cluster.outcasts(self.node):
             return True
         return any(may_regroup(cluster, link.listener, self.node, self.missed) for link in silent)
 
@@ -189,7 +189,7 @@ class Missing(Condition, frozen=True):
         return self.most - 2 - max(missed.get(link, 0) for link in silent)
 
 
-def loses(cluster: Cluster, node: str) -> tuple[Link, ...]:
+def lossy_links(cluster: Cluster, node: str) -> tuple[Link, ...]:
     """Return the links on which a heartbeat of the node may be lost."""
     if not cluster.losses or not cluster.is_active(node):
         return ()
@@ -210,7 +210,7 @@ def may_regroup(cluster: Cluster, listener: str, node: str, missed: Missed) -> b
     return all(counts.get(Link(node, listener, network), 0) >= enough for network in cluster.plan.internal_networks)
 
 
-class Gone(Condition, frozen=True):
+class NodeGone(Condition, frozen=True):
     """The node's groups can be taken over: it has stopped running them, or it continues in a split brain.
 
     A partitioned node does neither until it withdraws. An NT 4.0 quorum owner does not wait for that (KB 289863; fact
@@ -270,7 +270,7 @@ class ProcessGone(Condition, frozen=True):
         return seen is not None and seen.state is State.ONLINE and not seen.process
 
 
-class Unwell(Condition, frozen=True):
+class ProcessUnhealthy(Condition, frozen=True):
     """The resource is online, but its process has exited or hangs."""
 
     resource: str
@@ -284,7 +284,7 @@ class Unwell(Condition, frozen=True):
         return seen is not None and seen.state is State.ONLINE and (seen.hung or not seen.process)
 
 
-class Unrenewed(Condition, frozen=True):
+class ReservationAtRisk(Condition, frozen=True):
     """The node's next renewal is not routine: its reservation was broken, or the disk is gone.
 
     False while the node is not the owner; a waiter can resume once the node owns the disk again.

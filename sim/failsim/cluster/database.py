@@ -63,9 +63,9 @@ LIMITS = {"RestartAction": 2, "FailoverPeriod": 1193, "AutoFailbackType": 1}
 """The largest value of a number, where it is documented (facts 65, 67, 69)."""
 
 
-def at_start(plan: ClusterPlan) -> KeyTree:
+def initial_database(plan: ClusterPlan) -> KeyTree:
     """Return the database of a newly created cluster, including the plan's checkpoints."""
-    tree = described(plan, plan.nodes)
+    tree = database_from_plan(plan, plan.nodes)
     for name, resource in plan.resources.items():
         key = ("Resources", resource.guid, "RegSync")
         for checkpoint in stated_checkpoints(plan, name):
@@ -73,7 +73,7 @@ def at_start(plan: ClusterPlan) -> KeyTree:
     return tree
 
 
-def described(plan: ClusterPlan, nodes: tuple[str, ...]) -> KeyTree:
+def database_from_plan(plan: ClusterPlan, nodes: tuple[str, ...]) -> KeyTree:
     """Return the database for `plan` with only these nodes. The caller adds the checkpoint lists."""
     tree = EMPTY
     numbers = {node: str(number) for number, node in enumerate(plan.nodes, 1)}
@@ -115,7 +115,7 @@ def _with_quorum(tree: KeyTree, stated: QuorumPlan, numbers: dict[str, str]) -> 
     return tree
 
 
-def plan_in(tree: KeyTree, plan: ClusterPlan, known: Mapping[str, ResourcePlan]) -> ClusterPlan:
+def plan_from_database(tree: KeyTree, plan: ClusterPlan, known: Mapping[str, ResourcePlan]) -> ClusterPlan:
     """Return `plan` updated from the database. Settings that a database does not store are kept.
 
     `known` holds every resource the cluster ever had and supplies their process behavior. Existing items keep their
@@ -143,7 +143,7 @@ def plan_in(tree: KeyTree, plan: ClusterPlan, known: Mapping[str, ResourcePlan])
     return replace(plan, groups=groups, resources=resources)
 
 
-def nodes_in(tree: KeyTree, plan: ClusterPlan) -> tuple[str, ...]:
+def nodes_in_database(tree: KeyTree, plan: ClusterPlan) -> tuple[str, ...]:
     """Return the nodes that the database lists, in plan order."""
     return tuple(node for number, node in enumerate(plan.nodes, 1) if tree.at(("Nodes", str(number))) is not None)
 
@@ -230,7 +230,7 @@ def file_number(checkpoint: Checkpoint) -> str:
     return f"{checkpoint.number:08d}"
 
 
-def listed(plan: ClusterPlan, root: KeyTree, resource: str) -> tuple[Checkpoint, ...]:
+def listed_checkpoints(plan: ClusterPlan, root: KeyTree, resource: str) -> tuple[Checkpoint, ...]:
     """Return the resource's checkpoints from the database in `root` (HKEY_LOCAL_MACHINE), by file number."""
     tree = root.at(list_key(plan, resource))
     return () if tree is None else _numbered(tree.values, resource)

@@ -45,7 +45,7 @@ class Sleep(msgspec.Struct, frozen=True):
     subject: str
 
 
-class Passed(msgspec.Struct, frozen=True):
+class ElapsedBeats(msgspec.Struct, frozen=True):
     """A number of timer ticks that elapsed while the cluster was in this state.
 
     `due`: the last tick is now; otherwise the cluster changed after it.
@@ -362,9 +362,9 @@ def await_beat(timer: str, subject: str, condition: Condition) -> Op[Cluster]:
     return passed.cluster
 
 
-def await_beats(timer: str, subject: str, condition: Condition) -> Op[Passed]:
+def await_beats(timer: str, subject: str, condition: Condition) -> Op[ElapsedBeats]:
     passed = yield AwaitBeat(timer, subject, condition)
-    assert isinstance(passed, Passed), f"{timer} of {subject} answered with {passed!r}"
+    assert isinstance(passed, ElapsedBeats), f"{timer} of {subject} answered with {passed!r}"
     return passed
 
 
@@ -460,7 +460,7 @@ def set_apart(node: str) -> Op[None]:
     yield Apart(node)
 
 
-def log_on(node: str, event_id: int, text: str) -> Op[None]:
+def log_node_event(node: str, event_id: int, text: str) -> Op[None]:
     yield LogOn(node, event_id, text)
 
 

@@ -22,18 +22,18 @@ from failsim.cluster.effects import Operation, sleep, stop_service
 from failsim.registry import KeyTree, RegEntry, RegFile, Win32, apply_reg
 
 
-class Copy(msgspec.Struct, frozen=True):
+class DatabaseCopy(msgspec.Struct, frozen=True):
     """A node's copy: an HKEY_LOCAL_MACHINE tree that contains only the database, and its last sequence number."""
 
     sequence: int
     root: KeyTree
 
 
-def applied(copy: Copy, update: LogRecord) -> Copy | Win32:
+def apply_update(copy: DatabaseCopy, update: LogRecord) -> DatabaseCopy | Win32:
     """Return the copy with the update applied, or an error if the update is out of sequence."""
     if update.sequence != copy.sequence + 1:
         return Win32.CLUSTER_DATABASE_SEQMISMATCH
-    return Copy(update.sequence, apply_reg(copy.root, RegFile(5, update.entries)))
+    return DatabaseCopy(update.sequence, apply_reg(copy.root, RegFile(5, update.entries)))
 
 
 class Ask(msgspec.Struct, frozen=True):
@@ -95,7 +95,7 @@ class GlobalUpdate(Operation, frozen=True):
         error = yield Apply(locker, self.ticket)
         if error is not None:
             return _error(error)
-        yield from reach(others, self.ticket)
+        yield from propagate_update(others, self.ticket)
         return None
 
 
@@ -110,11 +110,11 @@ class CompleteUpdate(Operation, frozen=True):
         return str(self.host)
 
     def run(self) -> Op[None]:
-        yield from reach(self.members, self.ticket)
+        yield from propagate_update(self.members, self.ticket)
         yield Conclude(self.ticket, None)
 
 
-def reach(members: list[str] | tuple[str, ...], ticket: int) -> Op[None]:
+def propagate_update(members: list[str] | tuple[str, ...], ticket: int) -> Op[None]:
     """Apply a partly applied update on `members`, and stop the service of any that fails."""
     for node in members:
         yield from sleep("global_update", node)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from failsim.checkpoint.effects import Op
 from failsim.cluster.conditions import HasHost, Hosted, Stopped
 from failsim.cluster.effects import Operation, await_hour, look, set_moving, set_owner, spawn, wait_for
-from failsim.cluster.properties import failback_window, of_group
+from failsim.cluster.properties import failback_window, group_property
 from failsim.cluster.resource import BringOnline, TakeOffline
 from failsim.cluster.state import Cluster, NodeState, State
 
@@ -99,7 +99,7 @@ class FailBack(Operation, frozen=True):
 
     def is_due(self, cluster: Cluster) -> bool:
         """Return whether failback is enabled and possible, and the group prefers the node to its current owner."""
-        if self.group not in cluster.groups or of_group(cluster.plan, self.group, "AutoFailbackType") != 1:
+        if self.group not in cluster.groups or group_property(cluster.plan, self.group, "AutoFailbackType") != 1:
             return False
         owner, preferred = cluster.groups[self.group].owner, cluster.plan.groups[self.group].preferred_owners
         if self.node not in preferred or owner in preferred[: preferred.index(self.node) + 1]:

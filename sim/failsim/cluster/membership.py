@@ -17,7 +17,7 @@ from typing import Any
 
 from failsim.checkpoint.effects import Op
 from failsim.cluster import regroup
-from failsim.cluster.conditions import Gone, HasHeir, Missing, Unrenewed, WitnessLost, may_regroup
+from failsim.cluster.conditions import HasHeir, HeartbeatMatters, NodeGone, ReservationAtRisk, WitnessLost, may_regroup
 from failsim.cluster.effects import (
     Operation,
     agree_on_votes,
@@ -26,7 +26,7 @@ from failsim.cluster.effects import (
     defend,
     hand_over,
     listen,
-    log_on,
+    log_node_event,
     look,
     pick_owner,
     reserve,
@@ -42,9 +42,9 @@ from failsim.cluster.effects import (
     wait_for,
 )
 from failsim.cluster.group import OnlineGroup
-from failsim.cluster.network import Link, Missed, counted
+from failsim.cluster.network import Link, Missed, count_missed
 from failsim.cluster.quarantine import count_removed
-from failsim.cluster.quorum import Quorum, decides, may_go_on
+from failsim.cluster.quorum import Quorum, acquire_quorum, quorum_status
 from failsim.cluster.state import Cluster, NodeState, Stage, View
 
 RESERVATION_LOST = 1038
@@ -57,7 +57,7 @@ QUORUM_LOST_TEXT = (
     "connectivity between some or all nodes in the cluster, or a failover of the witness disk."
 )
 
-REPORTED = 2
+MISSES_TO_REPORT = 2
 """Consecutive heartbeats missed on one network that cause event 1123 (KB 892422)."""
 
 
@@ -78,13 +78,13 @@ class HearNode(Operation, frozen=True):
 
     def run(self) -> Op[None]:
         cluster = yield from look()
-        most = max(REPORTED, cluster.plan.timing.counts["heartbeats_missed"])
-        passed = yield from await_beats("heartbeat", self.node, Missing(self.node, self.missed, most))
+        most = max(MISSES_TO_REPORT, cluster.plan.timing.counts["heartbeats_missed"])
+        passed = yield from await_beats("heartbeat", self.node, HeartbeatMatters(self.node, self.missed, most))
         if not passed.due:
-            missed = counted(self.missed, passed.cluster.silent(self.node), most, passed.beats)
+            missed = count_missed(self.missed, passed.cluster.silent(self.node), most, passed.beats)
             yield from hand_over(HearNode(None, self.node, missed))
         silent = yield from listen(self.node)
-        missed = counted(self.missed, silent, most, passed.beats)
+        missed = count_missed(self.missed, silent, most, passed.beats)
         yield from self.report(missed)
         cluster = yield from look()
         for outcast in cluster.outcasts(self.node):
@@ -97,7 +97,7 @@ class HearNode(Operation, frozen=True):
 
     def touches(self, world: Any) -> frozenset[str]:
         """Return the footprint: a heartbeat that only counts is independent of simultaneous ones, unlike a regroup."""
-        most = max(REPORTED, world.plan.timing.counts["heartbeats_missed"])
+        most = max(MISSES_TO_REPORT, world.plan.timing.counts["heartbeats_missed"])
         if any(count >= most - 1 for _, count in self.missed) or world.cluster.outcasts(self.node):
             found: frozenset[str] = world.everything_at(None)
             return found
@@ -112,11 +112,13 @@ class HearNode(Operation, frozen=True):
         for listener in cluster.listeners(self.node):
             for network in cluster.plan.networks:
                 link = Link(self.node, listener, network)
-                if before.get(link, 0) < REPORTED == now.get(link):
-                    yield from log_on(listener, COMMUNICATION_LOST, f"The node lost communication with {_far(link)}.")
-                elif before.get(link, 0) >= REPORTED and link not in now:
+                if before.get(link, 0) < MISSES_TO_REPORT == now.get(link):
+                    yield from log_node_event(
+                        listener, COMMUNICATION_LOST, f"The node lost communication with {_far(link)}."
+                    )
+                elif before.get(link, 0) >= MISSES_TO_REPORT and link not in now:
                     text = f"The node (re)established communication with {_far(link)}."
-                    yield from log_on(listener, COMMUNICATION_BACK, text)
+                    yield from log_node_event(listener, COMMUNICATION_BACK, text)
 
 
 def _far(link: Link) -> str:
@@ -134,14 +136,14 @@ class Regroup(Operation, frozen=True):
 
     def run(self) -> Op[None]:
         cluster = yield from look()
-        nodes = regroup.activated(cluster, self.starter)
+        nodes = regroup.participants(cluster, self.starter)
         view = cluster.nodes[self.starter].view
         yield from set_stage(nodes, Stage.ACTIVATE)
         yield from sleep("regroup_activate", self.starter)
         yield from set_stage(nodes, Stage.CLOSING)
         yield from sleep("regroup_closing", self.starter)
         cluster = yield from look()
-        yield from leave_behind(nodes)
+        yield from drop_frozen_nodes(nodes)
         nodes = at_stage(cluster, nodes, Stage.CLOSING)
         for side in regroup.sides(nodes, regroup.hearing(cluster, nodes), view.owner):
             for node in side.pruned:
@@ -168,19 +170,19 @@ class GoOn(Operation, frozen=True):
 
     def run(self) -> Op[None]:
         yield from self.prune()
-        yield from leave_behind(self.nodes)
+        yield from drop_frozen_nodes(self.nodes)
 
     def prune(self) -> Op[None]:
         yield from sleep("regroup_pruning", self.subject)
         cluster = yield from look()
         left = self.still_at(cluster, Stage.PRUNING)
         while left:
-            if not (yield from may_go_on(left)):
+            if not (yield from acquire_quorum(left)):
                 yield from self.withdraw()
                 return
             cluster = yield from look()
             left = self.still_at(cluster, Stage.PRUNING)
-            if decides(cluster, left) is Quorum.HELD:  # else the one that was granted it is gone again
+            if quorum_status(cluster, left) is Quorum.HELD:  # else the one that was granted it is gone again
                 yield from self.clean_up(left)
                 return
 
@@ -195,7 +197,7 @@ class GoOn(Operation, frozen=True):
             for node in nodes:
                 yield from stop_service(node, known=True)
         elif nodes:
-            yield from go_on(nodes)
+            yield from install_view(nodes)
             cluster = yield from look()
             for group, seen in cluster.groups.items():
                 if seen.owner not in nodes:
@@ -206,7 +208,7 @@ class GoOn(Operation, frozen=True):
         for node in self.still_at(cluster, Stage.PRUNING):
             # The other side must detect this itself: only a majority may reassign votes.
             if cluster.counts_votes:
-                yield from log_on(node, QUORUM_LOST, QUORUM_LOST_TEXT)
+                yield from log_node_event(node, QUORUM_LOST, QUORUM_LOST_TEXT)
             yield from stop_service(node, known=not cluster.counts_votes)
 
     def still_at(self, cluster: Cluster, stage: Stage) -> tuple[str, ...]:
@@ -214,7 +216,7 @@ class GoOn(Operation, frozen=True):
         return tuple(node for node in at_stage(cluster, self.nodes, stage) if cluster.nodes[node].view == self.view)
 
 
-def leave_behind(nodes: tuple[str, ...]) -> Op[None]:
+def drop_frozen_nodes(nodes: tuple[str, ...]) -> Op[None]:
     """Remove frozen nodes from the regroup. They learn the outcome when they resume."""
     cluster = yield from look()
     still = tuple(node for node in nodes if cluster.nodes[node].frozen and cluster.is_up(node))
@@ -226,7 +228,7 @@ def at_stage(cluster: Cluster, nodes: tuple[str, ...], stage: Stage) -> tuple[st
     return tuple(node for node in nodes if cluster.is_active(node) and cluster.nodes[node].stage is stage)
 
 
-def go_on(nodes: tuple[str, ...]) -> Op[None]:
+def install_view(nodes: tuple[str, ...]) -> Op[None]:
     """Make these nodes the cluster, and log the members that it lost."""
     cluster = yield from look()
     lost = [node for node in cluster.view.members if node not in nodes]
@@ -237,7 +239,7 @@ def go_on(nodes: tuple[str, ...]) -> Op[None]:
     for node in nodes if cluster.plan.reports_networks else ():
         for other in lost:
             text = f"Cluster node {other} was removed from the active cluster membership."
-            yield from log_on(node, NODE_REMOVED, text)
+            yield from log_node_event(node, NODE_REMOVED, text)
 
 
 class TakeGroup(Operation, frozen=True):
@@ -251,7 +253,7 @@ class TakeGroup(Operation, frozen=True):
         return self.group
 
     def run(self) -> Op[None]:
-        cluster = yield from wait_for(Gone(self.node))
+        cluster = yield from wait_for(NodeGone(self.node))
         if self.node in cluster.view.members:
             yield from self.bring_online()
             return
@@ -294,7 +296,7 @@ class RenewReservation(Operation, frozen=True):
     def run(self) -> Op[None]:
         cluster = yield from look()
         while cluster.owns_quorum(self.node):
-            yield from await_beat("reservation_renewal", self.node, Unrenewed(self.node))
+            yield from await_beat("reservation_renewal", self.node, ReservationAtRisk(self.node))
             yield from renew(self.node)
             cluster = yield from look()
 
@@ -315,7 +317,7 @@ class RenewLate(Operation, frozen=True):
 def renew(node: str) -> Op[None]:
     """Renew the owner's reservation, unless the renewal would change nothing."""
     cluster = yield from look()
-    if not cluster.owns_quorum(node) or not Unrenewed(node).holds(cluster):
+    if not cluster.owns_quorum(node) or not ReservationAtRisk(node).holds(cluster):
         return
     if cluster.counts_votes:
         yield from defend(node)
@@ -325,7 +327,7 @@ def renew(node: str) -> Op[None]:
                 yield from stop_service(each, known=True)
     elif not (yield from reserve(node)):
         text = "Ownership of the quorum disk has been unexpectedly lost by this node."
-        yield from log_on(node, RESERVATION_LOST, text)
+        yield from log_node_event(node, RESERVATION_LOST, text)
         yield from stop_service(node, known=True)
 
 
@@ -350,7 +352,7 @@ class WatchWitness(Operation, frozen=True):
             if not cluster.owns_quorum(self.node):
                 return
             text = f"Cluster resource '{cluster.plan.quorum.witness}' in clustered role 'Cluster Group' failed."
-            yield from log_on(self.node, RESOURCE_FAILED, text)
+            yield from log_node_event(self.node, RESOURCE_FAILED, text)
             yield from set_witness(online=False)
             if not (yield from still_quorate()):
                 return
@@ -371,9 +373,9 @@ def still_quorate() -> Op[bool]:
     """Return whether the members still have a majority of the votes; if not, stop them all."""
     cluster = yield from look()
     members = cluster.in_touch(cluster.active())
-    if decides(cluster, members) is Quorum.HELD:
+    if quorum_status(cluster, members) is Quorum.HELD:
         return True
     for node in members:
-        yield from log_on(node, QUORUM_LOST, QUORUM_LOST_TEXT)
+        yield from log_node_event(node, QUORUM_LOST, QUORUM_LOST_TEXT)
         yield from stop_service(node, known=False)
     return False

@@ -52,7 +52,7 @@ Missed = tuple[tuple[Link, int], ...]
 """Consecutive missed heartbeats per link, in link order. Links with none are omitted."""
 
 
-def counted(missed: Missed, silent: tuple[Link, ...], most: int, beats: int = 1) -> Missed:
+def count_missed(missed: Missed, silent: tuple[Link, ...], most: int, beats: int = 1) -> Missed:
     """Return the counts after `beats` more heartbeats were missed on the `silent` links, capped at `most`."""
     before = dict(missed)
     return tuple((link, min(before.get(link, 0) + beats, most)) for link in silent)

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from failsim.checkpoint.effects import Op, log_event
 from failsim.checkpoint.engine import SOURCE
-from failsim.cluster.conditions import Left
+from failsim.cluster.conditions import GroupLeft
 from failsim.cluster.effects import (
     Operation,
     agree_on_votes,
@@ -26,9 +26,9 @@ from failsim.cluster.effects import (
     wait_for,
 )
 from failsim.cluster.group import FailBack, MoveGroup, OnlineGroup
-from failsim.cluster.membership import TakeGroup, go_on
+from failsim.cluster.membership import TakeGroup, install_view
 from failsim.cluster.quarantine import count_removed
-from failsim.cluster.quorum import MayStart, Quorum, decides, may_go_on
+from failsim.cluster.quorum import MayStart, Quorum, acquire_quorum, quorum_status
 from failsim.cluster.resource import TakeOffline
 from failsim.cluster.state import Cluster, NodeState, State
 
@@ -96,18 +96,18 @@ class StartService(Operation, frozen=True):
         yield from set_forming(self.node, forming=True)
         cluster = yield from look()
         nodes = cluster.gathered(self.node)
-        answer = decides(cluster, nodes)
-        granted = yield from may_go_on(nodes)
+        answer = quorum_status(cluster, nodes)
+        granted = yield from acquire_quorum(nodes)
         yield from set_forming(self.node, forming=False)
         cluster = yield from look()
         left = tuple(node for node in nodes if node in cluster.gathered(self.node))
-        if not granted or decides(cluster, left) is not Quorum.HELD:
+        if not granted or quorum_status(cluster, left) is not Quorum.HELD:
             yield from self.give_up(cluster, answer)
             return
         yield from form_database(left)
         for node in left:
             yield from set_node(node, cluster.nodes[node].as_member)
-        yield from go_on(left)
+        yield from install_view(left)
         cluster = yield from look()
         for group, state in cluster.groups.items():
             if state.owner in left:
@@ -152,7 +152,7 @@ class LeaveCluster(Operation, frozen=True):
                         yield from spawn(TakeOffline(self.node, name))
         for group in mine:
             # Stopped here and handed over, or stopped here for good: the others may already be online there.
-            yield from wait_for(Left(self.node, group))
+            yield from wait_for(GroupLeft(self.node, group))
         if cluster.counts_votes:
             yield from agree_on_votes(self.node)
         yield from stop_service(self.node, known=True)

@@ -14,7 +14,7 @@ import msgspec
 from failsim.checkpoint.obligations import Obligations
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.application import Need, Reads
-from failsim.cluster.clocks import TRUE, NodeClock
+from failsim.cluster.clocks import EXACT_CLOCK, NodeClock
 from failsim.cluster.network import DEFAULT, UNNAMED, Role
 from failsim.cluster.profile import GENERATIONS, Profile, Timing, release_of, timing
 from failsim.cluster.votes import DISK, Model, QuorumConfiguration
@@ -161,7 +161,7 @@ class ClusterPlan(msgspec.Struct, frozen=True, kw_only=True):
 
     def clock(self, node: str | None) -> NodeClock:
         """Return the node's clock, or an exact clock for None."""
-        return self.clocks.get(node, TRUE) if node else TRUE
+        return self.clocks.get(node, EXACT_CLOCK) if node else EXACT_CLOCK
 
     def first_owner(self, group: str) -> str:
         """Return the group's initial owner."""

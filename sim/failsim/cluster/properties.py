@@ -19,9 +19,9 @@ __all__ = [
     "failback_window",
     "failover_threshold",
     "group_default",
-    "of_group",
-    "of_resource",
+    "group_property",
     "resource_default",
+    "resource_property",
 ]
 
 
@@ -35,19 +35,19 @@ def group_default(plan: ClusterPlan, name: str) -> int:
     return plan.defaults.get(name, generation.at(generation.group[name], plan.release).value)
 
 
-def of_resource(plan: ClusterPlan, resource: str, name: str) -> int:
+def resource_property(plan: ClusterPlan, resource: str, name: str) -> int:
     """A numeric common property of the resource, or its default. Poll intervals and PendingTimeout are timers too."""
     return _number(plan.resources[resource].properties, name, resource_default(plan, name))
 
 
-def of_group(plan: ClusterPlan, group: str, name: str) -> int:
+def group_property(plan: ClusterPlan, group: str, name: str) -> int:
     """Return a numeric common property of the group, or its default."""
     return _number(plan.groups[group].properties, name, group_default(plan, name))
 
 
 def failover_threshold(plan: ClusterPlan, group: str) -> int:
     """Return how many failovers for failure the group may make within its period."""
-    stated = of_group(plan, group, "FailoverThreshold")
+    stated = group_property(plan, group, "FailoverThreshold")
     return len(plan.nodes) - 1 if stated == NEVER else stated
 
 
@@ -56,7 +56,7 @@ def failback_window(plan: ClusterPlan, group: str) -> tuple[int, int] | None:
 
     "Both ... must be specified for a failback window to exist" (MSDN groups-failbackwindowstart).
     """
-    start, end = (of_group(plan, group, name) for name in ("FailbackWindowStart", "FailbackWindowEnd"))
+    start, end = (group_property(plan, group, name) for name in ("FailbackWindowStart", "FailbackWindowEnd"))
     return (start, end) if max(start, end) < 24 else None
 
 

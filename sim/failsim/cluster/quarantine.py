@@ -14,7 +14,7 @@ from failsim.cluster.effects import (
     Operation,
     count_departure,
     forget_departure,
-    log_on,
+    log_node_event,
     look,
     set_quarantine,
     sleep,
@@ -76,7 +76,7 @@ def count_removed(lost: Sequence[str]) -> Op[None]:
             yield from spawn(EndQuarantine(None, node, seen.departed))
             for member in cluster.view.members:
                 text = f"Cluster node '{node}' has been quarantined."
-                yield from log_on(member, QUARANTINED, text)
+                yield from log_node_event(member, QUARANTINED, text)
 
 
 def has_room(cluster: Cluster) -> bool:

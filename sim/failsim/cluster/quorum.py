@@ -17,7 +17,7 @@ from failsim.checkpoint.effects import Op
 from failsim.cluster.conditions import MEMBERSHIP, Condition, MayJoin
 from failsim.cluster.effects import look, preempt, register, reserve, reset_bus, sleep, take_quorum
 from failsim.cluster.state import Cluster
-from failsim.cluster.votes import Model, newest
+from failsim.cluster.votes import Model, newest_votes
 
 
 class Quorum(StrEnum):
@@ -33,7 +33,7 @@ class Quorum(StrEnum):
     """Their file share witness has seen later changes than any of them, but cannot supply them (fact 44: 1561)."""
 
 
-def decides(cluster: Cluster, nodes: tuple[str, ...]) -> Quorum:
+def quorum_status(cluster: Cluster, nodes: tuple[str, ...]) -> Quorum:
     """Return the quorum status of these nodes, which are all active and connected.
 
     "The survivors must contain the quorum owner" (fact 76): it is one of them, or one of them becomes it.
@@ -41,7 +41,7 @@ def decides(cluster: Cluster, nodes: tuple[str, ...]) -> Quorum:
     if not nodes:
         return Quorum.LACKING
     if cluster.counts_votes:
-        return by_votes(cluster, nodes)
+        return quorum_by_votes(cluster, nodes)
     return Quorum.HELD if any(cluster.owns_quorum(node) for node in nodes) else Quorum.CONTESTED
 
 
@@ -65,20 +65,20 @@ class MayStart(Condition, frozen=True):
             return False
         if cluster.hears_a_member(self.node) or not cluster.counts_votes:
             return True
-        return decides(cluster, cluster.gathered(self.node)) is not Quorum.LACKING
+        return quorum_status(cluster, cluster.gathered(self.node)) is not Quorum.LACKING
 
 
-def by_votes(cluster: Cluster, nodes: tuple[str, ...]) -> Quorum:
+def quorum_by_votes(cluster: Cluster, nodes: tuple[str, ...]) -> Quorum:
     """Return the quorum status by the newest vote assignment that any of the nodes knows.
 
     A disk witness supplies a newer assignment, as it has a copy of the cluster database. A share reveals only that one
     exists (TechNet cc773560; fact 30).
     """
-    votes = newest(cluster.nodes[node].view.votes for node in nodes)
+    votes = newest_votes(cluster.nodes[node].view.votes for node in nodes)
     if cluster.witness_there:
         if cluster.plan.quorum.model is Model.NODE_AND_SHARE and cluster.is_behind_share(nodes):
             return Quorum.STALE
-        votes = newest((votes, cluster.witness))
+        votes = newest_votes((votes, cluster.witness))
     if votes.suffice(nodes, witness=False):
         return Quorum.HELD
     if not cluster.witness_there or not votes.suffice(nodes, witness=True):
@@ -92,13 +92,13 @@ def in_majority(cluster: Cluster, node: str) -> bool:
     A minority still runs between a partition and the regroup, but must neither save nor update (assumed: in Windows no
     majority accepts such an update, and its sender stops before it gets a reply).
     """
-    return decides(cluster, cluster.touched(node)) is Quorum.HELD
+    return quorum_status(cluster, cluster.touched(node)) is Quorum.HELD
 
 
-def may_go_on(nodes: tuple[str, ...]) -> Op[bool]:
+def acquire_quorum(nodes: tuple[str, ...]) -> Op[bool]:
     """Return whether these nodes continue as the cluster, after an arbitration if one is needed."""
     cluster = yield from look()
-    match decides(cluster, nodes):
+    match quorum_status(cluster, nodes):
         case Quorum.HELD:
             return True
         case Quorum.CONTESTED:

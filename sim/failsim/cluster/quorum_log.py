@@ -28,7 +28,7 @@ from failsim.checkpoint.files import DatabaseFile, LogFile, LogRecord, delete, l
 from failsim.checkpoint.image import record_size
 from failsim.checkpoint.store import Contested, Tenure, aside_name, newer_claim, put
 from failsim.cluster.database import ROOT
-from failsim.cluster.global_update import Copy, applied
+from failsim.cluster.global_update import DatabaseCopy, apply_update
 from failsim.registry import EMPTY, KeyTree, Win32
 
 LOG = "quolog.log"
@@ -46,7 +46,7 @@ class Unusable(StrEnum):
 class Recovered(msgspec.Struct, frozen=True):
     """The result of recovery: the database and the number of replayed updates, or the reason for failure."""
 
-    copy: Copy | None
+    copy: DatabaseCopy | None
     replayed: int = 0
     unusable: Unusable | None = None
 
@@ -61,17 +61,17 @@ def recover() -> Op[Recovered]:
     checkpoint = yield from read_file(log.checkpoint)
     if not isinstance(checkpoint, DatabaseFile) or digest(checkpoint) != log.digest:
         return Recovered(None, unusable=Unusable.CHECKPOINT)
-    return replayed(checkpoint, log.records)
+    return replay_log(checkpoint, log.records)
 
 
-def replayed(checkpoint: DatabaseFile, records: tuple[LogRecord, ...]) -> Recovered:
+def replay_log(checkpoint: DatabaseFile, records: tuple[LogRecord, ...]) -> Recovered:
     """Apply the records that are newer than the checkpoint, in order."""
-    copy = Copy(checkpoint.sequence, EMPTY.with_key(ROOT, checkpoint.tree))
+    copy = DatabaseCopy(checkpoint.sequence, EMPTY.with_key(ROOT, checkpoint.tree))
     count = 0
     for record in records:
         if record.sequence <= copy.sequence:
             continue
-        after = applied(copy, record)
+        after = apply_update(copy, record)
         if isinstance(after, Win32):
             return Recovered(None, unusable=Unusable.LOG)
         copy, count = after, count + 1
@@ -83,7 +83,7 @@ def digest(checkpoint: DatabaseFile) -> str:
     return f"{checkpoint.sequence}-{checkpoint.tree.digest.hex()}"
 
 
-def take_checkpoint(tenure: Tenure, copy: Copy) -> Op[LogFile | Contested | Win32]:
+def take_checkpoint(tenure: Tenure, copy: DatabaseCopy) -> Op[LogFile | Contested | Win32]:
     """Durably write a checkpoint and an empty log, then delete older checkpoints. Return the new log."""
     rival = yield from newer_claim(tenure.epoch)
     if rival is not None:
@@ -111,7 +111,7 @@ def append(tenure: Tenure, log: LogFile, record: LogRecord) -> Op[LogFile | Cont
     return (yield from newer_claim(tenure.epoch)) or error or longer
 
 
-def last(log: LogFile) -> int:
+def last_sequence(log: LogFile) -> int:
     """Return the sequence number of the last update in the checkpoint and log."""
     return log.records[-1].sequence if log.records else int(log.digest.partition("-")[0])
 
@@ -121,6 +121,6 @@ def size(log: LogFile) -> int:
     return sum(map(record_size, log.records))
 
 
-def tree_of(copy: Copy) -> KeyTree:
+def tree_of(copy: DatabaseCopy) -> KeyTree:
     """Return the database itself, without the root above it."""
     return copy.root.at(ROOT) or EMPTY

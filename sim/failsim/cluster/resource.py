@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from failsim.checkpoint.effects import Op, log_event
 from failsim.checkpoint.engine import SOURCE, after_failure, after_offline, before_online
-from failsim.cluster.conditions import Condition, ProcessGone, Settled, Stopped, Unwell
+from failsim.cluster.conditions import Condition, ProcessGone, ProcessUnhealthy, Settled, Stopped
 from failsim.cluster.effects import (
     Operation,
     await_beat,
@@ -29,7 +29,7 @@ from failsim.cluster.effects import (
     terminate_process,
     wait_for,
 )
-from failsim.cluster.properties import NEVER, failover_threshold, of_group, of_resource
+from failsim.cluster.properties import NEVER, failover_threshold, group_property, resource_property
 from failsim.cluster.state import Cluster, Process, State
 
 RESOURCE_FAILED = 1069
@@ -100,7 +100,7 @@ class PollClosely(Operation, frozen=True):
         return self.resource
 
     def run(self) -> Op[None]:
-        yield from poll("is_alive", self.host, self.resource, Unwell(self.resource))
+        yield from poll("is_alive", self.host, self.resource, ProcessUnhealthy(self.resource))
 
 
 def poll(timer: str, host: str | None, resource: str, failed: Condition) -> Op[None]:
@@ -159,11 +159,11 @@ class HandleFailure(Operation, frozen=True):
         yield from terminate_process(name)
         yield from set_state(name, State.FAILED)
         cluster = yield from look()
-        yield from log_event(SOURCE, RESOURCE_FAILED, failed(cluster, name))
+        yield from log_event(SOURCE, RESOURCE_FAILED, resource_failed_text(cluster, name))
         yield from after_failure(name, cluster.plan.policy, cluster.plan.obligations)
         cluster = yield from count_failure(name)
         seen = cluster.resources[name]
-        period = of_resource(cluster.plan, name, "RestartPeriod")
+        period = resource_property(cluster.plan, name, "RestartPeriod")
         yield from spawn(LetFailureLapse(None, name, seen.failed, period))
         yield from spawn(Recover(self.host, name, seen.failed, len(seen.failures)))
 
@@ -191,11 +191,13 @@ class Recover(Operation, frozen=True):
         cluster = yield from wait_for(Stopped(dependents))
         if not self.is_due(cluster):
             return
-        action = of_resource(cluster.plan, name, "RestartAction")
+        action = resource_property(cluster.plan, name, "RestartAction")
         if action == 0:
             return
         # On a paused node it cannot come online again, as if every restart had failed (CMRP 3.1.4.1.70; assumed).
-        if self.within <= of_resource(cluster.plan, name, "RestartThreshold") and not cluster.is_paused(self.host):
+        if self.within <= resource_property(cluster.plan, name, "RestartThreshold") and not cluster.is_paused(
+            self.host
+        ):
             yield from self.restart(dependents)
         elif action != RESTART_THEN_FAIL_OVER or not (yield from self.fail_over()):
             yield from self.retry(dependents)
@@ -211,7 +213,7 @@ class Recover(Operation, frozen=True):
     def restart(self, dependents: tuple[str, ...]) -> Op[None]:
         """After RestartDelay, bring the resource online, then its dependents (KB 171791)."""
         cluster = yield from look()
-        yield from lapse(of_resource(cluster.plan, self.resource, "RestartDelay") * 1000)
+        yield from lapse(resource_property(cluster.plan, self.resource, "RestartDelay") * 1000)
         cluster = yield from look()
         if self.is_due(cluster):
             for each in (self.resource, *dependents):
@@ -221,7 +223,7 @@ class Recover(Operation, frozen=True):
     def retry(self, dependents: tuple[str, ...]) -> Op[None]:
         """Leave the resource failed, and retry after RetryPeriodOnFailure (fact 66)."""
         cluster = yield from look()
-        period = of_resource(cluster.plan, self.resource, "RetryPeriodOnFailure")
+        period = resource_property(cluster.plan, self.resource, "RetryPeriodOnFailure")
         if period != NEVER:
             yield from lapse(period * 1000)
             yield from self.restart(dependents)
@@ -235,22 +237,22 @@ class Recover(Operation, frozen=True):
         if target is None:
             return False
         if len(cluster.groups[group].failovers) >= failover_threshold(cluster.plan, group):
-            yield from log_event(SOURCE, THRESHOLD_EXCEEDED, left_failed(cluster, group))
+            yield from log_event(SOURCE, THRESHOLD_EXCEEDED, threshold_exceeded_text(cluster, group))
             return False
         cluster = yield from count_failover(group)
-        hours = of_group(cluster.plan, group, "FailoverPeriod")
+        hours = group_property(cluster.plan, group, "FailoverPeriod")
         yield from spawn(LetFailoverLapse(None, group, cluster.groups[group].failed_over, hours))
         yield from fail_over(group, self.host, target)
         return True
 
 
-def failed(cluster: Cluster, resource: str) -> str:
+def resource_failed_text(cluster: Cluster, resource: str) -> str:
     """Return the generation's text for event 1069 (WSFC events)."""
     role = f" in clustered role '{cluster.plan.resources[resource].group}'" if cluster.counts_votes else ""
     return f"Cluster resource '{resource}'{role} failed."
 
 
-def left_failed(cluster: Cluster, group: str) -> str:
+def threshold_exceeded_text(cluster: Cluster, group: str) -> str:
     """Return the text of event 1254 (WSFC events). The wording before Server 2008 is assumed."""
     if not cluster.counts_votes:
         return f"Cluster group '{group}' has exceeded its failover threshold and is left in a failed state."

@@ -18,7 +18,7 @@ from failsim.cluster.network import Link, Loss
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import Profile
 from failsim.cluster.reservation import Reservation
-from failsim.cluster.votes import Model, Votes, adjusted, configured, newest
+from failsim.cluster.votes import Model, Votes, adjust_votes, configured_votes, newest_votes
 
 
 class NodeState(StrEnum):
@@ -443,9 +443,11 @@ def _links(speaker: str, listeners: tuple[str, ...], *networks: str) -> tuple[Li
     return tuple(Link(speaker, listener, network) for listener in listeners for network in networks)
 
 
-def at_start(plan: ClusterPlan) -> Cluster:
+def initial_cluster(plan: ClusterPlan) -> Cluster:
     """Return the initial state: a formed cluster whose first node owns the quorum disk."""
-    votes = adjusted(plan.quorum, plan.nodes, configured(plan.quorum, plan.nodes), plan.nodes, plan.quorum.has_witness)
+    votes = adjust_votes(
+        plan.quorum, plan.nodes, configured_votes(plan.quorum, plan.nodes), plan.nodes, plan.quorum.has_witness
+    )
     view = View(1, plan.nodes, plan.nodes[0], votes)
     return Cluster(
         plan=plan,
@@ -524,18 +526,18 @@ def with_votes(
     """
     if not cluster.counts_votes:
         return cluster
-    votes = newest(cluster.nodes[node].view.votes for node in agreeing) if agreeing else cluster.votes
+    votes = newest_votes(cluster.nodes[node].view.votes for node in agreeing) if agreeing else cluster.votes
     witness = cluster.witness_online and cluster.holds_witness(agreeing)
     old = cluster if before is None else before
     if votes.suffice(agreeing, old.witness_online and old.holds_witness(agreeing)):
-        votes = adjusted(cluster.plan.quorum, cluster.belonging(), votes, members, witness)
+        votes = adjust_votes(cluster.plan.quorum, cluster.belonging(), votes, members, witness)
     view = msgspec.structs.replace(cluster.view, votes=votes)
     nodes = dict(cluster.nodes)
     for node in agreeing:
         known = msgspec.structs.replace(nodes[node].view, votes=votes)
         nodes[node] = msgspec.structs.replace(nodes[node], view=known)
     changed = msgspec.structs.replace(cluster, view=view, nodes=nodes, witness=votes if witness else cluster.witness)
-    return recorded(changed, agreeing) if votes.held != cluster.votes.held else changed
+    return with_new_revision(changed, agreeing) if votes.held != cluster.votes.held else changed
 
 
 def without_vote(cluster: Cluster, node: str) -> Cluster:
@@ -551,7 +553,7 @@ def without_vote(cluster: Cluster, node: str) -> Cluster:
     return msgspec.structs.replace(cluster, nodes=nodes, view=view, witness=witness)
 
 
-def recorded(cluster: Cluster, nodes: tuple[str, ...]) -> Cluster:
+def with_new_revision(cluster: Cluster, nodes: tuple[str, ...]) -> Cluster:
     """Record a new database revision on `nodes`, and on the witness if one of them holds it."""
     revision = 1 + max(node.revision for node in cluster.nodes.values())
     told = cluster.witness_online and cluster.holds_witness(nodes)

@@ -93,19 +93,19 @@ class Votes(msgspec.Struct, frozen=True):
         return 2 * self.held_by(nodes, witness) > self.total
 
 
-def configured(quorum: QuorumConfiguration, nodes: Iterable[str]) -> Votes:
+def configured_votes(quorum: QuorumConfiguration, nodes: Iterable[str]) -> Votes:
     """Return the static assignment: one vote for each node with a weight, and one for the witness."""
     if quorum.model is Model.DISK_ONLY:
         return Votes(frozenset(), witness=True)
     return Votes(frozenset(nodes) - set(quorum.without_vote), quorum.has_witness)
 
 
-def newest(known: Iterable[Votes]) -> Votes:
+def newest_votes(known: Iterable[Votes]) -> Votes:
     """Return the latest assignment; nodes bring each other up to date before they count."""
     return max(known, key=lambda votes: votes.agreed)
 
 
-def adjusted(
+def adjust_votes(
     quorum: QuorumConfiguration, nodes: Collection[str], votes: Votes, members: Collection[str], witness: bool
 ) -> Votes:
     """Return the assignment for the new `members`. `nodes` lists all nodes by number.
@@ -122,7 +122,7 @@ def _agreed(
     quorum: QuorumConfiguration, nodes: Collection[str], votes: Votes, members: Collection[str], witness: bool
 ) -> Votes:
     if not quorum.dynamic or quorum.model is Model.DISK_ONLY:
-        return configured(quorum, nodes)
+        return configured_votes(quorum, nodes)
     voting = [node for node in nodes if node in members and node not in quorum.without_vote]
     counts = quorum.has_witness and (not quorum.dynamic_witness or (witness and len(voting) % 2 == 0))
     found = Votes(frozenset(voting), counts)

@@ -23,7 +23,7 @@ from failsim.registry.reg_text import RegFile
 T = TypeVar("T")
 
 
-class Code(StrEnum):
+class CommandErrorCode(StrEnum):
     """The kind of a `CommandError`. Callers test this, never the message."""
 
     INVALID = "invalid"
@@ -45,14 +45,14 @@ class Code(StrEnum):
 class CommandError(ValueError):
     """A line that cannot be parsed into a request. `offset` is the 0-based position of the problem."""
 
-    def __init__(self, problem: str, offset: int = 0, code: Code = Code.INVALID) -> None:
+    def __init__(self, problem: str, offset: int = 0, code: CommandErrorCode = CommandErrorCode.INVALID) -> None:
         self.problem = problem
         self.offset = offset
         self.code = code
         super().__init__(problem)
 
 
-class MoreError(CommandError):
+class NeedsShellError(CommandError):
     """A line that is more than a command with literal arguments, and so needs a shell interpreter."""
 
 
@@ -64,10 +64,10 @@ class Word(msgspec.Struct, frozen=True):
     bare: bool = True
 
 
-HERE = (".", "localhost", "127.0.0.1", "::1")
+LOCALHOST_NAMES = (".", "localhost", "127.0.0.1", "::1")
 
 
-class Names(msgspec.Struct, frozen=True):
+class ClusterNames(msgspec.Struct, frozen=True):
     """The names that commands can use in a cluster. `services` maps a service's name to its resource.
 
     `networks`: the groups' network names. `cluster`: the cluster's own name, if known.
@@ -88,22 +88,22 @@ class Names(msgspec.Struct, frozen=True):
     def machine(self, name: str) -> str | None:
         """Return the node or network name that matches `name`, with or without its domain."""
         known = (*self.nodes, *self.networks)
-        return find(name, known) or find(name.partition(".")[0], known)
+        return find_name(name, known) or find_name(name.partition(".")[0], known)
 
 
-def same_file(path: str) -> str:
+def normalize_file_path(path: str) -> str:
     """Normalize a path for comparison. Windows ignores case and the kind of slash."""
     return upcase(str(PureWindowsPath(path)))
 
 
-class Files(msgspec.Struct, frozen=True):
+class FileReaders(msgspec.Struct, frozen=True):
     """Readers for files next to the scenario. Each returns None if a step of the run writes the file."""
 
     reg: Callable[[str], RegFile | None]
     tree: Callable[[str], KeyTree | None]
 
 
-def split(text: str, *, carets: bool = False) -> list[Word]:
+def split_arguments(text: str, *, carets: bool = False) -> list[Word]:
     """Split a line into arguments as a program does (fact 185). `carets`: first remove cmd.exe's `^` escapes.
 
     Raises CommandError for an unclosed quote, unless a backslash escapes the closing quote. In that case the argument
@@ -162,13 +162,13 @@ def _split_after_carets(text: str) -> list[Word]:
     removed = {found.start() for found in _CARET_OR_QUOTED.finditer(text) if found[0][0] == "^"}
     offsets = [at for at in range(len(text)) if at not in removed]
     try:
-        words = split("".join(text[at] for at in offsets))
+        words = split_arguments("".join(text[at] for at in offsets))
     except CommandError as error:
         raise CommandError(error.problem, offsets[error.offset], error.code) from None
     return [Word(word.text, offsets[word.offset], word.bare) for word in words]
 
 
-def find(word: str, known: Iterable[str]) -> str | None:
+def find_name(word: str, known: Iterable[str]) -> str | None:
     """Return the known name that matches case-insensitively, or None."""
     return next((name for name in known if name.lower() == word.lower()), None)
 
@@ -185,19 +185,23 @@ CORE_OBJECTS = {
 """Objects that every cluster has, even if the scenario does not list them."""
 
 
-def named(word: Word, known: Sequence[str], kind: str) -> str:
+def resolve_name(word: Word, known: Sequence[str], kind: str) -> str:
     """Return the node, group or resource with this name. Raises CommandError, suggesting the closest name."""
-    found = find(word.text, known)
+    found = find_name(word.text, known)
     if found is None:
-        code = Code.CORE_OBJECT if CORE_OBJECTS.get(word.text.lower()) == kind else Code.UNKNOWN_NAME
+        code = (
+            CommandErrorCode.CORE_OBJECT
+            if CORE_OBJECTS.get(word.text.lower()) == kind
+            else CommandErrorCode.UNKNOWN_NAME
+        )
         raise CommandError(f"unknown {kind} {show(word.text)}{hint(word.text, known)}", word.offset, code)
     return found
 
 
 def hint(word: str, known: Iterable[str]) -> str:
-    from failsim.syntax.yaml_document import nearest  # noqa: PLC0415 - import yaml only on an error
+    from failsim.syntax.yaml_document import did_you_mean  # noqa: PLC0415 - import yaml only on an error
 
-    return nearest(word, known)
+    return did_you_mean(word, known)
 
 
 def show(text: str) -> str:
@@ -209,7 +213,7 @@ def show(text: str) -> str:
 _OTHER_ROOT = re.compile(r"(?:HKCU|HKU|HKCR|HKCC|HKEY_(?!LOCAL_MACHINE)\w+)(?:\\|\Z)", re.IGNORECASE)
 
 
-def target(word: Word, view: int, *, powershell: bool = False) -> Target:
+def parse_target(word: Word, view: int, *, powershell: bool = False) -> Target:
     r"""Parse a key path: `HKLM\...`, `\\NODE\HKLM\...` or `HKLM:\...`. Raises CommandError."""
     text, node = word.text, None
     if powershell:
@@ -238,14 +242,14 @@ def target(word: Word, view: int, *, powershell: bool = False) -> Target:
                 f"{show(word.text)} is outside HKEY_LOCAL_MACHINE, so it cannot be checkpointed; "
                 f"use a key such as {right}"
             )
-            raise CommandError(problem, word.offset, Code.OTHER_HIVE) from None
+            raise CommandError(problem, word.offset, CommandErrorCode.OTHER_HIVE) from None
         raise CommandError(
             f"{show(word.text)} is not a key under HKEY_LOCAL_MACHINE; expected a key such as {right}", word.offset
         ) from None
     return Target(physical(key, view), node)
 
 
-def number(word: Word, low: int, high: int, what: str) -> int:
+def parse_number(word: Word, low: int, high: int, what: str) -> int:
     """Parse a decimal or 0x number. Raises CommandError if it is invalid or out of range."""
     text = word.text
     try:

@@ -12,7 +12,7 @@ from typing import Any
 from msgspec import Struct
 from msgspec.structs import replace
 
-from failsim.commands.arguments import Code, CommandError, hint, show
+from failsim.commands.arguments import CommandError, CommandErrorCode, hint, show
 from failsim.commands.cmdlet_specs import Cmdlet
 
 COMMON = {
@@ -60,7 +60,7 @@ class Bound(Struct):
 class BindingError(CommandError):
     """PowerShell rejects the arguments. `parameters`: the one concerned, or the candidates for an abbreviation."""
 
-    def __init__(self, code: Code, problem: str, argument: Argument, *parameters: str) -> None:
+    def __init__(self, code: CommandErrorCode, problem: str, argument: Argument, *parameters: str) -> None:
         super().__init__(problem, argument.offset, code)
         self.argument = argument
         self.parameters = parameters
@@ -77,7 +77,9 @@ def bind(cmdlet: Cmdlet, arguments: Iterable[Argument]) -> Bound:
         parameter = _resolve(cmdlet, argument)
         if not parameter and cmdlet.others is not None:
             problem = f"{cmdlet.name} has no parameter {show('-' + argument.name)}"
-            raise BindingError(Code.UNKNOWN_PARAMETER, problem + hint(argument.name, cmdlet.modelled), argument)
+            raise BindingError(
+                CommandErrorCode.UNKNOWN_PARAMETER, problem + hint(argument.name, cmdlet.modelled), argument
+            )
         if parameter in cmdlet.switches or parameter in COMMON_SWITCHES.values():
             argument = replace(argument, value=_switch_value(cmdlet, parameter, argument))
         elif argument.value is NO_VALUE and (parameter in cmdlet.values or parameter in COMMON.values()):
@@ -97,7 +99,7 @@ def bind(cmdlet: Cmdlet, arguments: Iterable[Argument]) -> Bound:
             bound.given[f"Argument{index}"] = argument
         else:
             problem = f"unexpected argument {show(argument.text or '')}; put quotes around values that contain spaces"
-            raise BindingError(Code.EXTRA_ARGUMENT, problem, argument)
+            raise BindingError(CommandErrorCode.EXTRA_ARGUMENT, problem, argument)
     return bound
 
 
@@ -121,7 +123,7 @@ def _resolve(cmdlet: Cmdlet, argument: Argument) -> str:
         found = list(dict.fromkeys(name for spelling, name in spellings.items() if spelling.startswith(typed)))
         if len(found) > 1:
             problem = f"parameter -{argument.name} of {cmdlet.name} is ambiguous; use -{' or -'.join(found)}"
-            raise BindingError(Code.AMBIGUOUS_PARAMETER, problem, argument, *found)
+            raise BindingError(CommandErrorCode.AMBIGUOUS_PARAMETER, problem, argument, *found)
         if found:
             return found[0]
     return ""
@@ -133,7 +135,9 @@ def _switch_value(cmdlet: Cmdlet, parameter: str, argument: Argument) -> Any:
     if value is NO_VALUE or value is None:
         return True
     if parameter in cmdlet.switches and (type(value) is str or isinstance(value, list)):
-        raise BindingError(Code.WRONG_TYPE, f"-{parameter} is a switch; use $true or $false", argument, parameter)
+        raise BindingError(
+            CommandErrorCode.WRONG_TYPE, f"-{parameter} is a switch; use $true or $false", argument, parameter
+        )
     return bool(value) if type(value) in (int, float) else value
 
 
@@ -144,7 +148,10 @@ def _with_value(cmdlet: Cmdlet, parameter: str, argument: Argument, rest: list[A
         rest[0] = Argument("", word, word, value_offset=rest[0].offset)
     if not rest or rest[0].name:
         raise BindingError(
-            Code.MISSING_VALUE, f"missing value for -{parameter}; add the value after it", argument, parameter
+            CommandErrorCode.MISSING_VALUE,
+            f"missing value for -{parameter}; add the value after it",
+            argument,
+            parameter,
         )
     return replace(rest.pop(0), name=argument.name, offset=argument.offset)
 
@@ -152,10 +159,10 @@ def _with_value(cmdlet: Cmdlet, parameter: str, argument: Argument, rest: list[A
 def _put(bound: Bound, cmdlet: Cmdlet, parameter: str, argument: Argument) -> None:
     if parameter in bound.given:
         problem = f"-{parameter} is specified more than once; remove the duplicate"
-        raise BindingError(Code.DUPLICATE_PARAMETER, problem, argument, parameter)
+        raise BindingError(CommandErrorCode.DUPLICATE_PARAMETER, problem, argument, parameter)
     if parameter in cmdlet.strings and isinstance(argument.value, list):
         problem = f"-{parameter} of {cmdlet.name} takes one string, not a list; use a separate command for each item"
-        raise BindingError(Code.WRONG_TYPE, problem, argument, parameter)
+        raise BindingError(CommandErrorCode.WRONG_TYPE, problem, argument, parameter)
     bound.given[parameter] = argument
     if not is_modelled(cmdlet, parameter) and argument.value is not False:
         bound.unmodelled.append(parameter)

@@ -31,7 +31,17 @@ from failsim.cluster.reconfiguration import (
     SetGroupProperties,
     SetPreferredOwners,
 )
-from failsim.commands.arguments import Code, CommandError, Names, Word, find, hint, named, number, show
+from failsim.commands.arguments import (
+    ClusterNames,
+    CommandError,
+    CommandErrorCode,
+    Word,
+    find_name,
+    hint,
+    parse_number,
+    resolve_name,
+    show,
+)
 from failsim.commands.requests import (
     FOREVER,
     STATE_WAIT,
@@ -53,7 +63,7 @@ from failsim.commands.requests import (
 from failsim.registry import Value
 
 
-class Takes(Enum):
+class SwitchArity(Enum):
     """Whether a switch has a value after its colon."""
 
     NOTHING = "nothing"
@@ -67,56 +77,56 @@ UNMODELLED_OBJECTS = ("resourcetype", "restype", "network", "net", "netinterface
 """Objects that cluster.exe documents and that have nothing to do with checkpoints."""
 
 RESOURCE = {
-    "/stat[us]": Takes.NOTHING,
-    "/on[line]": Takes.NOTHING,
-    "/off[line]": Takes.NOTHING,
-    "/fail": Takes.NOTHING,
-    "/priv[properties]": Takes.MAYBE,
-    "/prop[erties]": Takes.MAYBE,
-    "/usedefault": Takes.NOTHING,
-    "/check[points]": Takes.NOTHING,
-    "/addcheck[points]": Takes.VALUE,
-    "/removecheck[points]": Takes.VALUE,
-    "/cryptocheck[points]": Takes.NOTHING,
-    "/wait": Takes.MAYBE,
-    "/create": Takes.NOTHING,
-    "/group": Takes.VALUE,
-    "/type": Takes.VALUE,
-    "/separate": Takes.NOTHING,
-    "/delete": Takes.NOTHING,
-    "/addowner": Takes.VALUE,
-    "/removeowner": Takes.VALUE,
-    "/listowners": Takes.NOTHING,
-    "/move[to]": Takes.VALUE,
-    "/listdep[endencies]": Takes.NOTHING,
-    "/adddep[endency]": Takes.VALUE,
-    "/removedep[endency]": Takes.VALUE,
+    "/stat[us]": SwitchArity.NOTHING,
+    "/on[line]": SwitchArity.NOTHING,
+    "/off[line]": SwitchArity.NOTHING,
+    "/fail": SwitchArity.NOTHING,
+    "/priv[properties]": SwitchArity.MAYBE,
+    "/prop[erties]": SwitchArity.MAYBE,
+    "/usedefault": SwitchArity.NOTHING,
+    "/check[points]": SwitchArity.NOTHING,
+    "/addcheck[points]": SwitchArity.VALUE,
+    "/removecheck[points]": SwitchArity.VALUE,
+    "/cryptocheck[points]": SwitchArity.NOTHING,
+    "/wait": SwitchArity.MAYBE,
+    "/create": SwitchArity.NOTHING,
+    "/group": SwitchArity.VALUE,
+    "/type": SwitchArity.VALUE,
+    "/separate": SwitchArity.NOTHING,
+    "/delete": SwitchArity.NOTHING,
+    "/addowner": SwitchArity.VALUE,
+    "/removeowner": SwitchArity.VALUE,
+    "/listowners": SwitchArity.NOTHING,
+    "/move[to]": SwitchArity.VALUE,
+    "/listdep[endencies]": SwitchArity.NOTHING,
+    "/adddep[endency]": SwitchArity.VALUE,
+    "/removedep[endency]": SwitchArity.VALUE,
 }
 GROUP = {
-    "/stat[us]": Takes.NOTHING,
-    "/node": Takes.VALUE,
-    "/on[line]": Takes.MAYBE,
-    "/off[line]": Takes.MAYBE,
-    "/move[to]": Takes.MAYBE,
-    "/wait": Takes.MAYBE,
-    "/prop[erties]": Takes.MAYBE,
-    "/create": Takes.NOTHING,
-    "/delete": Takes.NOTHING,
-    "/listowners": Takes.NOTHING,
-    "/setowners": Takes.VALUE,
+    "/stat[us]": SwitchArity.NOTHING,
+    "/node": SwitchArity.VALUE,
+    "/on[line]": SwitchArity.MAYBE,
+    "/off[line]": SwitchArity.MAYBE,
+    "/move[to]": SwitchArity.MAYBE,
+    "/wait": SwitchArity.MAYBE,
+    "/prop[erties]": SwitchArity.MAYBE,
+    "/create": SwitchArity.NOTHING,
+    "/delete": SwitchArity.NOTHING,
+    "/listowners": SwitchArity.NOTHING,
+    "/setowners": SwitchArity.VALUE,
 }
 NODE = {
-    "/stat[us]": Takes.NOTHING,
-    "/pause": Takes.NOTHING,
-    "/resume": Takes.NOTHING,
-    "/start": Takes.NOTHING,
-    "/stop": Takes.NOTHING,
-    "/evict": Takes.NOTHING,
-    "/prop[erties]": Takes.MAYBE,
-    "/listint[erfaces]": Takes.NOTHING,
-    "/wait": Takes.MAYBE,
+    "/stat[us]": SwitchArity.NOTHING,
+    "/pause": SwitchArity.NOTHING,
+    "/resume": SwitchArity.NOTHING,
+    "/start": SwitchArity.NOTHING,
+    "/stop": SwitchArity.NOTHING,
+    "/evict": SwitchArity.NOTHING,
+    "/prop[erties]": SwitchArity.MAYBE,
+    "/listint[erfaces]": SwitchArity.NOTHING,
+    "/wait": SwitchArity.MAYBE,
 }
-CLUSTER = {"/ver[sion]": Takes.NOTHING, "/list": Takes.MAYBE}
+CLUSTER = {"/ver[sion]": SwitchArity.NOTHING, "/list": SwitchArity.MAYBE}
 KNOWN = {"resource": RESOURCE, "group": GROUP, "node": NODE, "cluster": CLUSTER}
 
 RENAME = "use the new name in the cluster file instead"
@@ -163,7 +173,7 @@ class Switch:
 Switches = dict[str, Switch]
 
 
-def parse(words: Sequence[Word], names: Names) -> Request:
+def parse(words: Sequence[Word], names: ClusterNames) -> Request:
     """Parse the arguments of `cluster`. Raises CommandError."""
     if not words or words[-1].text.lower() in ("/?", "/help"):
         return Nothing("CLUSTER [/CLUSTER:]cluster-name RESOURCE | GROUP | NODE | /option")
@@ -186,7 +196,7 @@ def parse(words: Sequence[Word], names: Names) -> Request:
             f"{show('cluster ' + rest[0].text)} is not supported; "
             "use 'cluster resource', 'cluster group' or 'cluster node'",
             rest[0].offset,
-            Code.NOT_MODELLED,
+            CommandErrorCode.NOT_MODELLED,
         )
     kind = OBJECTS[rest.pop(0).text.lower()]
     name = rest.pop(0) if rest and not (rest[0].bare and rest[0].text.startswith("/")) else None
@@ -221,7 +231,7 @@ def _is_object(word: Word) -> bool:
 
 def _is_switch(word: Word, kind: str) -> bool:
     typed = word.text.partition(":")[0]
-    return _documented(typed, (*KNOWN[kind], *UNMODELLED[kind])) is not None
+    return _match_switch(typed, (*KNOWN[kind], *UNMODELLED[kind])) is not None
 
 
 def _switches(words: Sequence[Word], kind: str) -> tuple[Switches, list[Word]]:
@@ -235,12 +245,14 @@ def _switches(words: Sequence[Word], kind: str) -> tuple[Switches, list[Word]]:
             arguments.append(word)
             continue
         typed, colon, after = word.text.partition(":")
-        documented = _documented(typed, known)
+        documented = _match_switch(typed, known)
         if documented is None:
-            unmodelled = _documented(typed, UNMODELLED[kind])
+            unmodelled = _match_switch(typed, UNMODELLED[kind])
             if unmodelled is not None:
                 reason = UNMODELLED[kind][unmodelled]
-                raise CommandError(f"{show(typed)} is not supported; {reason}", word.offset, Code.NOT_MODELLED)
+                raise CommandError(
+                    f"{show(typed)} is not supported; {reason}", word.offset, CommandErrorCode.NOT_MODELLED
+                )
             plain = [_plain(each) for each in known]
             owner = "cluster" if kind == "cluster" else f"cluster {kind}"
             raise CommandError(f"'{owner}' has no switch {show(typed)}{hint(typed, plain)}", word.offset)
@@ -248,9 +260,9 @@ def _switches(words: Sequence[Word], kind: str) -> tuple[Switches, list[Word]]:
         if colon and value is None and rest:
             value = rest.pop(0)  # KB 912397 has a space after the colon: /removecheck: "Software\..."
         name = _plain(documented)
-        if value is not None and known[documented] is Takes.NOTHING:
+        if value is not None and known[documented] is SwitchArity.NOTHING:
             raise CommandError(f"{show(typed)} does not take a value; remove {show(':' + value.text)}", word.offset)
-        if value is None and known[documented] is Takes.VALUE:
+        if value is None and known[documented] is SwitchArity.VALUE:
             raise CommandError(f"{name} requires {_wanted(name)}", word.offset)
         if name in found:
             raise CommandError(f"{show(typed)} is specified more than once; remove the duplicate", word.offset)
@@ -278,7 +290,7 @@ def _wanted(name: str) -> str:
     return kinds.get(name, f"a node, as in {name}:NODE")
 
 
-def _documented(typed: str, known: Sequence[str] | Mapping[str, object]) -> str | None:
+def _match_switch(typed: str, known: Sequence[str] | Mapping[str, object]) -> str | None:
     """Return the documented switch that `typed` spells. The part in brackets is optional: `/off[line]`."""
     for each in known:
         least, _, more = each.replace("]", "").partition("[")
@@ -303,17 +315,17 @@ def _only(switches: Switches) -> Switch:
     return next(iter(switches.values()), Switch("/status", None, 0))
 
 
-def _patience(wait: Switch | None) -> int:
+def _wait_time(wait: Switch | None) -> int:
     if wait is None:
         return STATE_WAIT
-    return FOREVER if wait.value is None else number(wait.value, 0, 10**6, "the wait time in seconds") * SECOND
+    return FOREVER if wait.value is None else parse_number(wait.value, 0, 10**6, "the wait time in seconds") * SECOND
 
 
-def _nodes(word: Word, names: Names) -> tuple[str, ...]:
+def _nodes(word: Word, names: ClusterNames) -> tuple[str, ...]:
     """Parse `N1,N2`. Raises CommandError for an unknown or duplicate node."""
     found: list[str] = []
     for part in word.text.split(","):
-        node = named(Word(part.strip(), word.offset), names.nodes, "node")
+        node = resolve_name(Word(part.strip(), word.offset), names.nodes, "node")
         if node in found:
             raise CommandError(f"node {show(node)} is listed more than once; remove the duplicate", word.offset)
         found.append(node)
@@ -324,7 +336,7 @@ def _waits(wait: Switch | None, switch: Switch, waiting: tuple[str, ...]) -> int
     """Return the wait time. Raises CommandError if the switch does not accept `/wait`."""
     if wait is not None and switch.name not in waiting:
         raise CommandError(f"/wait cannot be used with {switch.name}; remove /wait", wait.offset)
-    return _patience(wait)
+    return _wait_time(wait)
 
 
 # --- properties ---------------------------------------------------------------------------------------------
@@ -352,7 +364,7 @@ def _assignments(
         )
     if listed is None:
         return values, None
-    name = find(listed.text, known)
+    name = find_name(listed.text, known)
     if name is None and not others:
         raise CommandError(f"unknown {kind} {show(listed.text)}{hint(listed.text, known)}", listed.offset)
     return (), name or listed.text
@@ -364,7 +376,7 @@ def _assignment(word: Word, known: dict[str, str], kind: str, *, others: bool) -
     if found is None:
         raise CommandError(f"expected a property as Name=Value, found {show(word.text)}", word.offset)
     typed, text = found["name"], found["value"]
-    name = find(typed, known)
+    name = find_name(typed, known)
     if name is None and not others:
         raise CommandError(f"unknown {kind} {show(typed)}{hint(typed, known)}", word.offset)
     value = Word(text, word.offset + len(typed) + 1)
@@ -380,12 +392,12 @@ def _parts(word: Word) -> list[Word]:
 
 
 FORMATS: dict[str, Callable[[Word], Value]] = {
-    "binary": lambda word: Value.binary(bytes(number(part, 0, 255, "a byte") for part in _parts(word))),
-    "dword": lambda word: Value.dword(number(word, 0, 2**32 - 1, "a DWORD")),
+    "binary": lambda word: Value.binary(bytes(parse_number(part, 0, 255, "a byte") for part in _parts(word))),
+    "dword": lambda word: Value.dword(parse_number(word, 0, 2**32 - 1, "a DWORD")),
     **dict.fromkeys(("str", "string"), lambda word: Value.sz(word.text)),
     **dict.fromkeys(("expandstr", "expandstring"), lambda word: Value.expand_sz(word.text)),
     **dict.fromkeys(("multistr", "multistring"), lambda word: Value.multi_sz([part.text for part in _parts(word)])),
-    "ularge": lambda word: Value.qword(number(word, 0, 2**64 - 1, "a ULARGE")),
+    "ularge": lambda word: Value.qword(parse_number(word, 0, 2**64 - 1, "a ULARGE")),
 }
 """`Name=Value[,Value]:Format` (TechNet cc776201, with the abbreviations of its examples; `str` is assumed)."""
 
@@ -394,7 +406,7 @@ def property_value(name: str, word: Word, known: Mapping[str, str]) -> Value:
     """Convert a property's text to a value. Raises CommandError for an invalid or too large number."""
     kind = known.get(name)
     if kind == "number":
-        return Value.dword(number(word, 0, LIMITS.get(name, 2**32 - 1), f"property {name}"))
+        return Value.dword(parse_number(word, 0, LIMITS.get(name, 2**32 - 1), f"property {name}"))
     if kind is None and word.text.isdecimal() and word.text.isascii() and int(word.text) < 2**32:
         return Value.dword(int(word.text))
     return Value.sz(word.text)
@@ -404,7 +416,7 @@ def property_value(name: str, word: Word, known: Mapping[str, str]) -> Value:
 
 
 def _resource(
-    name: Word | None, switches: Switches, arguments: list[Word], wait: Switch | None, names: Names
+    name: Word | None, switches: Switches, arguments: list[Word], wait: Switch | None, names: ClusterNames
 ) -> Request:
     if "/create" in switches:
         return _create(name, switches, wait, names)
@@ -421,7 +433,7 @@ def _resource(
         if switch.name in ("/status", "/checkpoints", "/cryptocheckpoints"):
             return OnResource(LISTS[switch.name], None)
         raise CommandError(f"missing resource name{hint('', names.resources)}")
-    resource = named(name, names.resources, "resource")
+    resource = resolve_name(name, names.resources, "resource")
     if switch.value is not None:
         return _resource_with(resource, switch, switch.value, names)
     match switch.name:
@@ -443,21 +455,25 @@ LISTS = {
 """The verb for each resource switch that takes no value."""
 
 
-def _resource_with(resource: str, switch: Switch, value: Word, names: Names) -> Request:
+def _resource_with(resource: str, switch: Switch, value: Word, names: ClusterNames) -> Request:
     """Parse a resource switch that has a value, such as `/addowner:NODE`."""
     changes: dict[str, Callable[[], Request]] = {
         "/addcheckpoints": lambda: AddCheckpoints(resource, _keys(value)),
         "/removecheckpoints": lambda: RemoveCheckpoints(resource, _keys(value)),
-        "/addowner": lambda: Reconfigure(AddOwner(resource, named(value, names.nodes, "node"))),
-        "/removeowner": lambda: Reconfigure(RemoveOwner(resource, named(value, names.nodes, "node"))),
-        "/moveto": lambda: Reconfigure(ChangeGroup(resource, named(value, names.groups, "group"))),
-        "/adddependency": lambda: Reconfigure(AddDependency(resource, named(value, names.resources, "resource"))),
-        "/removedependency": lambda: Reconfigure(RemoveDependency(resource, named(value, names.resources, "resource"))),
+        "/addowner": lambda: Reconfigure(AddOwner(resource, resolve_name(value, names.nodes, "node"))),
+        "/removeowner": lambda: Reconfigure(RemoveOwner(resource, resolve_name(value, names.nodes, "node"))),
+        "/moveto": lambda: Reconfigure(ChangeGroup(resource, resolve_name(value, names.groups, "group"))),
+        "/adddependency": lambda: Reconfigure(
+            AddDependency(resource, resolve_name(value, names.resources, "resource"))
+        ),
+        "/removedependency": lambda: Reconfigure(
+            RemoveDependency(resource, resolve_name(value, names.resources, "resource"))
+        ),
     }
     return changes[switch.name]()
 
 
-def _create(name: Word | None, switches: Switches, wait: Switch | None, names: Names) -> Request:
+def _create(name: Word | None, switches: Switches, wait: Switch | None, names: ClusterNames) -> Request:
     """Parse `/create /group:G /type:T [/separate]`. A separate Resource Monitor has no effect here."""
     if name is None:
         raise CommandError("missing resource name before /create", switches["/create"].offset)
@@ -471,7 +487,7 @@ def _create(name: Word | None, switches: Switches, wait: Switch | None, names: N
     assert group is not None
     assert kind is not None
     return Reconfigure(
-        CreateResource(new_name(name, names.resources), named(group, names.groups, "group"), resource_type(kind))
+        CreateResource(new_name(name, names.resources), resolve_name(group, names.groups, "group"), resource_type(kind))
     )
 
 
@@ -479,20 +495,20 @@ def new_name(word: Word, known: Sequence[str]) -> str:
     """Return a new object's name, in its existing spelling if it has one. Raises CommandError if empty."""
     if not word.text.strip():
         raise CommandError("the name must not be empty", word.offset)
-    return find(word.text, known) or word.text
+    return find_name(word.text, known) or word.text
 
 
 def resource_type(word: Word) -> ResourceType:
     """Return the resource type with this name. Raises CommandError, suggesting the closest name."""
-    return ResourceType(named(word, [each.value for each in ResourceType], "resource type"))
+    return ResourceType(resolve_name(word, [each.value for each in ResourceType], "resource type"))
 
 
-def _properties(name: Word | None, switch: Switch, arguments: list[Word], names: Names) -> Request:
+def _properties(name: Word | None, switch: Switch, arguments: list[Word], names: ClusterNames) -> Request:
     """`/prop` and `/priv`: "If you do not provide a resource name, properties for all resources are displayed"."""
     common = switch.name == "/properties"
-    known, kind = ({**COMMON, **UNHEEDED}, "common property") if common else (PRIVATE, "private property")
+    known, kind = ({**COMMON, **IGNORED_PROPERTIES}, "common property") if common else (PRIVATE, "private property")
     values, listed = _assignments(switch, arguments, known, kind, others=not common)
-    resource = None if name is None else named(name, names.resources, "resource")
+    resource = None if name is None else resolve_name(name, names.resources, "resource")
     if not values:
         return OnResource(ResourceVerb.COMMON if common else ResourceVerb.PRIVATE, resource, name=listed)
     if resource is None:
@@ -500,19 +516,19 @@ def _properties(name: Word | None, switch: Switch, arguments: list[Word], names:
     return SetParameters(resource, values, common)
 
 
-UNHEEDED = {"SeparateMonitor": "number", "DebugPrefix": "text"}
+IGNORED_PROPERTIES = {"SeparateMonitor": "number", "DebugPrefix": "text"}
 """Common properties that are stored but have no effect: each resource already has its own process."""
 
 
-def _default(name: Word | None, switches: Switches, default: Switch, names: Names) -> Request:
+def _default(name: Word | None, switches: Switches, default: Switch, names: ClusterNames) -> Request:
     """Parse `/prop:NAME[,NAME] /usedefault`, which resets a common property or deletes a private one."""
     switch = next(iter(switches.values()), None)
     if name is None or switch is None or switch.value is None or not switch.name.endswith("properties"):
         right = "'cluster res RESOURCE /prop:RestartAction /usedefault'"
         raise CommandError(f"/usedefault requires a resource and a property, as in {right}", default.offset)
-    resource, common = named(name, names.resources, "resource"), switch.name == "/properties"
-    known = {**COMMON, **UNHEEDED} if common else PRIVATE
-    values = tuple((find(each.text, known) or each.text, None) for each in _parts(switch.value))
+    resource, common = resolve_name(name, names.resources, "resource"), switch.name == "/properties"
+    known = {**COMMON, **IGNORED_PROPERTIES} if common else PRIVATE
+    values = tuple((find_name(each.text, known) or each.text, None) for each in _parts(switch.value))
     return SetParameters(resource, values, common)
 
 
@@ -529,12 +545,14 @@ def _keys(value: Word) -> tuple[str, ...]:
 # --- groups and nodes ---------------------------------------------------------------------------------------
 
 
-def _group(name: Word | None, switches: Switches, arguments: list[Word], wait: Switch | None, names: Names) -> Request:
+def _group(
+    name: Word | None, switches: Switches, arguments: list[Word], wait: Switch | None, names: ClusterNames
+) -> Request:
     switch = _only(switches)
     patience = _waits(wait, switch, ("/online", "/offline", "/moveto"))
     if name is None:
         if switch.name in ("/status", "/node"):
-            node = None if switch.value is None else named(switch.value, names.nodes, "node")
+            node = None if switch.value is None else resolve_name(switch.value, names.nodes, "node")
             return OnGroup(GroupVerb.STATUS, None, node)
         if switch.name == "/properties" and not arguments:
             _, listed = _assignments(switch, arguments, GROUP_COMMON, "common property", others=False)
@@ -542,7 +560,7 @@ def _group(name: Word | None, switches: Switches, arguments: list[Word], wait: S
         raise CommandError(f"missing group name{hint('', names.groups)}")
     if switch.name == "/create":
         return Reconfigure(CreateGroup(new_name(name, names.groups)))
-    group = named(name, names.groups, "group")
+    group = resolve_name(name, names.groups, "group")
     match switch.name:
         case "/delete":
             return Reconfigure(DeleteGroup(group))
@@ -556,7 +574,7 @@ def _group(name: Word | None, switches: Switches, arguments: list[Word], wait: S
             if values:
                 return Reconfigure(SetGroupProperties(group, values))
             return OnGroup(GroupVerb.COMMON, group, name=listed)
-    node = None if switch.value is None else named(switch.value, names.nodes, "node")
+    node = None if switch.value is None else resolve_name(switch.value, names.nodes, "node")
     match switch.name:
         case "/moveto":
             return OnGroup(GroupVerb.MOVE, group, node, MOVE_WAIT if wait is None else patience)
@@ -565,10 +583,12 @@ def _group(name: Word | None, switches: Switches, arguments: list[Word], wait: S
     return OnGroup(GroupVerb(switch.name[1:]), group, node, patience)
 
 
-def _node(name: Word | None, switches: Switches, arguments: list[Word], wait: Switch | None, names: Names) -> Request:
+def _node(
+    name: Word | None, switches: Switches, arguments: list[Word], wait: Switch | None, names: ClusterNames
+) -> Request:
     switch = _only(switches)
     patience = _waits(wait, switch, ("/start", "/stop"))
-    node = None if name is None else named(name, names.nodes, "node")
+    node = None if name is None else resolve_name(name, names.nodes, "node")
     match switch.name:
         case "/evict":
             if node is None:

@@ -5,31 +5,36 @@ Assumed:  if the scenario does not state the cluster's name, the first name that
 
 from __future__ import annotations
 
-from failsim.commands.arguments import HERE, Names, show
+from failsim.commands.arguments import LOCALHOST_NAMES, ClusterNames, show
 
 PLACEHOLDER = "CLUSTER"
 """The name that commands print for a cluster whose name is not known."""
 
-NAME_IT = "set 'name' under 'cluster' in the cluster file, and check each cluster separately"
+OTHER_CLUSTER_REMEDY = "set 'name' under 'cluster' in the cluster file, and check each cluster separately"
 """The remedy for a command to another cluster."""
 
 
-def is_certainly_this(name: str, names: Names) -> bool:
+def is_simulated_cluster(name: str, names: ClusterNames) -> bool:
     """Return whether a name leads to the simulated cluster: no name, its own, or that of a node or a Network Name."""
     own = (PLACEHOLDER, names.cluster or PLACEHOLDER)
-    return not name or name.lower() in HERE or names.machine(name) is not None or any(same(name, each) for each in own)
+    return (
+        not name
+        or name.lower() in LOCALHOST_NAMES
+        or names.machine(name) is not None
+        or any(is_same_name(name, each) for each in own)
+    )
 
 
-def same(one: str, other: str) -> bool:
+def is_same_name(one: str, other: str) -> bool:
     """Return whether two names are the same, with or without a domain."""
     if "." in one and "." in other:
         return one.lower() == other.lower()
     return one.partition(".")[0].lower() == other.partition(".")[0].lower()
 
 
-def why_other(name: str, first: str, names: Names) -> str:
+def explain_other_cluster(name: str, first: str, names: ClusterNames) -> str:
     """Return why a name means another cluster, or "" if it means this one. `first`: the name assumed earlier."""
     own = names.cluster or first
-    if is_certainly_this(name, names) or not own or same(name, own):
+    if is_simulated_cluster(name, names) or not own or is_same_name(name, own):
         return ""
     return f"the command targets the cluster {show(name)}, but the simulated cluster is {show(own)}"

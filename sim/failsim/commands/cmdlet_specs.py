@@ -75,7 +75,7 @@ def cmdlet(
     )
 
 
-def of_cluster(name: str, values: str, switches: str = "", positions: str = "", others: str = "") -> Cmdlet:
+def cluster_cmdlet(name: str, values: str, switches: str = "", positions: str = "", others: str = "") -> Cmdlet:
     """A cmdlet of the FailoverClusters module, with the parameters that they share."""
     values += " [string]Cluster" + ("" if "InputObject" in values else " +InputObject")
     return cmdlet(name, values, switches, positions, others=others)
@@ -88,73 +88,75 @@ _DEPENDENCY = "[string]Resource [string]Provider"
 
 # -IgnoreLocked is irrelevant: nothing is locked here. -SeparateMonitor and -Force (no prompt) are, too.
 _CLUSTER = (
-    of_cluster("Start-ClusterResource", f"{_NAME} Wait", "IgnoreLocked", "Name", "ChooseBestNode"),
-    of_cluster("Stop-ClusterResource", f"{_NAME} Wait", "IgnoreLocked", "Name"),
-    of_cluster("Get-ClusterResource", "Name", "", "Name", "VMId"),
-    of_cluster("Test-ClusterResourceFailure", _NAME, "", "Name"),
-    of_cluster("Move-ClusterResource", f"{_NAME} [string]Group", "", "Name Group"),
-    of_cluster(
+    cluster_cmdlet("Start-ClusterResource", f"{_NAME} Wait", "IgnoreLocked", "Name", "ChooseBestNode"),
+    cluster_cmdlet("Stop-ClusterResource", f"{_NAME} Wait", "IgnoreLocked", "Name"),
+    cluster_cmdlet("Get-ClusterResource", "Name", "", "Name", "VMId"),
+    cluster_cmdlet("Test-ClusterResourceFailure", _NAME, "", "Name"),
+    cluster_cmdlet("Move-ClusterResource", f"{_NAME} [string]Group", "", "Name Group"),
+    cluster_cmdlet(
         "Add-ClusterResource",
         f"{_NAME} ResourceType|ResType Type [string]Group",
         "SeparateMonitor",
         "Name Group ResourceType",
     ),
-    of_cluster("Remove-ClusterResource", "Name", "Force Confirm", "Name"),
-    of_cluster("Start-ClusterGroup", f"{_NAME} Wait", "IgnoreLocked", "Name", "ChooseBestNode"),
-    of_cluster("Stop-ClusterGroup", f"{_NAME} Wait", "IgnoreLocked", "Name"),
-    of_cluster("Move-ClusterGroup", f"{_NAME} [string]Node Wait", "IgnoreLocked", "Name Node"),
-    of_cluster("Get-ClusterGroup", "Name", "", "Name", "VMId"),
-    of_cluster("Add-ClusterGroup", "Name", "", "Name GroupType", "GroupType"),
-    of_cluster("Remove-ClusterGroup", "Name", "Force Confirm", "Name", "RemoveResources VMId"),
-    of_cluster(
+    cluster_cmdlet("Remove-ClusterResource", "Name", "Force Confirm", "Name"),
+    cluster_cmdlet("Start-ClusterGroup", f"{_NAME} Wait", "IgnoreLocked", "Name", "ChooseBestNode"),
+    cluster_cmdlet("Stop-ClusterGroup", f"{_NAME} Wait", "IgnoreLocked", "Name"),
+    cluster_cmdlet("Move-ClusterGroup", f"{_NAME} [string]Node Wait", "IgnoreLocked", "Name Node"),
+    cluster_cmdlet("Get-ClusterGroup", "Name", "", "Name", "VMId"),
+    cluster_cmdlet("Add-ClusterGroup", "Name", "", "Name GroupType", "GroupType"),
+    cluster_cmdlet("Remove-ClusterGroup", "Name", "Force Confirm", "Name", "RemoveResources VMId"),
+    cluster_cmdlet(
         "Add-ClusterCheckpoint",
         f"{_RESOURCE} [string]RegistryCheckpoint",
         "",
         "ResourceName",
         "CryptoCheckpointName CryptoCheckpointType CryptoCheckpointKey",
     ),
-    of_cluster(
+    cluster_cmdlet(
         "Get-ClusterCheckpoint",
         "ResourceName [string]CheckpointName",
         "RegistryCheckpoint CryptoCheckpoint",
         "ResourceName",
     ),
-    of_cluster(
+    cluster_cmdlet(
         "Remove-ClusterCheckpoint",
         f"{_RESOURCE} [string]CheckpointName",
         "RegistryCheckpoint Force Confirm",
         "ResourceName",
         "CryptoCheckpoint",
     ),
-    of_cluster("Get-ClusterOwnerNode", _OWNED, others="ResourceType|ResType"),
-    of_cluster("Set-ClusterOwnerNode", f"{_OWNED} Owners", "", "Owners"),
-    of_cluster("Add-ClusterResourceDependency", _DEPENDENCY, "", "Resource Provider"),
-    of_cluster("Remove-ClusterResourceDependency", _DEPENDENCY, "+Confirm", "Resource Provider"),
-    of_cluster("Get-ClusterResourceDependency", "Resource", "", "Resource", "Guid"),
-    of_cluster("Set-ClusterResourceDependency", "[string]Resource [string]Dependency", "", "Resource Dependency"),
-    of_cluster("Suspend-ClusterNode", "Name [string]TargetNode", "Drain ForceDrain Wait +Confirm", "Name TargetNode"),
-    of_cluster("Resume-ClusterNode", "Name Failback", "", "Name Failback"),
-    of_cluster(
+    cluster_cmdlet("Get-ClusterOwnerNode", _OWNED, others="ResourceType|ResType"),
+    cluster_cmdlet("Set-ClusterOwnerNode", f"{_OWNED} Owners", "", "Owners"),
+    cluster_cmdlet("Add-ClusterResourceDependency", _DEPENDENCY, "", "Resource Provider"),
+    cluster_cmdlet("Remove-ClusterResourceDependency", _DEPENDENCY, "+Confirm", "Resource Provider"),
+    cluster_cmdlet("Get-ClusterResourceDependency", "Resource", "", "Resource", "Guid"),
+    cluster_cmdlet("Set-ClusterResourceDependency", "[string]Resource [string]Dependency", "", "Resource Dependency"),
+    cluster_cmdlet(
+        "Suspend-ClusterNode", "Name [string]TargetNode", "Drain ForceDrain Wait +Confirm", "Name TargetNode"
+    ),
+    cluster_cmdlet("Resume-ClusterNode", "Name Failback", "", "Name Failback"),
+    cluster_cmdlet(
         "Start-ClusterNode",
         "Name Wait",
         "ClearQuarantine CQ",
         "Name",
         "ForceQuorum FixQuorum FQ PreventQuorum|PQ IgnorePersistentState|IPS",
     ),
-    of_cluster("Stop-ClusterNode", "Name Wait", "+Confirm", "Name"),
-    of_cluster("Get-ClusterNode", "Name", "", "Name"),
-    of_cluster("Get-ClusterQuorum", "", "", "Cluster"),
-    of_cluster(
+    cluster_cmdlet("Stop-ClusterNode", "Name Wait", "+Confirm", "Name"),
+    cluster_cmdlet("Get-ClusterNode", "Name", "", "Name"),
+    cluster_cmdlet("Get-ClusterQuorum", "", "", "Cluster"),
+    cluster_cmdlet(
         "Set-ClusterQuorum",
         "DiskOnly NodeAndDiskMajority NodeAndFileShareMajority DiskWitness FileShareWitness",
         "NodeMajority NoWitness",
         others="CloudWitness AccountName Endpoint AccessKey",
     ),
-    of_cluster(
+    cluster_cmdlet(
         "Remove-ClusterNode", "Name Wait", "Force IgnoreStorageConnectivityLoss Confirm", "Name", "CleanupDisks"
     ),
-    of_cluster("Set-ClusterParameter", f"InputObject {_NAME} Value +Multiple", "Create Delete", "Name Value"),
-    of_cluster("Get-ClusterParameter", "InputObject Name", "", "Name"),
+    cluster_cmdlet("Set-ClusterParameter", f"InputObject {_NAME} Value +Multiple", "Create Delete", "Name Value"),
+    cluster_cmdlet("Get-ClusterParameter", "InputObject Name", "", "Name"),
 )
 
 SERVICE = "Name|ServiceName +DisplayName +InputObject"
@@ -218,7 +220,7 @@ _REGISTRY = (
     ),
 )
 
-FOLLOWED = {each.name: each for each in (*_CLUSTER, *_OTHER, *_REGISTRY)}
+SUPPORTED_CMDLETS = {each.name: each for each in (*_CLUSTER, *_OTHER, *_REGISTRY)}
 """The cmdlets that a plain line may use. The interpreter binds them by the same entries."""
 
 ALIASES = {
@@ -246,4 +248,4 @@ ALIASES = {
 }  # fmt: skip
 """Windows PowerShell 5.1 aliases of the known cmdlets. `sc` is Set-Content there, not sc.exe."""
 
-PLAIN_ALIASES = {alias: name for alias, name in ALIASES.items() if name in FOLLOWED}
+PLAIN_ALIASES = {alias: name for alias, name in ALIASES.items() if name in SUPPORTED_CMDLETS}

@@ -39,22 +39,22 @@ from failsim.cluster.reconfiguration import (
 )
 from failsim.cluster.votes import Model
 from failsim.commands.arguments import (
-    Code,
+    ClusterNames,
     CommandError,
-    MoreError,
-    Names,
+    CommandErrorCode,
+    NeedsShellError,
     Word,
-    find,
+    find_name,
     has_wildcards,
     hint,
-    named,
-    number,
+    parse_number,
+    parse_target,
+    resolve_name,
     show,
-    target,
 )
 from failsim.commands.binding import Argument, bind
 from failsim.commands.cluster_exe import new_name, property_value, resource_type
-from failsim.commands.cmdlet_specs import FOLLOWED, PLAIN_ALIASES
+from failsim.commands.cmdlet_specs import PLAIN_ALIASES, SUPPORTED_CMDLETS
 from failsim.commands.net_exe import on_service
 from failsim.commands.requests import (
     FOREVER,
@@ -164,7 +164,7 @@ MODELS: dict[str, Model] = {
 }
 """The quorum model for each Set-ClusterQuorum parameter. The `*Witness` names were added in 2012."""
 
-SHOWN_OTHERWISE = ("out-null", "out-host", "format-list", "fl")
+OUTPUT_CMDLETS = ("out-null", "out-host", "format-list", "fl")
 """Final pipeline stages that only affect how output is displayed."""
 
 _ONLY_SHOWN = ("Verbose", "Debug", "ErrorAction", "WarningAction", "Confirm")
@@ -187,7 +187,7 @@ class _Call(Struct, frozen=True):
     arguments: list[Argument]
 
 
-def parse(line: str, names: Names, view: int, *, answered: bool = True) -> Request:
+def parse(line: str, names: ClusterNames, view: int, *, answered: bool = True) -> Request:
     """Parse one cmdlet, or one object piped into a cmdlet. Raises CommandError.
 
     `answered`: confirmation prompts are answered with yes.
@@ -195,21 +195,21 @@ def parse(line: str, names: Names, view: int, *, answered: bool = True) -> Reque
     if line.lstrip().startswith("("):
         return _property_of(line, names)
     calls = _pipeline(line)
-    while len(calls) > 1 and calls[-1].name.text.lower() in SHOWN_OTHERWISE:
+    while len(calls) > 1 and calls[-1].name.text.lower() in OUTPUT_CMDLETS:
         calls.pop()
     if len(calls) == 2 and calls[1].name.text.lower() in TABLES:
         return _columns(calls, names)
     if len(calls) > 2:
-        raise MoreError(
+        raise NeedsShellError(
             "a pipeline of more than two cmdlets requires a script; run the cmdlets separately", calls[2].name.offset
         )
-    name = [cmdlet(call.name) for call in calls][-1]
+    name = [resolve_cmdlet(call.name) for call in calls][-1]
     if name == "Sort-Object":
         return _sorted(calls, names)
-    given = _given(calls[-1], _handed_on(*calls) if len(calls) == 2 else None)
+    given = _given(calls[-1], _piped_argument(*calls) if len(calls) == 2 else None)
     if name.split("-")[1] not in REQUESTS:
         return _registry(name, given, view, answered=answered)
-    return request_of(name, given, names)
+    return build_request(name, given, names)
 
 
 def cluster_of(line: str) -> str:
@@ -217,10 +217,12 @@ def cluster_of(line: str) -> str:
     if "cluster" not in line.lower() or not re.search(r"\W-c|quorum", line, re.IGNORECASE):
         return ""
     found = _PROPERTY_OF.match(line)
-    calls = (call for call in _pipeline(found["inner"] if found else line) if find(call.name.text, FOLLOWED))
+    calls = (
+        call for call in _pipeline(found["inner"] if found else line) if find_name(call.name.text, SUPPORTED_CMDLETS)
+    )
     clusters = {word.text.lower(): word.text for call in calls if (word := _given(call).get("Cluster"))}
     if len(clusters) > 1:
-        raise MoreError("the line names more than one cluster")
+        raise NeedsShellError("the line names more than one cluster")
     return next(iter(clusters.values()), "")
 
 
@@ -231,7 +233,7 @@ REQUESTS = (
 """The nouns of the non-registry cmdlets."""
 
 
-def request_of(name: str, given: Given, names: Names) -> Request:
+def build_request(name: str, given: Given, names: ClusterNames) -> Request:
     """Build the request for a cluster cmdlet with these arguments. Raises CommandError."""
     verb, noun = name.split("-")
     match noun:
@@ -258,34 +260,34 @@ def request_of(name: str, given: Given, names: Names) -> Request:
     raise CommandError(f"{name} is not supported")
 
 
-def cmdlet(word: Word) -> str:
+def resolve_cmdlet(word: Word) -> str:
     """Return the cmdlet with this name or alias. Raises CommandError, suggesting the closest name."""
-    refused = find(word.text, UNMODELLED_CMDLETS)
+    refused = find_name(word.text, UNMODELLED_CMDLETS)
     if refused is not None:
         problem = f"{refused} (disk maintenance mode) is not supported; {UNMODELLED_CMDLETS[refused]}"
-        raise CommandError(problem, word.offset, Code.NOT_MODELLED)
-    found = find(word.text, FOLLOWED) or PLAIN_ALIASES.get(word.text.lower())
+        raise CommandError(problem, word.offset, CommandErrorCode.NOT_MODELLED)
+    found = find_name(word.text, SUPPORTED_CMDLETS) or PLAIN_ALIASES.get(word.text.lower())
     if found is None:
-        raise MoreError(f"unknown command {show(word.text)}{hint(word.text, FOLLOWED)}", word.offset)
+        raise NeedsShellError(f"unknown command {show(word.text)}{hint(word.text, SUPPORTED_CMDLETS)}", word.offset)
     return found
 
 
 def _pipeline(line: str) -> list[_Call]:
     """Parse a line into commands with their arguments. Raises CommandError."""
-    from failsim.syntax.errors import SyntaxProblem  # noqa: PLC0415 - imported only for a cmdlet
-    from failsim.syntax.powershell.parser import read  # noqa: PLC0415 - as above
+    from failsim.syntax.errors import ParseError  # noqa: PLC0415 - imported only for a cmdlet
+    from failsim.syntax.powershell.parser import parse_script  # noqa: PLC0415 - as above
 
     try:
-        _, _, parameters, blocks, body, *_ = read(line)
-    except SyntaxProblem as problem:
+        _, _, parameters, blocks, body, *_ = parse_script(line)
+    except ParseError as problem:
         raise CommandError(problem.problem, problem.offset) from None
     if len(body) != 1 or parameters or blocks:
-        raise MoreError(
+        raise NeedsShellError(
             "found more than one command on the line; write each command separately", body[1][1] if len(body) > 1 else 0
         )
     kind, at, *parts = body[0]
     if kind != "pipeline" or any(part[0] != "command" for part in parts[0]):
-        raise MoreError(f"this statement {_NEEDS_SCRIPT}", at)
+        raise NeedsShellError(f"this statement {_NEEDS_SCRIPT}", at)
     return [
         _Call(_word(_literal(line, name)), [_argument(line, each) for each in given])
         for _, _, _, name, given, _ in parts[0]
@@ -296,7 +298,7 @@ def program_words(line: str) -> list[Word]:
     """Return the words that PowerShell passes to a program in `& reg add 'KEY'`. Raises CommandError."""
     call, *others = _pipeline(line)
     if others or any(each.name for each in call.arguments):
-        raise MoreError(f"this program call {_NEEDS_SCRIPT}", call.name.offset)
+        raise NeedsShellError(f"this program call {_NEEDS_SCRIPT}", call.name.offset)
     return [call.name, *map(_word, call.arguments)]
 
 
@@ -305,7 +307,7 @@ def _argument(line: str, node: Any) -> Argument:
     if kind == "value":
         return _literal(line, what[0])
     if kind != "parameter":
-        raise MoreError(f"this expression {_NEEDS_SCRIPT}", at)
+        raise NeedsShellError(f"this expression {_NEEDS_SCRIPT}", at)
     if what[1] is None:
         return Argument(what[0], offset=at, value_offset=at)
     return replace(_literal(line, what[1]), name=what[0], offset=at)
@@ -325,35 +327,39 @@ def _literal(line: str, node: Any) -> Argument:
         case "array":
             items = [_literal(line, each).text or "" for each in what[0]]
             if any("," in item for item in items):
-                raise MoreError(f"this expression {_NEEDS_SCRIPT}", at)
+                raise NeedsShellError(f"this expression {_NEEDS_SCRIPT}", at)
             return Argument("", items, ",".join(items), at, at)
         case "paren" if what[0][0] == "cast" and what[0][2] == "byte[]" and what[0][3][0] == "paren":
             return _literal(line, what[0][3][2])  # ([byte[]](1,2))
         case "var" if what[0].lower() in _CONSTANTS:
             return Argument("", _CONSTANTS[what[0].lower()], f"${what[0]}", at, at)
         case "var":
-            raise MoreError(f"variable {show('$' + what[0])} cannot be expanded here; replace it with its value", at)
-    raise MoreError(f"this expression {_NEEDS_SCRIPT}", at)
+            raise NeedsShellError(
+                f"variable {show('$' + what[0])} cannot be expanded here; replace it with its value", at
+            )
+    raise NeedsShellError(f"this expression {_NEEDS_SCRIPT}", at)
 
 
 def _word(argument: Argument) -> Word:
     return Word(argument.text or "", argument.value_offset, bare=not argument.quoted)
 
 
-def _handed_on(producer: _Call, consumer: _Call) -> Argument:
+def _piped_argument(producer: _Call, consumer: _Call) -> Argument:
     """Return the argument that is equivalent to the piped object. Raises CommandError if none is."""
-    name, taker = cmdlet(producer.name), cmdlet(consumer.name)
+    name, taker = resolve_cmdlet(producer.name), resolve_cmdlet(consumer.name)
     if name not in PIPED:
-        raise MoreError(f"{name} is not supported at the start of a pipeline{hint(name, PIPED)}", producer.name.offset)
+        raise NeedsShellError(
+            f"{name} is not supported at the start of a pipeline{hint(name, PIPED)}", producer.name.offset
+        )
     naming, takers = PIPED[name]
     parameter = takers.get(taker.split("-")[1])
     if parameter is None or taker in _ASKS_FOR_OWNED:
-        fitting = [each for each in FOLLOWED if each.split("-")[1] in takers]
-        raise MoreError(f"piping {name} to {taker} is not supported{hint(taker, fitting)}", consumer.name.offset)
+        fitting = [each for each in SUPPORTED_CMDLETS if each.split("-")[1] in takers]
+        raise NeedsShellError(f"piping {name} to {taker} is not supported{hint(taker, fitting)}", consumer.name.offset)
     given = _given(producer)
     word = given.get("LiteralPath") or given.get(naming)
     if word is None:
-        raise MoreError(f"only one object can be piped here; select it with -{naming}", producer.name.offset)
+        raise NeedsShellError(f"only one object can be piped here; select it with -{naming}", producer.name.offset)
     return Argument(parameter, word.text, word.text, word.offset, word.offset, quoted=not word.bare)
 
 
@@ -366,29 +372,29 @@ _LISTS = ("Owners", "ComputerName", "Value", "Property")
 
 def _given(call: _Call, piped: Argument | None = None) -> Given:
     """Return the arguments of a plain line by parameter. A switch that is off is left out. Raises CommandError."""
-    name = cmdlet(call.name)
-    entry = FOLLOWED[name]
+    name = resolve_cmdlet(call.name)
+    entry = SUPPORTED_CMDLETS[name]
     bound = bind(entry, call.arguments)
     if piped is not None:  # PowerShell binds pipeline input last
         if piped.name in bound.given:
             problem = (
                 f"-{piped.name} of {name} is set by both an argument and the pipeline; pass the other arguments by name"
             )
-            raise MoreError(problem, bound.given[piped.name].offset)
+            raise NeedsShellError(problem, bound.given[piped.name].offset)
         bound.given[piped.name] = piped
     for parameter in bound.unmodelled:
         raise _not_modelled(name, parameter, bound.given[parameter].offset)
     given: Given = {}
     for parameter, argument in bound.given.items():
         if parameter == "WhatIf":
-            raise MoreError("a command with -WhatIf changes nothing; remove -WhatIf", argument.offset)
+            raise NeedsShellError("a command with -WhatIf changes nothing; remove -WhatIf", argument.offset)
         if parameter in entry.shell_only or parameter not in (*entry.spellings.values(), *_ONLY_SHOWN):
-            raise MoreError(f"-{argument.name or parameter} of {name} {_NEEDS_SCRIPT}", argument.offset)
+            raise NeedsShellError(f"-{argument.name or parameter} of {name} {_NEEDS_SCRIPT}", argument.offset)
         word = _word(argument)
         several = isinstance(argument.value, list) and parameter not in _LISTS
         pattern = parameter in ("Name", "ResourceName") and parameter not in entry.strings and has_wildcards(word.text)
         if several or pattern:
-            raise MoreError(f"the argument {show(word.text)} {_NEEDS_SCRIPT}", word.offset)
+            raise NeedsShellError(f"the argument {show(word.text)} {_NEEDS_SCRIPT}", word.offset)
         if parameter in entry.values or (parameter in entry.switches and argument.value):
             given[parameter] = word
     return given
@@ -396,13 +402,13 @@ def _given(call: _Call, piped: Argument | None = None) -> Given:
 
 def _not_modelled(name: str, parameter: str, offset: int = 0) -> CommandError:
     """Return the error for a parameter that the cmdlet's entry does not model."""
-    entry = FOLLOWED[name]
+    entry = SUPPORTED_CMDLETS[name]
     if entry.others is None:
         problem = f"-{parameter} of {name} is not supported{hint(parameter, entry.modelled)}"
-        return CommandError(problem, offset, Code.NOT_MODELLED)
+        return CommandError(problem, offset, CommandErrorCode.NOT_MODELLED)
     instead = UNMODELLED.get(name, {}).get(parameter, "remove it")
-    kind = CommandError if name.split("-")[1] in REQUESTS else MoreError  # for a file it may be irrelevant
-    return kind(f"-{parameter} of {name} is not supported; {instead}", offset, Code.NOT_MODELLED)
+    kind = CommandError if name.split("-")[1] in REQUESTS else NeedsShellError  # for a file it may be irrelevant
+    return kind(f"-{parameter} of {name} is not supported; {instead}", offset, CommandErrorCode.NOT_MODELLED)
 
 
 def _required(name: str, given: Given, parameter: str) -> Word:
@@ -416,10 +422,10 @@ def _wait(given: Given) -> int | None:
     """Return the wait for `-Wait s`: unlimited by default, None for 0 (fact 124)."""
     if "Wait" not in given:
         return FOREVER
-    return number(given["Wait"], 0, 10**6, "the wait time in seconds") * SECOND or None
+    return parse_number(given["Wait"], 0, 10**6, "the wait time in seconds") * SECOND or None
 
 
-def _resource(name: str, verb: str, given: Given, names: Names) -> Request:
+def _resource(name: str, verb: str, given: Given, names: ClusterNames) -> Request:
     if verb == "Get" and "Name" not in given:
         return OnResource(ResourceVerb.STATUS, None)
     typed = _required(name, given, "Name")
@@ -427,10 +433,10 @@ def _resource(name: str, verb: str, given: Given, names: Names) -> Request:
         kind = given.get("Type") or _required(name, given, "ResourceType")
         group = _required(name, given, "Group")
         made = new_name(typed, names.resources)
-        return Reconfigure(CreateResource(made, named(group, names.groups, "group"), resource_type(kind)))
-    resource = named(typed, names.resources, "resource")
+        return Reconfigure(CreateResource(made, resolve_name(group, names.groups, "group"), resource_type(kind)))
+    resource = resolve_name(typed, names.resources, "resource")
     if verb == "Move":
-        return Reconfigure(ChangeGroup(resource, named(_required(name, given, "Group"), names.groups, "group")))
+        return Reconfigure(ChangeGroup(resource, resolve_name(_required(name, given, "Group"), names.groups, "group")))
     if verb == "Remove":
         return Reconfigure(DeleteResource(resource))
     verbs = {
@@ -443,26 +449,26 @@ def _resource(name: str, verb: str, given: Given, names: Names) -> Request:
     return OnResource(verbs[verb], resource, _wait(given) if waits else None)
 
 
-def _group(name: str, verb: str, given: Given, names: Names) -> Request:
+def _group(name: str, verb: str, given: Given, names: ClusterNames) -> Request:
     if verb == "Get" and "Name" not in given:
         return OnGroup(GroupVerb.STATUS, None)
     typed = _required(name, given, "Name")
     if verb == "Add":
         return Reconfigure(CreateGroup(new_name(typed, names.groups)))
-    group = named(typed, names.groups, "group")
+    group = resolve_name(typed, names.groups, "group")
     if verb == "Remove":
         return Reconfigure(DeleteGroup(group))
-    node = named(given["Node"], names.nodes, "node") if "Node" in given else None
+    node = resolve_name(given["Node"], names.nodes, "node") if "Node" in given else None
     verbs = {"Start": GroupVerb.ONLINE, "Stop": GroupVerb.OFFLINE, "Move": GroupVerb.MOVE, "Get": GroupVerb.STATUS}
     return OnGroup(verbs[verb], group, node, None if verb == "Get" else _wait(given))
 
 
-def _node(name: str, verb: str, given: Given, names: Names) -> Request:
+def _node(name: str, verb: str, given: Given, names: ClusterNames) -> Request:
     if verb == "Remove":
-        return Reconfigure(EvictNode(named(_required(name, given, "Name"), names.nodes, "node")))
-    node = named(given["Name"], names.nodes, "node") if "Name" in given else None
+        return Reconfigure(EvictNode(resolve_name(_required(name, given, "Name"), names.nodes, "node")))
+    node = resolve_name(given["Name"], names.nodes, "node") if "Name" in given else None
     if "Drain" in given:
-        to = named(given["TargetNode"], names.nodes, "node") if "TargetNode" in given else None
+        to = resolve_name(given["TargetNode"], names.nodes, "node") if "TargetNode" in given else None
         return OnNode(NodeVerb.DRAIN, node, FOREVER if "Wait" in given else None, to=to)
     if "TargetNode" in given:
         raise CommandError("-TargetNode can only be used with -Drain; add -Drain", given["TargetNode"].offset)
@@ -473,7 +479,9 @@ def _node(name: str, verb: str, given: Given, names: Names) -> Request:
         "Stop": NodeVerb.STOP,
         "Get": NodeVerb.STATUS,
     }
-    failback = named(given["Failback"], tuple(Failback), "-Failback value") if "Failback" in given else Failback.NO
+    failback = (
+        resolve_name(given["Failback"], tuple(Failback), "-Failback value") if "Failback" in given else Failback.NO
+    )
     clears = "ClearQuarantine" in given or "CQ" in given
     return OnNode(verbs[verb], node, _wait(given), failback=Failback(failback), clears_quarantine=clears)
 
@@ -493,11 +501,13 @@ TABLES = ("format-table", "ft")
 _PROPERTY_OF = re.compile(r"\s*\((?P<inner>[^()]*)\)\.(?P<name>\w*)\s*(?:=\s*(?P<value>\S+)\s*)?$")
 
 
-def _property_of(line: str, names: Names) -> Request:
+def _property_of(line: str, names: ClusterNames) -> Request:
     """Parse a node or cluster property: `(Get-ClusterNode N).NodeWeight [= VALUE]`. Raises CommandError."""
     found = _PROPERTY_OF.match(line)
     if found is None:
-        raise MoreError(f"expected a property such as '(Get-ClusterNode NODE).NodeWeight', found {show(line.strip())}")
+        raise NeedsShellError(
+            f"expected a property such as '(Get-ClusterNode NODE).NodeWeight', found {show(line.strip())}"
+        )
     inner = _pipeline(" " * found.start("inner") + found["inner"])
     call = inner[0]
     node: str | None = None
@@ -505,37 +515,37 @@ def _property_of(line: str, names: Names) -> Request:
         nearest = hint(call.name.text, ("Get-ClusterNode", "Get-Cluster"))
         raise CommandError(f"properties of {show(call.name.text)} are not supported here{nearest}", call.name.offset)
     if len(inner) > 1 or (call.name.text.lower() == "get-cluster" and call.arguments):
-        raise MoreError(f"this expression {_NEEDS_SCRIPT}", call.name.offset)
+        raise NeedsShellError(f"this expression {_NEEDS_SCRIPT}", call.name.offset)
     if call.name.text.lower() == "get-clusternode":
-        node = named(_required("Get-ClusterNode", _given(call), "Name"), names.nodes, "node")
+        node = resolve_name(_required("Get-ClusterNode", _given(call), "Name"), names.nodes, "node")
     known = CLUSTER_PROPERTIES if node is None else NODE_PROPERTIES
-    prop = find(found["name"], known)
+    prop = find_name(found["name"], known)
     if prop is None:
         raise CommandError(f"unknown property {show(found['name'])}{hint(found['name'], known)}", found.start("name"))
     if found["value"] is None:
         return ReadProperty(node, prop)
-    return assigned(node, prop, Word(found["value"], found.start("value")), names)
+    return parse_assignment(node, prop, Word(found["value"], found.start("value")), names)
 
 
-def assigned(node: str | None, prop: str, word: Word, names: Names) -> Request:
+def parse_assignment(node: str | None, prop: str, word: Word, names: ClusterNames) -> Request:
     """Build the request that sets a node or cluster property. Raises CommandError."""
     match prop:
         case "NodeWeight":
             assert node is not None
-            return Reconfigure(SetNodeWeight(node, bool(number(word, 0, 1, prop))))
+            return Reconfigure(SetNodeWeight(node, bool(parse_number(word, 0, 1, prop))))
         case "DynamicQuorum":
-            return Reconfigure(SetDynamicQuorum(bool(number(word, 0, 1, prop))))
+            return Reconfigure(SetDynamicQuorum(bool(parse_number(word, 0, 1, prop))))
         case "LowerQuorumPriorityNodeID":
-            chosen = number(word, 0, len(names.nodes), "a node ID")
+            chosen = parse_number(word, 0, len(names.nodes), "a node ID")
             return Reconfigure(SetLowerPriority(names.nodes[chosen - 1] if chosen else None))
     settable = "NodeWeight, DynamicQuorum and LowerQuorumPriorityNodeID"
     raise CommandError(f"{prop} cannot be set; only {settable} can", word.offset)
 
 
-def _columns(calls: Sequence[_Call], names: Names) -> Request:
+def _columns(calls: Sequence[_Call], names: ClusterNames) -> Request:
     """Parse `Get-ClusterNode | ft Name, DynamicWeight`. Raises CommandError."""
     source, table = calls
-    if find(source.name.text, ("Get-ClusterNode",)) is None:
+    if find_name(source.name.text, ("Get-ClusterNode",)) is None:
         raise CommandError(
             f"{table.name.text} is supported only after Get-ClusterNode, as in 'Get-ClusterNode | {table.name.text} "
             "Name'"
@@ -543,40 +553,40 @@ def _columns(calls: Sequence[_Call], names: Names) -> Request:
     given = _given(source)
     columns = []
     for each in (part for argument in table.arguments for part in _parts(_word(argument))):
-        column = find(each.text, NODE_PROPERTIES)
+        column = find_name(each.text, NODE_PROPERTIES)
         if column is None:
             nearest = hint(each.text, NODE_PROPERTIES)
             raise CommandError(f"unknown property {show(each.text)}{nearest}", each.offset)
         columns.append(column)
-    node = named(given["Name"], names.nodes, "node") if "Name" in given else None
+    node = resolve_name(given["Name"], names.nodes, "node") if "Name" in given else None
     return OnNode(NodeVerb.STATUS, node, columns=tuple(columns))
 
 
-def _checkpoint(name: str, verb: str, given: Given, names: Names) -> Request:
+def _checkpoint(name: str, verb: str, given: Given, names: ClusterNames) -> Request:
     if verb == "Get":
-        resource = named(given["ResourceName"], names.resources, "resource") if "ResourceName" in given else None
+        resource = resolve_name(given["ResourceName"], names.resources, "resource") if "ResourceName" in given else None
         only_crypto = "CryptoCheckpoint" in given and "RegistryCheckpoint" not in given
         pattern = given["CheckpointName"].text if "CheckpointName" in given else None
         return OnResource(ResourceVerb.CRYPTO if only_crypto else ResourceVerb.CHECKPOINTS, resource, name=pattern)
     key = given.get("CheckpointName")
     if key is not None and ("ResourceName" not in given or "*" in key.text or "?" in key.text):
-        raise MoreError(f"searching for checkpoints that match {show(key.text)} {_NEEDS_SCRIPT}", key.offset)
-    resource = named(_required(name, given, "ResourceName"), names.resources, "resource")
+        raise NeedsShellError(f"searching for checkpoints that match {show(key.text)} {_NEEDS_SCRIPT}", key.offset)
+    resource = resolve_name(_required(name, given, "ResourceName"), names.resources, "resource")
     if verb == "Add":
         return AddCheckpoints(resource, (_required(name, given, "RegistryCheckpoint").text,))
     return RemoveCheckpoints(resource, () if key is None else (key.text,))
 
 
-def _owners(name: str, verb: str, given: Given, names: Names) -> Request:
+def _owners(name: str, verb: str, given: Given, names: ClusterNames) -> Request:
     """Possible owners of a resource, preferred owners of a group."""
     if ("Resource" in given) == ("Group" in given):
         raise CommandError(f"{name} requires either -Resource or -Group")
-    resource = named(given["Resource"], names.resources, "resource") if "Resource" in given else None
-    group = named(given["Group"], names.groups, "group") if "Group" in given else None
+    resource = resolve_name(given["Resource"], names.resources, "resource") if "Resource" in given else None
+    group = resolve_name(given["Group"], names.groups, "group") if "Group" in given else None
     if verb == "Get":
         return OnGroup(GroupVerb.OWNERS, group) if resource is None else OnResource(ResourceVerb.OWNERS, resource)
     word = _required(name, given, "Owners")
-    nodes = tuple(dict.fromkeys(named(each, names.nodes, "node") for each in _parts(word)))
+    nodes = tuple(dict.fromkeys(resolve_name(each, names.nodes, "node") for each in _parts(word)))
     if resource is not None:
         if not nodes:
             raise CommandError("a resource must have at least one possible owner; add a node to -Owners", word.offset)
@@ -585,28 +595,29 @@ def _owners(name: str, verb: str, given: Given, names: Names) -> Request:
     return Reconfigure(SetPreferredOwners(group, nodes))
 
 
-def _dependency(name: str, verb: str, given: Given, names: Names) -> Request:
-    resource = named(_required(name, given, "Resource"), names.resources, "resource")
+def _dependency(name: str, verb: str, given: Given, names: ClusterNames) -> Request:
+    resource = resolve_name(_required(name, given, "Resource"), names.resources, "resource")
     if verb == "Get":
         return OnResource(ResourceVerb.DEPENDENCIES, resource)
     if verb == "Set":
         return Reconfigure(SetDependencies(resource, _expression(_required(name, given, "Dependency"), names)))
-    provider = named(_required(name, given, "Provider"), names.resources, "resource")
+    provider = resolve_name(_required(name, given, "Provider"), names.resources, "resource")
     return Reconfigure((AddDependency if verb == "Add" else RemoveDependency)(resource, provider))
 
 
 _DEPENDENCY = re.compile(r"\[(?P<name>[^\[\]]+)\]")
 
 
-def _expression(word: Word, names: Names) -> tuple[str, ...]:
+def _expression(word: Word, names: ClusterNames) -> tuple[str, ...]:
     """Parse `[R1] and [R2]` into providers. Raises CommandError; `or` (added in 2008) is not modelled."""
     found = tuple(
-        named(Word(each["name"], word.offset), names.resources, "resource") for each in _DEPENDENCY.finditer(word.text)
+        resolve_name(Word(each["name"], word.offset), names.resources, "resource")
+        for each in _DEPENDENCY.finditer(word.text)
     )
     between = _DEPENDENCY.sub(" ", word.text).replace("(", " ").replace(")", " ").lower().split()
     if "or" in between:
         raise CommandError(
-            "'or' dependencies are not supported; only 'and' is simulated", word.offset, Code.NOT_MODELLED
+            "'or' dependencies are not supported; only 'and' is simulated", word.offset, CommandErrorCode.NOT_MODELLED
         )
     if any(each != "and" for each in between) or (word.text.strip() and not found):
         raise CommandError(
@@ -616,12 +627,12 @@ def _expression(word: Word, names: Names) -> tuple[str, ...]:
     return tuple(dict.fromkeys(found))
 
 
-def _parameter(name: str, verb: str, given: Given, names: Names) -> Request:
-    resource = named(_required(name, given, "InputObject"), names.resources, "resource")
+def _parameter(name: str, verb: str, given: Given, names: ClusterNames) -> Request:
+    resource = resolve_name(_required(name, given, "InputObject"), names.resources, "resource")
     if verb == "Get":
         return OnResource(ResourceVerb.PRIVATE, resource, name=given["Name"].text if "Name" in given else None)
     typed = _required(name, given, "Name")
-    prop = find(typed.text, PRIVATE) or typed.text
+    prop = find_name(typed.text, PRIVATE) or typed.text
     if "Delete" in given:
         return SetParameters(resource, ((prop, None),))
     value = _required(name, given, "Value")
@@ -629,21 +640,21 @@ def _parameter(name: str, verb: str, given: Given, names: Names) -> Request:
     return SetParameters(resource, ((prop, data),))
 
 
-def _event_log(given: Given, names: Names) -> ReadEventLog:
+def _event_log(given: Given, names: ClusterNames) -> ReadEventLog:
     """`Get-EventLog System -ComputerName NODE1,NODE2 -Newest 10`: the newest first, node by node."""
     log = _required("Get-EventLog", given, "LogName")
     if log.text.lower() != "system":
         raise CommandError(
             f"event log {show(log.text)} is not simulated; cluster events are in the System log", log.offset
         )
-    nodes = tuple(named(each, names.nodes, "node") for each in _parts(given.get("ComputerName", Word("", 0))))
-    newest = number(given["Newest"], 1, 10**6, "-Newest") if "Newest" in given else None
+    nodes = tuple(resolve_name(each, names.nodes, "node") for each in _parts(given.get("ComputerName", Word("", 0))))
+    newest = parse_number(given["Newest"], 1, 10**6, "-Newest") if "Newest" in given else None
     return ReadEventLog(nodes, newest)
 
 
-def _sorted(calls: Sequence[_Call], names: Names) -> ReadEventLog:
+def _sorted(calls: Sequence[_Call], names: ClusterNames) -> ReadEventLog:
     """Parse `Get-EventLog ... | Sort-Object TimeGenerated`, which merges several nodes' logs."""
-    if len(calls) != 2 or cmdlet(calls[0].name) != "Get-EventLog":
+    if len(calls) != 2 or resolve_cmdlet(calls[0].name) != "Get-EventLog":
         raise CommandError("Sort-Object is supported here only after Get-EventLog", calls[-1].name.offset)
     by = _required("Sort-Object", _given(calls[1]), "Property")
     if by.text.lower() != "timegenerated":
@@ -652,9 +663,9 @@ def _sorted(calls: Sequence[_Call], names: Names) -> ReadEventLog:
 
 
 def _registry(name: str, given: Given, view: int, *, answered: bool) -> Request:
-    _refuse_more(given)
+    _require_literals(given)
     path = given.get("LiteralPath") or _required(name, given, "Path")
-    goal = target(path, view, powershell=True)
+    goal = parse_target(path, view, powershell=True)
     if name in ("Copy-Item", "Move-Item", "Rename-Item") and not goal.key.names:
         raise CommandError(
             f"{show(path.text)} is the registry root; expected a key such as HKLM:\\SOFTWARE\\...", path.offset
@@ -677,7 +688,7 @@ def _registry(name: str, given: Given, view: int, *, answered: bool) -> Request:
         case "Get-ItemProperty":
             return _listing(goal, Listing.VALUES, _value_name(given["Name"]) if "Name" in given else None)
         case "Copy-Item" | "Move-Item":
-            new = target(_required(name, given, "Destination"), view, powershell=True)
+            new = parse_target(_required(name, given, "Destination"), view, powershell=True)
             return CopyItem(goal, new, recurse="Recurse" in given, moves=name == "Move-Item")
         case "Rename-Item":
             renamed = replace(goal, key=goal.key.parent / _new_item(given, name))
@@ -685,16 +696,16 @@ def _registry(name: str, given: Given, view: int, *, answered: bool) -> Request:
     return _property(name, goal, given, view)
 
 
-def _refuse_more(given: Given) -> None:
+def _require_literals(given: Given) -> None:
     """Raise NeedsShellError for wildcards, lists and special characters, which need the interpreter."""
     kind = (given.get("Type") or given.get("PropertyType") or Word("", 0)).text.lower()
     for parameter, word in given.items():
         in_bytes = parameter == "Value" and kind == "binary" and word.bare and word.text[:1] not in ("[", "$")
-        if any(mark in word.text for mark in _ODD) and not in_bytes:
-            raise MoreError(f"the argument {show(word.text)} {_NEEDS_SCRIPT}", word.offset)
+        if any(mark in word.text for mark in _SPECIAL_CHARS) and not in_bytes:
+            raise NeedsShellError(f"the argument {show(word.text)} {_NEEDS_SCRIPT}", word.offset)
 
 
-_ODD = "*?[\"\t\n',$"
+_SPECIAL_CHARS = "*?[\"\t\n',$"
 """Characters that indicate a wildcard, a list or an escape in a registry name or value."""
 
 
@@ -722,7 +733,7 @@ def _property(name: str, goal: Target, given: Given, view: int) -> Request:
         case "Rename-ItemProperty":
             return CopyValue(goal, value, goal, _value_name(_required(name, given, "NewName")), moves=True)
         case "Copy-ItemProperty" | "Move-ItemProperty":
-            new = target(_required(name, given, "Destination"), view, powershell=True)
+            new = parse_target(_required(name, given, "Destination"), view, powershell=True)
             return CopyValue(goal, value, new, value, moves=name == "Move-ItemProperty")
     data = _data(given)
     adds = name == "New-ItemProperty"
@@ -752,25 +763,25 @@ def _data(given: Given) -> Value:
     """Build the value from `-Value` and `-Type`. Without `-Type`, a bare number is a DWord; others are Strings."""
     word = given.get("Value", Word("", 0))
     if "Value" in given and is_converted(word.text):
-        raise MoreError(f"converting the value {show(word.text)} {_NEEDS_SCRIPT}", word.offset)
+        raise NeedsShellError(f"converting the value {show(word.text)} {_NEEDS_SCRIPT}", word.offset)
     kind_word = given.get("Type") or given.get("PropertyType")
     if kind_word is None:
         if not (word.bare and word.text.isdecimal()):
             return Value.sz(word.text)
-        whole = number(word, 0, 2**32 - 1, "a DWord")
+        whole = parse_number(word, 0, 2**32 - 1, "a DWord")
         return Value.dword(whole) if whole < 2**31 else Value.qword(whole)  # the literal is an Int64 from there on
-    if find(kind_word.text, ("None", "Unknown")):
-        raise MoreError(f"the type {show(kind_word.text)} {_NEEDS_SCRIPT}", kind_word.offset)
-    found = find(kind_word.text, TYPES)
+    if find_name(kind_word.text, ("None", "Unknown")):
+        raise NeedsShellError(f"the type {show(kind_word.text)} {_NEEDS_SCRIPT}", kind_word.offset)
+    found = find_name(kind_word.text, TYPES)
     if found is None:
         raise CommandError(f"unknown type {show(kind_word.text)}{hint(kind_word.text, TYPES)}", kind_word.offset)
     match TYPES[found]:
         case Type.DWORD:
-            return Value.dword(number(word, 0, 2**32 - 1, "a DWord"))
+            return Value.dword(parse_number(word, 0, 2**32 - 1, "a DWord"))
         case Type.QWORD:
-            return Value.qword(number(word, 0, 2**64 - 1, "a QWord"))
+            return Value.qword(parse_number(word, 0, 2**64 - 1, "a QWord"))
         case Type.BINARY:
-            return Value.binary(bytes(number(each, 0, 255, "a byte") for each in _parts(word)))
+            return Value.binary(bytes(parse_number(each, 0, 255, "a byte") for each in _parts(word)))
         case Type.MULTI_SZ:
             return Value.multi_sz([each.text for each in _parts(word) if each.text])
         case Type.EXPAND_SZ:

@@ -26,7 +26,7 @@ QUIET = _names("""
 """)
 """Cmdlets that display, log or configure the session. The interpreter gives them no output."""
 
-LOOKING = _names("""
+UNSIMULATED_READS = _names("""
     ConvertTo- Csv Html SecureString  Resolve- DnsName  Test- Cluster
     Get- Credential Host Process PSSession EventLog WinEvent WmiObject CimInstance ExecutionPolicy Help Member History
     Content Acl FileHash Hotfix ComputerInfo Culture PSDrive PSProvider Unique ClusterLog ClusterNetwork

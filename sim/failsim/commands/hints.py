@@ -10,9 +10,9 @@ from __future__ import annotations
 
 import re
 
-from failsim.commands.side_effects import IDLE
+from failsim.commands.side_effects import CONSOLE_COMMANDS
 
-__all__ = ["IDLE", "INSTEAD", "PROMPT", "TYPOGRAPHIC"]
+__all__ = ["ALTERNATIVES", "CONSOLE_COMMANDS", "PROMPT", "TYPOGRAPHIC"]
 
 PROMPT = re.compile(
     r"\s*(?:(?:(?:\[(?=[^]]*\]:)|[\w.\\-]+@(?=[\w.-]+ [A-Za-z]:\\))(?P<node>[^]\s]*)(?:\]:\s*| ))?"
@@ -35,12 +35,12 @@ _SHELL = "write the command without 'runas'"
 _WHOLE = "use the full path in each command instead"
 _SCRIPT = "variables, conditions and loops need a 'script:' step or a .ps1 or .cmd file"
 
-INSTEAD = {
+ALTERNATIVES = {
     "wait": _STEPS,
     **dict.fromkeys(("taskkill", "stop-process", "kill", "pskill"), _KILL),
     **dict.fromkeys(("enter-pssession", "ssh"), _ON),
     "runas": _SHELL,
-    **dict.fromkeys(IDLE, _NO_NEED),
+    **dict.fromkeys(CONSOLE_COMMANDS, _NO_NEED),
     **dict.fromkeys(("cd", "set-location", "sl", "push-location", "pushd", "pop-location", "popd"), _WHOLE),
     **dict.fromkeys(("set", "if", "for", "foreach", "while", "goto", "try", "function", "param"), _SCRIPT),
     **dict.fromkeys(

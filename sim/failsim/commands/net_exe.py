@@ -7,14 +7,14 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from failsim.commands.arguments import Code, CommandError, Names, Word, hint, show
+from failsim.commands.arguments import ClusterNames, CommandError, CommandErrorCode, Word, hint, show
 from failsim.commands.requests import NodeVerb, Nothing, OnNode, OnService, Request, ServiceVerb
-from failsim.commands.services import CLUSTER_SERVICE, clustered, unknown_service
+from failsim.commands.services import CLUSTER_SERVICE, find_clustered_service, unknown_service
 
-SURE = ("/y", "/yes")
+YES_SWITCHES = ("/y", "/yes")
 """`net stop SERVICE /y` has no effect here, because there is no prompt."""
 
-ELSEWHERE = (
+UNRELATED_COMMANDS = (
     *("accounts", "computer", "config", "continue", "file", "group", "help", "helpmsg", "localgroup", "name", "print"),
     *("send", "session", "share", "statistics", "time", "use", "user", "view"),
 )
@@ -24,9 +24,9 @@ SWITCHES = ("fixquorum", "fq", "noquorumlogging", "nq", "debug", "resetquorumlog
 """Startup options of the Cluster service, after `-` or `/` (KB 258078; fact 89)."""
 
 
-def parse(words: Sequence[Word], names: Names) -> Request:
+def parse(words: Sequence[Word], names: ClusterNames) -> Request:
     """Parse the arguments of `net`. Raises CommandError."""
-    if words and (words[0].text.lower() in ELSEWHERE or [word.text.lower() for word in words] == ["start"]):
+    if words and (words[0].text.lower() in UNRELATED_COMMANDS or [word.text.lower() for word in words] == ["start"]):
         return Nothing()
     if not words or words[0].text.lower() not in ("start", "stop"):
         word = words[0] if words else Word("", 0)
@@ -34,20 +34,23 @@ def parse(words: Sequence[Word], names: Names) -> Request:
             f"unknown command {show('net ' + word.text)}{hint(word.text, ('start', 'stop'))}", word.offset
         )
     verb = ServiceVerb(words[0].text.lower())
-    named = [word for word in words[1:] if word.text.lower() not in SURE]
+    named = [word for word in words[1:] if word.text.lower() not in YES_SWITCHES]
     if not named:
         raise CommandError("missing service name; add one, as in 'net stop clussvc'")
     if len(named) > 1:
         extra = show(named[1].text)
-        problem, code = f"unexpected argument {extra}; put quotes around values that contain spaces", Code.INVALID
+        problem, code = (
+            f"unexpected argument {extra}; put quotes around values that contain spaces",
+            CommandErrorCode.INVALID,
+        )
         if named[0].text.lower() in CLUSTER_SERVICE and named[1].text[1:].lower() in SWITCHES:
             problem = f"{extra} is not supported; to make checkpoint saves fail, use 'fault: quorum-write-error'"
-            code = Code.NOT_MODELLED
+            code = CommandErrorCode.NOT_MODELLED
         raise CommandError(problem, named[1].offset, code)
     return on_service(verb, named[0], names)
 
 
-def on_service(verb: ServiceVerb, service: Word, names: Names) -> Request:
+def on_service(verb: ServiceVerb, service: Word, names: ClusterNames) -> Request:
     """Build the request for a named service. Raises CommandError, suggesting the closest name."""
     if service.text.lower() in CLUSTER_SERVICE:
         if verb is ServiceVerb.RESTART:
@@ -56,7 +59,7 @@ def on_service(verb: ServiceVerb, service: Word, names: Names) -> Request:
                 f"restarting the Cluster service in one command is not supported; {right}", service.offset
             )
         return OnNode(NodeVerb(verb.value), None)
-    found = clustered(service.text, names)
+    found = find_clustered_service(service.text, names)
     if found is None:
         raise unknown_service(service, names)
     return OnService(names.services[found], verb)

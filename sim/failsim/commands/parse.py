@@ -14,43 +14,45 @@ from msgspec.structs import replace
 
 from failsim.commands import cluster_exe, cmdlets, net_exe, reg_exe, regedit_exe, sc_exe
 from failsim.commands.arguments import (
-    HERE,
-    Code,
+    LOCALHOST_NAMES,
+    ClusterNames,
     CommandError,
-    Files,
-    MoreError,
-    Names,
+    CommandErrorCode,
+    FileReaders,
+    NeedsShellError,
     Word,
-    find,
+    find_name,
     hint,
-    named,
-    number,
+    parse_number,
+    parse_target,
+    resolve_name,
     show,
-    split,
-    target,
+    split_arguments,
 )
-from failsim.commands.cmdlet_specs import FOLLOWED, PLAIN_ALIASES
-from failsim.commands.hints import INSTEAD
+from failsim.commands.cmdlet_specs import PLAIN_ALIASES, SUPPORTED_CMDLETS
+from failsim.commands.hints import ALTERNATIVES
 from failsim.commands.requests import Command, Request, Shell
 
 __all__ = [
-    "HERE",
+    "LOCALHOST_NAMES",
+    "ClusterNames",
     "CommandError",
-    "Files",
-    "Names",
+    "FileReaders",
     "Word",
-    "find",
+    "find_name",
     "hint",
-    "named",
-    "number",
     "parse_command",
+    "parse_number",
+    "parse_target",
+    "resolve_name",
     "show",
-    "split",
-    "target",
+    "split_arguments",
 ]
 
 
-def parse_command(text: str, names: Names, files: Files, view: int = 64, *, answered: bool = True) -> Command:
+def parse_command(
+    text: str, names: ClusterNames, files: FileReaders, view: int = 64, *, answered: bool = True
+) -> Command:
     """Parse a line as it is typed at a prompt. Raises CommandError.
 
     `answered`: confirmation prompts are answered with yes.
@@ -66,16 +68,16 @@ def parse_command(text: str, names: Names, files: Files, view: int = 64, *, answ
     if tool in PROGRAMS:
         words = _words(text)
         try:
-            return program(text, _without_output(words), names, files, view, answered=answered)
+            return parse_program(text, _without_output(words), names, files, view, answered=answered)
         except CommandError as error:
-            raise _told_of_variable(text, error) from None
+            raise _explain_variable(text, error) from None
     if first.text.startswith("$"):
-        raise MoreError(f"variable {show(first.text)} cannot be expanded here; replace it with its value")
+        raise NeedsShellError(f"variable {show(first.text)} cannot be expanded here; replace it with its value")
     if not first.text.startswith("("):
-        known = (*FOLLOWED, *cmdlets.UNMODELLED_CMDLETS, *PLAIN_ALIASES)
-        if find(first.text.rstrip(";"), known) is None:
-            nearest = _instead(tool, [*PROGRAMS, *FOLLOWED])
-            raise MoreError(f"unknown command {show(first.text)}{nearest}")
+        known = (*SUPPORTED_CMDLETS, *cmdlets.UNMODELLED_CMDLETS, *PLAIN_ALIASES)
+        if find_name(first.text.rstrip(";"), known) is None:
+            nearest = _instead(tool, [*PROGRAMS, *SUPPORTED_CMDLETS])
+            raise NeedsShellError(f"unknown command {show(first.text)}{nearest}")
     request = _with_nodes(text, cmdlets.parse(text, names, view, answered=answered), names)
     return Command(text, Shell.POWERSHELL, request, cmdlets.cluster_of(text))
 
@@ -95,8 +97,8 @@ PROGRAMS = {
 """The programs that both shells can run, each with the tool whose output and exit codes it has."""
 
 
-def program(
-    text: str, words: Sequence[Word], names: Names, files: Files, view: int = 64, *, answered: bool = True
+def parse_program(
+    text: str, words: Sequence[Word], names: ClusterNames, files: FileReaders, view: int = 64, *, answered: bool = True
 ) -> Command:
     """Parse a call to one of PROGRAMS that a shell has already split into words. Raises CommandError.
 
@@ -142,7 +144,7 @@ def tool_of(word: Word) -> str:
     return word.text.lower().replace("/", "\\").rpartition("\\")[2].removesuffix(".exe")
 
 
-def _with_nodes(text: str, request: Request, names: Names) -> Request:
+def _with_nodes(text: str, request: Request, names: ClusterNames) -> Request:
     r"""Replace the node in each `\\NODE\HKLM\...` path with the cluster's name for it."""
     named = {}
     for name in ("target", "source", "left", "right"):
@@ -150,12 +152,12 @@ def _with_nodes(text: str, request: Request, names: Names) -> Request:
         if target is None or target.node is None:
             continue
         node = None
-        if target.node.lower() not in HERE:
+        if target.node.lower() not in LOCALHOST_NAMES:
             node = names.machine(target.node)
             if node is None:
                 nearest = hint(target.node, (*names.nodes, *names.networks))
                 offset = max(0, text.find(target.node))
-                raise CommandError(f"unknown node {show(target.node)}{nearest}", offset, Code.UNKNOWN_NAME)
+                raise CommandError(f"unknown node {show(target.node)}{nearest}", offset, CommandErrorCode.UNKNOWN_NAME)
         named[name] = replace(target, node=node)
     return replace(request, **named) if named else request
 
@@ -164,7 +166,7 @@ def _words(text: str) -> list[Word]:
     """Split a program's command line. Raises CommandError if it contains several commands."""
     if text.lstrip().startswith("&") and "'" in text:  # only PowerShell has the call operator and single quotes
         return cmdlets.program_words(text)
-    words = split(text, carets=True)
+    words = split_arguments(text, carets=True)
     for word in words:
         if word.bare and (word.text in ("&&", "||") or word.text.startswith("|") or (word.text == "&" and word.offset)):
             raise CommandError("found more than one command on the line; write each command separately", word.offset)
@@ -174,7 +176,7 @@ def _words(text: str) -> list[Word]:
 _VARIABLE = re.compile(r"\S*?(%\w+%|\$\w+)")
 
 
-def _told_of_variable(text: str, error: CommandError) -> CommandError:
+def _explain_variable(text: str, error: CommandError) -> CommandError:
     """Return a more specific error if the offending word contains a variable, or else `error`."""
     found = _VARIABLE.match(text, error.offset)
     if found is None:
@@ -184,8 +186,8 @@ def _told_of_variable(text: str, error: CommandError) -> CommandError:
 
 def _instead(tool: str, known: Sequence[str]) -> str:
     """Return the hint for an unknown command."""
-    if tool in INSTEAD:
-        return f"; {INSTEAD[tool]}"
+    if tool in ALTERNATIVES:
+        return f"; {ALTERNATIVES[tool]}"
     if tool.startswith("$"):
         return "; replace the variable with its value"
     close = hint(tool, known)

@@ -13,7 +13,17 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Sequence
 
-from failsim.commands.arguments import Code, CommandError, Files, T, Word, hint, number, show, target
+from failsim.commands.arguments import (
+    CommandError,
+    CommandErrorCode,
+    FileReaders,
+    T,
+    Word,
+    hint,
+    parse_number,
+    parse_target,
+    show,
+)
 from failsim.commands.requests import (
     CANCELLED,
     CompareKeys,
@@ -70,7 +80,7 @@ LOCAL_ONLY = ("import", "export", "restore")
 Given = dict[str, Word]
 
 
-def parse(words: Sequence[Word], files: Files, view: int, *, answered: bool = True) -> Request:
+def parse(words: Sequence[Word], files: FileReaders, view: int, *, answered: bool = True) -> Request:
     """Parse the arguments of `reg`. `answered`: prompts are answered with yes. Raises CommandError."""
     if not words:
         raise CommandError("missing operation after 'reg'" + hint("", SWITCHES))
@@ -83,18 +93,18 @@ def parse(words: Sequence[Word], files: Files, view: int, *, answered: bool = Tr
         raise CommandError(
             f"'reg {verb}' is not supported; to change a key from a file, use 'reg import' or 'reg restore'",
             words[0].offset,
-            Code.NOT_MODELLED,
+            CommandErrorCode.NOT_MODELLED,
         )
     if verb not in SWITCHES:
         raise CommandError(f"unknown reg operation {show(words[0].text)}{hint(verb, SWITCHES)}", words[0].offset)
-    arguments, given = _sort(words[1:], verb)
+    arguments, given = _split_switches(words[1:], verb)
     if "/reg:32" in given:
         view = 32
         if "/reg:64" in given:
             raise CommandError("/reg:32 and /reg:64 cannot be used together; remove one", given["/reg:64"].offset)
     if verb == "import":
         return import_file(arguments[0], files, view)
-    goal = target(arguments[0], view)
+    goal = parse_target(arguments[0], view)
     if verb in LOCAL_ONLY and goal.node is not None:
         raise CommandError(
             f"'reg {verb}' works only on the local computer; remove \\\\{goal.node}\\ from the key", arguments[0].offset
@@ -113,11 +123,11 @@ def parse(words: Sequence[Word], files: Files, view: int, *, answered: bool = Tr
         case "restore":
             return RestoreKey(goal, arguments[1].text, _read(files.tree, arguments[1]))
         case "copy":
-            return CopyKey(goal, target(arguments[1], view), "/s" in given)
+            return CopyKey(goal, parse_target(arguments[1], view), "/s" in given)
     return _compare(goal, arguments[1], given, view)
 
 
-def _sort(words: Sequence[Word], verb: str) -> tuple[list[Word], Given]:
+def _split_switches(words: Sequence[Word], verb: str) -> tuple[list[Word], Given]:
     """Separate arguments from switches. Raises CommandError for an unknown, missing or extra one."""
     known = {**SWITCHES[verb], "/reg:32": 0, "/reg:64": 0}
     arguments: list[Word] = []
@@ -180,19 +190,19 @@ def _add(goal: Target, given: Given, *, confirmed: bool) -> Request:
     name = _name(given)
     kind = _type(given["/t"]) if "/t" in given else Type.SZ.value
     separator = given["/s"].text if "/s" in given else "\\0"
-    return SetValue(goal, name or "", data(kind, given.get("/d"), separator), confirmed=confirmed)
+    return SetValue(goal, name or "", parse_data(kind, given.get("/d"), separator), confirmed=confirmed)
 
 
-def data(kind: int, given: Word | None, separator: str = "\\0") -> Value:
+def parse_data(kind: int, given: Word | None, separator: str = "\\0") -> Value:
     """Build the value from `/t` and `/d`. Raises CommandError if the data does not fit the type."""
     word = given or Word("", 0)
     match kind:
         case Type.DWORD | Type.DWORD_BIG_ENDIAN:
             if given is None:
                 raise CommandError(f"missing data for {type_name(kind)}; add /d and a number")
-            return Value(kind, Value.dword(number(word, 0, 2**32 - 1, "REG_DWORD data")).data)
+            return Value(kind, Value.dword(parse_number(word, 0, 2**32 - 1, "REG_DWORD data")).data)
         case Type.QWORD:
-            return Value.qword(0 if given is None else number(word, 0, 2**64 - 1, "REG_QWORD data"))
+            return Value.qword(0 if given is None else parse_number(word, 0, 2**64 - 1, "REG_QWORD data"))
         case Type.SZ | Type.EXPAND_SZ | Type.LINK | Type.NONE:
             return Value(kind, (word.text + "\0").encode("utf-16-le", "surrogatepass"))
         case Type.MULTI_SZ:
@@ -270,7 +280,7 @@ def _compare(goal: Target, other: Word, given: Given, view: int) -> Request:
     if name is not None and "/s" in given:
         raise CommandError("/s cannot be used with /v or /ve; remove one", given["/s"].offset)
     machine = other.text.startswith("\\\\") and "\\" not in other.text[2:].rstrip("\\")
-    second = Target(goal.key, other.text.strip("\\")) if machine else target(other, view)
+    second = Target(goal.key, other.text.strip("\\")) if machine else parse_target(other, view)
     return CompareKeys(goal, second, name, "/s" in given, shown[0] if shown else Show.DIFFERENCES)
 
 
@@ -283,7 +293,7 @@ def _delete(goal: Target, given: Given) -> Request:
     return DeleteKey(goal) if name is None else DeleteValue(goal, name)
 
 
-def import_file(word: Word, files: Files, view: int) -> ImportFile:
+def import_file(word: Word, files: FileReaders, view: int) -> ImportFile:
     """Build the request that imports a `.reg` file in the 64- or 32-bit view. Raises CommandError."""
     content = _read(files.reg, word)
     return ImportFile(word.text, None if content is None else in_view(content, view), view)

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from failsim.commands.arguments import CommandError, Files, Word, target
+from failsim.commands.arguments import CommandError, FileReaders, Word, parse_target
 from failsim.commands.reg_exe import import_file
 from failsim.commands.requests import ExportKey, Request
 
@@ -15,13 +15,13 @@ IMPORTS = ("/s", "-s", "/i", "-i", "/c", "-c")
 EXPORTS = ("/e", "-e", "/a", "-a")
 
 
-def parse(words: Sequence[Word], files: Files, view: int) -> Request:
+def parse(words: Sequence[Word], files: FileReaders, view: int) -> Request:
     """Parse the arguments of `regedit`, assuming that the operator confirms any prompt. Raises CommandError."""
     switches = [word for word in words if word.text.lower() in (*IMPORTS, *EXPORTS)]
     rest = [word for word in words if word not in switches]
     exports = any(word.text.lower() in EXPORTS for word in switches)
     if exports and len(rest) == 2:
-        return ExportKey(target(rest[1], view), rest[0].text, overwrite=True)
+        return ExportKey(parse_target(rest[1], view), rest[0].text, overwrite=True)
     if exports or len(rest) > 1:
         raise CommandError("expected 'regedit /e FILE KEY' (export) or 'regedit /s FILE' (import)", words[0].offset)
     if not rest:

@@ -12,7 +12,16 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from failsim.commands.arguments import Code, CommandError, Names, Word, find, hint, named, show
+from failsim.commands.arguments import (
+    ClusterNames,
+    CommandError,
+    CommandErrorCode,
+    Word,
+    find_name,
+    hint,
+    resolve_name,
+    show,
+)
 from failsim.commands.net_exe import on_service
 from failsim.commands.requests import Nothing, OnNode, Request, ServiceVerb, SetValue, Target
 from failsim.registry import KeyPath, Value, physical
@@ -23,24 +32,24 @@ VERBS = {
     "query": ServiceVerb.STATUS,
     "queryex": ServiceVerb.STATUS,
 }
-ASKS = ("qc", "qdescription", "qfailure", "qtriggerinfo", "sdshow", "enumdepend", "getdisplayname", "getkeyname")
+QUERY_VERBS = ("qc", "qdescription", "qfailure", "qtriggerinfo", "sdshow", "enumdepend", "getdisplayname", "getkeyname")
 UNMODELLED = ("config", "failure", "description", "delete", "create", "pause", "continue", "control", "sdset", "privs")
 START = {"boot": 0, "system": 1, "auto": 2, "delayed-auto": 2, "demand": 3, "disabled": 4}
 
 
-def parse(words: Sequence[Word], names: Names) -> Request:
+def parse(words: Sequence[Word], names: ClusterNames) -> Request:
     """Parse the arguments of `sc`. Raises CommandError."""
     rest = list(words)
     node = None
     if rest and rest[0].text.startswith("\\\\"):
         there = rest.pop(0)
-        node = named(Word(there.text[2:].partition(".")[0], there.offset + 2), names.nodes, "node")
+        node = resolve_name(Word(there.text[2:].partition(".")[0], there.offset + 2), names.nodes, "node")
     if not rest:
         return Nothing("USAGE: sc <server> [command] [service name] <option1> <option2>...")
     verb = rest.pop(0)
-    if verb.text.lower() in ASKS or (not rest and verb.text.lower() in ("query", "queryex")):
+    if verb.text.lower() in QUERY_VERBS or (not rest and verb.text.lower() in ("query", "queryex")):
         return Nothing()
-    known = (*VERBS, *ASKS, *UNMODELLED)
+    known = (*VERBS, *QUERY_VERBS, *UNMODELLED)
     if verb.text.lower() not in known:
         raise CommandError(f"unknown command {show('sc ' + verb.text)}{hint(verb.text, known)}", verb.offset)
     if not rest:
@@ -49,7 +58,7 @@ def parse(words: Sequence[Word], names: Names) -> Request:
         return _config(rest[0], rest[1:], node)
     if verb.text.lower() in UNMODELLED:
         right = "use start, stop, query or config"
-        raise CommandError(f"'sc {verb.text}' is not supported; {right}", verb.offset, Code.NOT_MODELLED)
+        raise CommandError(f"'sc {verb.text}' is not supported; {right}", verb.offset, CommandErrorCode.NOT_MODELLED)
     request = on_service(VERBS[verb.text.lower()], rest[0], names)
     return replace(request, node=node, wait=None) if isinstance(request, OnNode) else replace(request, node=node)
 
@@ -62,7 +71,7 @@ def _config(service: Word, options: Sequence[Word], node: str | None) -> Request
         raise CommandError(
             "'sc config' is supported only for the start type, as in 'sc config SERVICE start= demand'", service.offset
         )
-    kind = find(value.strip(), START)
+    kind = find_name(value.strip(), START)
     if kind is None:
         raise CommandError(f"unknown start type {show(value.strip())}{hint(value, START)}", options[0].offset)
     key = physical(KeyPath.parse(f"SYSTEM\\CurrentControlSet\\Services\\{service.text}"))

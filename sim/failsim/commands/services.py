@@ -13,15 +13,28 @@ import re
 from collections.abc import Callable
 
 from failsim.cluster.plan import ClusterPlan, ResourceType
-from failsim.commands.arguments import Code, CommandError, Names, Word, find, has_wildcards, hint, show
+from failsim.commands.arguments import (
+    ClusterNames,
+    CommandError,
+    CommandErrorCode,
+    Word,
+    find_name,
+    has_wildcards,
+    hint,
+    show,
+)
 from failsim.history.resource_types import WITHOUT_SETTINGS
 
 CLUSTER_SERVICE = ("clussvc", "cluster service")
 
-SHOWN = {"print spooler": "spooler", "distributed transaction coordinator": "msdtc", "message queuing": "msmq"}
+OFTEN_CLUSTERED = {
+    "print spooler": "spooler",
+    "distributed transaction coordinator": "msdtc",
+    "message queuing": "msmq",
+}
 """Services that are often clustered, by display name."""
 
-OF_WINDOWS = {
+LOCAL_SERVICES = {
     "background intelligent transfer service": "bits", "dns client": "dnscache", "remote registry": "remoteregistry",
     "sql server browser": "sqlbrowser", "sql server vss writer": "sqlwriter", "snmp service": "snmp",
     "task scheduler": "schedule", "windows event log": "eventlog", "windows installer": "msiserver",
@@ -47,7 +60,7 @@ def service_name(name: str) -> str:
     folded = name.lower()
     sql = _OF_SQL.fullmatch(folded)
     if sql is None:
-        return SHOWN.get(folded) or OF_WINDOWS.get(folded, folded)
+        return OFTEN_CLUSTERED.get(folded) or LOCAL_SERVICES.get(folded, folded)
     agent, instance = sql.groups()
     if instance == "mssqlserver":
         return "sqlserveragent" if agent else instance
@@ -57,7 +70,11 @@ def service_name(name: str) -> str:
 def _is_well_known(name: str) -> bool:
     """Return whether both names of this service are known."""
     plain = service_name(name)
-    return plain in SHOWN.values() or plain in OF_WINDOWS.values() or _SQL_SERVICE.fullmatch(plain) is not None
+    return (
+        plain in OFTEN_CLUSTERED.values()
+        or plain in LOCAL_SERVICES.values()
+        or _SQL_SERVICE.fullmatch(plain) is not None
+    )
 
 
 def running_services(plan: ClusterPlan) -> dict[str, bool]:
@@ -69,13 +86,15 @@ def running_services(plan: ClusterPlan) -> dict[str, bool]:
     }
 
 
-def clustered(name: str, names: Names) -> str | None:
+def find_clustered_service(name: str, names: ClusterNames) -> str | None:
     """Return the service of a resource that has this name or display name, as `names.services` spells it."""
     plain = service_name(name)
-    return find(name, names.services) or next((each for each in names.services if service_name(each) == plain), None)
+    return find_name(name, names.services) or next(
+        (each for each in names.services if service_name(each) == plain), None
+    )
 
 
-def matching(matches: Callable[[str], object], names: Names, *, display: bool) -> list[str]:
+def match_services(matches: Callable[[str], object], names: ClusterNames, *, display: bool) -> list[str]:
     """Return the cluster service and the services of resources whose name, or `display` name, is known to match."""
     found = [CLUSTER_SERVICE[0]] if matches(CLUSTER_SERVICE[display]) else []
     for service, resource in names.services.items():
@@ -89,15 +108,15 @@ def _display_name(service: str) -> str:
     if _SQL_SERVICE.fullmatch(plain):
         agent = "" if plain.startswith("mssql") else " agent"
         return f"sql server{agent} ({plain.partition('$')[2] or 'mssqlserver'})"
-    return next((shown for shown, name in (SHOWN | OF_WINDOWS).items() if name == plain), plain)
+    return next((shown for shown, name in (OFTEN_CLUSTERED | LOCAL_SERVICES).items() if name == plain), plain)
 
 
-def doubt_about(name: str, matches: Callable[[str], object], names: Names, *, display: bool) -> str:
+def explain_uncertainty(name: str, matches: Callable[[str], object], names: ClusterNames, *, display: bool) -> str:
     """Return why a name or pattern may match a service that matters to the cluster, or "" if it cannot."""
     if any(map(matches, _NEEDED_BY_CLUSTER)):
         return "the Cluster service may depend on this service"
     plain = service_name(name)
-    if plain in OF_WINDOWS.values():
+    if plain in LOCAL_SERVICES.values():
         return ""
     for resource in (each for each, known in names.running.items() if not known):
         return f"the service name of resource {show(resource)} is unknown; set ServiceName in its properties"
@@ -110,8 +129,10 @@ def doubt_about(name: str, matches: Callable[[str], object], names: Names, *, di
     return ""
 
 
-def unknown_service(word: Word, names: Names) -> CommandError:
+def unknown_service(word: Word, names: ClusterNames) -> CommandError:
     """Return the error for an unresolved service name. Its code tells whether the service may be clustered."""
     problem = f"unknown service {show(word.text)}{hint(word.text, (CLUSTER_SERVICE[0], *names.services))}"
-    doubt = doubt_about(word.text, word.text.lower().__eq__, names, display=False)
-    return CommandError(problem, word.offset, Code.UNCERTAIN_SERVICE if doubt else Code.UNCLUSTERED_SERVICE)
+    doubt = explain_uncertainty(word.text, word.text.lower().__eq__, names, display=False)
+    return CommandError(
+        problem, word.offset, CommandErrorCode.UNCERTAIN_SERVICE if doubt else CommandErrorCode.UNCLUSTERED_SERVICE
+    )

@@ -83,7 +83,7 @@ def is_query(name: str, arguments: Arguments) -> bool:
     return pattern is not None and re.fullmatch(pattern, line) is not None
 
 
-def only_reads(command: Command) -> bool:
+def is_read_only(command: Command) -> bool:
     """Return whether a modelled command changes no registry, service or cluster."""
     request = command.request
     if isinstance(request, OnResource | OnGroup | OnNode | OnService):
@@ -281,7 +281,7 @@ PROGRAMS = {
 """Programs, in lower case."""
 
 CMDLETS = {
-    **dict.fromkeys((*cmdlets.QUIET, *cmdlets.LOOKING, *cmdlets.MODELLED, *cmdlets.UNRELATED), ALWAYS),
+    **dict.fromkeys((*cmdlets.QUIET, *cmdlets.UNSIMULATED_READS, *cmdlets.MODELLED, *cmdlets.UNRELATED), ALWAYS),
     **{name: ALWAYS for names in cmdlets.READ_ONLY.values() for name in names},
     "Add-Type": Rule("to load an assembly, not to compile code", _loads_assembly),
     "Import-PSSession": _without_parameters("AllowClobber"),
@@ -302,10 +302,10 @@ _QUERIES = {
 }
 """Command lines of the modelled programs that only read; `?` is an unknown word."""
 
-ASKING = _words("comp fc netstat nltest nslookup ping query quser qwinsta tasklist where wmic")
+QUERY_PROGRAMS = _words("comp fc netstat nltest nslookup ping query quser qwinsta tasklist where wmic")
 """Harmless programs whose exit code reports a result. The others are assumed to succeed."""
 
-IDLE = (
+CONSOLE_COMMANDS = (
     *("rem", "#", "echo", "write-host", "write-output", "write-verbose", "write-warning", "read-host", "pause"),
     *("cls", "title", "color", "chcp", "setlocal", "endlocal", "cd", "chdir", "pushd", "popd", "set-location"),
     *("import-module", "hostname", "whoami", "get-date", "start-transcript", "stop-transcript"),

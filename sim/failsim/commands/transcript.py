@@ -10,15 +10,15 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from failsim.commands.hints import IDLE, PROMPT
+from failsim.commands.hints import CONSOLE_COMMANDS, PROMPT
 from failsim.commands.parse import PROGRAMS
-from failsim.syntax.procedure_file import read_saved
-from failsim.syntax.yaml_document import Item
-from failsim.text import WESTERN
+from failsim.syntax.procedure_file import read_procedure_file
+from failsim.syntax.yaml_document import YamlNode
+from failsim.text import WESTERN_CODE_PAGE
 
-REMARK = re.compile(r"\s*(?:@?rem\b|::|#|//\s)", re.IGNORECASE)
+COMMENT = re.compile(r"\s*(?:@?rem\b|::|#|//\s)", re.IGNORECASE)
 
-LEAVES = ("exit", "exit-pssession")
+EXIT_COMMANDS = ("exit", "exit-pssession")
 SESSION = re.compile(
     r"(?:Enter-PSSession|etsn)\s+(?:[^;|]*?-(?:ComputerName|Cn)[\s:]+)?[\"']?(?P<nodes>[^\s\"'-][^\s\"']*).*",
     re.IGNORECASE,
@@ -46,7 +46,7 @@ _STARTS = (
 _CMDLET = re.compile(r"[a-z]+-[a-z]+\b", re.IGNORECASE)
 
 
-class Typed(Item):
+class SourceLine(YamlNode):
     """A logical line. `parts`: the offset, line and column of each physical line in it."""
 
     __slots__ = ("parts",)
@@ -60,20 +60,20 @@ class Typed(Item):
         start, line, column = next(part for part in reversed(self.parts) if part[0] <= max(0, offset))
         return line, column + max(0, offset) - start
 
-    def cut(self, start: int, end: int | None = None) -> Typed:
+    def cut(self, start: int, end: int | None = None) -> SourceLine:
         """Return a stripped slice that keeps its source positions."""
         text = self.value[start:end]
         start += len(text) - len(text.lstrip())
         later = [(offset - start, line, column) for offset, line, column in self.parts if offset > start]
-        return Typed(text.strip(), [(0, *self.place(start)), *later])
+        return SourceLine(text.strip(), [(0, *self.place(start)), *later])
 
 
-def text_of(data: bytes | str, file: str, code_page: int = WESTERN) -> str:
+def text_of(data: bytes | str, file: str, code_page: int = WESTERN_CODE_PAGE) -> str:
     """Decode a file that an editor, shell or mail program saved, with LF endings. Raises ScenarioError."""
-    return read_saved(data, file, code_page).text
+    return read_procedure_file(data, file, code_page).text
 
 
-def lines(text: str) -> Iterator[Typed]:
+def logical_lines(text: str) -> Iterator[SourceLine]:
     """Yield the non-blank lines, each joined with its continuation lines."""
     whole, parts = "", list[tuple[int, int, int]]()
     every = re.split(r"\r\n|\r|\n", text)
@@ -82,7 +82,7 @@ def lines(text: str) -> Iterator[Typed]:
         start = asked.end() if asked else len(line) - len(line.lstrip()) if whole.endswith((" ", "\t")) else 0
         parts.append((len(whole), number, start + 1))
         whole += line[start:]
-        goes_on = None if REMARK.match(whole) else _GOES_ON.search(whole)
+        goes_on = None if COMMENT.match(whole) else _GOES_ON.search(whole)
         if goes_on is not None:
             whole = whole[: goes_on.start()]
             continue
@@ -93,13 +93,13 @@ def lines(text: str) -> Iterator[Typed]:
             whole += "\n"
             continue
         if whole.strip():
-            yield Typed(whole, parts).cut(0)
+            yield SourceLine(whole, parts).cut(0)
         whole, parts = "", []
     if whole.strip():
-        yield Typed(whole, parts).cut(0)
+        yield SourceLine(whole, parts).cut(0)
 
 
-def behind_prompts(text: str) -> str:
+def strip_prompts(text: str) -> str:
     """Convert a transcript to a script by removing prompts and output. Line numbers are preserved."""
     found: list[str] = []
     node: str | None = None
@@ -107,13 +107,13 @@ def behind_prompts(text: str) -> str:
     for line in text.split("\n"):
         prompt, more = PROMPT.match(line), _ASKS_FOR_MORE.match(line)
         if prompt is None:
-            kept = begins_a_command(Typed(line.strip() or " ", [(0, 1, 1)]))
+            kept = begins_a_command(SourceLine(line.strip() or " ", [(0, 1, 1)]))
             found.append(" " * more.end() + line[more.end() :] if more else line if kept else "")
             continue
         typed, there = line[prompt.end() :], prompt["node"]
-        if SESSION.fullmatch(typed.strip()) or (there and typed.strip().lower() in LEAVES):
+        if SESSION.fullmatch(typed.strip()) or (there and typed.strip().lower() in EXIT_COMMANDS):
             typed = ""
-        typed, key = where_it_stands(prompt, typed, key)
+        typed, key = apply_prompt_location(prompt, typed, key)
         if typed.strip() and there != node:
             # A session has its own variables, like a remote script block.
             typed = ("}; " if node else "") + (f"Invoke-Command {there} {{ " if there else "") + typed
@@ -122,19 +122,19 @@ def behind_prompts(text: str) -> str:
     return "\n".join(found) + (" }" if node else "")
 
 
-def where_it_stands(prompt: re.Match[str], typed: str, key: str) -> tuple[str, str]:
+def apply_prompt_location(prompt: re.Match[str], typed: str, key: str) -> tuple[str, str]:
     """Prepend `Set-Location` if the prompt's key differs from `key`. Return the command and the new key."""
     at = _AT_KEY.search(prompt[0])
     now = at[1] if at else ""
     return (f"Set-Location '{now or 'C:'}'; {typed}", now) if typed.strip() and now != key else (typed, key)
 
 
-def in_sessions(text: str) -> str:
+def rewrite_sessions(text: str) -> str:
     """Rewrite each `Enter-PSSession` session as an `Invoke-Command` block."""
     found, there = [], False
     for line in text.split("\n"):
         opened = SESSION.fullmatch(line.strip())
-        leaves = opened is not None or line.strip().lower() in LEAVES
+        leaves = opened is not None or line.strip().lower() in EXIT_COMMANDS
         closed = "} " if there and leaves else ""
         if opened is not None:
             line = f"{closed}Invoke-Command {opened['nodes']} {{"
@@ -145,21 +145,21 @@ def in_sessions(text: str) -> str:
     return "\n".join(found) + (" }" if there else "")
 
 
-def as_in_a_file(text: str) -> str:
+def to_batch_syntax(text: str) -> str:
     """Convert interactive cmd.exe syntax to batch syntax: a loop variable `%i` becomes `%%i`."""
     return "\n".join(_LETTER.sub("%%", line) if _LOOP.search(line) else line for line in text.split("\n"))
 
 
-def tool_of(line: Typed) -> str:
+def tool_of(line: SourceLine) -> str:
     """Return the command's name in lowercase: `echo` for `echo.`, `reg` for `REG.EXE add`."""
     return re.split(r"[\s.:,;(]", line.value.lower(), maxsplit=1)[0]
 
 
-def begins_a_command(line: Typed) -> bool:
+def begins_a_command(line: SourceLine) -> bool:
     """Return whether a line is a command rather than output, judging by its first word."""
     if re.fullmatch(r"[A-Z][a-z]+|\w+-click\b.*", line.value):
         return False  # `Timeout` above a column, `Right-click ...`
-    return tool_of(line) in (*PROGRAMS, *_STARTS, *IDLE) or _CMDLET.match(line.value) is not None
+    return tool_of(line) in (*PROGRAMS, *_STARTS, *CONSOLE_COMMANDS) or _CMDLET.match(line.value) is not None
 
 
 def _open(text: str) -> int:

@@ -1,9 +1,9 @@
 """The released names of the allow-list, which is now `failsim.commands.side_effects`."""
 
 from failsim.commands import side_effects
-from failsim.commands.side_effects import ASKING, only_reads
+from failsim.commands.side_effects import QUERY_PROGRAMS, is_read_only
 
-__all__ = ["ASKING", "CMDLETS", "PROGRAMS", "VERBS", "asks_for_more", "only_reads"]
+__all__ = ["CMDLETS", "PROGRAMS", "QUERY_PROGRAMS", "VERBS", "asks_for_more", "is_read_only"]
 
 PROGRAMS = tuple(name for name in side_effects.PROGRAMS if not side_effects.may_change(name))
 CMDLETS = frozenset(name.lower() for name in side_effects.CMDLETS if not side_effects.may_change(name))

@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from failsim.driver.core import world
-from failsim.driver.core.world import Interpreter, Landings, Notices, Performers
+from failsim.driver.core.world import CompletionHandlers, EffectHandlers, Interpreter, Listeners
 from failsim.driver.execution import completion, scripts, steps
 from failsim.driver.handlers import (
     cluster,
@@ -32,7 +32,7 @@ def _joined(*tables: Mapping[type, Any]) -> dict[type, Any]:
     return joined
 
 
-PERFORMERS: Performers = _joined(
+PERFORMERS: EffectHandlers = _joined(
     world.PERFORMERS,
     cluster.PERFORMERS,
     completion.PERFORMERS,
@@ -47,7 +47,7 @@ PERFORMERS: Performers = _joined(
     steps.PERFORMERS,
     updates.PERFORMERS,
 )
-LANDINGS: Landings = _joined(
+LANDINGS: CompletionHandlers = _joined(
     cluster.LANDINGS,
     completion.LANDINGS,
     engine.LANDINGS,
@@ -57,6 +57,6 @@ LANDINGS: Landings = _joined(
     steps.LANDINGS,
     updates.LANDINGS,
 )
-NOTICES: Notices = _joined(images.NOTICES, nodes.NOTICES)
+NOTICES: Listeners = _joined(images.NOTICES, nodes.NOTICES)
 
 INTERPRETER = Interpreter(PERFORMERS, LANDINGS, NOTICES)

@@ -10,20 +10,20 @@ from failsim.checkpoint import effects as engine
 from failsim.cluster import effects
 from failsim.cluster.membership import HearNode, WatchWitness
 from failsim.cluster.resource import LetFailoverLapse, LetFailureLapse
-from failsim.driver.core.flights import Flight
+from failsim.driver.core.pending_effects import PendingEffect
 from failsim.driver.core.world import World
-from failsim.driver.execution.steps import TakeUp
+from failsim.driver.execution.steps import AwaitStep
 from failsim.driver.handlers.database_disk import AwaitInterval
 from failsim.driver.handlers.node_registries import Flush
 from failsim.registry import physical
 
 
-def at_rest(world: World) -> bool:
+def is_quiescent(world: World) -> bool:
     """Return whether all activity has finished. Steps that have not started do not count."""
-    return not world.clock.ready and not any(_moves(world, flight) for flight in world.clock.flights)
+    return not world.clock.ready and not any(_is_active(world, flight) for flight in world.clock.flights)
 
 
-def _moves(world: World, flight: Flight) -> bool:
+def _is_active(world: World, flight: PendingEffect) -> bool:
     """Return whether completing this effect would change the cluster."""
     if not flight.on_disk and (flight.parked or not flight.matters):
         return False
@@ -37,7 +37,7 @@ def _moves(world: World, flight: Flight) -> bool:
         case _:
             pass
     match flight.effect:
-        case TakeUp() | AwaitInterval() | effects.AwaitHour():
+        case AwaitStep() | AwaitInterval() | effects.AwaitHour():
             return False
         case engine.AwaitRetry(checkpoint=checkpoint):
             host = flight.running.operation.host

@@ -12,16 +12,16 @@ from failsim.cluster import database, state
 from failsim.cluster.membership import HearNode
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import Span, Window
-from failsim.driver.core.choices import Choices, Pinned, Seeded, Source, quiet
-from failsim.driver.core.ground import Ground
-from failsim.driver.core.running_script import Playing
+from failsim.driver.core.backend import Backend
+from failsim.driver.core.choices import Choices, ChoiceSource, PinnedSource, SeededSource, default_choice
+from failsim.driver.core.running_script import RunningScript
 from failsim.driver.core.world import World
 from failsim.driver.execution.scripts import RunScript
-from failsim.driver.execution.steps import RunStep, TakeUp
+from failsim.driver.execution.steps import AwaitStep, RunStep
 from failsim.driver.handlers import database_disk, membership, polls
 from failsim.driver.interpreter import INTERPRETER
-from failsim.driver.quiescence import at_rest
-from failsim.driver.self_check import settle
+from failsim.driver.quiescence import is_quiescent
+from failsim.driver.self_check import audit_run
 from failsim.history import events
 from failsim.history.events import FORMAT, AnyEvent
 from failsim.history.ledger import Ledger
@@ -29,13 +29,13 @@ from failsim.registry import KeyTree, physical
 from failsim.scenario.model import After, App, At, Do, Fault, Scenario, Script, Step
 from failsim.shells.protocol import Pause
 
-QUIET = 60_000_000
+SETTLE_TIME = 60_000_000
 """Microseconds that a run without `until` continues after its last step. It also waits for quiescence."""
 
-PATIENCE = 3_600_000_000
+MAX_OVERTIME = 3_600_000_000
 """Microseconds that a run without `until` waits for activity that does not finish."""
 
-EVER = 1 << 50
+END_OF_TIME = 1 << 50
 """A time after the end of any run, in microseconds."""
 
 
@@ -43,10 +43,10 @@ class RunError(ValueError):
     """The scenario needs something that this version cannot run. The message is one line for the user."""
 
 
-def source_of(scenario: Scenario, seed: int | None) -> Source:
+def choice_source(scenario: Scenario, seed: int | None) -> ChoiceSource:
     """Return a source that uses the scenario's pinned choices, then the seed if given, else the defaults."""
-    others = quiet if seed is None else Seeded(seed)
-    return Pinned(scenario.choices, others) if scenario.choices else others
+    others = default_choice if seed is None else SeededSource(seed)
+    return PinnedSource(scenario.choices, others) if scenario.choices else others
 
 
 class Run:
@@ -64,20 +64,20 @@ class Run:
         seed: int | None = None,
         policy: Policy | None = None,
         until: int | None = None,
-        source: Source | Choices | None = None,
+        source: ChoiceSource | Choices | None = None,
         drawn_until: Callable[[], int] | None = None,
-        ground: Callable[[ClusterPlan, dict[str, KeyTree]], Ground],
+        ground: Callable[[ClusterPlan, dict[str, KeyTree]], Backend],
         naive: bool = False,
         ledger: Callable[[events.Begin], Ledger] = Ledger,
     ) -> None:
         self.scenario = scenario
         self.until = until if until is not None else scenario.until
-        drawn = source if isinstance(source, Choices) else Choices(source or source_of(scenario, seed))
-        struck = _struck(scenario, drawn, EVER if self.until is None else self.until, drawn_until)
+        drawn = source if isinstance(source, Choices) else Choices(source or choice_source(scenario, seed))
+        struck = _optional_faults(scenario, drawn, END_OF_TIME if self.until is None else self.until, drawn_until)
         steps = (*scenario.steps, *struck.values())
         self._struck = tuple(struck)
         plan = scenario.cluster if policy is None else replace(scenario.cluster, policy=policy)
-        first = begin(scenario, plan, seed)
+        first = begin_event(scenario, plan, seed)
         stood = ground(plan, _with_bases(plan, first.registry))
         self.world = World(plan, first, steps, drawn, stood, INTERPRETER, naive=naive, ledger=ledger)
         _form(self.world)
@@ -109,24 +109,24 @@ class Run:
         busy = self._busy_scripts()
         if busy:
             return self._postpone_end(busy)
-        if self.overtime or at_rest(self.world):
+        if self.overtime or is_quiescent(self.world):
             return False
         self.overtime = True
         return self.world.step(self.ends_at())
 
-    def _busy_scripts(self) -> list[Playing]:
+    def _busy_scripts(self) -> list[RunningScript]:
         """Return the scripts that are sleeping or between two commands."""
         operations = (flight.running.operation for flight in self.world.clock.flights if not flight.parked)
         return [self.world.scripts[each.index] for each in operations if isinstance(each, RunScript)]
 
-    def _postpone_end(self, busy: list[Playing]) -> bool:
+    def _postpone_end(self, busy: list[RunningScript]) -> bool:
         """Give scripts more time. Return False if they were in this state at an earlier timeout (endless poll)."""
         state = tuple(each.machine.key() for each in busy)
         if state in self._postponed or self._ends is None:
             return False
         self._postponed += (state,)
-        longest = max(PATIENCE, *(each.ask.length if isinstance(each.ask, Pause) else 0 for each in busy))
-        self._ends, self.overtime = (self._ends[0], self._ends[1] + longest + PATIENCE * self.overtime), False
+        longest = max(MAX_OVERTIME, *(each.ask.length if isinstance(each.ask, Pause) else 0 for each in busy))
+        self._ends, self.overtime = (self._ends[0], self._ends[1] + longest + MAX_OVERTIME * self.overtime), False
         return True
 
     def finish(self) -> tuple[AnyEvent, ...]:
@@ -146,7 +146,7 @@ class Run:
         world, end = self.world, self.ends_at()
         left = (index for index in range(self._own) if index not in world.done)
         unfinished = tuple(_named(self.scenario, index, world.scripts.get(index)) for index in left)
-        settle(world)
+        audit_run(world)
         world.recorder.emit(events.End, end, None, (), {"reason": "until", "unfinished": unfinished})
         return world.recorder.take()
 
@@ -154,16 +154,16 @@ class Run:
         """Return the end time of the run, as far as it is known now."""
         if self.until is not None:
             return self.until
-        if self.overtime and at_rest(self.world):
+        if self.overtime and is_quiescent(self.world):
             return self.world.now
         if self._ends is None or self._ends[0] != len(self.world.done):
             self._ends = len(self.world.done), self._end_by_steps()
-        return self._ends[1] + PATIENCE if self.overtime else self._ends[1]
+        return self._ends[1] + MAX_OVERTIME if self.overtime else self._ends[1]
 
     @property
     def missed(self) -> tuple[str, ...]:
         """The choice names for the times of the `may:` faults that have not been injected yet."""
-        waiting = (flight.effect.index - self._own for flight in self.world.clock.flights.under(TakeUp))
+        waiting = (flight.effect.index - self._own for flight in self.world.clock.flights.under(AwaitStep))
         return tuple(self._struck[index] for index in sorted(waiting) if index >= 0)
 
     def _end_by_steps(self) -> int:
@@ -171,7 +171,7 @@ class Run:
         while self._next < self._own and self._latest[self._next][1] in done:
             self._next += 1
         last = next((time for index, time in reversed(done.items()) if index < self._own), 0)
-        return last + (QUIET if self._next == self._own else self._latest[self._next][0] + PATIENCE)
+        return last + (SETTLE_TIME if self._next == self._own else self._latest[self._next][0] + MAX_OVERTIME)
 
 
 def _form(world: World) -> None:
@@ -194,7 +194,7 @@ def _form(world: World) -> None:
     membership.begin(world)
     for resource, planned in plan.resources.items():
         if planned.online:
-            polls.poll(world, resource, ())
+            polls.start_polls(world, resource, ())
 
 
 def _with_bases(plan: ClusterPlan, registries: dict[str, KeyTree]) -> dict[str, KeyTree]:
@@ -214,9 +214,9 @@ def _with_bases(plan: ClusterPlan, registries: dict[str, KeyTree]) -> dict[str, 
     return found
 
 
-def begin(scenario: Scenario, plan: ClusterPlan, seed: int | None) -> events.Begin:
+def begin_event(scenario: Scenario, plan: ClusterPlan, seed: int | None) -> events.Begin:
     """Return the first event, which describes the initial cluster."""
-    cluster = state.at_start(plan)
+    cluster = state.initial_cluster(plan)
     timing: dict[str, float | tuple[float, float]] = {}
     for name, span in plan.timing.spans.items():
         timing[name] = (span.low / 1e6, span.high / 1e6) if isinstance(span, Window) else span / 1e6
@@ -259,7 +259,9 @@ def begin(scenario: Scenario, plan: ClusterPlan, seed: int | None) -> events.Beg
     )
 
 
-def _struck(scenario: Scenario, choices: Choices, until: int, drawn_until: Callable[[], int] | None) -> dict[str, Step]:
+def _optional_faults(
+    scenario: Scenario, choices: Choices, until: int, drawn_until: Callable[[], int] | None
+) -> dict[str, Step]:
     """Choose the `may:` faults that occur up to `until`, keyed by the choice name of their time. Empty if unseeded."""
     struck = {}
     for number, may in enumerate(scenario.may, 1):
@@ -282,7 +284,7 @@ def _most(span: Span) -> int:
     return span.high if isinstance(span, Window) else span
 
 
-def _named(scenario: Scenario, index: int, playing: Playing | None) -> str:
+def _named(scenario: Scenario, index: int, playing: RunningScript | None) -> str:
     """Describe a step for a failure message, including the line that its script has reached."""
     act = scenario.steps[index].act
     match act:

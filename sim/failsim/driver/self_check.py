@@ -8,19 +8,19 @@ from __future__ import annotations
 
 from failsim.checkpoint.policy import HIVE
 from failsim.cluster import database
-from failsim.driver.core.ground import UnreachableError
+from failsim.driver.core.backend import UnreachableError
 from failsim.driver.core.world import World
 from failsim.driver.handlers import nodes
 
 
-def settle(world: World) -> None:
+def audit_run(world: World) -> None:
     """Run `check_ledger`, first processing the crash of any node that it finds dead."""
     while True:
         try:
             check_ledger(world)
             return
         except UnreachableError as gone:
-            nodes.lost(world, gone)
+            nodes.handle_unreachable(world, gone)
 
 
 def check_ledger(world: World) -> None:
@@ -32,7 +32,7 @@ def check_ledger(world: World) -> None:
     if world.database.underway is None:
         _check_databases(world)
     for (resource, key), image in world.recorder.ledger.newest.items():
-        for checkpoint in database.listed(world.plan, world.database.root, resource):
+        for checkpoint in database.listed_checkpoints(world.plan, world.database.root, resource):
             stored = world.disk.newest(checkpoint) if checkpoint.key == key else None
             assert stored is None or stored == image.tree, (
                 f"the history does not explain the image of {key} for {resource}"

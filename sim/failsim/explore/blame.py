@@ -21,14 +21,14 @@ import msgspec
 from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
-from failsim.explore.repair.counterfactual import Case, Change, Repeated, Verified
-from failsim.explore.repair.scenario_candidates import changes, nearest, sentence
-from failsim.explore.repair.trial import baseline
+from failsim.explore.repair.counterfactual import LossCase, RepeatableRun, ScenarioChange, Verification
+from failsim.explore.repair.scenario_candidates import bisect_time, candidate_changes, describe_change
+from failsim.explore.repair.trial import run_baseline
 from failsim.history.fates import Fate
-from failsim.judge.advice import GONE
+from failsim.judge.advice import LOSS_FATES
 from failsim.scenario.model import Scenario
 
-AT_MOST = 600
+MAX_TRIALS = 600
 """The limit on candidate changes for one write."""
 
 SCHEDULES = 1_000
@@ -37,7 +37,7 @@ SCHEDULES = 1_000
 FEW = 50
 """The time boundary is bisected across all schedules if there are at most this many."""
 
-PATIENCE = 12
+MAX_VERIFIED = 12
 """After this many changes that hold in this run but are not proven for all schedules, the smallest is taken."""
 
 
@@ -49,13 +49,13 @@ class Cure(msgspec.Struct, frozen=True, kw_only=True):
     `verified`: the schedules it was tested with. `smaller`: a smaller fix that is verified only for this run, if any.
     """
 
-    change: Change
+    change: ScenarioChange
     sentence: str
     costs: tuple[str, ...]
     scenario: Scenario
     at: int
     runs: int
-    verified: Verified
+    verified: Verification
     smaller: str = ""
 
     def __repr__(self) -> str:
@@ -90,7 +90,7 @@ def blame_all(
 ) -> dict[str, Cure | None]:
     """Return the smallest fix for each step with a lost or stranded write, by label and in step order."""
     run = _repeated(scenario, seed, policy, until)
-    cases = (Case(run, lost) for lost in run.losses().values() if lost[0].label is not None)
+    cases = (LossCase(run, lost) for lost in run.losses().values() if lost[0].label is not None)
     return {str(case.lost[0].label): _smallest(case, schedules) for case in cases}
 
 
@@ -108,27 +108,27 @@ def blame(
     Raises KeyError if the label made no write, and ValueError if none of its writes is lost or stranded.
     """
     run = _repeated(scenario, seed, policy, until)
-    lost = [write for write in run.verdict.writes[label] if write.fate in GONE]
+    lost = [write for write in run.verdict.writes[label] if write.fate in LOSS_FATES]
     if not lost:
         raise ValueError(f"step '{label}' has no lost or stranded write, so there is nothing to fix")
-    return _smallest(Case(run, lost), schedules)
+    return _smallest(LossCase(run, lost), schedules)
 
 
-def _repeated(scenario: Scenario, seed: int | None, policy: Policy | None, until: int | None) -> Repeated:
-    run = baseline(scenario, seed=seed, policy=policy, until=until)
-    return Repeated(scenario, run.verdict, run.taken, policy, until)
+def _repeated(scenario: Scenario, seed: int | None, policy: Policy | None, until: int | None) -> RepeatableRun:
+    run = run_baseline(scenario, seed=seed, policy=policy, until=until)
+    return RepeatableRun(scenario, run.verdict, run.taken, policy, until)
 
 
 # --- the search -------------------------------------------------------------------------------------------------
 
 
-def _smallest(case: Case, schedules: int) -> Cure | None:
+def _smallest(case: LossCase, schedules: int) -> Cure | None:
     """Return the smallest change that holds in every schedule, or else in this run, or else with costs."""
     if case.verdict.rules.implicit_deletes.fix(case.lost[0].id):
         return None  # to keep these writes would make a delete permanent that nobody asked for
     here: list[Cure] = []
-    dear: tuple[Change, tuple[str, ...]] | None = None
-    for change in islice(changes(case), AT_MOST):
+    dear: tuple[ScenarioChange, tuple[str, ...]] | None = None
+    for change in islice(candidate_changes(case), MAX_TRIALS):
         came = case.came(change)
         if came is None or came.fate is not Fate.KEPT:
             continue
@@ -139,25 +139,25 @@ def _smallest(case: Case, schedules: int) -> Cure | None:
         if found.verified.everywhere:
             return replace(found, smaller=here[0].sentence) if here else found
         here.append(found)
-        if len(here) == PATIENCE:
+        if len(here) == MAX_VERIFIED:
             break
     if here:
         return here[0]
     return None if dear is None else _cure(case, *dear, schedules)
 
 
-def _cure(case: Case, change: Change, costs: tuple[str, ...], schedules: int) -> Cure:
+def _cure(case: LossCase, change: ScenarioChange, costs: tuple[str, ...], schedules: int) -> Cure:
     """Move the change to its nearest working time, verify it, and describe it."""
-    near = change if change.at is None else nearest(case, change, costs)
+    near = change if change.at is None else bisect_time(case, change, costs)
     verified = case.verified(near, schedules)
     if near != change and not verified.everywhere:
         far = case.verified(change, schedules)
         if far.everywhere:
-            near = change if far.schedules > FEW else nearest(case, change, costs, schedules)
+            near = change if far.schedules > FEW else bisect_time(case, change, costs, schedules)
             verified = case.verified(near, schedules)
     return Cure(
         change=near,
-        sentence=sentence(case, near, costs),
+        sentence=describe_change(case, near, costs),
         costs=costs,
         scenario=case.made(near, case.run.scenario),
         at=case.when if near.at is None else near.at,

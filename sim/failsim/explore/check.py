@@ -17,33 +17,50 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
-from failsim.driver.core.choices import Pinned, quiet
+from failsim.driver.core.choices import PinnedSource, default_choice
 from failsim.driver.run import RunError
-from failsim.explore.checker.assumptions import Belied, hopes_for
-from failsim.explore.checker.search import AT_MOST, INTERRUPTED, USUAL, Progress, Reduction, left_over, uncollected
-from failsim.explore.checker.shortest import shortest
-from failsim.explore.checker.strategy import News, Part, Runs, Work, bounds, explore, explore_together, take_sole
-from failsim.explore.checker.tally import Found, Tally
+from failsim.explore.checker.assumptions import AssumptionViolated, initial_assumptions
+from failsim.explore.checker.search import (
+    AT_MOST,
+    DEFAULT_REDUCTIONS,
+    INTERRUPTED,
+    Progress,
+    Reduction,
+    gc_disabled,
+    incomplete_reasons,
+)
+from failsim.explore.checker.shortest import shorten_witnesses
+from failsim.explore.checker.strategy import (
+    CheckJob,
+    OutcomeCallback,
+    PartialSearch,
+    RunCache,
+    count_only_run,
+    explore,
+    explore_in_parallel,
+    search_bounds,
+)
+from failsim.explore.checker.tally import OutcomeCount, Tally
 from failsim.explore.runs import open_bounds
-from failsim.explore.runs.accounts import as_json, distinct, not_run
-from failsim.explore.runs.deviations import told
+from failsim.explore.runs.accounts import describe_unresolved, distinct_entries, entries_to_json
+from failsim.explore.runs.deviations import describe_deviations
 from failsim.explore.runs.open_bounds import is_open
 from failsim.explore.runs.outcome import Outcome
-from failsim.explore.runs.rerun import token
+from failsim.explore.runs.rerun import make_token
 from failsim.history.account import Entry
 from failsim.history.fates import Fate
 from failsim.judge.result import decide
 from failsim.scenario.model import Scenario
-from failsim.simulated.run import begun
+from failsim.simulated.run import start_run
 
 ALONE = 500
 """Up to this many schedules are explored without starting worker processes."""
 
-STATED = ("step/", "may/", "for/", "quorum-slow/")
+STATED_PREFIXES = ("step/", "may/", "for/", "quorum-slow/")
 """Name prefixes of the choices that a scenario declares itself."""
 
 
-class Enough(Exception):  # noqa: N818 - control flow, not an error
+class StopSearch(Exception):  # noqa: N818 - control flow, not an error
     """Raised by a progress callback to stop the search. The message tells the user why."""
 
 
@@ -160,12 +177,12 @@ class Check(Struct, frozen=True, kw_only=True):
                 for label, writes in self.writes.items()
             },
             "anomalies": {kind: shown.to_json() for kind, shown in self.anomalies.items()},
-            **as_json(passed_over=self.unresolved, not_reached=self.not_reached, assumptions=self.assumptions),
+            **entries_to_json(passed_over=self.unresolved, not_reached=self.not_reached, assumptions=self.assumptions),
             **({"unjudged": list(self.unjudged)} if self.unjudged and self.scenario.expect.stated else {}),
         }
 
 
-@uncollected()
+@gc_disabled()
 def check(
     scenario: Scenario,
     *,
@@ -173,45 +190,57 @@ def check(
     until: int | None = None,
     at_most: int = AT_MOST,
     jobs: int = 1,
-    reductions: frozenset[Reduction] = USUAL,
+    reductions: frozenset[Reduction] = DEFAULT_REDUCTIONS,
     progress: Progress | None = None,
-    news: News | None = None,
+    news: OutcomeCallback | None = None,
 ) -> Check:
     """Explore every schedule. After Ctrl-C or `StopSearch`, return the results so far."""
-    work = Work(scenario, policy, until, reductions, hopes_for(scenario) if reductions == USUAL else frozenset())
-    refuse_pins(work)
-    runs, news = Runs(work), None if news is None else cache(news)  # report each outcome only once
+    work = CheckJob(
+        scenario,
+        policy,
+        until,
+        reductions,
+        initial_assumptions(scenario) if reductions == DEFAULT_REDUCTIONS else frozenset(),
+    )
+    validate_pins(work)
+    runs, news = RunCache(work), None if news is None else cache(news)  # report each outcome only once
     while True:
-        part = Part(Tally(), [()])
+        part = PartialSearch(Tally(), [()])
         try:
             ended = _explored(work, runs, part, at_most, jobs, progress, news)
             return _checked(work, runs, part, at_most, ended, progress)
-        except Belied as belied:
+        except AssumptionViolated as belied:
             work = replace(work, hopes=work.hopes - {belied.hope})
 
 
 def _explored(
-    work: Work, runs: Runs, part: Part, at_most: int, jobs: int, progress: Progress | None, news: News | None
+    work: CheckJob,
+    runs: RunCache,
+    part: PartialSearch,
+    at_most: int,
+    jobs: int,
+    progress: Progress | None,
+    news: OutcomeCallback | None,
 ) -> str | None:
     """Explore up to the limit. Return the reason if the search was stopped before that."""
     try:
         sole = runs.sole()
         if sole is not None:
-            take_sole(part, sole, progress, news)
+            count_only_run(part, sole, progress, news)
             return None
         explore(work, part, at_most if jobs == 1 else min(at_most, ALONE), progress, news)
         if part.beyond and part.tally.schedules < at_most:
-            explore_together(work, part, at_most - part.tally.schedules, jobs, progress, news)
+            explore_in_parallel(work, part, at_most - part.tally.schedules, jobs, progress, news)
     except KeyboardInterrupt:
         return INTERRUPTED
-    except Enough as enough:
+    except StopSearch as enough:
         return str(enough) if part.beyond else None
     return None
 
 
 def _shortened(
-    work: Work, runs: Runs, part: Part, ended: str | None, progress: Progress | None
-) -> dict[Outcome, Found]:
+    work: CheckJob, runs: RunCache, part: PartialSearch, ended: str | None, progress: Progress | None
+) -> dict[Outcome, OutcomeCount]:
     """Return the outcomes with their schedules shortened, as far as time allows."""
 
     def working() -> None:
@@ -219,20 +248,25 @@ def _shortened(
             progress(part.tally.schedules, len(part.beyond))
 
     if ended is None:
-        with suppress(Enough):
-            return shortest(work, runs, part.tally, working)
-    return shortest(work, runs, part.tally, None)
+        with suppress(StopSearch):
+            return shorten_witnesses(work, runs, part.tally, working)
+    return shorten_witnesses(work, runs, part.tally, None)
 
 
-def _checked(work: Work, runs: Runs, part: Part, at_most: int, ended: str | None, progress: Progress | None) -> Check:
+def _checked(
+    work: CheckJob, runs: RunCache, part: PartialSearch, at_most: int, ended: str | None, progress: Progress | None
+) -> Check:
     """Build the result, rerunning the shortest schedule of each outcome."""
     interrupted = ended == INTERRUPTED
     outcomes = part.tally.found if interrupted else _shortened(work, runs, part, ended, progress)
     found = dict(sorted(outcomes.items(), key=lambda each: each[1].witness.rank))
     counted = _Counted(work, runs, found)
     accounts = part.tally.accounts
-    unfinished, unresolved = left_over(len(part.beyond), part.reasons, at_most, ended), distinct(accounts.unresolved)
-    left = (*unfinished, *map(not_run, unresolved))
+    unfinished, unresolved = (
+        incomplete_reasons(len(part.beyond), part.reasons, at_most, ended),
+        distinct_entries(accounts.unresolved),
+    )
+    left = (*unfinished, *map(describe_unresolved, unresolved))
     # A script labels its writes by line at run time, so only its runs reveal the labels.
     written = dict.fromkeys(label for come_to in found for label, _, _ in come_to.writes)
     labels = dict.fromkeys(step.label for step in work.scenario.steps if step.label is not None) | written
@@ -243,21 +277,21 @@ def _checked(work: Work, runs: Runs, part: Part, at_most: int, ended: str | None
         schedules=part.tally.schedules,
         left=left,
         interrupted=interrupted,
-        bounds=bounds(work, at_most),
+        bounds=search_bounds(work, at_most),
         writes={label: _writes(counted, label, complete=not left) for label in labels},
         anomalies=counted.shown(lambda outcome: outcome.anomalies),
         failing=counted.shown(lambda outcome: outcome.failures),
         unfinished=unfinished,
         unresolved=unresolved,
         not_reached=accounts.not_reached or (),
-        assumptions=distinct(accounts.assumptions),
+        assumptions=distinct_entries(accounts.assumptions),
     )
 
 
 class _Counted:
     """Outcomes, shortest first, with cached replay tokens for their shortest schedules."""
 
-    def __init__(self, work: Work, runs: Runs, found: dict[Outcome, Found]) -> None:
+    def __init__(self, work: CheckJob, runs: RunCache, found: dict[Outcome, OutcomeCount]) -> None:
         self.work, self.runs = work, runs
         self.found = found
         self._tokens: dict[Outcome, str] = {}
@@ -274,14 +308,14 @@ class _Counted:
 
     def _shown(self, schedules: int, come_to: Outcome) -> Shown:
         scenario, witness = self.work.scenario, self.found[come_to].witness
-        departures = told(scenario, witness.choices)
+        departures = describe_deviations(scenario, witness.choices)
         return Shown(schedules=schedules, replay=self._token(come_to), departures=departures)
 
     def _token(self, come_to: Outcome) -> str:
         if come_to not in self._tokens:
             work, witness = self.work, self.found[come_to].witness
             shown = self.runs.told(witness) if witness.history else None
-            made = "" if shown is None else token(work.scenario, shown, policy=work.policy, until=work.until)
+            made = "" if shown is None else make_token(work.scenario, shown, policy=work.policy, until=work.until)
             self._tokens[come_to] = made
         return self._tokens[come_to]
 
@@ -299,22 +333,24 @@ def _writes(counted: _Counted, label: str, *, complete: bool) -> CheckedWrites:
     return CheckedWrites(fates, causes, without, always)
 
 
-def refuse_pins(work: Work) -> None:
+def validate_pins(work: CheckJob) -> None:
     """Raise RunError if the scenario pins a choice that no run offers, which would make the check vacuous.
 
     A choice that only some schedules offer (a latency, a tie) may be pinned.
     """
     scenario = work.scenario
     for name in scenario.choices:
-        if name.startswith(STATED) and not (is_open(scenario, name) or name in open_bounds.faults(scenario)):
+        if name.startswith(STATED_PREFIXES) and not (
+            is_open(scenario, name) or name in open_bounds.fault_choices(scenario)
+        ):
             raise RunError(f"choices: '{name}' does not vary in this scenario; remove it")
     late: set[str] = set()
-    for others in (quiet, _slow) if scenario.may and scenario.choices else ():
-        source = Pinned(scenario.choices, others)
-        running = begun(scenario, policy=work.policy, until=work.until, source=source)
+    for others in (default_choice, _slow) if scenario.may and scenario.choices else ():
+        source = PinnedSource(scenario.choices, others)
+        running = start_run(scenario, policy=work.policy, until=work.until, source=source)
         running.finish()
         missed = set(running.missed) & scenario.choices.keys()
-        late = missed if others is quiet else late & missed
+        late = missed if others is default_choice else late & missed
     for name in sorted(late):
         raise RunError(f"choices: '{name}' is after the end of the run; use an earlier time")
 

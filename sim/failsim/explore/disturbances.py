@@ -19,8 +19,8 @@ from failsim.cluster.generation import MINUTE
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import Profile
 from failsim.commands.requests import Command, GroupVerb, OnGroup, RegistryRequest, Shell
-from failsim.commands.side_effects import only_reads
-from failsim.explore.runs.rerun import Told, tell
+from failsim.commands.side_effects import is_read_only
+from failsim.explore.runs.rerun import RunResult, run_scenario
 from failsim.history import events
 from failsim.history.expect import Invariant
 from failsim.history.fates import Fate
@@ -35,7 +35,7 @@ RESTART = 5 * MINUTE
 """The downtime of a restarting node, in microseconds."""
 
 
-def disturbed(scenario: Scenario, policy: Policy | None = None) -> Iterator[tuple[str, Scenario]]:
+def disturbed_scenarios(scenario: Scenario, policy: Policy | None = None) -> Iterator[tuple[str, Scenario]]:
     """Yield (description, scenario) for each disturbance, which replaces the scenario's own `may:`.
 
     Rejected commands are then acceptable, because the operator sees the error and retries.
@@ -71,7 +71,7 @@ def _written(text: str, scenario: Scenario) -> Scenario:
 
 def _acts(scenario: Scenario, policy: Policy | None) -> Iterator[tuple[str, Fault | Do]]:
     plan = scenario.cluster
-    resources, nodes = _touched(scenario, tell(scenario, policy=policy))
+    resources, nodes = _touched(scenario, run_scenario(scenario, policy=policy))
     for node in nodes:
         yield f"{node} fails", Fault(FaultKind.CRASH, node=node)
         yield f"{node} restarts", Fault(FaultKind.CRASH, node=node, lasts=RESTART)
@@ -81,7 +81,7 @@ def _acts(scenario: Scenario, policy: Policy | None) -> Iterator[tuple[str, Faul
         yield f"{MOVES}{group}", Do((_move(plan, group),))
 
 
-def _touched(scenario: Scenario, told: Told) -> tuple[list[str], list[str]]:
+def _touched(scenario: Scenario, told: RunResult) -> tuple[list[str], list[str]]:
     """Return the resources and nodes that the procedure could touch, starting with those that this run does."""
     plan, monitor = scenario.cluster, told.monitor
     written = [course.event for course in monitor.courses.values()]
@@ -108,7 +108,7 @@ def _may_do_more(scenario: Scenario, writing: set[int]) -> bool:
     """Whether another run could write where this one did not: a script can, and so can an edit that changed nothing."""
     for number, step in enumerate(scenario.steps, 1):
         commands = step.act.commands if isinstance(step.act, Do) and number not in writing else ()
-        edits = any(isinstance(each.request, RegistryRequest) and not only_reads(each) for each in commands)
+        edits = any(isinstance(each.request, RegistryRequest) and not is_read_only(each) for each in commands)
         if edits or isinstance(step.act, Script):
             return True
     return False

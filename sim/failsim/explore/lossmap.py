@@ -18,13 +18,13 @@ from typing import Any
 from msgspec import Struct
 
 from failsim.checkpoint.policy import Policy
-from failsim.explore.checker.region import Drawn
-from failsim.explore.checker.search import AT_MOST, INTERRUPTED, Leaf, Progress, Search, left_over, uncollected
-from failsim.explore.checker.zone import FAR, Zone
+from failsim.explore.checker.region import SymbolicDuration
+from failsim.explore.checker.search import AT_MOST, INTERRUPTED, Leaf, Progress, Search, gc_disabled, incomplete_reasons
+from failsim.explore.checker.zone import UNBOUNDED, Zone
 from failsim.explore.runs import open_bounds
-from failsim.explore.runs.accounts import Accounts, as_json, distinct, not_run
-from failsim.explore.runs.deviations import axis
-from failsim.explore.runs.outcome import Outcome, outcome
+from failsim.explore.runs.accounts import Accounts, describe_unresolved, distinct_entries, entries_to_json
+from failsim.explore.runs.deviations import describe_axis
+from failsim.explore.runs.outcome import Outcome, outcome_of
 from failsim.history.account import Entry
 from failsim.judge.result import decide
 from failsim.judge.verdict import Verdict
@@ -47,7 +47,7 @@ class Piece(Struct, frozen=True):
 
     first: Bounds
     second: Bounds = (0, 0)
-    apart: Bounds = (-FAR, FAR)
+    apart: Bounds = (-UNBOUNDED, UNBOUNDED)
 
     @property
     def size(self) -> int:
@@ -103,7 +103,7 @@ def _around(one: Bounds, other: Bounds) -> Bounds:
     return min(one[0], other[0]), max(one[1], other[1])
 
 
-class Part(Struct, frozen=True):
+class FateRegion(Struct, frozen=True):
     """A piece of the map, with the fates of its runs."""
 
     fates: Fates
@@ -120,7 +120,7 @@ class LossMap(Struct, frozen=True, kw_only=True):
 
     scenario: Scenario
     windows: tuple[tuple[str, Bounds], ...]
-    parts: tuple[Part, ...]
+    parts: tuple[FateRegion, ...]
     summed: bool
     schedules: int
     left: tuple[str, ...]
@@ -175,12 +175,12 @@ class LossMap(Struct, frozen=True, kw_only=True):
             "passed": self.passed,
             "failures": list(self.failures),
             "windows": {name: _seconds(bounds) for name, bounds in self.windows},
-            "axes": {name: axis(self.scenario, name) for name, _ in self.windows},
+            "axes": {name: describe_axis(self.scenario, name) for name, _ in self.windows},
             "regions": [self._region(part) for part in self.parts],
-            **as_json(passed_over=self.unresolved),
+            **entries_to_json(passed_over=self.unresolved),
         }
 
-    def _region(self, part: Part) -> dict[str, Any]:
+    def _region(self, part: FateRegion) -> dict[str, Any]:
         first, second, apart = part.piece.first, part.piece.second, part.piece.apart
         if self.summed:
             first = (-first[1], -first[0])
@@ -213,7 +213,7 @@ def loss_map(
 
     No reduction is used, so the map has no gaps. After Ctrl-C, the partial map is returned.
     """
-    names = [open_bounds.named(scenario, window) for window in windows]
+    names = [open_bounds.resolve_choice(scenario, window) for window in windows]
     if not 1 <= len(set(names)) == len(names) <= 2:
         raise MapError(f"a map needs one time range or two different ones, found {' and '.join(windows) or 'none'}")
     for name, window in zip(names, windows, strict=True):
@@ -229,26 +229,26 @@ def loss_map(
     if not drawing.pieces and not interrupted:
         raise MapError(f"no run has {' and '.join(names)}; {_those(drawing.drawn)}")
     drawing.end_with_runs()
-    unfinished = left_over(search.left, search.reasons, at_most, INTERRUPTED if interrupted else None)
-    unresolved = distinct(drawing.accounts.unresolved)
+    unfinished = incomplete_reasons(search.left, search.reasons, at_most, INTERRUPTED if interrupted else None)
+    unresolved = distinct_entries(drawing.accounts.unresolved)
     return LossMap(
         scenario=scenario,
         windows=tuple(zip(names, drawing.bounds, strict=False)),
-        parts=tuple(Part(fates, piece) for fates, pieces in drawing.pieces.items() for piece in pieces),
+        parts=tuple(FateRegion(fates, piece) for fates, pieces in drawing.pieces.items() for piece in pieces),
         summed=drawing.summed,
         schedules=drawing.schedules,
-        left=(*unfinished, *map(not_run, unresolved)),
+        left=(*unfinished, *map(describe_unresolved, unresolved)),
         failures=tuple(drawing.failing),
         interrupted=interrupted,
         unresolved=unresolved,
     )
 
 
-@uncollected()
+@gc_disabled()
 def _draw(drawing: _Drawing, search: Search, at_most: int, progress: Progress | None) -> None:
     """Add up to `at_most` schedules to the drawing."""
     for leaf in search:
-        come_to = Outcome(failures=(leaf.broken,)) if leaf.broken else outcome(Verdict(leaf.history()))
+        come_to = Outcome(failures=(leaf.broken,)) if leaf.broken else outcome_of(Verdict(leaf.history()))
         drawing.failing |= dict.fromkeys(come_to.failures)
         drawing.accounts.add(leaf.monitor)
         drawing.add(leaf, tuple((label, "+".join(fates)) for label, fates, _ in come_to.writes))
@@ -260,7 +260,7 @@ def _draw(drawing: _Drawing, search: Search, at_most: int, progress: Progress | 
 
 def _not_open(scenario: Scenario, name: str, window: str, search: Search) -> str:
     """Explain why the named window cannot be mapped."""
-    if window in open_bounds.told(scenario):
+    if window in open_bounds.open_choice_names(scenario):
         drawn = (each.name for each in next(iter(search)).region.drawn.values())
         mine = [each for each in drawn if each.startswith(f"{window}/")]
         meant = f"specify one occurrence, such as '{mine[0]}'" if mine else "the default run has no occurrence to map"
@@ -268,7 +268,7 @@ def _not_open(scenario: Scenario, name: str, window: str, search: Search) -> str
     number = name.split("/")[1] if name.startswith("step/") else ""
     if number.isdecimal() and 1 <= int(number) <= len(scenario.steps):
         return f"'{window}' has a fixed time; a map needs a time range, such as at: {{between: [10s, 40s]}}"
-    return f"unknown time range '{window}'; {_those(open_bounds.told(scenario), window)}"
+    return f"unknown time range '{window}'; {_those(open_bounds.open_choice_names(scenario), window)}"
 
 
 def _those(known: Iterable[str], meant: str = "") -> str:
@@ -324,7 +324,7 @@ class _Drawing:
         for zone in region.placings():
             _join(pieces, self._seen(zone, chosen))
 
-    def _seen(self, zone: Zone, chosen: Sequence[Drawn]) -> Piece:
+    def _seen(self, zone: Zone, chosen: Sequence[SymbolicDuration]) -> Piece:
         """Project a zone onto the windows."""
         starts = [each.since[0] for each in chosen]
         first = _apart(zone, chosen[0].variable, 0, chosen[0].since[1])

@@ -6,16 +6,16 @@ failover that saves nothing. A change that survives it also survives a planned m
 
 from __future__ import annotations
 
-from failsim.explore.runs.rerun import tell
+from failsim.explore.runs.rerun import run_scenario
 from failsim.judge.verdict import Verdict
 from failsim.procedure.line_by_line import Runbook
-from failsim.procedure.load import Scripted
+from failsim.procedure.load import ScriptProcedure
 from failsim.scenario.model import Scenario
 
 
-def rehearsal(runbook: Runbook | Scripted) -> Scenario:
+def with_next_failover(runbook: Runbook | ScriptProcedure) -> Scenario:
     """Return the scenario of the procedure followed by a failover. It expects every change to survive."""
-    told = tell(runbook.scenario())
+    told = run_scenario(runbook.scenario())
     return runbook.scenario(failing=_host(Verdict(told.history, monitor=told.monitor)))
 
 

@@ -17,13 +17,13 @@ from failsim.checkpoint.policy import Policy
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import Profile
 from failsim.explore.check import Check
-from failsim.explore.runs.rerun import tell
+from failsim.explore.runs.rerun import run_scenario
 from failsim.history import events
 from failsim.history.account import STOPPED
 from failsim.judge.command_line import LineWriter, Quoted, expanded_in
 from failsim.judge.conditions import OtherOwner, OwnerCondition
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.judge.wording import joined, line_ranges
+from failsim.judge.wording import join_with_and, line_ranges
 from failsim.registry import physical
 from failsim.scenario.model import Scenario, Script
 from failsim.syntax.quoting import TargetShell, quote_powershell
@@ -34,14 +34,14 @@ TRIALS = 4
 """The number of other owners that are tried unless all are asked for. Each costs two runs."""
 
 
-class Owners(NamedTuple):
+class OwnerResults(NamedTuple):
     """`worst`: the scenario of the first owner with which the procedure fails, or else is inconclusive."""
 
     conditions: tuple[OwnerCondition, ...] = ()
     worst: Scenario | None = None
 
 
-def other_owners(
+def check_other_owners(
     scenario: Scenario,
     cluster: Scenario,
     rehearse: Callable[[Scenario], Scenario],
@@ -51,7 +51,7 @@ def other_owners(
     seed: int | None = None,
     verdict: Verdict | None = None,
     explore: Callable[[Scenario], Check] | None = None,
-) -> Owners:
+) -> OwnerResults:
     """Return the owner conditions of a passing `scenario`; none if it does not pass. `verdict`: its run, if known.
 
     `rehearse`: the procedure's scenario on another cluster. `every`: try all owners, however many there are.
@@ -59,7 +59,7 @@ def other_owners(
     """
 
     def run(each: Scenario) -> Verdict:
-        told = tell(each, policy=policy, seed=seed)
+        told = run_scenario(each, policy=policy, seed=seed)
         return Verdict(told.history, monitor=told.monitor)
 
     plan, verdict = cluster.cluster, verdict or run(scenario)
@@ -79,7 +79,7 @@ def other_owners(
                 worst.setdefault(problem.passed, other)
         if others or untried:
             conditions.append(_condition(scenario, verdict, role, tuple(others), tuple(untried)))
-    return Owners(tuple(conditions), worst.get(False) or worst.get(None))
+    return OwnerResults(tuple(conditions), worst.get(False) or worst.get(None))
 
 
 def with_owner(cluster: Scenario, role: str, node: str) -> Scenario:
@@ -162,7 +162,7 @@ def _losses(verdict: Verdict) -> str:
         lines = {write.location.main_line for write in writes if write.location is not None}
         where = f" on {line_ranges(lines)}" if lines else ""
         parts.append(f"the changes{where} are {outcome}" if len(writes) > 1 else f"the change{where} is {outcome}")
-    return joined(parts)
+    return join_with_and(parts)
 
 
 def _stops_before_any_change(verdict: Verdict) -> bool:

@@ -18,18 +18,18 @@ import msgspec
 
 from failsim.driver.run import RunError
 from failsim.explore.repair.adviser import Adviser
-from failsim.explore.runs.pinned_scenario import Document, explicit, pinned
-from failsim.explore.runs.rerun import Told, tell, token
-from failsim.explore.runs.token import Recipe
+from failsim.explore.runs.pinned_scenario import Document, choices_section, inline_choices
+from failsim.explore.runs.rerun import RunResult, make_token, run_scenario
+from failsim.explore.runs.token import ReplayRecipe
 from failsim.explore.shrinker.passes import PASSES, inversions
-from failsim.explore.shrinker.target import Failure, ShrinkError, Target, chosen
+from failsim.explore.shrinker.target import FailureTarget, ShrinkError, ShrinkTarget, choose_target
 from failsim.history import events
 from failsim.judge.verdict import Verdict
 from failsim.procedure.scenario_builder import with_profile
 from failsim.scenario.loader import loads, of_document
 from failsim.scenario.model import Scenario
 from failsim.scenario.times import parse_time
-from failsim.syntax.yaml_document import ScenarioError, compose, item_of, read_bytes
+from failsim.syntax.yaml_document import ScenarioError, compose, read_bytes, to_yaml_node
 from failsim.syntax.yaml_writer import write
 
 Measure = tuple[Any, ...]
@@ -53,28 +53,30 @@ class Shrunk(msgspec.Struct, frozen=True, kw_only=True):
         return len(self.scenario.steps)
 
 
-def shrink(scenario: Scenario, recipe: Recipe, told: Told, *, write_label: str | None = None) -> Shrunk:
+def shrink(scenario: Scenario, recipe: ReplayRecipe, told: RunResult, *, write_label: str | None = None) -> Shrunk:
     """Return the smallest scenario that shows the same result as this run. Raises ShrinkError.
 
     `write_label`: the label or id of the write whose fate and cause are preserved; by default `choose_target` decides.
     """
     document, folder = _document(scenario)
     verdict = Verdict(told.history, monitor=told.monitor)
-    target, step = chosen(verdict, document.get("expect", {}), write_label)
+    target, step = choose_target(verdict, document.get("expect", {}), write_label)
     document = _as_called(document, recipe, scenario, target)
     search = _Search(target, folder, len(_end(told).unfinished))
     found = search.started(document, told, step)
     before = len(found["steps"])
     found = search.smallest(found)
-    text = write(_told(found, target, search.verdict(found)))
+    text = write(_with_summary(found, target, search.verdict(found)))
     final = loads(text, folder=folder)
-    run = tell(final)
-    shown = Verdict(run.history, token(final, run), adviser=Adviser(final, run.taken, None, None), monitor=run.monitor)
+    run = run_scenario(final)
+    shown = Verdict(
+        run.history, make_token(final, run), adviser=Adviser(final, run.taken, None, None), monitor=run.monitor
+    )
     assert target.shown_by(shown), f"the shrunk scenario does not show {target}"
     return Shrunk(text=text, scenario=final, verdict=shown, steps_before=before, tried=search.tried)
 
 
-def measure(document: Document) -> Measure:
+def size_key(document: Document) -> Measure:
     """Return a scenario's size as a sort key, most important part first. Different documents never tie."""
     steps = document["steps"]
     text = write(document)
@@ -99,19 +101,19 @@ def measure(document: Document) -> Measure:
 class _Search:
     """A greedy search over candidates, with cached results."""
 
-    def __init__(self, target: Target, folder: Path | None, unfinished: int) -> None:
+    def __init__(self, target: ShrinkTarget, folder: Path | None, unfinished: int) -> None:
         self.target = target
         self.folder = folder
         self.unfinished = unfinished
         self.tried = 0
         self._seen: dict[str, Document | None] = {}
 
-    def started(self, document: Document, told: Told, step: int | None) -> Document:
+    def started(self, document: Document, told: RunResult, step: int | None) -> Document:
         """Return the initial document: with the run's choices inlined, or pinned if inlining loses the target."""
         labelled = document if step is None else _labelled(document, step, self.target)
         bare = {key: each for key, each in labelled.items() if key != "choices"}
-        written = explicit(bare, told.taken, told.history[-1].at)
-        for candidate in (written, {**bare, "steps": bare.get("steps", []), **pinned(told.taken)}):
+        written = inline_choices(bare, told.taken, told.history[-1].at)
+        for candidate in (written, {**bare, "steps": bare.get("steps", []), **choices_section(told.taken)}):
             found = self.shows(candidate)
             if found is not None:
                 return found
@@ -128,14 +130,14 @@ class _Search:
 
     def _passed(self, document: Document, propose: Any) -> Document:
         """Run one pass. After a candidate is accepted, regenerate the candidates and continue at the same index."""
-        size, place = measure(document), 0
+        size, place = size_key(document), 0
         proposals = propose(document)
         while place < len(proposals):
             found = self.shows(proposals[place]) if _is_smaller(proposals[place], size) else None
             if found is None:
                 place += 1
                 continue
-            document, size = found, measure(found)
+            document, size = found, size_key(found)
             proposals = propose(document)
         return document
 
@@ -148,8 +150,8 @@ class _Search:
 
     def _shows(self, document: Document) -> Document | None:
         try:
-            scenario = of_document(item_of(document), self.folder)
-            told = tell(scenario)
+            scenario = of_document(to_yaml_node(document), self.folder)
+            told = run_scenario(scenario)
         except (ScenarioError, RunError, AssertionError):
             return None
         self.tried += 1
@@ -157,16 +159,16 @@ class _Search:
         if unfinished > self.unfinished or not self.target.shown_by(Verdict(told.history, monitor=told.monitor)):
             return None
         bare = {key: each for key, each in document.items() if key != "choices"}
-        return bare | pinned({name: each for name, each in told.taken.items() if name in scenario.choices})
+        return bare | choices_section({name: each for name, each in told.taken.items() if name in scenario.choices})
 
     def verdict(self, document: Document) -> Verdict:
-        told = tell(of_document(item_of(document), self.folder))
+        told = run_scenario(of_document(to_yaml_node(document), self.folder))
         return Verdict(told.history, monitor=told.monitor)
 
 
 def _is_smaller(document: Document, size: Measure) -> bool:
     try:
-        return measure(document) < size
+        return size_key(document) < size
     except (KeyError, TypeError, AttributeError, ValueError):
         return False  # malformed; the loader would reject it
 
@@ -184,7 +186,7 @@ def _document(scenario: Scenario) -> tuple[Document, Path | None]:
     return document, folder
 
 
-def _as_called(document: Document, recipe: Recipe, scenario: Scenario, target: Target) -> Document:
+def _as_called(document: Document, recipe: ReplayRecipe, scenario: Scenario, target: ShrinkTarget) -> Document:
     """Return the document with the call's overrides, the target's title, and only the expectations that must fail."""
     called: dict[str, str] = {}
     if recipe.policy is not None:
@@ -194,17 +196,17 @@ def _as_called(document: Document, recipe: Recipe, scenario: Scenario, target: T
     found |= {"scenario": target.title, "cluster": with_profile(document["cluster"], ran.generation) | called}
     if recipe.until is not None:
         found["until"] = f"{recipe.until}us"
-    return found | ({"expect": target.stated} if isinstance(target, Failure) else {})
+    return found | ({"expect": target.stated} if isinstance(target, FailureTarget) else {})
 
 
-def _labelled(document: Document, step: int, target: Target) -> Document:
+def _labelled(document: Document, step: int, target: ShrinkTarget) -> Document:
     """The document with the target's label at its step."""
     steps = list(document["steps"])
     steps[step] = {**steps[step], "as": getattr(target, "label", "write")}
     return {**document, "steps": steps}
 
 
-def _told(document: Document, target: Target, verdict: Verdict) -> Document:
+def _with_summary(document: Document, target: ShrinkTarget, verdict: Verdict) -> Document:
     """Return the document with an explanation at the top, and its result as the expectation."""
     found = {key: each for key, each in document.items() if key not in ("scenario", "expect")}
     story = target.story(verdict)
@@ -219,7 +221,7 @@ def _entries(value: Any) -> int:
     return 1
 
 
-def _end(told: Told) -> events.End:
+def _end(told: RunResult) -> events.End:
     end = told.history[-1]
     assert isinstance(end, events.End), f"a history ends with {end!r}"
     return end

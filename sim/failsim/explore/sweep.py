@@ -20,11 +20,11 @@ import msgspec
 
 from failsim.checkpoint.policy import Policy
 from failsim.explore.checker.vote_reduction import may_be_drawn
-from failsim.explore.runs.accounts import as_json, distinct, not_run
-from failsim.explore.runs.executors import cores, processes
-from failsim.explore.runs.outcome import BUG, FORMER_BUG, Batch, Outcome, Work, run_batch
-from failsim.explore.sampling.confidence import interval
-from failsim.explore.sampling.journal import Heading, Record
+from failsim.explore.runs.accounts import describe_unresolved, distinct_entries, entries_to_json
+from failsim.explore.runs.executors import cpu_count, process_pool
+from failsim.explore.runs.outcome import BUG, FORMER_BUG, Batch, Outcome, SweepJob, run_batch
+from failsim.explore.sampling.confidence import confidence_interval
+from failsim.explore.sampling.journal import JournalHeader, SweepJournal
 from failsim.history.account import Entry
 from failsim.history.events import AnyEvent
 from failsim.history.facts import facts_digest
@@ -32,7 +32,7 @@ from failsim.history.jsonl import digest
 from failsim.judge.expectations import without_detail
 from failsim.judge.result import decide
 from failsim.scenario.model import Scenario
-from failsim.simulated.run import quiet_end
+from failsim.simulated.run import default_end_time
 
 BATCH = 5_000
 """History events per batch: about 0.2 s of work, so an interruption loses little and waits are short."""
@@ -64,7 +64,7 @@ class Share(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def ci95(self) -> tuple[float, float]:
         """The exact 95% confidence interval of `share`."""
-        return interval(self.count, self.runs)
+        return confidence_interval(self.count, self.runs)
 
     def to_json(self, *, estimated: bool) -> dict[str, Any]:
         """This outcome as it appears in `sweep --json`. `estimated`: include the confidence interval."""
@@ -127,7 +127,7 @@ class Sweep(msgspec.Struct, frozen=True, kw_only=True):
             "passed": self.passed,
             "failures": list(self.failures),
             **({"left": list(self.left)} if self.left else {}),
-            **as_json(passed_over=self.unresolved),
+            **entries_to_json(passed_over=self.unresolved),
             "writes": {
                 label: {"fates": self._shares(swept.fates), "causes": self._shares(swept.causes)}
                 for label, swept in self.writes.items()
@@ -156,24 +156,24 @@ def sweep(
     `jobs`: the number of parallel runs, by default one per processor. `executor`: by default local processes, if the
     sweep is large enough. `out`: a folder for the journal, from which the same call resumes.
     """
-    work = Work(scenario, policy, until, guided)
+    work = SweepJob(scenario, policy, until, guided)
     first = _first(work)
     drawn = scenario.may and (scenario.until is None or until is not None)
-    heading = Heading(
+    heading = JournalHeader(
         scenario=scenario.file or scenario.title,
         sha256=scenario.sha256,
         profile=str(scenario.cluster.profile),
         policy=str(policy or scenario.cluster.policy),
         until=until,
         guided=guided,
-        faults_until=quiet_end(scenario, policy, until) if drawn else None,
+        faults_until=default_end_time(scenario, policy, until) if drawn else None,
         draws_votes=may_be_drawn(scenario),
         history=facts_digest(first),
     )
-    record = None if out is None else Record(out, heading, former=digest(first), scripted=scenario.scripted)
+    record = None if out is None else SweepJournal(out, heading, former=digest(first), scripted=scenario.scripted)
     done = [] if record is None else list(record.batches)
     missing = [(0, seeds)] if record is None else record.missing(seeds)
-    many = jobs or cores()
+    many = jobs or cpu_count()
     spans = list(_batches(missing, max(1, BATCH // max(1, len(first))), many))
     run = sum(end - begin for begin, end in missing)
     if progress is not None:
@@ -186,10 +186,10 @@ def sweep(
             if progress is not None:
                 run -= len(batch.seeds)
                 progress(seeds - run, seeds)
-    return _swept(work, seeds, done)
+    return _summarize(work, seeds, done)
 
 
-def _first(work: Work) -> tuple[AnyEvent, ...]:
+def _first(work: SweepJob) -> tuple[AnyEvent, ...]:
     """Return the history of seed 0, used to estimate the size of a run; empty after an internal error."""
     try:
         return work.told(0).history
@@ -211,11 +211,11 @@ def _batches(missing: Sequence[tuple[int, int]], size: int, jobs: int) -> Iterat
 def _chosen(executor: Executor | None, jobs: int, events: int) -> AbstractContextManager[Executor | None]:
     if executor is not None or jobs == 1 or events < ALONE:
         return nullcontext(executor)
-    return processes(jobs)
+    return process_pool(jobs)
 
 
 def _run(
-    work: Work, spans: list[tuple[int, int]], executor: Executor | None, jobs: int, *, lent: bool
+    work: SweepJob, spans: list[tuple[int, int]], executor: Executor | None, jobs: int, *, lent: bool
 ) -> Iterator[Batch]:
     """Yield batches as they finish. Only a few are submitted ahead, which bounds memory use.
 
@@ -245,7 +245,7 @@ def _run(
             each.cancel()
 
 
-def _swept(work: Work, seeds: int, batches: list[Batch]) -> Sweep:
+def _summarize(work: SweepJob, seeds: int, batches: list[Batch]) -> Sweep:
     """Count the outcomes, and rerun the first seed of each."""
     counts: dict[Outcome, int] = {}
     firsts: dict[Outcome, int] = {}
@@ -273,7 +273,7 @@ def _swept(work: Work, seeds: int, batches: list[Batch]) -> Sweep:
         },
         anomalies=counted.shares(lambda outcome: outcome.anomalies),
         failing=counted.shares(lambda outcome: outcome.failures),
-        left=tuple(f"{not_run(entry)}, first with seed {seed}" for entry, seed in unresolved.items()),
+        left=tuple(f"{describe_unresolved(entry)}, first with seed {seed}" for entry, seed in unresolved.items()),
         unresolved=tuple(unresolved),
     )
 
@@ -284,7 +284,7 @@ def _comparable(outcome: Outcome) -> Outcome:
     return msgspec.structs.replace(outcome, failures=tuple(line.replace(FORMER_BUG, BUG) for line in failures))
 
 
-def _unresolved(work: Work, batches: list[Batch], seeds: int) -> dict[Entry, int]:
+def _unresolved(work: SweepJob, batches: list[Batch], seeds: int) -> dict[Entry, int]:
     """The unresolved commands, each with the first seed that has it, in that order and in today's wording."""
     first: dict[Entry, int] = {}
     for batch in sorted(batches, key=lambda each: each.first):
@@ -297,13 +297,13 @@ def _unresolved(work: Work, batches: list[Batch], seeds: int) -> dict[Entry, int
             same = [each for each in again[seed] if (each.step, each.location) == (stored.step, stored.location)]
             for entry in same if same and stored not in same else [stored]:
                 found.setdefault(entry, seed)
-    return {entry: found[entry] for entry in distinct(found)}
+    return {entry: found[entry] for entry in distinct_entries(found)}
 
 
 class _Counted:
     """Outcomes with their counts and first seeds, and cached replay tokens for those seeds."""
 
-    def __init__(self, work: Work, counts: dict[Outcome, int], firsts: dict[Outcome, int]) -> None:
+    def __init__(self, work: SweepJob, counts: dict[Outcome, int], firsts: dict[Outcome, int]) -> None:
         self.work = work
         self.runs = sum(counts.values())
         self.counts = counts

@@ -14,17 +14,17 @@ from pathlib import Path
 from failsim.inventory.model import ClusterError
 from failsim.overwrite_guard import protect
 
-ABOUT = "cluster.json"
-LARGEST = 1 << 30
+MANIFEST = "cluster.json"
+MAX_FILE_BYTES = 1 << 30
 """The maximum size of one file, in bytes."""
-AT_MOST = 20_000
+MAX_FILES = 20_000
 """The maximum number of files in a folder without `cluster.json`."""
 EXPANSION, EXPANDS_FREELY = 200, 32 << 20
 """A zip may expand to 200 times its size, or to 32 MiB if that is more."""
 
 _ENCRYPTED = 1
 
-BRING = "run the script from 'failsim collector' on a cluster node and use its output folder"
+COLLECT_HINT = "run the script from 'failsim collector' on a cluster node and use its output folder"
 
 Files = dict[str, Callable[[], bytes]]
 """A reader for each file, by path relative to the folder that contains `cluster.json` (if any)."""
@@ -32,15 +32,15 @@ Files = dict[str, Callable[[], bytes]]
 
 def is_collected(path: Path) -> bool:
     """Return whether a path looks like a collected cluster rather than a scenario."""
-    return path.is_dir() or path.name.lower() == ABOUT or path.suffix.lower() in (".zip", ".reg", ".hiv")
+    return path.is_dir() or path.name.lower() == MANIFEST or path.suffix.lower() in (".zip", ".reg", ".hiv")
 
 
-def files_of(path: Path) -> Files:
+def list_files(path: Path) -> Files:
     """Return the input files. Raises ClusterError if there are none."""
     if not path.exists():
-        raise ClusterError(f"{path}: file or folder not found; {BRING}")
+        raise ClusterError(f"{path}: file or folder not found; {COLLECT_HINT}")
     protect(path)
-    if path.name.lower() == ABOUT:
+    if path.name.lower() == MANIFEST:
         path = path.parent
     try:
         if path.is_dir():
@@ -50,15 +50,15 @@ def files_of(path: Path) -> Files:
         else:
             return {path.name: _reader(path)}
     except OSError as error:
-        raise ClusterError(f"{path}: cannot be read ({error.strerror}); {BRING}") from None
-    homes = sorted((name.count("/"), name) for name in found if name.lower().rpartition("/")[2] == ABOUT)
+        raise ClusterError(f"{path}: cannot be read ({error.strerror}); {COLLECT_HINT}") from None
+    homes = sorted((name.count("/"), name) for name in found if name.lower().rpartition("/")[2] == MANIFEST)
     if not found:
-        raise ClusterError(f"{path}: no files found; {BRING}")
-    if not homes and len(found) > AT_MOST:
-        raise ClusterError(f"{path}: too many files to search ({len(found):,}) and no {ABOUT}; {BRING}")
+        raise ClusterError(f"{path}: no files found; {COLLECT_HINT}")
+    if not homes and len(found) > MAX_FILES:
+        raise ClusterError(f"{path}: too many files to search ({len(found):,}) and no {MANIFEST}; {COLLECT_HINT}")
     if not homes:
         return {name: found[name] for name in sorted(found)}
-    home = homes[0][1][: -len(ABOUT)]
+    home = homes[0][1][: -len(MANIFEST)]
     return {name[len(home) :]: found[name] for name in sorted(found) if name.startswith(home)}
 
 
@@ -84,8 +84,8 @@ def _reader(file: Path) -> Callable[[], bytes]:
     def read() -> bytes:
         if file.is_char_device():
             raise ValueError("expected a file, found a device")
-        if file.stat().st_size > LARGEST:
-            raise ValueError(f"the file is larger than {LARGEST >> 30} GiB")
+        if file.stat().st_size > MAX_FILE_BYTES:
+            raise ValueError(f"the file is larger than {MAX_FILE_BYTES >> 30} GiB")
         return file.read_bytes()
 
     return read
@@ -130,8 +130,8 @@ def _extractor(path: Path, archive: zipfile.ZipFile, info: zipfile.ZipInfo) -> C
     def read() -> bytes:
         if stat.S_ISLNK(info.external_attr >> 16):
             raise ValueError("links in an archive are skipped; add the target to the archive")
-        if info.file_size > LARGEST:
-            raise ValueError(f"the file is larger than {LARGEST >> 30} GiB")
+        if info.file_size > MAX_FILE_BYTES:
+            raise ValueError(f"the file is larger than {MAX_FILE_BYTES >> 30} GiB")
         if info.flag_bits & _ENCRYPTED:
             raise ClusterError(f"{path}: the archive is protected by a password; extract it and use the folder")
         try:

@@ -20,10 +20,18 @@ from msgspec.structs import replace
 
 from failsim.history import events
 from failsim.history.resource_types import service_of
-from failsim.inventory.archive import BRING
-from failsim.inventory.model import Cluster, ClusterError, Local, Resource, Unread, differ, same
+from failsim.inventory.archive import COLLECT_HINT
+from failsim.inventory.model import (
+    Cluster,
+    ClusterError,
+    CollectedRegistry,
+    Resource,
+    Unread,
+    is_same_name,
+    values_differ,
+)
 from failsim.inventory.reader import read_cluster
-from failsim.judge.cluster_commands import Tool
+from failsim.judge.cluster_commands import CommandWriter
 from failsim.judge.command_line import Quoted
 from failsim.registry import EMPTY, ChangeKind, KeyPath, KeyTree, Value, as_typed, diff
 from failsim.registry.placeholders import MASKED as MASKED  # noqa: PLC0414 - released under this name
@@ -178,7 +186,7 @@ def audited(cluster: Cluster) -> Audit:
         example = _export(_tool(cluster), first, f"{cluster.nodes[0].name}-1.reg") or "reg export"
         raise ClusterError(
             f"{cluster.name or 'the cluster'}: no registry data found for any node; export "
-            f"the checkpointed keys on each node (for example, '{example}'), or {BRING}"
+            f"the checkpointed keys on each node (for example, '{example}'), or {COLLECT_HINT}"
         )
     found: list[Finding] = []
     for resource in cluster.resources:
@@ -186,7 +194,7 @@ def audited(cluster: Cluster) -> Audit:
             found += _checkpointed(cluster, resource, key)
     found += _shared(cluster)
     bare = outside_checkpoints(cluster)
-    for top, owner in outside(cluster):
+    for top, owner in uncheckpointed_keys(cluster):
         found += _unprotected(cluster, bare, top, owner)
     shell = _tool(cluster).shell
     found = [replace(each, shell=each.shell or shell) if each.advice else each for each in found]
@@ -233,7 +241,7 @@ def _coverage(cluster: Cluster, bare: dict[str, KeyTree], found: list[Finding]) 
     whole = {node: local.tree for node, local in cluster.registry.items()}
     places: list[tuple[Resource | None, KeyPath, bool]]
     places = [(resource, key, True) for resource in cluster.resources for key in resource.checkpoints]
-    places += [(resource, top, False) for top, resource in outside(cluster)]
+    places += [(resource, top, False) for top, resource in uncheckpointed_keys(cluster)]
     for resource, key, held in places:
         host = "" if resource is None else cluster.host(resource)
         owners = tuple(cluster.registry) if resource is None else cluster.owners(resource)
@@ -254,7 +262,7 @@ def _gaps(cluster: Cluster, coverage: tuple[Coverage, ...]) -> Iterator[str]:
     """Yield the checkpointed keys that were not collected. A node without any data is listed only once."""
     nothing = [node for node, local in cluster.registry.items() if not (local.tops or local.absent)]
     for node in nothing:
-        if not any(same(each[: len(node)], node) for each in cluster.missed):
+        if not any(is_same_name(each[: len(node)], node) for each in cluster.missed):
             yield f"{node}: no registry data was collected"
     for each in coverage:
         nodes = [node for node in each.unknown if node not in nothing]
@@ -307,17 +315,21 @@ def _checkpointed(cluster: Cluster, resource: Resource, key: KeyPath) -> Iterato
         return
     for node in cluster.owners(resource):
         local = cluster.registry.get(node)
-        copy = None if local is None or same(node, host) or not local.known(key) else local.key(key)
+        copy = None if local is None or is_same_name(node, host) or not local.known(key) else local.key(key)
         if local is not None and copy is not None:  # a node without the key never hosted the resource
-            yield from _elsewhere(cluster, resource, key, (host, truth), (node, local, copy))
+            yield from _passive_findings(cluster, resource, key, (host, truth), (node, local, copy))
 
 
-def _elsewhere(
-    cluster: Cluster, resource: Resource, key: KeyPath, host: tuple[str, KeyTree], other: tuple[str, Local, KeyTree]
+def _passive_findings(
+    cluster: Cluster,
+    resource: Resource,
+    key: KeyPath,
+    host: tuple[str, KeyTree],
+    other: tuple[str, CollectedRegistry, KeyTree],
 ) -> Iterator[Finding]:
     """Yield the differences between a passive node and the owner node."""
     (owner, truth), (node, local, copy) = host, other
-    (left, attempts), since = _left(cluster, resource.name, node), cluster.states_since
+    (left, attempts), since = _last_departure(cluster, resource.name, node), cluster.states_since
     for path, name, here, right in _differences(copy, truth):
         place = KeyPath((*key.names, *path))
         written = local.written_at(place)
@@ -352,11 +364,13 @@ def _elsewhere(
                 f"{why}. When {resource.name} comes online on {node}, the cluster overwrites it with the copy from "
                 f"{owner}."
             ),
-            advice=_typed(_tool(cluster), owner, place, name, here),
+            advice=_fix_commands(_tool(cluster), owner, place, name, here),
         )
 
 
-def _left(cluster: Cluster, resource: str, node: str) -> tuple[datetime | None, list[tuple[datetime, datetime]]]:
+def _last_departure(
+    cluster: Cluster, resource: str, node: str
+) -> tuple[datetime | None, list[tuple[datetime, datetime]]]:
     """Return when the resource last stopped on the node (None: not in the log), and the failed moves there since.
 
     A node that crashes logs no stop, so the resource has left when it appears elsewhere. A move that never reached
@@ -365,8 +379,8 @@ def _left(cluster: Cluster, resource: str, node: str) -> tuple[datetime | None, 
     left: datetime | None = None
     attempts: list[tuple[datetime, datetime]] = []
     running, last = True, None  # before the log begins, it may have run there
-    for change in (each for each in cluster.states if same(each.resource, resource)):
-        if not same(change.node, node):
+    for change in (each for each in cluster.states if is_same_name(each.resource, resource)):
+        if not is_same_name(change.node, node):
             if running and left is not None and last is not None and last.state == ONLINE:
                 left = change.time
             # The node's own log may not reach back to an event before `states_since`.
@@ -391,7 +405,7 @@ def _differences(copy: KeyTree, truth: KeyTree) -> Iterator[Difference]:
             key = (truth if created else copy).at(change.path)
             if key is not None and not key.values and not key.keys and (copy.at(change.path) is None) == created:
                 yield change.path, None, None, None
-        elif differ(change.before, change.after):
+        elif values_differ(change.before, change.after):
             yield change.path, change.name, change.before, change.after
 
 
@@ -403,7 +417,7 @@ def _shared(cluster: Cluster) -> Iterator[Finding]:
             if not key.covers(below):
                 break
             one, two = cluster.resources[number], cluster.resources[other]
-            if not same(one.group, two.group):
+            if not is_same_name(one.group, two.group):
                 yield Finding(
                     kind=Kind.SHARED,
                     resource=one.name,
@@ -420,14 +434,14 @@ def outside_checkpoints(cluster: Cluster) -> dict[str, KeyTree]:
     return {node: _without(local.tree, covered) for node, local in cluster.registry.items()}
 
 
-def outside(cluster: Cluster) -> list[tuple[KeyPath, Resource | None]]:
+def uncheckpointed_keys(cluster: Cluster) -> list[tuple[KeyPath, Resource | None]]:
     """Return the collected keys outside any checkpoint, each with the resource that it belongs to."""
     covered = {key for resource in cluster.resources for key in resource.checkpoints}
     tops: list[KeyPath] = []
     for top in sorted({top for local in cluster.registry.values() for top in local.tops}):
         if not (tops and tops[-1].covers(top)) and not any(key.covers(top) for key in covered):
             tops.append(top)
-    return [(top, _of(cluster, top)) for top in tops]
+    return [(top, _resource_of(cluster, top)) for top in tops]
 
 
 def _unprotected(
@@ -440,11 +454,13 @@ def _unprotected(
     one = host if host in asked else asked[0] if asked else ""
     for other in asked:
         if other != one:
-            yield from _own_way(_tool(cluster), resource, top, (one, bare[one].at(top)), (other, bare[other].at(top)))
+            yield from _drift_findings(
+                _tool(cluster), resource, top, (one, bare[one].at(top)), (other, bare[other].at(top))
+            )
 
 
-def _own_way(
-    tool: Tool,
+def _drift_findings(
+    tool: CommandWriter,
     resource: Resource | None,
     top: KeyPath,
     one: tuple[str, KeyTree | None],
@@ -463,11 +479,11 @@ def _own_way(
             truth=right,
             why=f"{_named(place, name)} differs between {host} and {node}, and no checkpoint covers it. After a "
             "failover, the service uses the other node's setting.",
-            advice=_typed(tool, node, place, name, right),
+            advice=_fix_commands(tool, node, place, name, right),
         )
 
 
-def _of(cluster: Cluster, key: KeyPath) -> Resource | None:
+def _resource_of(cluster: Cluster, key: KeyPath) -> Resource | None:
     """Return the resource that a key belongs to, by its service name or by a checkpoint below the key."""
     for resource in cluster.resources:
         service = service_of(resource.type, resource.parameters.get)
@@ -484,17 +500,19 @@ def _without(tree: KeyTree, covered: set[KeyPath]) -> KeyTree:
     return tree
 
 
-def _tool(cluster: Cluster) -> Tool:
+def _tool(cluster: Cluster) -> CommandWriter:
     """Return the command renderer for the cluster's Windows version."""
     builds = [node.build for node in cluster.nodes if node.build]
-    return Tool("nt4" if builds and min(builds) < FIRST_OF_WSFC else "wsfc")
+    return CommandWriter("nt4" if builds and min(builds) < FIRST_OF_WSFC else "wsfc")
 
 
-def _export(tool: Tool, key: str, file: str) -> str | None:
+def _export(tool: CommandWriter, key: str, file: str) -> str | None:
     return tool.writer.program("reg export", Quoted(key), Quoted(file, optional=True))
 
 
-def _typed(tool: Tool, node: str, key: KeyPath, name: str | None, data: Value | None) -> tuple[str, ...]:
+def _fix_commands(
+    tool: CommandWriter, node: str, key: KeyPath, name: str | None, data: Value | None
+) -> tuple[str, ...]:
     """Return the command that sets this data on a node; empty if it cannot be rendered or the data is secret."""
     kind = events.Change.DELETE if data is None else events.Change.SET
     event = events.Write(id=0, at=0, node=node, write=0, command=0, key=key, value=name, change=kind, data=data)

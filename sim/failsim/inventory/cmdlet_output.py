@@ -26,7 +26,7 @@ _PAIR = re.compile(r"([A-Za-z_][\w ]*?)\s*:(?:\s(.*))?")
 _DASHES = re.compile(r"-+")
 
 
-def rows_of(data: bytes) -> list[Row]:
+def parse_rows(data: bytes) -> list[Row]:
     """Return the objects in a file, in order. Raises ValueError."""
     try:
         text = read_text(data).text
@@ -43,7 +43,7 @@ def rows_of(data: bytes) -> list[Row]:
     return _of_csv(text) or [*_of_tables(text.splitlines()), *_of_lists(text.splitlines())]
 
 
-def is_cut(text: str) -> bool:
+def is_truncated(text: str) -> bool:
     return text.endswith(("…", "..."))
 
 

@@ -23,7 +23,7 @@ _DATE = re.compile(r"/Date\((-?\d{1,15})")
 _BRACKETS = re.compile(r"\[([^\]]+)\]")
 
 
-def text(given: Any, numbers: dict[int, str] | None = None) -> str:
+def as_text(given: Any, numbers: dict[int, str] | None = None) -> str:
     """Convert a string, number or named object to text. `numbers` maps enum values to names."""
     match given:
         case str() if numbers:
@@ -36,11 +36,11 @@ def text(given: Any, numbers: dict[int, str] | None = None) -> str:
         case int():
             return (numbers or {}).get(given, str(given))
         case {"Name": inner} | {"Value": inner} | {"value": inner}:
-            return text(inner, numbers) if not isinstance(inner, dict | list) else ""
+            return as_text(inner, numbers) if not isinstance(inner, dict | list) else ""
     return ""
 
 
-def entries(given: Any) -> list[Any]:
+def as_list(given: Any) -> list[Any]:
     """Convert to a list. A single object becomes a one-item list, and a missing value an empty one."""
     if isinstance(given, dict) and isinstance(given.get("value"), list) and "Count" in given:
         return list(given["value"])  # how Windows PowerShell writes some lists
@@ -49,21 +49,21 @@ def entries(given: Any) -> list[Any]:
     return [] if given is None or given in ({}, "") else [given]
 
 
-def texts(given: Any) -> tuple[str, ...]:
-    return tuple(dict.fromkeys(each for each in map(text, entries(given)) if each))
+def as_texts(given: Any) -> tuple[str, ...]:
+    return tuple(dict.fromkeys(each for each in map(as_text, as_list(given)) if each))
 
 
 def dependencies(given: Any) -> tuple[str, ...]:
     """Return all names in a list, or in an expression such as `([A]) and ([B] or [C])`."""
-    found = [each for one in texts(given) for each in (_BRACKETS.findall(one) or [one])]
+    found = [each for one in as_texts(given) for each in (_BRACKETS.findall(one) or [one])]
     return tuple(dict.fromkeys(found))
 
 
-def table(given: Any) -> dict[str, Any]:
+def as_dict(given: Any) -> dict[str, Any]:
     return {key: value for key, value in given.items() if isinstance(key, str)} if isinstance(given, dict) else {}
 
 
-def time(given: Any) -> datetime | None:
+def parse_time(given: Any) -> datetime | None:
     """Parse a time as UTC, or return None."""
     if isinstance(given, dict):
         given = given.get("value") or given.get("DateTime")
@@ -79,7 +79,7 @@ def time(given: Any) -> datetime | None:
         return None
 
 
-def filetime(written: int) -> datetime | None:
+def from_filetime(written: int) -> datetime | None:
     """Convert a FILETIME (100 ns units since 1601). Return None if it is 0 or out of range."""
     try:
         return datetime(1601, 1, 1, tzinfo=UTC) + timedelta(microseconds=written // 10) if written else None

@@ -16,9 +16,9 @@ from pathlib import PurePosixPath
 from typing import Any
 
 from failsim.inventory import json_values
-from failsim.inventory.archive import BRING, Files
-from failsim.inventory.cmdlet_output import Row, is_cut, rows_of
-from failsim.inventory.model import ClusterError, Unread, same
+from failsim.inventory.archive import COLLECT_HINT, Files
+from failsim.inventory.cmdlet_output import Row, is_truncated, parse_rows
+from failsim.inventory.model import ClusterError, Unread, is_same_name
 from failsim.registry import EMPTY, HiveError, KeyPath, KeyTree, RegTextError, apply_reg, import_reg, read_hive, upcase
 from failsim.registry.files import with_end, without_classes
 from failsim.registry.hive import SIGNATURE
@@ -28,29 +28,29 @@ Entries = dict[str, dict[str, Any]]
 
 DATABASES = (KeyPath(("Cluster",)), KeyPath(("0.Cluster",)))
 
-FOREIGN = (".log", ".evtx", ".evt", ".etl", ".zip", ".dmp", ".exe", ".dll", ".ps1", ".htm", ".html", ".mht")
+IGNORED_SUFFIXES = (".log", ".evtx", ".evt", ".etl", ".zip", ".dmp", ".exe", ".dll", ".ps1", ".htm", ".html", ".mht")
 """Extensions of other files in support bundles, which are not read."""
 
-OF_REGSYNC = (4, 5, "4", "5")
+REGSYNC_VERSIONS = (4, 5, "4", "5")
 """The Windows major versions (up to Server 2003) that are known to store checkpoints under `RegSync`."""
 
-NEEDED = {
+REQUIRED_LISTS = {
     "resources": "Get-ClusterResource",
     "nodes": "Get-ClusterNode",
     "checkpoints": "Get-ClusterCheckpoint",
 }
 """The required lists, and the cmdlet that outputs each."""
 
-FEW = 12
+MAX_LISTED_FILES = 12
 """The maximum number of unused files that are reported individually."""
 
-UNREADABLE = (ValueError, OSError, EOFError, RuntimeError, NotImplementedError)
+READ_ERRORS = (ValueError, OSError, EOFError, RuntimeError, NotImplementedError)
 """The exceptions that reading any kind of file may raise."""
 
 _HEADER = re.compile(rb"(?:\xef\xbb\xbf|\xff\xfe|\xfe\xff)?\s*(?:Windows Registry Editor|REGEDIT4)")
 
 
-class Told:
+class ClusterBuilder:
     """Cluster data merged from several files. The first value found for a property wins."""
 
     def __init__(self) -> None:
@@ -68,7 +68,7 @@ class Told:
     def cut_checkpoint(self) -> str:
         """Return a checkpointed key that appears only in truncated form, or ""."""
         keys = [
-            upcase(json_values.text(key))
+            upcase(json_values.as_text(key))
             for each in self.resources.values()
             for key in each.get("RegistryCheckpoints", [])
         ]
@@ -95,7 +95,7 @@ class Told:
         if not data.strip() and "checkpoint" in name.lower():
             self.lists_checkpoints = True  # empty output means that there are no checkpoints
             return
-        taken = [self._take(row) for row in rows_of(data)]
+        taken = [self._take(row) for row in parse_rows(data)]
         if not any(taken):
             raise ValueError("no nodes, groups, resources or checkpoints found in the file")
 
@@ -104,7 +104,7 @@ class Told:
         nodes = {name: _plain(each, "NodeName") for name, each in _below(tree, "Nodes")}
         for name, each in _below(tree, "Nodes"):
             self._listed_node({"Name": nodes[name], "Build": _plain(each, "BuildNumber")})
-            self.lists_checkpoints |= _plain(each, "MajorVersion") in OF_REGSYNC
+            self.lists_checkpoints |= _plain(each, "MajorVersion") in REGSYNC_VERSIONS
         self.cluster = self.cluster or str(_plain(tree, "ClusterName") or "")
         names = {upcase(guid): str(_plain(each, "Name") or "") for guid, each in _below(tree, "Resources")}
         group_of: dict[str, Any] = {}
@@ -138,7 +138,7 @@ class Told:
         if "quorumresource" in row:
             self.quorum = {
                 "Resource": self._name(row["quorumresource"]),
-                "Type": json_values.text(row.get("quorumtype")),
+                "Type": json_values.as_text(row.get("quorumtype")),
             }
             return True
         if "dependencyexpression" in row:
@@ -163,15 +163,15 @@ class Told:
         if "ownernode" in row:
             return self._group(row)
         others = {"role", "metric", "address", "network"}  # a network is up too
-        up = json_values.text(row.get("state"), json_values.NODE_STATES) in json_values.NODE_STATES.values()
+        up = json_values.as_text(row.get("state"), json_values.NODE_STATES) in json_values.NODE_STATES.values()
         if up and row.keys() & {"id", "nodeweight", "buildnumber"} and not row.keys() & others:
             return self._listed_node({"Name": row["name"], "State": row["state"], "Build": row.get("buildnumber")})
         return False
 
     def _name(self, given: Any) -> str:
         """Return an object's name. If it is truncated, record that and return ""."""
-        found = json_values.text(given)
-        if is_cut(found):
+        found = json_values.as_text(given)
+        if is_truncated(found):
             self.cut[found] = None
             return ""
         return found
@@ -190,7 +190,7 @@ class Told:
     def _listed_node(self, told: dict[str, Any]) -> bool:
         """Add a node from a complete node list, which defines the node order."""
         self.lists_nodes = True
-        known = self.nodes.pop(upcase(json_values.text(told["Name"])), {})
+        known = self.nodes.pop(upcase(json_values.as_text(told["Name"])), {})
         return self._node({**known, **{key: value for key, value in told.items() if value is not None}})
 
     def _node(self, told: dict[str, Any]) -> bool:
@@ -230,8 +230,8 @@ class Told:
         if isinstance(row["resource"], dict):
             self._resource({"name": None, **{key.lower(): value for key, value in row["resource"].items()}})
         self.lists_checkpoints = True
-        key = json_values.text(row["name"])
-        if json_values.text(row.get("key")) or "\\" not in key:
+        key = json_values.as_text(row["name"])
+        if json_values.as_text(row.get("key")) or "\\" not in key:
             return True
         if not self._name(row["resource"]):
             self.cut[f"{key}…"] = None  # the resource name was truncated
@@ -244,14 +244,14 @@ class Told:
             told = [self._name(told)]
         if not self._entry(self.resources, name):
             return False
-        entry = self.resources[upcase(json_values.text(name))]
+        entry = self.resources[upcase(json_values.as_text(name))]
         entry[what] = [*entry.get(what, []), *(each for each in told if each and each not in entry.get(what, []))]
         return True
 
     def _parameter(self, row: Row) -> bool:
-        if self._entry(self.resources, row["object"]) and not is_cut(json_values.text(row.get("name"))):
-            entry = self.resources[upcase(json_values.text(row["object"]))]
-            entry.setdefault("Parameters", {}).setdefault(json_values.text(row["name"]), row["value"])
+        if self._entry(self.resources, row["object"]) and not is_truncated(json_values.as_text(row.get("name"))):
+            entry = self.resources[upcase(json_values.as_text(row["object"]))]
+            entry.setdefault("Parameters", {}).setdefault(json_values.as_text(row["name"]), row["value"])
         return True
 
 
@@ -259,7 +259,7 @@ def _listed(given: Any) -> list[Any]:
     """Convert to a list, also accepting the printed form `{A, B}`."""
     if isinstance(given, str) and re.fullmatch(r"\{.*\}", given):
         return [each for each in given[1:-1].split(", ") if each]
-    return json_values.entries(given)
+    return json_values.as_list(given)
 
 
 # --- the database -----------------------------------------------------------------------------------------------
@@ -296,19 +296,19 @@ def _parameters(tree: KeyTree | None) -> dict[str, Any]:
 # --- files ------------------------------------------------------------------------------------------------------
 
 
-def gathered(path: str, files: Files, unread: list[Unread]) -> tuple[dict[str, Any], Files]:
+def read_loose_files(path: str, files: Files, unread: list[Unread]) -> tuple[dict[str, Any], Files]:
     """Return the cluster document and the registry files. Raises ClusterError if required data is missing."""
-    told, registries, others = Told(), Files(), list[Unread]()
+    told, registries, others = ClusterBuilder(), Files(), list[Unread]()
     for name, read in files.items():
         try:
             if (database := _take(told, name, read)) is not None:
                 registries[name] = database
         except ClusterError:
             raise  # the whole archive is unusable
-        except UNREADABLE as error:
-            others.append(Unread(name, reason(error)))
+        except READ_ERRORS as error:
+            others.append(Unread(name, error_line(error)))
     if len(files) == 1 and others:
-        raise ClusterError(f"{path}: not a collected cluster ({others[0].why}); {BRING}")
+        raise ClusterError(f"{path}: not a collected cluster ({others[0].why}); {COLLECT_HINT}")
     document = told.document()
     told_of = {
         "registry keys": bool(registries),
@@ -318,30 +318,30 @@ def gathered(path: str, files: Files, unread: list[Unread]) -> tuple[dict[str, A
         "nodes": told.lists_nodes,
         "checkpoints": told.lists_checkpoints,
     }
-    if lacking := [what for what in NEEDED if not told_of[what]]:
+    if lacking := [what for what in REQUIRED_LISTS if not told_of[what]]:
         there = _and([what for what in told_of if told_of[what]])
-        commands = _and([f"'{NEEDED[what]} | ConvertTo-Json'" for what in lacking])
+        commands = _and([f"'{REQUIRED_LISTS[what]} | ConvertTo-Json'" for what in lacking])
         tells = f"found {there}, but no list of {' or '.join(lacking)}" if there else "no cluster data found"
         more = f"add the output of {commands}, or " if there else ""
         if meant := [each for each in others if any(what[:-1] in each.file.lower() for what in lacking)]:
             tells += f" ({meant[0].file}: {meant[0].why})"
-        raise ClusterError(f"{path}: {tells}; {more}{BRING}")
+        raise ClusterError(f"{path}: {tells}; {more}{COLLECT_HINT}")
     if cut := told.cut_checkpoint():
         raise ClusterError(
             f"{path}: the checkpointed key '{cut}' is truncated; "
             "use the output of 'Get-ClusterCheckpoint | ConvertTo-Json'"
         )
-    unread += others if len(others) <= FEW else [Unread(f"{len(others)} files", "no cluster data found")]
+    unread += others if len(others) <= MAX_LISTED_FILES else [Unread(f"{len(others)} files", "no cluster data found")]
     return document, registries
 
 
-def _take(told: Told, name: str, read: Callable[[], bytes]) -> Callable[[], bytes] | None:
+def _take(told: ClusterBuilder, name: str, read: Callable[[], bytes]) -> Callable[[], bytes] | None:
     """Add a file's cluster data. Return its reader if it contains a node's registry."""
     if PurePosixPath(name).suffix.lower() == ".cab":
         raise ValueError(
             f".cab files are not supported; extract it with 'expand -F:* {PurePosixPath(name).name} FOLDER'"
         )
-    if PurePosixPath(name).suffix.lower() in FOREIGN:
+    if PurePosixPath(name).suffix.lower() in IGNORED_SUFFIXES:
         raise ValueError("not a registry file or cmdlet output")
     data = read()
     hive = data[:4] == SIGNATURE
@@ -366,17 +366,17 @@ def _take(told: Told, name: str, read: Callable[[], bytes]) -> Callable[[], byte
     return None if hive or len(tree.keys) == 1 else read
 
 
-def whose(file: str, nodes: list[str]) -> tuple[str, str]:
+def node_of_file(file: str, nodes: list[str]) -> tuple[str, str]:
     """Return the node that a file belongs to, by its name prefix or folder, and the rest of its name."""
     *folders, name = file.split("/")
     stem = PurePosixPath(name).stem
     for node in sorted(nodes, key=len, reverse=True):
         rest = stem[len(node) :]
-        if same(stem[: len(node)], node) and not rest[:1].isalnum():
+        if is_same_name(stem[: len(node)], node) and not rest[:1].isalnum():
             return node, rest
     for folder in reversed(folders):
         for node in nodes:
-            if same(folder, node) or same(folder, f"Node_{node}"):
+            if is_same_name(folder, node) or is_same_name(folder, f"Node_{node}"):
                 return node, stem
     raise ValueError(
         "cannot determine which node this file is from; "
@@ -398,7 +398,7 @@ def _letters(text: str) -> str:
     return "".join(char for char in text.lower() if char.isalnum())
 
 
-def reason(error: Exception) -> str:
+def error_line(error: Exception) -> str:
     return " ".join(str(error).split()) or type(error).__name__
 
 

@@ -80,7 +80,7 @@ class Unread(msgspec.Struct, frozen=True):
     why: str
 
 
-class Local(msgspec.Struct):
+class CollectedRegistry(msgspec.Struct):
     """The collected part of one node's registry. `tops` are the keys that were collected with all their contents.
 
     `disputed` maps each (key, value name) on which two of its files disagree to the file that was read later.
@@ -116,7 +116,7 @@ class Cluster(msgspec.Struct, frozen=True):
     nodes: tuple[Node, ...]
     groups: tuple[Group, ...]
     resources: tuple[Resource, ...]
-    registry: dict[str, Local]
+    registry: dict[str, CollectedRegistry]
     quorum: Quorum | None = None
     states: tuple[StateChange, ...] = ()
     states_since: datetime | None = None
@@ -124,7 +124,7 @@ class Cluster(msgspec.Struct, frozen=True):
     unread: tuple[Unread, ...] = ()
 
     def group(self, name: str) -> Group | None:
-        return next((group for group in self.groups if same(group.name, name)), None)
+        return next((group for group in self.groups if is_same_name(group.name, name)), None)
 
     def conflicts(self) -> list[str]:
         """Return one line for each file that contradicts another export of the same node."""
@@ -151,12 +151,12 @@ class Cluster(msgspec.Struct, frozen=True):
         return resource.possible_owners or tuple(node.name for node in self.nodes)
 
 
-def same(one: str, other: str) -> bool:
+def is_same_name(one: str, other: str) -> bool:
     """Compare two names case-insensitively, as Windows does."""
     return upcase(one) == upcase(other)
 
 
-def differ(one: Value | None, other: Value | None, *, same_node: bool = False) -> bool:
+def values_differ(one: Value | None, other: Value | None, *, same_node: bool = False) -> bool:
     """Return whether two non-identical values are different settings. Secrets are compared by their hashes.
 
     The collector applies the same rules on every node, so a value that it masked on only one of them differs. Of two
@@ -176,12 +176,12 @@ def mask_of(value: Value) -> str | None:
     return plain if isinstance(plain, str) and plain.startswith(MASKED) else None
 
 
-def named(name: str, known: Iterable[str]) -> str:
+def canonical_name(name: str, known: Iterable[str]) -> str:
     """Return the spelling of `name` in `known`, or `name` itself if there is none."""
-    return next((each for each in known if same(each, name)), name)
+    return next((each for each in known if is_same_name(each, name)), name)
 
 
-def key_of(text: str) -> KeyPath | None:
+def parse_key(text: str) -> KeyPath | None:
     """Parse a key below HKEY_LOCAL_MACHINE in any common notation. Return None if it names no key."""
     text = text.strip().replace("HKLM:", "HKLM").strip("\\")
     root, _, rest = text.partition("\\")

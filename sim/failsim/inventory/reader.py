@@ -15,22 +15,22 @@ from typing import Any
 from msgspec.structs import replace
 
 from failsim.inventory import json_values
-from failsim.inventory.archive import ABOUT, BRING, files_of
-from failsim.inventory.loose_files import UNREADABLE, gathered, key_by_name, reason, whose
+from failsim.inventory.archive import COLLECT_HINT, MANIFEST, list_files
+from failsim.inventory.loose_files import READ_ERRORS, error_line, key_by_name, node_of_file, read_loose_files
 from failsim.inventory.model import (
     Cluster,
     ClusterError,
+    CollectedRegistry,
     Group,
-    Local,
     Node,
     Quorum,
     Resource,
     StateChange,
     Unread,
-    differ,
-    key_of,
-    named,
-    same,
+    canonical_name,
+    is_same_name,
+    parse_key,
+    values_differ,
 )
 from failsim.registry import (
     EMPTY,
@@ -64,61 +64,63 @@ _NO_NODE_NAME = re.compile(
 
 def read_cluster(path: str | Path) -> Cluster:
     """Read a collected cluster from a folder or a `.zip` of one. Raises ClusterError."""
-    files = files_of(Path(path))
-    about = next((name for name in files if name.lower() == ABOUT), None)
+    files = list_files(Path(path))
+    about = next((name for name in files if name.lower() == MANIFEST), None)
     unread: list[Unread] = []
     if about is not None:
-        given = _about(f"{path}/{about}", files[about])
+        given = _read_manifest(f"{path}/{about}", files[about])
         files = {name: read for name, read in files.items() if name != about and name.lower() not in DATABASES}
     else:
-        given, files = gathered(str(path), files, unread)
+        given, files = read_loose_files(str(path), files, unread)
     nodes, groups, resources = _nodes(given), _groups(given), _resources(given)
     if not nodes or not resources:
         where = path if about is None else f"{path}/{about}"
-        raise ClusterError(f"{where}: no {'resources' if nodes else 'nodes'} found; {BRING}")
+        raise ClusterError(f"{where}: no {'resources' if nodes else 'nodes'} found; {COLLECT_HINT}")
     names = [node.name for node in nodes]
     if wrong := [name for name in names if _NO_NODE_NAME.search(name)]:
         raise ClusterError(
             f"{path}: '{wrong[0][:80]}' is not a valid node name; correct the name, or collect the cluster again"
         )
-    registry = {name: Local() for name in names}
+    registry = {name: CollectedRegistry() for name in names}
     hives = {
-        name.replace("\\", "/").lower(): json_values.text(key)
-        for name, key in json_values.table(given.get("hives")).items()
+        name.replace("\\", "/").lower(): json_values.as_text(key)
+        for name, key in json_values.as_dict(given.get("hives")).items()
     }
     checkpoints = [key for resource in resources for key in resource.checkpoints]
     for name, read in files.items():
         try:
             if about is None:
-                node, rest = whose(name, names)
+                node, rest = node_of_file(name, names)
                 key = key_by_name(rest, checkpoints)
             else:
-                node, key = named(name.partition("/")[0], names), hives.get(name.lower(), "")
+                node, key = canonical_name(name.partition("/")[0], names), hives.get(name.lower(), "")
             if node not in registry or (about is not None and "/" not in name):
                 raise ValueError("the file is not in a folder named after a node")
             _take(registry[node], name, read(), key)
         except ClusterError:
             raise  # the whole archive is unusable
-        except UNREADABLE as error:
-            unread.append(Unread(name, reason(error)))
+        except READ_ERRORS as error:
+            unread.append(Unread(name, error_line(error)))
     _times_and_gaps(given, registry)
     owned = tuple(_owned(group, names) for group in groups)
-    hosts = {upcase(group.name): registry.get(group.owner, Local()) for group in owned}
+    hosts = {upcase(group.name): registry.get(group.owner, CollectedRegistry()) for group in owned}
     return Cluster(
-        name=json_values.text(given.get("cluster")),
+        name=json_values.as_text(given.get("cluster")),
         nodes=nodes,
         groups=owned,
-        resources=tuple(_viewed(each, hosts.get(upcase(each.group), Local())) for each in resources),
+        resources=tuple(
+            _resolve_32_bit_keys(each, hosts.get(upcase(each.group), CollectedRegistry())) for each in resources
+        ),
         registry=registry,
         quorum=_quorum(given),
         states=_states(given, names),
-        states_since=json_values.time(given.get("states_since")),
-        missed=json_values.texts(given.get("missed")),
+        states_since=json_values.parse_time(given.get("states_since")),
+        missed=json_values.as_texts(given.get("missed")),
         unread=tuple(unread),
     )
 
 
-def _about(name: str, read: Any) -> dict[str, Any]:
+def _read_manifest(name: str, read: Any) -> dict[str, Any]:
     try:
         given = json.loads(read_text(read()).text)
     except TextError as error:
@@ -128,70 +130,74 @@ def _about(name: str, read: Any) -> dict[str, Any]:
         raise ClusterError(told) from None
     except ClusterError:
         raise
-    except UNREADABLE as error:
-        raise ClusterError(f"{name}: cannot be read ({reason(error)}); collect the cluster again") from None
+    except READ_ERRORS as error:
+        raise ClusterError(f"{name}: cannot be read ({error_line(error)}); collect the cluster again") from None
     if not isinstance(given, dict):
-        raise ClusterError(f"{name}: expected a JSON object with 'nodes', 'groups' and 'resources'; {BRING}")
+        raise ClusterError(f"{name}: expected a JSON object with 'nodes', 'groups' and 'resources'; {COLLECT_HINT}")
     return given
 
 
 def _nodes(given: dict[str, Any]) -> tuple[Node, ...]:
     found = []
-    for each in map(json_values.table, json_values.entries(given.get("nodes"))):
-        build = json_values.text(each.get("Build"))
-        if name := json_values.text(each.get("Name")):
-            state = json_values.text(each.get("State"), json_values.NODE_STATES)
+    for each in map(json_values.as_dict, json_values.as_list(given.get("nodes"))):
+        build = json_values.as_text(each.get("Build"))
+        if name := json_values.as_text(each.get("Name")):
+            state = json_values.as_text(each.get("State"), json_values.NODE_STATES)
             found.append(Node(name, state, int(build) if build.isdecimal() else 0))
     return tuple(found)
 
 
 def _quorum(given: dict[str, Any]) -> Quorum | None:
-    told = json_values.table(given.get("quorum"))
-    nodes = map(json_values.table, json_values.entries(given.get("nodes")))
+    told = json_values.as_dict(given.get("quorum"))
+    nodes = map(json_values.as_dict, json_values.as_list(given.get("nodes")))
     without = tuple(
-        json_values.text(each.get("Name")) for each in nodes if json_values.text(each.get("NodeWeight")) == "0"
+        json_values.as_text(each.get("Name")) for each in nodes if json_values.as_text(each.get("NodeWeight")) == "0"
     )
-    return Quorum(json_values.text(told.get("Type")), json_values.text(told.get("Resource")), without) if told else None
+    return (
+        Quorum(json_values.as_text(told.get("Type")), json_values.as_text(told.get("Resource")), without)
+        if told
+        else None
+    )
 
 
 def _groups(given: dict[str, Any]) -> tuple[Group, ...]:
     return tuple(
         Group(
             name=name,
-            owner=json_values.text(each.get("OwnerNode")),
-            state=json_values.text(each.get("State"), json_values.GROUP_STATES),
-            preferred_owners=json_values.texts(each.get("PreferredOwners")),
-            properties=json_values.table(each.get("Properties")),
+            owner=json_values.as_text(each.get("OwnerNode")),
+            state=json_values.as_text(each.get("State"), json_values.GROUP_STATES),
+            preferred_owners=json_values.as_texts(each.get("PreferredOwners")),
+            properties=json_values.as_dict(each.get("Properties")),
         )
-        for each in map(json_values.table, json_values.entries(given.get("groups")))
-        if (name := json_values.text(each.get("Name")))
+        for each in map(json_values.as_dict, json_values.as_list(given.get("groups")))
+        if (name := json_values.as_text(each.get("Name")))
     )
 
 
 def _owned(group: Group, nodes: list[str]) -> Group:
-    preferred = tuple(named(each, nodes) for each in group.preferred_owners)
-    return replace(group, owner=named(group.owner, nodes), preferred_owners=preferred)
+    preferred = tuple(canonical_name(each, nodes) for each in group.preferred_owners)
+    return replace(group, owner=canonical_name(group.owner, nodes), preferred_owners=preferred)
 
 
 def _resources(given: dict[str, Any]) -> tuple[Resource, ...]:
     return tuple(
         Resource(
             name=name,
-            group=json_values.text(each.get("OwnerGroup")),
-            type=json_values.text(each.get("Type") or each.get("ResourceType")),
-            state=json_values.text(each.get("State"), json_values.RESOURCE_STATES),
+            group=json_values.as_text(each.get("OwnerGroup")),
+            type=json_values.as_text(each.get("Type") or each.get("ResourceType")),
+            state=json_values.as_text(each.get("State"), json_values.RESOURCE_STATES),
             depends_on=json_values.dependencies(each.get("DependsOn")),
-            possible_owners=json_values.texts(each.get("PossibleOwners")),
+            possible_owners=json_values.as_texts(each.get("PossibleOwners")),
             checkpoints=_keys(each.get("RegistryCheckpoints")),
-            properties=json_values.table(each.get("Properties")),
-            parameters=json_values.table(each.get("Parameters")),
+            properties=json_values.as_dict(each.get("Properties")),
+            parameters=json_values.as_dict(each.get("Parameters")),
         )
-        for each in map(json_values.table, json_values.entries(given.get("resources")))
-        if (name := json_values.text(each.get("Name")))
+        for each in map(json_values.as_dict, json_values.as_list(given.get("resources")))
+        if (name := json_values.as_text(each.get("Name")))
     )
 
 
-def _viewed(resource: Resource, host: Local) -> Resource:
+def _resolve_32_bit_keys(resource: Resource, host: CollectedRegistry) -> Resource:
     """Resolve checkpoints of 32-bit programs (MS-CMRP 3.1.4.3.1.28), which the key name does not identify.
 
     Assumed: a checkpoint is 32-bit if the owner node has only the 32-bit key.
@@ -204,11 +210,11 @@ def _viewed(resource: Resource, host: Local) -> Resource:
 
 
 def _keys(given: Any) -> tuple[KeyPath, ...]:
-    found = (key_of(each) for each in json_values.texts(given))
+    found = (parse_key(each) for each in json_values.as_texts(given))
     return tuple(dict.fromkeys(key for key in found if key is not None))
 
 
-def _take(local: Local, name: str, data: bytes, key: str) -> None:
+def _take(local: CollectedRegistry, name: str, data: bytes, key: str) -> None:
     """Add a registry file to a node's data. Raises ValueError if it cannot be read."""
     earlier, count = local.tree, len(local.tops)
     alone = _take_hive(local, data, key) if data[:4] == SIGNATURE else _take_text(local, data)
@@ -222,11 +228,11 @@ def _take(local: Local, name: str, data: bytes, key: str) -> None:
 def _disagreements(key: KeyPath, one: KeyTree, other: KeyTree) -> Iterator[tuple[KeyPath, str]]:
     """Yield the values in or below a key that differ between two exports of it."""
     for change in diff(one.at(key) or EMPTY, other.at(key) or EMPTY):
-        if change.name is not None and differ(change.before, change.after, same_node=True):
+        if change.name is not None and values_differ(change.before, change.after, same_node=True):
             yield KeyPath((*key.names, *change.path)), change.name
 
 
-def _take_text(local: Local, data: bytes) -> Callable[[], KeyTree]:
+def _take_text(local: CollectedRegistry, data: bytes) -> Callable[[], KeyTree]:
     """Add a `.reg` file. Returns a function for the tree of this file alone, which is rarely needed."""
     end = data.rstrip(b"\x1a\0")[-1:]
     if not end:
@@ -248,12 +254,12 @@ def _take_text(local: Local, data: bytes) -> Callable[[], KeyTree]:
     return cache(lambda: apply_reg(EMPTY, file))
 
 
-def _take_hive(local: Local, data: bytes, key: str) -> Callable[[], KeyTree]:
-    top = key_of(key)
+def _take_hive(local: CollectedRegistry, data: bytes, key: str) -> Callable[[], KeyTree]:
+    top = parse_key(key)
     if top is None:
         raise ValueError(
             "cannot determine which key this hive file contains; "
-            f"list it under 'hives' in {ABOUT}, or name the file after the key, as in "
+            f"list it under 'hives' in {MANIFEST}, or name the file after the key, as in "
             "NODE1-SOFTWARE_Contoso_App.hiv"
         )
     try:
@@ -263,32 +269,32 @@ def _take_hive(local: Local, data: bytes, key: str) -> Callable[[], KeyTree]:
         raise ValueError(f"at byte {error.offset}: {error.message}; save the hive again with 'reg save'") from None
     local.tops.append(top)
     for names, written in times.items():
-        moment = json_values.filetime(written)
+        moment = json_values.from_filetime(written)
         if moment is not None:
             local.written[KeyPath((*top.names, *names))] = moment
     tree = local.tree
     return lambda: tree
 
 
-def _times_and_gaps(given: dict[str, Any], registry: dict[str, Local]) -> None:
+def _times_and_gaps(given: dict[str, Any], registry: dict[str, CollectedRegistry]) -> None:
     for name, local in registry.items():
-        for node, times in json_values.table(given.get("written")).items():
-            for text, moment in json_values.table(times).items() if same(node, name) else ():
-                key, when = key_of(text), json_values.time(moment)
+        for node, times in json_values.as_dict(given.get("written")).items():
+            for text, moment in json_values.as_dict(times).items() if is_same_name(node, name) else ():
+                key, when = parse_key(text), json_values.parse_time(moment)
                 if key is not None and when is not None:
                     local.written.setdefault(key, when)
-        for node, keys in json_values.table(given.get("absent")).items():
-            local.absent += _keys(keys) if same(node, name) else ()
+        for node, keys in json_values.as_dict(given.get("absent")).items():
+            local.absent += _keys(keys) if is_same_name(node, name) else ()
 
 
 def _states(given: dict[str, Any], nodes: list[str]) -> tuple[StateChange, ...]:
     found = []
-    for each in map(json_values.table, json_values.entries(given.get("states"))):
-        when, resource = json_values.time(each.get("Time")), json_values.text(each.get("Resource"))
+    for each in map(json_values.as_dict, json_values.as_list(given.get("states"))):
+        when, resource = json_values.parse_time(each.get("Time")), json_values.as_text(each.get("Resource"))
         if when is not None and resource:
             node, state = (
-                json_values.text(each.get("Node")),
-                json_values.text(each.get("State"), json_values.RESOURCE_STATES),
+                json_values.as_text(each.get("Node")),
+                json_values.as_text(each.get("State"), json_values.RESOURCE_STATES),
             )
-            found.append(StateChange(when, resource, named(node, nodes), state))
+            found.append(StateChange(when, resource, canonical_name(node, nodes), state))
     return tuple(sorted(found, key=lambda change: change.time))

@@ -19,9 +19,9 @@ from typing import Any
 import msgspec
 
 from failsim.history.resource_types import ResourceType, service_of
-from failsim.inventory.audit import outside, outside_checkpoints
-from failsim.inventory.cmdlet_output import is_cut
-from failsim.inventory.model import Cluster, ClusterError, Group, Resource, named, same
+from failsim.inventory.audit import outside_checkpoints, uncheckpointed_keys
+from failsim.inventory.cmdlet_output import is_truncated
+from failsim.inventory.model import Cluster, ClusterError, Group, Resource, canonical_name, is_same_name
 from failsim.registry import KeyPath, KeyTree, Value, as_typed, upcase, write_reg
 from failsim.registry.placeholders import MASKED, NOT_COLLECTED
 
@@ -45,7 +45,7 @@ QUORUMS = (NODES, DISK, SHARE, "DiskOnly")
 """The quorum types, as Get-ClusterQuorum names them."""
 UNKNOWN = NOT_COLLECTED
 """Placeholder data for a value that a node may or may not have."""
-NUMBERS = (
+RESTART_PROPERTIES = (
     "RestartAction",
     "RestartThreshold",
     "RestartPeriod",
@@ -54,15 +54,21 @@ NUMBERS = (
     "PendingTimeout",
 )
 """The common properties that control how a failed resource is restarted."""
-OF_GROUPS = ("AutoFailbackType", "FailbackWindowStart", "FailbackWindowEnd", "FailoverThreshold", "FailoverPeriod")
+GROUP_PROPERTIES = (
+    "AutoFailbackType",
+    "FailbackWindowStart",
+    "FailbackWindowEnd",
+    "FailoverThreshold",
+    "FailoverPeriod",
+)
 """The group properties that control failover and failback."""
-COMMON = frozenset(map(upcase, (*NUMBERS, "Description", "LooksAlivePollInterval", "IsAlivePollInterval")))
+COMMON = frozenset(map(upcase, (*RESTART_PROPERTIES, "Description", "LooksAlivePollInterval", "IsAlivePollInterval")))
 NAMES = frozenset(map(upcase, ("ServiceName", "InstanceName", "Name", "VirtualServerName")))
 """The private properties by which commands find a resource. A mask must not be mistaken for such a name."""
 ONLINE, FAILED = "Online", "Failed"
 
 
-class Imported(msgspec.Struct, frozen=True):
+class ImportedScenario(msgspec.Struct, frozen=True):
     """A scenario document, its accompanying files, and notes on what was omitted or assumed."""
 
     document: dict[str, Any]
@@ -70,11 +76,11 @@ class Imported(msgspec.Struct, frozen=True):
     notes: tuple[str, ...]
 
 
-def imported(cluster: Cluster, folder: str) -> Imported:
+def build_scenario(cluster: Cluster, folder: str) -> ImportedScenario:
     """Build the scenario, with its `.reg` files in the relative path `folder`. Raises ClusterError."""
     nodes = [node.name for node in cluster.nodes]
     notes: list[str] = []
-    cluster = _told(cluster, notes)
+    cluster = _with_defaults(cluster, notes)
     groups = {group.name: _group(cluster, group, nodes, notes) for group in cluster.groups}
     files = _files(cluster, folder, notes)
     offline = [each.name for each in cluster.resources if each.state != ONLINE and cluster.group(each.group)]
@@ -107,10 +113,10 @@ def imported(cluster: Cluster, folder: str) -> Imported:
     }
     if notes:
         document = {"scenario": document.pop("scenario"), "about": " ".join(notes), **document}
-    return Imported(document, files, tuple(notes))
+    return ImportedScenario(document, files, tuple(notes))
 
 
-def _told(cluster: Cluster, notes: list[str]) -> Cluster:
+def _with_defaults(cluster: Cluster, notes: list[str]) -> Cluster:
     """Fill in missing data: by default a resource is online, and a group is on its first preferred owner."""
     silent = [each.name for each in cluster.resources if not each.state]
     if silent:
@@ -156,13 +162,13 @@ def _files(cluster: Cluster, folder: str, notes: list[str]) -> dict[str, bytes]:
     """Return a `.reg` file for each node."""
     files = {}
     bare = outside_checkpoints(cluster).values()
-    loose = {top: _together(tree.at(top) for tree in bare) for top, _ in outside(cluster)}
+    loose = {top: _merge_trees(tree.at(top) for tree in bare) for top, _ in uncheckpointed_keys(cluster)}
     unasked: dict[str, None] = {}
     for node, local in cluster.registry.items():
         tree = _with_checkpoints(cluster, node)
         for top, anybody in loose.items():
             if not local.known(top):
-                tree = tree.with_key(top, _together((tree.at(top), _unknown(anybody))))
+                tree = tree.with_key(top, _merge_trees((tree.at(top), _unknown(anybody))))
                 unasked[node] = None
         for key, name in local.disputed:
             tree = tree.with_value(key, name, Value.sz(UNKNOWN))
@@ -187,12 +193,12 @@ def _with_checkpoints(cluster: Cluster, node: str) -> KeyTree:
         for key in resource.checkpoints:
             if not local.known(key) and tree.at(key) is None:
                 tree = tree.with_key(key)
-        for key in _without_key(cluster, resource) if cluster.host(resource) == node else ():
-            tree = tree.with_key(key, _unknown(_together(each.tree.at(key) for each in cluster.registry.values())))
+        for key in _missing_keys(cluster, resource) if cluster.host(resource) == node else ():
+            tree = tree.with_key(key, _unknown(_merge_trees(each.tree.at(key) for each in cluster.registry.values())))
     return tree
 
 
-def _together(trees: Iterable[KeyTree | None]) -> KeyTree:
+def _merge_trees(trees: Iterable[KeyTree | None]) -> KeyTree:
     """Merge trees. On a conflict, the first tree wins."""
     values: dict[str, tuple[str, Value]] = {}
     keys: dict[str, tuple[str, list[KeyTree]]] = {}
@@ -201,7 +207,7 @@ def _together(trees: Iterable[KeyTree | None]) -> KeyTree:
             values.setdefault(upcase(name), (name, value))
         for name, below in tree.keys.items():
             keys.setdefault(upcase(name), (name, []))[1].append(below)
-    return KeyTree.built(values.values(), ((name, _together(below)) for name, below in keys.values()))
+    return KeyTree.built(values.values(), ((name, _merge_trees(below)) for name, below in keys.values()))
 
 
 def _unknown(tree: KeyTree) -> KeyTree:
@@ -220,7 +226,7 @@ def _numbers(properties: dict[str, object], names: tuple[str, ...]) -> dict[str,
 
 def _properties(resource: Resource) -> dict[str, Any]:
     """Return the resource's properties that scenarios support."""
-    found = _numbers(resource.properties, NUMBERS)
+    found = _numbers(resource.properties, RESTART_PROPERTIES)
     told = {name: each for name, each in resource.parameters.items() if not str(each).startswith(MASKED)}
     if service := service_of(resource.type, told.get):
         found["ServiceName"] = service
@@ -246,7 +252,7 @@ def _data(told: object) -> Any:
             return told % 2**32
         case int() if -(2**63) <= told < 2**64:
             return {"type": "REG_QWORD", "data": told % 2**64}
-        case str() if not is_cut(told) and told.isprintable():
+        case str() if not is_truncated(told) and told.isprintable():
             # The loader refuses plain text that looks like typed data.
             return {"type": "REG_SZ", "data": told} if told.lower().startswith(("dword:", "hex", "reg_")) else told
         case list() if all(isinstance(each, str) and each and each.isprintable() for each in told):
@@ -259,14 +265,14 @@ def _quorum(cluster: Cluster, nodes: list[str]) -> dict[str, Any]:
     told = cluster.quorum
     if told is None:
         return {}
-    witness = next((each for each in cluster.resources if same(each.name, told.witness)), None)
+    witness = next((each for each in cluster.resources if is_same_name(each.name, told.witness)), None)
     model = told.type
     if model not in QUORUMS:
         model = NODES if not told.witness else DISK if witness and witness.type == "Physical Disk" else SHARE
     found: dict[str, Any] = {"model": model}
     if model != NODES:
         found["witness"] = told.witness or "Witness"
-    without = [node for node in nodes if any(same(node, each) for each in told.without_vote)]
+    without = [node for node in nodes if any(is_same_name(node, each) for each in told.without_vote)]
     if without and len(without) < len(nodes):
         found["without_vote"] = without
     return {"quorum": found}
@@ -280,17 +286,17 @@ def _generation(cluster: Cluster) -> dict[str, Any]:
 
 
 def _group(cluster: Cluster, group: Group, nodes: list[str], notes: list[str]) -> dict[str, Any]:
-    members = [each for each in cluster.resources if same(each.group, group.name)]
+    members = [each for each in cluster.resources if is_same_name(each.group, group.name)]
     found: dict[str, Any] = {}
     if group.owner in nodes:
         found["owner"] = group.owner
     if preferred := [node for node in group.preferred_owners if node in nodes]:
         found["preferred_owners"] = preferred
-    if properties := _numbers(group.properties, OF_GROUPS):
+    if properties := _numbers(group.properties, GROUP_PROPERTIES):
         found["properties"] = properties
     found["resources"] = {each.name: _resource(cluster, each, members, nodes, notes) for each in members}
     for each in members:
-        if keys := _without_key(cluster, each):
+        if keys := _missing_keys(cluster, each):
             # The image still exists and is restored at the next online, but nothing is saved to it.
             name = f"Checkpoint of {each.name} without its key"
             found["resources"][name] = {"state": "Offline", "checkpoints": [str(key) for key in keys]}
@@ -303,7 +309,7 @@ def _group(cluster: Cluster, group: Group, nodes: list[str], notes: list[str]) -
     return found
 
 
-def _without_key(cluster: Cluster, resource: Resource) -> list[KeyPath]:
+def _missing_keys(cluster: Cluster, resource: Resource) -> list[KeyPath]:
     """Return the resource's checkpointed keys that are missing on its owner node."""
     there = cluster.registry.get(cluster.host(resource))
     if there is None or resource.type == "Physical Disk":
@@ -325,7 +331,9 @@ def _resource(
         found["parameters"] = parameters
     if resource.state != ONLINE:
         found["state"] = FAILED if resource.state == FAILED else "Offline"
-    needs = [named(each, siblings) for each in resource.depends_on if named(each, siblings) in siblings]
+    needs = [
+        canonical_name(each, siblings) for each in resource.depends_on if canonical_name(each, siblings) in siblings
+    ]
     spared = [each.name for each in members if each.name in needs and each.state != ONLINE == resource.state]
     if needs := [each for each in needs if each not in spared]:
         found["depends_on"] = needs
@@ -333,10 +341,10 @@ def _resource(
         f"{resource.name} is online although its dependency {each} is not, so that dependency is omitted."
         for each in spared
     ]
-    owners = [node for node in nodes if any(same(node, each) for each in resource.possible_owners)]
+    owners = [node for node in nodes if any(is_same_name(node, each) for each in resource.possible_owners)]
     if owners and len(owners) < len(nodes) and host in owners:
         found["possible_owners"] = owners
-    lost = _without_key(cluster, resource)
+    lost = _missing_keys(cluster, resource)
     kept = [key for key in resource.checkpoints if key not in lost]
     if kept and resource.type != "Physical Disk":
         found["checkpoints"] = [str(key) for key in kept]

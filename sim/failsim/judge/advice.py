@@ -26,18 +26,18 @@ from failsim.history.events import Change
 from failsim.history.fates import Cause, Fate
 from failsim.history.ledger import Ledger
 from failsim.history.resource_types import WITHOUT_SETTINGS
-from failsim.judge.cluster_commands import TOOLS, Tool
+from failsim.judge.cluster_commands import COMMAND_WRITERS, CommandWriter
 from failsim.judge.fate import judge
 from failsim.judge.fate_database import is_local
-from failsim.judge.history_index import COMING, Reading
+from failsim.judge.history_index import ONLINE_OR_STARTING, HistoryIndex
 from failsim.judge.implicit_deletes import ImplicitDeletes
-from failsim.judge.judgment import Judged
+from failsim.judge.judgment import Judgment
 from failsim.judge.machine_keys import is_machine_wide
-from failsim.judge.registry_commands import is_masked, typed
-from failsim.judge.uniform_values import SERVICES, is_root_of_service, lacking, service_of
-from failsim.judge.warnings import meant, unheard_of
-from failsim.judge.what_if import PATIENCE, Instead, postponed, would_stand
-from failsim.judge.wording import MANY
+from failsim.judge.registry_commands import is_masked, top_level_writes
+from failsim.judge.uniform_values import SERVICES, is_root_of_service, nodes_lacking, service_of
+from failsim.judge.warnings import guess_intended_key, unknown_vendor_key
+from failsim.judge.what_if import EDIT_DURATION, WhatIfEdit, postpone_events, would_survive
+from failsim.judge.wording import MAX_LISTED
 from failsim.judge.write_record import ONLINE, PENDING
 from failsim.registry import KeyPath, Win32, as_typed, physical
 from failsim.syntax.quoting import TargetShell
@@ -45,16 +45,16 @@ from failsim.syntax.quoting import TargetShell
 NO_COMMAND = "No command was found that would keep this change."
 NO_COMMAND_KNOWN = "No known fix applies to this change; no alternatives were tested."
 
-CURED = (Cause.WATCH_ENDED, Cause.OFFLINE_EDIT, Cause.WRONG_NODE, Cause.PENDING_EDIT)
+FIXABLE_CAUSES = (Cause.WATCH_ENDED, Cause.OFFLINE_EDIT, Cause.WRONG_NODE, Cause.PENDING_EDIT)
 """The causes that a better procedure avoids. The others are accidents or come from another actor."""
 
-GONE = (Fate.LOST, Fate.STRANDED, Fate.UNKNOWN)
+LOSS_FATES = (Fate.LOST, Fate.STRANDED, Fate.UNKNOWN)
 """The fates of changes that are lost, will be lost, or may be."""
 
-RACE = 5_000_000
+RACE_WINDOW = 5_000_000
 """An event within this many microseconds may race with a change for which a resource is brought online."""
 
-STATE = (
+STATE_ERRORS = (
     Win32.INVALID_STATE.value,
     Win32.CLUSTER_GROUP_MOVING.value,
     Win32.HOST_NODE_NOT_AVAILABLE.value,
@@ -136,13 +136,13 @@ class Advice(msgspec.Struct, frozen=True, kw_only=True):
         }
 
 
-class _Case(msgspec.Struct, frozen=True):
+class _FixCase(msgspec.Struct, frozen=True):
     """A change to fix: its writes, the resource that it is made for, and the cluster's state at that time."""
 
-    reading: Reading
+    reading: HistoryIndex
     writes: tuple[int, ...]
     resource: str
-    tool: Tool
+    tool: CommandWriter
 
     @property
     def index(self) -> int:
@@ -174,7 +174,7 @@ class _Case(msgspec.Struct, frozen=True):
     def again(self) -> str | None:
         """The original command, if it made too many changes to list one by one; otherwise None."""
         command = self.reading.commands[self.first.command]
-        many = len(typed([self.reading.writes[write][1] for write in self.writes])) > MANY
+        many = len(top_level_writes([self.reading.writes[write][1] for write in self.writes])) > MAX_LISTED
         return self.tool.repeat(command.text) if many and command.by == events.OPERATOR else None
 
     @property
@@ -195,19 +195,19 @@ class _Case(msgspec.Struct, frozen=True):
 SAMPLES = 5
 """The number of similar losses to analyze individually. If all get the same fix, the rest get it too."""
 
-Frame = tuple[tuple[str, ...], tuple[str, ...], str]
+FixTemplate = tuple[tuple[str, ...], tuple[str, ...], str]
 """The commands before the edits, the commands after them, and the node to edit."""
 
 
-class Rules:
+class FixRules:
     """Rule-based fixes for the writes of a history. All writes of one command share one cached fix."""
 
-    def __init__(self, reading: Reading, tool: Tool | None = None) -> None:
+    def __init__(self, reading: HistoryIndex, tool: CommandWriter | None = None) -> None:
         """`tool`: the command syntax to use; by default that of the cluster's profile."""
         self._reading = reading
-        self._tool = tool or Tool(reading.begin.profile)
+        self._tool = tool or CommandWriter(reading.begin.profile)
         self._known: dict[tuple[Procedure, int, str], Advice] = {}
-        self._frames: dict[object, dict[int, Frame | None]] = {}
+        self._frames: dict[object, dict[int, FixTemplate | None]] = {}
 
     @cached_property
     def implicit_deletes(self) -> ImplicitDeletes:
@@ -218,13 +218,13 @@ class Rules:
         """Return the commands to run instead of the one that made the write; none if none would help."""
         reading = self._reading
         judged, event = judge(reading.ledger, write), reading.writes[write][1]
-        if judged.fate in (*GONE, Fate.UNPROTECTED) and (fix := self.implicit_deletes.fix(write)):
+        if judged.fate in (*LOSS_FATES, Fate.UNPROTECTED) and (fix := self.implicit_deletes.fix(write)):
             return Advice(fix=fix)
         if judged.fate is Fate.UNPROTECTED:
-            return _spread(reading, event, self._tool)
+            return _fix_unprotected(reading, event, self._tool)
         if reading.in_database(event.key):
             return Advice(commands=_through_the_cluster(reading, event, judged, self._tool))
-        if judged.resource is None or judged.fate not in GONE or judged.cause not in cured(reading):
+        if judged.resource is None or judged.fate not in LOSS_FATES or judged.cause not in fixable_causes(reading):
             return Advice()
         course = reading.ledger.courses[write]
         kind = judged, event.node, course.situation(judged.resource)
@@ -233,7 +233,7 @@ class Rules:
             framed = self._framed(write, judged.resource, next(iter(frames.values())))
             if framed is not None:
                 return framed
-        sharing = _Case(reading, (write,), judged.resource, self._tool).sharing
+        sharing = _FixCase(reading, (write,), judged.resource, self._tool).sharing
         ended = course.unwatched.get(judged.resource)
         blind = ended is not None and event.command not in ended.because
         procedures = (_repair,) if blind else PROCEDURES
@@ -243,7 +243,7 @@ class Rules:
             frames[event.command] = self._frame(write, judged.resource, found)
         return found
 
-    def _frame(self, write: int, resource: str, found: Advice) -> Frame | None:
+    def _frame(self, write: int, resource: str, found: Advice) -> FixTemplate | None:
         """Return the commands around the edits of a fix; None if the fix does not contain the plain edits."""
         for node in self._reading.begin.nodes:
             edits = self._edits(write, resource, node)
@@ -252,7 +252,7 @@ class Rules:
                 return found.commands[:first], found.commands[first + len(edits) :], node
         return None
 
-    def _framed(self, write: int, resource: str, frame: Frame | None) -> Advice | None:
+    def _framed(self, write: int, resource: str, frame: FixTemplate | None) -> Advice | None:
         """Apply the fix of similar losses to the edits of this write's command."""
         if frame is None:
             return None
@@ -261,23 +261,25 @@ class Rules:
         return Advice(commands=(*before, *edits, *after)) if edits else None
 
     def _edits(self, write: int, resource: str, node: str) -> tuple[str, ...]:
-        made = typed([self._reading.writes[each][1] for each in _together(self._reading, write, resource)])
+        made = top_level_writes([self._reading.writes[each][1] for each in _together(self._reading, write, resource)])
         lines = [self._tool.edit(event, node) for event in made]
-        return () if None in lines or len(lines) > MANY else tuple(line for line in lines if line is not None)
+        return () if None in lines or len(lines) > MAX_LISTED else tuple(line for line in lines if line is not None)
 
     def _way(self, procedure: Procedure, write: int, resource: str) -> Advice:
         """Return one procedure's fix for the write's command and one of the affected resources."""
         reading = self._reading
         place = procedure, reading.writes[write][1].command, resource
         if place not in self._known:
-            case = _Case(reading, _together(reading, write, resource), resource, self._tool)
+            case = _FixCase(reading, _together(reading, write, resource), resource, self._tool)
             self._known[place] = Advice(commands=procedure(case), node=case.node if case.again else None)
         return self._known[place]
 
 
-def _through_the_cluster(reading: Reading, event: events.Write, judged: Judged, tool: Tool) -> tuple[str, ...]:
+def _through_the_cluster(
+    reading: HistoryIndex, event: events.Write, judged: Judgment, tool: CommandWriter
+) -> tuple[str, ...]:
     """Return the global update for a private property that reg.exe set in one node's database copy."""
-    if judged.fate not in GONE or not is_local(reading.ledger, event) or event.change is not Change.SET:
+    if judged.fate not in LOSS_FATES or not is_local(reading.ledger, event) or event.change is not Change.SET:
         return ()
     assert event.data is not None
     plain = event.data.plain()
@@ -288,13 +290,13 @@ def _through_the_cluster(reading: Reading, event: events.Write, judged: Judged, 
     return ()
 
 
-def going_on(reading: Reading, write: int, commands: Sequence[str]) -> str:
+def describe_next_step(reading: HistoryIndex, write: int, commands: Sequence[str]) -> str:
     """Describe how to continue after commands that leave a resource offline, as it was at the write."""
     last = {line: number for number, line in enumerate(commands)}
     stopped = [
         name
         for name in reading.resources
-        if any(last.get(tool.offline(name), -1) > last.get(tool.online(name), -1) for tool in TOOLS)
+        if any(last.get(tool.offline(name), -1) > last.get(tool.online(name), -1) for tool in COMMAND_WRITERS)
     ]
     if not stopped:
         return ""
@@ -309,17 +311,17 @@ def going_on(reading: Reading, write: int, commands: Sequence[str]) -> str:
     return f"{left}; continue with {line}"
 
 
-def cured(reading: Reading) -> tuple[Cause, ...]:
+def fixable_causes(reading: HistoryIndex) -> tuple[Cause, ...]:
     """Return the causes that have a fix. Without `saves_on_change`, `unsaved` is no accident and is included."""
-    return CURED if reading.begin.engine["saves_on_change"] else (*CURED, Cause.UNSAVED)
+    return FIXABLE_CAUSES if reading.begin.engine["saves_on_change"] else (*FIXABLE_CAUSES, Cause.UNSAVED)
 
 
 # --- procedures: each returns commands, or none if they would not help
 
 
-def _edit(case: _Case) -> tuple[str, ...]:
+def _edit(case: _FixCase) -> tuple[str, ...]:
     """Make the changes while the resource is online, bringing it online if necessary."""
-    if _upset(case) or needs_failed(case.reading, case.resource, case.index):
+    if _may_be_reverted(case) or starts_failed_resource(case.reading, case.resource, case.index):
         return ()
     if _no_cluster(case):
         return _start_and_edit(case)
@@ -327,15 +329,15 @@ def _edit(case: _Case) -> tuple[str, ...]:
         return ()
     if _moving(case):
         # The cluster rejects every command, but a resource that is still online saves when it goes offline.
-        return _commands(case, Instead(writes=case.writes, node=case.host, index=case.index, made=case.at))
-    brought = () if case.state in COMING else _to_bring(case.reading, case.resource, case.index)
-    if any(_cannot_live(case.reading, resource, case.index) for resource in brought):
+        return _commands(case, WhatIfEdit(writes=case.writes, node=case.host, index=case.index, made=case.at))
+    brought = () if case.state in ONLINE_OR_STARTING else _to_bring(case.reading, case.resource, case.index)
+    if any(_crashes_on_start(case.reading, resource, case.index) for resource in brought):
         return ()  # it would not come online: the restored checkpoint makes it crash
     # Take offline what was offline, unless the disk is failing: only an online resource is saved later.
     stopped = () if case.ailing else brought[::-1]
     edits = _commands(
         case,
-        Instead(
+        WhatIfEdit(
             writes=case.writes,
             node=case.host,
             index=case.index,
@@ -351,23 +353,23 @@ def _edit(case: _Case) -> tuple[str, ...]:
     return (*first, case.tool.online(case.resource), *edits, *map(case.tool.offline, stopped))
 
 
-def _start_and_edit(case: _Case) -> tuple[str, ...]:
+def _start_and_edit(case: _FixCase) -> tuple[str, ...]:
     """Start the stopped cluster on the node of the edit, then make the changes."""
     node, names = case.node, case.sharing
     edits = _commands(
         case,
-        Instead(writes=case.writes, node=node, index=case.index, made=case.at, brought=names, saved=_saved(case)),
+        WhatIfEdit(writes=case.writes, node=node, index=case.index, made=case.at, brought=names, saved=_saved(case)),
     )
     return (case.tool.start(node), *map(case.tool.online, names), *edits) if edits else ()
 
 
-def _edit_and_restart(case: _Case) -> tuple[str, ...]:
+def _edit_and_restart(case: _FixCase) -> tuple[str, ...]:
     """Make the changes and restart. Saved twice, they survive damage to the newest image."""
     if not case.up or case.ailing or _moving(case) or case.state != ONLINE:
         return ()
     edits = _commands(
         case,
-        Instead(
+        WhatIfEdit(
             writes=case.writes,
             node=case.host,
             index=case.index,
@@ -379,16 +381,16 @@ def _edit_and_restart(case: _Case) -> tuple[str, ...]:
     return (*edits, case.tool.offline(case.resource), case.tool.online(case.resource)) if edits else ()
 
 
-def _repair(case: _Case) -> tuple[str, ...]:
+def _repair(case: _FixCase) -> tuple[str, ...]:
     """Remove the checkpoint, make the changes, and add the checkpoint again."""
     keys = _keys(case)
-    if not keys or not case.up or case.ailing or case.state in PENDING or _upset(case):
+    if not keys or not case.up or case.ailing or case.state in PENDING or _may_be_reverted(case):
         return ()
     if any(map(is_machine_wide, keys)):
         return _on_each_node(case, keys)
     edits = _commands(
         case,
-        Instead(
+        WhatIfEdit(
             writes=case.writes, node=case.host, index=case.index, made=case.at, saved=case.at, added=(case.resource,)
         ),
     )
@@ -396,15 +398,15 @@ def _repair(case: _Case) -> tuple[str, ...]:
     return (*remove, *edits, *add) if edits else ()
 
 
-def _on_each_node(case: _Case, keys: Sequence[KeyPath]) -> tuple[str, ...]:
+def _on_each_node(case: _FixCase, keys: Sequence[KeyPath]) -> tuple[str, ...]:
     """For a checkpoint on a machine-wide key: remove it for good, and make the changes on each node.
 
     Of a service's root key, the `Parameters` subkey keeps a checkpoint (fact 48).
     """
     begin = case.reading.begin
-    made = typed([case.reading.writes[write][1] for write in case.writes])
+    made = top_level_writes([case.reading.writes[write][1] for write in case.writes])
     edits = [case.tool.edit(event, node) for node in begin.nodes for event in made]
-    if None in edits or len(made) > MANY or len(case.sharing) > 1:
+    if None in edits or len(made) > MAX_LISTED or len(case.sharing) > 1:
         return ()
     there = begin.registry[case.host]
     narrower = (KeyPath((*key.names, "Parameters")) if is_root_of_service(physical(key)) else key for key in keys)
@@ -413,10 +415,10 @@ def _on_each_node(case: _Case, keys: Sequence[KeyPath]) -> tuple[str, ...]:
     return *remove, *filter(None, edits), *(case.tool.add(case.resource, key) for key in kept)
 
 
-def _retire(case: _Case) -> tuple[str, ...]:
+def _retire(case: _FixCase) -> tuple[str, ...]:
     """Unregister a checkpointed key that was deleted on purpose, and delete it on every node that has it."""
     reading = case.reading
-    gone = typed([reading.writes[write][1] for write in case.writes])
+    gone = top_level_writes([reading.writes[write][1] for write in case.writes])
     keys = [key for key in _keys(case) if any(event.key.covers(physical(key)) for event in gone)]
     if not keys or len(gone) > 1 or gone[0].change is not Change.DELETE or not case.up or case.state in PENDING:
         return ()
@@ -428,16 +430,16 @@ def _retire(case: _Case) -> tuple[str, ...]:
     return () if None in edits else (*(case.tool.remove(case.resource, key) for key in keys), *filter(None, edits))
 
 
-def _commands(case: _Case, instead: Instead) -> tuple[str, ...]:
+def _commands(case: _FixCase, instead: WhatIfEdit) -> tuple[str, ...]:
     """Return the edits as commands; empty if one cannot be expressed, or if they would not survive."""
     made = [case.reading.writes[write][1] for write in instead.writes]
-    edits = [case.again] if case.again else [case.tool.edit(event, instead.node) for event in typed(made)]
-    if None in edits or not would_stand(case.reading, instead):
+    edits = [case.again] if case.again else [case.tool.edit(event, instead.node) for event in top_level_writes(made)]
+    if None in edits or not would_survive(case.reading, instead):
         return ()
     return tuple(edit for edit in edits if edit is not None)
 
 
-Procedure = Callable[[_Case], tuple[str, ...]]
+Procedure = Callable[[_FixCase], tuple[str, ...]]
 
 PROCEDURES: tuple[Procedure, ...] = (_edit, _edit_and_restart, _repair, _retire)
 """The fixes to try, simplest first."""
@@ -446,7 +448,7 @@ PROCEDURES: tuple[Procedure, ...] = (_edit, _edit_and_restart, _repair, _retire)
 # --- helpers
 
 
-def _together(reading: Reading, write: int, resource: str) -> tuple[int, ...]:
+def _together(reading: HistoryIndex, write: int, resource: str) -> tuple[int, ...]:
     """Return the writes of the same command, except those that only other resources checkpoint."""
     found = []
     for each in reading.made[reading.writes[write][1].command]:
@@ -456,21 +458,21 @@ def _together(reading: Reading, write: int, resource: str) -> tuple[int, ...]:
     return tuple(found)
 
 
-def _to_bring(reading: Reading, resource: str, index: int) -> tuple[str, ...]:
+def _to_bring(reading: HistoryIndex, resource: str, index: int) -> tuple[str, ...]:
     """Return the resources that start with this one: its offline dependencies, then itself."""
     found: list[str] = []
     for need in reading.resources[resource].depends_on:
-        if reading.state_at(need, index) not in COMING:
+        if reading.state_at(need, index) not in ONLINE_OR_STARTING:
             found += _to_bring(reading, need, index)
     return tuple(dict.fromkeys((*found, resource)))
 
 
-def needs_failed(reading: Reading, resource: str, index: int) -> bool:
+def starts_failed_resource(reading: HistoryIndex, resource: str, index: int) -> bool:
     """Whether bringing the resource online would start one that is Failed: itself, or one that it depends on."""
     return any(reading.state_at(each, index) == "Failed" for each in _to_bring(reading, resource, index))
 
 
-def _keys(case: _Case) -> list[KeyPath]:
+def _keys(case: _FixCase) -> list[KeyPath]:
     """Return the resource's checkpointed keys that cover the changes."""
     made = [case.reading.writes[write][1] for write in case.writes]
     return [
@@ -482,18 +484,18 @@ def _keys(case: _Case) -> list[KeyPath]:
     ]
 
 
-def _settled(case: _Case) -> int:
+def _settled(case: _FixCase) -> int:
     """Return when the resource finishes its transition, assuming that nothing intervenes."""
     reached = next(
         at
-        for at, event in postponed(case.reading, case.index)
+        for at, event in postpone_events(case.reading, case.index)
         if isinstance(event, events.End)
         or (isinstance(event, events.ResourceState) and event.resource == case.resource and event.state not in PENDING)
     )
-    return min(reached, case.at + PATIENCE)
+    return min(reached, case.at + EDIT_DURATION)
 
 
-def _saved(case: _Case) -> int | None:
+def _saved(case: _FixCase) -> int | None:
     """Return when the change is saved: at once, at the first retry after the disk recovers, or never (None)."""
     if not case.ailing:
         return case.at
@@ -501,10 +503,10 @@ def _saved(case: _Case) -> int | None:
     mended = [reading.history[at].id for at, ailing in reading.disk.changes(case.index) if not ailing]
     retry = reading.begin.timing["checkpoint_retry"]
     wait = int((retry[1] if isinstance(retry, tuple) else retry) * 1_000_000)
-    return next((at + wait for at, event in postponed(reading, case.index) if event.id in mended), None)
+    return next((at + wait for at, event in postpone_events(reading, case.index) if event.id in mended), None)
 
 
-def _cannot_live(reading: Reading, resource: str, index: int) -> bool:
+def _crashes_on_start(reading: HistoryIndex, resource: str, index: int) -> bool:
     """Return whether registry data crashed the resource's process the last time it ran."""
     for event in reversed(reading.history[:index]):
         if isinstance(event, events.ProcessStarted | events.ProcessEnded) and event.resource == resource:
@@ -512,7 +514,7 @@ def _cannot_live(reading: Reading, resource: str, index: int) -> bool:
     return False
 
 
-def _moving(case: _Case) -> bool:
+def _moving(case: _FixCase) -> bool:
     """Return whether the group was moving to another node, in which case the cluster rejects every command for it.
 
     Its resources may all be offline, so this looks for a later owner change with an earlier cause.
@@ -525,7 +527,7 @@ def _moving(case: _Case) -> bool:
     )
 
 
-def _no_cluster(case: _Case) -> bool:
+def _no_cluster(case: _FixCase) -> bool:
     """Return whether the Cluster service is down everywhere and the first node, which runs commands, is on."""
     begin, history = case.reading.begin, case.reading.history
     if not all(case.reading.nodes[node].at(case.index) == "Down" for node in begin.nodes):
@@ -536,7 +538,7 @@ def _no_cluster(case: _Case) -> bool:
     return last == "boot"
 
 
-def _upset(case: _Case) -> bool:
+def _may_be_reverted(case: _FixCase) -> bool:
     """Return whether an event whose timing the history cannot tell may revert the change.
 
     Examples: another resource on the same key comes online during the change, or a command that was rejected because of
@@ -544,11 +546,11 @@ def _upset(case: _Case) -> bool:
     """
     others = [f" {name.lower()} " for name in case.sharing[1:]]
     start = _no_cluster(case)
-    for at, event in postponed(case.reading, case.index):
+    for at, event in postpone_events(case.reading, case.index):
         if isinstance(event, events.Restored) and event.resource in case.sharing[1:] and event.node == case.host:
-            if at < case.at + RACE:
+            if at < case.at + RACE_WINDOW:
                 return True
-        elif isinstance(event, events.Command) and event.error is not None and event.error.number in STATE:
+        elif isinstance(event, events.Command) and event.error is not None and event.error.number in STATE_ERRORS:
             words = f" {event.text.lower()} ".replace('"', " ").replace("'", " ")
             if any(name in words for name in others) and any(verb in words for verb in ("/online", "start-")):
                 return True
@@ -557,25 +559,25 @@ def _upset(case: _Case) -> bool:
     return False
 
 
-def _spread(reading: Reading, event: events.Write, tool: Tool) -> Advice:
+def _fix_unprotected(reading: HistoryIndex, event: events.Write, tool: CommandWriter) -> Advice:
     """Return the fix for an unprotected value: checkpoint its key, or repeat the edit on the nodes that lack it.
 
     The key of a product that exists on no node is not attributed to any resource.
     """
     begin = reading.begin
-    if any(meant(tree, event.key) is not None for tree in begin.registry.values()):
+    if any(guess_intended_key(tree, event.key) is not None for tree in begin.registry.values()):
         return Advice()  # a misspelled key should not be copied anywhere
     local = _belongs_to_the_node(reading, event)
-    nobodys = local or event.change is Change.DELETE or unheard_of(begin, event.key) is not None
+    nobodys = local or event.change is Change.DELETE or unknown_vendor_key(begin, event.key) is not None
     resource = None if nobodys else _nearest(reading, event.key)
     if resource is not None:
         return Advice(commands=(tool.add(resource, event.key),))
-    same = [tool.edit(event, node) for node in lacking(reading.ledger, event)]
+    same = [tool.edit(event, node) for node in nodes_lacking(reading.ledger, event)]
     fix = f"make this change on each node, because {as_typed(event.key)} is specific to the node" if local else ""
     return Advice(commands=() if None in same else tuple(line for line in same if line is not None), fix=fix)
 
 
-def _belongs_to_the_node(reading: Reading, event: events.Write) -> bool:
+def _belongs_to_the_node(reading: HistoryIndex, event: events.Write) -> bool:
     """Whether a new checkpoint on the write's key would overwrite a node's own values.
 
     It would for a machine-wide key, for a service that is not clustered, and where another value differs by node.
@@ -593,7 +595,7 @@ def _belongs_to_the_node(reading: Reading, event: events.Write) -> bool:
     return False
 
 
-def _nearest(reading: Reading, key: KeyPath) -> str | None:
+def _nearest(reading: HistoryIndex, key: KeyPath) -> str | None:
     """Return the resource that owns a key: that of its service, or the only one with useful checkpoints."""
     service = service_of(reading.ledger, key)
     if service is not None:

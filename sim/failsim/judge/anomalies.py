@@ -18,17 +18,17 @@ from failsim.history import events
 from failsim.history.events import Change
 from failsim.history.fates import AnomalyKind
 from failsim.history.ledger import Cell, cell
-from failsim.judge.uniform_values import owners
-from failsim.judge.wording import enumerated, place
+from failsim.judge.uniform_values import possible_owners
+from failsim.judge.wording import format_target, summarize_names
 from failsim.registry import KeyPath, physical
 
 if TYPE_CHECKING:
     from failsim.judge.monitor import Monitor
 
-Image = tuple[str, KeyPath, int]
+ImageId = tuple[str, KeyPath, int]
 """A checkpoint's resource, key and version."""
 
-Group = tuple[int, str | None, str | None]
+WriteGroupKey = tuple[int, str | None, str | None]
 """Identifies related writes by step number, label (within a script) and node."""
 
 
@@ -41,7 +41,7 @@ class Anomaly(msgspec.Struct, frozen=True):
     detail: str
 
 
-class Amiss(msgspec.Struct):
+class AnomalyState(msgspec.Struct):
     """The state that a monitor keeps to detect anomalies.
 
     `found`: confirmed anomalies. `latest`: the newest write of each value. `missed`: writes that a process already
@@ -54,14 +54,14 @@ class Amiss(msgspec.Struct):
     found: tuple[Anomaly, ...] = ()
     latest: dict[Cell, int] = {}
     missed: set[int] = set()
-    groups: dict[Group, tuple[int, ...]] = {}
-    saves: dict[Image, events.Saved] = {}
+    groups: dict[WriteGroupKey, tuple[int, ...]] = {}
+    saves: dict[ImageId, events.Saved] = {}
     used: dict[int, tuple[int, events.Saved]] = {}
     replaced: dict[int, int] = {}
 
-    def copy(self) -> Amiss:
+    def copy(self) -> AnomalyState:
         found, *others = msgspec.structs.astuple(self)
-        return Amiss(found, *[each.copy() for each in others])
+        return AnomalyState(found, *[each.copy() for each in others])
 
     def written(self, monitor: Monitor, event: events.Write) -> None:
         """Record a write and the writes that it replaced."""
@@ -74,7 +74,7 @@ class Amiss(msgspec.Struct):
                 del self.latest[at]
         if not event.rejected:
             self.latest[cell(event.key, event.value)] = event.write
-            group = group_of(monitor, event.write)
+            group = write_group_key(monitor, event.write)
             self.groups[group] = (*self.groups.get(group, ()), event.write)
 
     def saved(self, event: events.Saved) -> None:
@@ -86,7 +86,7 @@ class Amiss(msgspec.Struct):
         back = [monitor.courses[write].event for write in event.undone]
         back = [each for each in back if each.change is Change.DELETE]
         if back:
-            places = enumerated([place(each) for each in back])
+            places = summarize_names([format_target(each) for each in back])
             self._find(AnomalyKind.RESURRECTED, event, f"{places} reappeared after being deleted")
         if isinstance(event, events.Restored):
             save = self.saves.get((event.resource, event.key, event.version))
@@ -110,14 +110,16 @@ class Amiss(msgspec.Struct):
         ]
         if missed:
             self.missed.update(missed)
-            places = enumerated([*dict.fromkeys(place(monitor.courses[write].event) for write in sorted(missed))])
+            places = summarize_names(
+                [*dict.fromkeys(format_target(monitor.courses[write].event) for write in sorted(missed))]
+            )
             self._find(AnomalyKind.STALE_READ, event, f"{event.resource} started without the latest change to {places}")
 
     def _find(self, kind: AnomalyKind, event: events.Event, detail: str) -> None:
         self.found = (*self.found, Anomaly(kind, event.at, event.node, detail))
 
 
-def group_of(monitor: Monitor, write: int) -> Group:
+def write_group_key(monitor: Monitor, write: int) -> WriteGroupKey:
     event = monitor.courses[write].event
     command = monitor.commands[event.command]
     return command.step, command.label, event.node
@@ -130,10 +132,10 @@ def _finds(monitor: Monitor, node: str, made: events.Write) -> bool:
 
 def anomalies(monitor: Monitor, ended_at: int) -> tuple[Anomaly, ...]:
     """Return every anomaly of a run that ended at `ended_at`, in time order."""
-    return tuple(sorted(unordered(monitor, ended_at), key=lambda each: (each.at, each.kind, each.detail)))
+    return tuple(sorted(unsorted_anomalies(monitor, ended_at), key=lambda each: (each.at, each.kind, each.detail)))
 
 
-def unordered(monitor: Monitor, ended_at: int) -> list[Anomaly]:
+def unsorted_anomalies(monitor: Monitor, ended_at: int) -> list[Anomaly]:
     """Return the anomalies without comparing their times, which may be symbolic."""
     return [*monitor.amiss.found, *_torn(monitor, ended_at), *_diverged(monitor, ended_at)]
 
@@ -146,17 +148,17 @@ def _torn(monitor: Monitor, ended_at: int) -> Iterator[Anomaly]:
         if save is not None:
             used.setdefault(save.id, (ended_at, save))
     for at, save in used.values():
-        for step, missing in torn(monitor, save):
-            names = enumerated([place(monitor.courses[write].event) for write in missing])
+        for step, missing in find_torn_steps(monitor, save):
+            names = summarize_names([format_target(monitor.courses[write].event) for write in missing])
             held_by = f"version {save.version} of the checkpoint of {save.resource} ({save.key})"
             detail = f"{held_by} contains only part of step {step}; missing: {names}"
             yield Anomaly(AnomalyKind.TORN_SAVE, at, save.node, detail)
 
 
-def torn(monitor: Monitor, save: events.Saved) -> Iterator[tuple[int, list[int]]]:
+def find_torn_steps(monitor: Monitor, save: events.Saved) -> Iterator[tuple[int, list[int]]]:
     """Yield each step that the image contains in part, with the missing writes that were not yet replaced."""
     amiss, root, saved = monitor.amiss, physical(save.key), frozenset(save.writes)
-    for group in dict.fromkeys(group_of(monitor, write) for write in save.writes):
+    for group in dict.fromkeys(write_group_key(monitor, write) for write in save.writes):
         writes = amiss.groups[group]
         missing = [
             write
@@ -176,7 +178,7 @@ def _diverged(monitor: Monitor, ended_at: int) -> Iterator[Anomaly]:
         if not event.rejected and not monitor.in_database(event.key) and not monitor.is_covered(event):
             seen.setdefault(cell(event.key, event.value), event)
     for event in seen.values():
-        held = [monitor.nodes[node].value_at(event.key, event.value) for node in owners(monitor, event)]
+        held = [monitor.nodes[node].value_at(event.key, event.value) for node in possible_owners(monitor, event)]
         if any(each != held[0] for each in held):
-            detail = f"{place(event)} differs between nodes, and no checkpoint covers it"
+            detail = f"{format_target(event)} differs between nodes, and no checkpoint covers it"
             yield Anomaly(AnomalyKind.DIVERGED, ended_at, None, detail)

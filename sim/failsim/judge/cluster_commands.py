@@ -27,7 +27,7 @@ _SPECIAL = {
 """Text that a shell would interpret: the first alternative even in double quotes, the second outside them."""
 
 
-class Tool(msgspec.Struct, frozen=True):
+class CommandWriter(msgspec.Struct, frozen=True):
     """Writes a block of commands for one `shell`. `profile` is the profile's name, as in a history.
 
     `batch`: the lines go into a batch file, which expands the text in `expanded`. `powershell`: they go into a
@@ -41,10 +41,10 @@ class Tool(msgspec.Struct, frozen=True):
     expanded: tuple[str, ...] = ()
 
     @staticmethod
-    def of(text: str, profile: str, *, batch: bool = False, powershell: bool = False) -> Tool:
+    def of(text: str, profile: str, *, batch: bool = False, powershell: bool = False) -> CommandWriter:
         """Return the syntax that a procedure already uses, or else that of the cluster's profile."""
         used = "nt4" if _CLUSTER_EXE.search(text) else "wsfc" if _CMDLETS.search(text) else profile
-        return Tool(used, batch, powershell, expanded_in(text) if batch else ())
+        return CommandWriter(used, batch, powershell, expanded_in(text) if batch else ())
 
     @property
     def shell(self) -> TargetShell:
@@ -122,12 +122,12 @@ class Tool(msgspec.Struct, frozen=True):
         return line or writer.powershell(" ".join((cmdlet, *arguments)))
 
 
-TOOLS = (
-    Tool("nt4"),
-    Tool("wsfc"),
-    Tool("wsfc", batch=True),
-    Tool("nt4", batch=True),
-    Tool("nt4", powershell=True),
+COMMAND_WRITERS = (
+    CommandWriter("nt4"),
+    CommandWriter("wsfc"),
+    CommandWriter("wsfc", batch=True),
+    CommandWriter("nt4", batch=True),
+    CommandWriter("nt4", powershell=True),
 )
 
 

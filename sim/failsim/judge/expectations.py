@@ -12,7 +12,7 @@ from failsim.history.events import Command, ErrorCode
 from failsim.history.expect import ExpectedValue, Invariant
 from failsim.history.fates import Fate
 from failsim.judge.anomalies import Anomaly
-from failsim.judge.judgment import Judged
+from failsim.judge.judgment import Judgment
 from failsim.judge.monitor import Monitor
 from failsim.registry import Value, as_typed
 
@@ -49,7 +49,7 @@ class Failure(Struct, frozen=True):
         return ": ".join(filter(None, (subject, self.name, self.why)))
 
 
-Judge = Callable[[int], Judged]
+Judge = Callable[[int], Judgment]
 
 
 def failures(monitor: Monitor, judged: Judge, found: tuple[Anomaly, ...]) -> tuple[Failure, ...]:
@@ -117,7 +117,7 @@ def _commands(monitor: Monitor, judged: Judge) -> Iterator[Failure]:
             yield Failure(Subject.COMMANDS, command.label or "", why, monitor.locations.get(command.id))
 
 
-def _found(judged: Judged) -> str:
+def _found(judged: Judgment) -> str:
     return f"{judged.fate} ({judged.cause})" if judged.cause else judged.fate
 
 

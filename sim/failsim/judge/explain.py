@@ -11,17 +11,17 @@ from failsim.history import events
 from failsim.history.events import Change
 from failsim.history.fates import Cause, Fate
 from failsim.judge import explain_database
-from failsim.judge.history_index import Reading
-from failsim.judge.judgment import Judged
+from failsim.judge.history_index import HistoryIndex
+from failsim.judge.judgment import Judgment
 from failsim.judge.monitor import Monitor
-from failsim.judge.uniform_values import lacking, owners, service_of
-from failsim.judge.warnings import of_another_cluster
-from failsim.judge.wording import clock, place
-from failsim.judge.write_record import ONLINE, PENDING, Course
+from failsim.judge.uniform_values import nodes_lacking, possible_owners, service_of
+from failsim.judge.warnings import wrong_cluster_warning
+from failsim.judge.wording import format_clock, format_target
+from failsim.judge.write_record import ONLINE, PENDING, WriteRecord
 from failsim.registry import as_typed, physical
 
 
-def of_misfit(found: events.Misfit) -> str:
+def describe_misfit(found: events.Misfit) -> str:
     """Describe the registry value that crashed a process."""
     name = found.value or "(default)"
     there = f"{name} is missing" if found.found is None else f"{name} = {found.found.show()}"
@@ -33,7 +33,7 @@ def _wanted(found: events.Misfit) -> str:
     return found.wanted.replace("\\\\", "\\")
 
 
-def why(reading: Reading, write: int, judged: Judged) -> tuple[str, ...]:
+def explain_write(reading: HistoryIndex, write: int, judged: Judgment) -> tuple[str, ...]:
     """Return the explanation as sentences in time order, without the fix."""
     monitor = reading.ledger
     course = monitor.courses[write]
@@ -44,7 +44,7 @@ def why(reading: Reading, write: int, judged: Judged) -> tuple[str, ...]:
             error = monitor.refused[event.command]
             story.append(f"The command failed with {error.name} ({error.number}), so nothing changed.")
         case Fate.UNPROTECTED:
-            asked = of_another_cluster(monitor.begin, event.key)
+            asked = wrong_cluster_warning(monitor.begin, event.key)
             story += [] if asked is None else [asked]
             story.append(_unprotected(monitor, event))
         case Fate.KEPT:
@@ -55,12 +55,12 @@ def why(reading: Reading, write: int, judged: Judged) -> tuple[str, ...]:
         case Fate.SUPERSEDED:
             other = course.replaced
             assert other is not None
-            story.append(f"At {clock(other.at)}, {_who(monitor, other)} {_replaced(other)} on {other.node}.")
+            story.append(f"At {format_clock(other.at)}, {_who(monitor, other)} {_replaced(other)} on {other.node}.")
             story += _masked(reading, course, judged) if judged.masked else ()
         case Fate.LOST | Fate.STRANDED if judged.held_by is not None:
             story += _partly_held(course, judged)
         case Fate.LOST | Fate.STRANDED | Fate.PENDING if monitor.in_database(event.key):
-            story += explain_database.lost(monitor, course, judged)
+            story += explain_database.explain_loss(monitor, course, judged)
         case Fate.LOST | Fate.STRANDED | Fate.PENDING:
             story += _lost(reading, course, judged)
     return tuple(story)
@@ -89,12 +89,12 @@ def _made(monitor: Monitor, event: events.Write) -> str:
             event.change
         ]
     to = f" to {event.data.show()}" if event.change is Change.SET and event.data is not None else ""
-    return f"At {clock(event.at)}, {_who(monitor, event)} {verb} {place(event)}{to} on {event.node}."
+    return f"At {format_clock(event.at)}, {_who(monitor, event)} {verb} {format_target(event)}{to} on {event.node}."
 
 
 def _unprotected(monitor: Monitor, event: events.Write) -> str:
-    others = [node for node in owners(monitor, event) if node != event.node]
-    without = lacking(monitor, event)
+    others = [node for node in possible_owners(monitor, event) if node != event.node]
+    without = nodes_lacking(monitor, event)
     if 0 < len(without) < len(others) and event.node not in without:
         return f"No checkpoint covers {as_typed(event.key)}, and the change is not made on {' and '.join(without)}."
     alone = f"the change exists only on {event.node} and does not follow a failover"
@@ -103,7 +103,7 @@ def _unprotected(monitor: Monitor, event: events.Write) -> str:
     return f"No checkpoint covers {as_typed(event.key)}, so {alone}."
 
 
-def _kept(monitor: Monitor, course: Course) -> str:
+def _kept(monitor: Monitor, course: WriteRecord) -> str:
     if monitor.in_database(course.event.key):
         return "The change is in the cluster database, which all nodes share."
     if not monitor.is_covered(course.event):
@@ -111,19 +111,19 @@ def _kept(monitor: Monitor, course: Course) -> str:
     save = course.saved
     if isinstance(save, events.Saved):
         return (
-            f"At {clock(save.at)}, the cluster saved the change in the checkpoint of {save.resource}, "
+            f"At {format_clock(save.at)}, the cluster saved the change in the checkpoint of {save.resource}, "
             "so it survives a failover."
         )
     return "The checkpoint already contains the same data, so the change survives a failover."
 
 
 def _everywhere(monitor: Monitor, event: events.Write) -> str:
-    service, nodes = service_of(monitor, event.key), owners(monitor, event)
+    service, nodes = service_of(monitor, event.key), possible_owners(monitor, event)
     where = "every node" if service is None else f"every possible owner of {service} ({', '.join(nodes)})"
     return f"No checkpoint covers {as_typed(event.key)}, but the change is on {where}, so it survives a failover."
 
 
-def _deaths(reading: Reading, event: events.Write) -> list[str]:
+def _deaths(reading: HistoryIndex, event: events.Write) -> list[str]:
     """Describe the crashes that the value caused: how many, when, and on which nodes."""
     if event.value is None:
         return []
@@ -140,11 +140,11 @@ def _died(resource: str, deaths: list[events.ProcessEnded]) -> str:
     nodes = " and ".join(sorted({str(each.node) for each in deaths}))
     reason = f"because this value must be {_wanted(first.misfit)}"
     if len(deaths) == 1:
-        return f"At {clock(first.at)}, {resource} failed {reason}."
-    return f"From {clock(first.at)} to {clock(last.at)}, {resource} failed {len(deaths)} times on {nodes} {reason}."
+        return f"At {format_clock(first.at)}, {resource} failed {reason}."
+    return f"From {format_clock(first.at)} to {format_clock(last.at)}, {resource} failed {len(deaths)} times on {nodes} {reason}."
 
 
-def _lost(reading: Reading, course: Course, judged: Judged) -> Iterator[str]:
+def _lost(reading: HistoryIndex, course: WriteRecord, judged: Judgment) -> Iterator[str]:
     """Describe the events between a write and its loss."""
     resource = judged.resource
     assert resource is not None
@@ -162,14 +162,14 @@ def _lost(reading: Reading, course: Course, judged: Judged) -> Iterator[str]:
         yield from _kept_aside(reading, course.event, course.undone)
 
 
-def _masked(reading: Reading, course: Course, judged: Judged) -> Iterator[str]:
+def _masked(reading: HistoryIndex, course: WriteRecord, judged: Judgment) -> Iterator[str]:
     """Why a superseded write would not have been kept."""
     if judged.resource is not None and course.distance(judged.resource):
         yield _circumstance(reading, course, judged.resource)
     yield "The cluster did not save this change or the one that replaced it, so it would not have survived a failover."
 
 
-def _partly_held(course: Course, judged: Judged) -> Iterator[str]:
+def _partly_held(course: WriteRecord, judged: Judgment) -> Iterator[str]:
     """One checkpoint has the write, and another one that covers the same key does not."""
     other = judged.resource
     yield f"The change is in the checkpoint of {judged.held_by}, but not in the checkpoint of {other} for the same key."
@@ -179,7 +179,7 @@ def _partly_held(course: Course, judged: Judged) -> Iterator[str]:
         yield f"When {other} comes online on a node that has the change, the cluster restores the old data over it."
 
 
-def _unknown(reading: Reading, course: Course, judged: Judged) -> Iterator[str]:
+def _unknown(reading: HistoryIndex, course: WriteRecord, judged: Judgment) -> Iterator[str]:
     """Explain that the checkpoint's contents are unknown, and how to find them out."""
     resource = judged.resource
     assert resource is not None
@@ -191,7 +191,7 @@ def _unknown(reading: Reading, course: Course, judged: Judged) -> Iterator[str]:
     yield f"To find out what the checkpoint contains, bring {resource} online and collect the cluster again."
 
 
-def _kept_aside(reading: Reading, event: events.Write, undoing: events.Event) -> Iterator[str]:
+def _kept_aside(reading: HistoryIndex, event: events.Write, undoing: events.Event) -> Iterator[str]:
     """Describe where a policy backed up the reverted change, and how to recover it."""
     kept = reading.aside.get(event.write)
     if isinstance(undoing, events.Restored) and kept is not None and kept.node == undoing.node:
@@ -199,7 +199,7 @@ def _kept_aside(reading: Reading, event: events.Write, undoing: events.Event) ->
         yield f"The change was backed up first. To recover it, run 'reg import {kept.file}' {host}."
 
 
-def _circumstance(reading: Reading, course: Course, resource: str) -> str:
+def _circumstance(reading: HistoryIndex, course: WriteRecord, resource: str) -> str:
     """Describe the resource's state at the time of the write."""
     (state, host), event = course.situation(resource), course.event
     if state == ONLINE and host == event.node and not reading.begin.engine["saves_on_change"]:
@@ -212,7 +212,7 @@ def _circumstance(reading: Reading, course: Course, resource: str) -> str:
                 "The checkpoint still contains the key."
             )
         return (
-            f"{resource} was online, but {ended.key} was deleted at {clock(ended.at)}. The cluster does not save "
+            f"{resource} was online, but {ended.key} was deleted at {format_clock(ended.at)}. The cluster does not save "
             f"changes to the re-created key until {resource} comes online again."
         )
     if state == ONLINE and host == event.node:
@@ -226,25 +226,25 @@ def _circumstance(reading: Reading, course: Course, resource: str) -> str:
     return f"{resource} was {down}, so the cluster did not save the change."
 
 
-def _accident(reading: Reading, course: Course, resource: str, cause: Cause | None) -> Iterator[str]:
+def _accident(reading: HistoryIndex, course: WriteRecord, resource: str, cause: Cause | None) -> Iterator[str]:
     """Describe the intervening event, if the place and time of the write do not explain the loss."""
     match cause:
         case Cause.UNSAVED:
             gone = course.outrun.get(resource)
             if isinstance(gone, events.NodeState):
-                yield f"At {clock(gone.at)}, the Cluster service on {gone.node} stopped before saving the change."
+                yield f"At {format_clock(gone.at)}, the Cluster service on {gone.node} stopped before saving the change."
             elif gone is not None:
                 after = "" if reading.begin.engine["saves_on_failure"] else " A failure does not trigger a save."
-                yield f"At {clock(gone.at)}, {resource} failed before the change was saved.{after}"
+                yield f"At {format_clock(gone.at)}, {resource} failed before the change was saved.{after}"
             else:
                 yield "The resource stopped before the change was saved."
         case Cause.SAVE_FAILED:
             failed = course.failed or course.unread[resource]
-            yield f"At {clock(failed.at)}, the save failed with {failed.error.name} ({failed.error.number})."
+            yield f"At {format_clock(failed.at)}, the save failed with {failed.error.name} ({failed.error.number})."
         case Cause.CHECKPOINT_DAMAGED:
             damage = course.damaged
             assert isinstance(damage, events.ImageDamaged)
-            yield f"At {clock(damage.at)}, the checkpoint that contained the change was damaged."
+            yield f"At {format_clock(damage.at)}, the checkpoint that contained the change was damaged."
         case Cause.RESTORE_FAILED:
             yield from _not_restored(course, resource)
         case Cause.CHECKPOINT_ROLLED_BACK if _saved_over(course):
@@ -252,43 +252,45 @@ def _accident(reading: Reading, course: Course, resource: str, cause: Cause | No
         case Cause.CHECKPOINT_ROLLED_BACK:
             anew = course.displaced
             assert anew is not None
-            yield f"At {clock(anew.at)}, the checkpoint was overwritten from {anew.node}, which lacked the change."
+            yield f"At {format_clock(anew.at)}, the checkpoint was overwritten from {anew.node}, which lacked the change."
         case Cause.SHARED_KEY:
             yield f"The change was in the checkpoint of {resource}, but another resource checkpoints the same key."
         case _:
             pass
 
 
-def _saved_over(course: Course) -> bool:
+def _saved_over(course: WriteRecord) -> bool:
     """Return whether a node failed to restore the image with the write, and then saved its own data over it."""
     failed, save = course.unrestored, course.displaced
     return failed is not None and save is not None and (save.node, save.id > failed.id) == (failed.node, True)
 
 
-def _not_restored(course: Course, resource: str) -> Iterator[str]:
+def _not_restored(course: WriteRecord, resource: str) -> Iterator[str]:
     """Describe a failed restore and its consequence."""
     failed = course.unrestored
     assert failed is not None
     error = f"{failed.error.name} ({failed.error.number}), event 1024"
     yield (
-        f"The change was saved, but at {clock(failed.at)}, {failed.node} could not restore the checkpoint: {error}. "
+        f"The change was saved, but at {format_clock(failed.at)}, {failed.node} could not restore the checkpoint: {error}. "
         f"{resource} started with the local registry data of {failed.node}."
     )
     if course.displaced is None:
         yield f"The next save on {failed.node} will overwrite the checkpoint with that data."
     else:
-        yield f"At {clock(course.displaced.at)}, the cluster overwrote the checkpoint with that data."
+        yield f"At {format_clock(course.displaced.at)}, the cluster overwrote the checkpoint with that data."
 
 
 def _undone(undoing: events.Event) -> str:
     match undoing:
         case events.Restored():
             return (
-                f"At {clock(undoing.at)}, {undoing.resource} came online on {undoing.node}, and the cluster restored "
+                f"At {format_clock(undoing.at)}, {undoing.resource} came online on {undoing.node}, and the cluster restored "
                 "its checkpoint over the change."
             )
         case events.HiveReverted(to="flush"):
-            return f"At {clock(undoing.at)}, {undoing.node} lost power before the change was written to disk."
+            return f"At {format_clock(undoing.at)}, {undoing.node} lost power before the change was written to disk."
         case events.HiveReverted():
-            return f"At {clock(undoing.at)}, {undoing.node} lost its disk, which had the only copy of the change."
+            return (
+                f"At {format_clock(undoing.at)}, {undoing.node} lost its disk, which had the only copy of the change."
+            )
     raise AssertionError(f"event {undoing.id} undoes nothing")

@@ -7,13 +7,13 @@ from collections.abc import Iterator
 from failsim.history import events
 from failsim.history.fates import Cause, Fate
 from failsim.judge.fate_database import is_local
-from failsim.judge.judgment import Judged
+from failsim.judge.judgment import Judgment
 from failsim.judge.monitor import Monitor
-from failsim.judge.wording import clock
-from failsim.judge.write_record import QUORUM, Course
+from failsim.judge.wording import format_clock
+from failsim.judge.write_record import QUORUM, WriteRecord
 
 
-def lost(monitor: Monitor, course: Course, judged: Judged) -> Iterator[str]:
+def explain_loss(monitor: Monitor, course: WriteRecord, judged: Judgment) -> Iterator[str]:
     """Describe the events between the write and its outcome."""
     node = course.event.node
     yield _reach(monitor, course.event)
@@ -39,23 +39,23 @@ def _reach(monitor: Monitor, event: events.Write) -> str:
     return f"The cluster updated its database on {nodes}, but quorum logging was off."
 
 
-def _accident(course: Course, cause: Cause | None) -> Iterator[str]:
+def _accident(course: WriteRecord, cause: Cause | None) -> Iterator[str]:
     """Describe the intervening event, if any."""
     match cause:
         case Cause.UNSAVED if QUORUM in course.outrun:
             down = course.outrun[QUORUM]
             yield (
-                f"At {clock(down.at)}, the Cluster service on {down.node} stopped before the change was saved to "
+                f"At {format_clock(down.at)}, the Cluster service on {down.node} stopped before the change was saved to "
                 "the quorum disk."
             )
         case Cause.CHECKPOINT_DAMAGED:
             damage = course.damaged
             assert isinstance(damage, events.DatabaseDamaged)
-            yield f"At {clock(damage.at)}, {damage.file} on the quorum disk, which contained the change, was damaged."
+            yield f"At {format_clock(damage.at)}, {damage.file} on the quorum disk, which contained the change, was damaged."
         case Cause.CHECKPOINT_ROLLED_BACK if course.displaced is not None:
             save = course.displaced
             yield (
-                f"At {clock(save.at)}, {save.node} saved its own copy of the database to the quorum disk. That copy "
+                f"At {format_clock(save.at)}, {save.node} saved its own copy of the database to the quorum disk. That copy "
                 "did not contain the change."
             )
         case _:
@@ -66,14 +66,16 @@ def _undone(undoing: events.Event) -> str:
     match undoing:
         case events.DatabaseLoaded(sponsor=None):
             return (
-                f"At {clock(undoing.at)}, {undoing.node} formed the cluster from the checkpoint and the log on the "
+                f"At {format_clock(undoing.at)}, {undoing.node} formed the cluster from the checkpoint and the log on the "
                 "quorum disk, which do not contain the change."
             )
         case events.DatabaseLoaded():
             return (
-                f"At {clock(undoing.at)}, {undoing.node} joined and copied the database from {undoing.sponsor}, "
+                f"At {format_clock(undoing.at)}, {undoing.node} joined and copied the database from {undoing.sponsor}, "
                 "which does not have the change."
             )
         case events.HiveReverted():
-            return f"At {clock(undoing.at)}, {undoing.node} lost its disk, which had the only copy of the change."
+            return (
+                f"At {format_clock(undoing.at)}, {undoing.node} lost its disk, which had the only copy of the change."
+            )
     raise AssertionError(f"event {undoing.id} undoes nothing in the cluster database")

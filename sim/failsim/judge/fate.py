@@ -13,78 +13,78 @@ import msgspec
 from failsim.history import events
 from failsim.history.fates import Cause, Fate
 from failsim.history.ledger import Ledger, cell
-from failsim.judge.fate_database import of_database
-from failsim.judge.judgment import Judged
+from failsim.judge.fate_database import judge_database_write
+from failsim.judge.judgment import Judgment
 from failsim.judge.monitor import Checkpoint, Monitor
-from failsim.judge.uniform_values import is_everywhere, lacking
-from failsim.judge.write_record import ONLINE, PENDING, Content, Course, content_of, data_of, has_data
+from failsim.judge.uniform_values import is_everywhere, nodes_lacking
+from failsim.judge.write_record import ONLINE, PENDING, WriteContent, WriteRecord, content_of, data_of, has_data
 
 
-def judge(monitor: Monitor, write: int) -> Judged:
+def judge(monitor: Monitor, write: int) -> Judgment:
     """Return the fate of one write, assuming that the run ends here."""
     course = monitor.courses[write]
     event = course.event
     assert event.node is not None
     if event.rejected:
-        return Judged(Fate.REJECTED)
+        return Judgment(Fate.REJECTED)
     if monitor.in_database(event.key):
-        return of_database(monitor, course)
+        return judge_database_write(monitor, course)
     covering = monitor.covering(event)
     if not covering:
-        return Judged(Fate.KEPT if is_everywhere(monitor, event) else Fate.UNPROTECTED)
-    resource = deciding(course, covering)
+        return Judgment(Fate.KEPT if is_everywhere(monitor, event) else Fate.UNPROTECTED)
+    resource = deciding_resource(course, covering)
     listed = [place for place in covering if monitor.listed[place].left is None]
-    holder, others = holding(monitor, monitor, event, listed)
+    holder, others = find_holder(monitor, monitor, event, listed)
     if holder is not None and not others:
-        return Judged(Fate.KEPT, resource=resource)
+        return Judgment(Fate.KEPT, resource=resource)
     if course.replaced is not None:
         masked = monitor.begin.expect.changes is not None and not _would_be_kept(monitor, course, listed)
-        return Judged(Fate.SUPERSEDED, resource=resource, masked=masked)
+        return Judgment(Fate.SUPERSEDED, resource=resource, masked=masked)
     if holder is not None:
         return _partly_held(monitor, course, holder, others)
     if course.undone is not None:
-        return Judged(Fate.LOST, cause_of(monitor, course, resource), resource)
+        return Judgment(Fate.LOST, cause_of(monitor, course, resource), resource)
     if event.write in monitor.doubted:
-        return Judged(Fate.UNKNOWN, cause_of(monitor, course, resource), resource)
+        return Judgment(Fate.UNKNOWN, cause_of(monitor, course, resource), resource)
     if not listed:
-        return Judged(Fate.KEPT if is_everywhere(monitor, event) else Fate.UNPROTECTED, resource=resource)
+        return Judgment(Fate.KEPT if is_everywhere(monitor, event) else Fate.UNPROTECTED, resource=resource)
     if any(_hosts(monitor, name, event.node) for name, _ in listed):
-        return Judged(Fate.PENDING, resource=resource)
+        return Judgment(Fate.PENDING, resource=resource)
     if any(_may_hold(monitor, event, place) for place in listed):
-        return Judged(Fate.UNKNOWN, cause_of(monitor, course, resource), resource)
-    return Judged(Fate.STRANDED, cause_of(monitor, course, resource), resource)
+        return Judgment(Fate.UNKNOWN, cause_of(monitor, course, resource), resource)
+    return Judgment(Fate.STRANDED, cause_of(monitor, course, resource), resource)
 
 
-def _would_be_kept(monitor: Monitor, course: Course, listed: list[Checkpoint]) -> bool:
+def _would_be_kept(monitor: Monitor, course: WriteRecord, listed: list[Checkpoint]) -> bool:
     """Whether a superseded write would have been kept otherwise: by itself, or by the same edit on other nodes."""
     event = course.event
     if not listed:
         content = content_of(event)
         made = {each.event.node for each in monitor.courses.values() if _makes(each.event, content)}
-        return made.issuperset(lacking(monitor, event))
+        return made.issuperset(nodes_lacking(monitor, event))
     elsewhere = {name for name, node in monitor.secured.get(content_of(event), ()) if node != event.node}
     return all(name in course.secured or name in elsewhere for name, _ in listed)
 
 
-def _makes(event: events.Write, content: Content) -> bool:
+def _makes(event: events.Write, content: WriteContent) -> bool:
     return not event.rejected and content_of(event) == content
 
 
-def _partly_held(monitor: Monitor, course: Course, holder: str, others: list[Checkpoint]) -> Judged:
+def _partly_held(monitor: Monitor, course: WriteRecord, holder: str, others: list[Checkpoint]) -> Judgment:
     """The fate of a write that one checkpoint holds, while these others, which also cover it, do not."""
     event = course.event
     assert event.node is not None
     away = [place for place in others if course.ended or not _hosts(monitor, place[0], event.node)]
     if not away:
-        return Judged(Fate.PENDING, resource=others[0][0])
+        return Judgment(Fate.PENDING, resource=others[0][0])
     certain = [place for place in away if not _may_hold(monitor, event, place)]
     if not certain:
-        return Judged(Fate.UNKNOWN, Cause.SHARED_KEY, away[0][0])
+        return Judgment(Fate.UNKNOWN, Cause.SHARED_KEY, away[0][0])
     fate = Fate.LOST if isinstance(course.undone, events.Restored) else Fate.STRANDED
-    return Judged(fate, Cause.SHARED_KEY, certain[0][0], held_by=holder)
+    return Judgment(fate, Cause.SHARED_KEY, certain[0][0], held_by=holder)
 
 
-def deciding(course: Course, covering: list[Checkpoint]) -> str:
+def deciding_resource(course: WriteRecord, covering: list[Checkpoint]) -> str:
     """Return the resource that decides a write's fate when several cover it.
 
     Prefer one that was Online on the write's node, then one in transition there, then the first.
@@ -92,11 +92,11 @@ def deciding(course: Course, covering: list[Checkpoint]) -> str:
     return min(dict.fromkeys(name for name, _ in covering), key=course.distance)
 
 
-def holding(
+def find_holder(
     monitor: Monitor, ledger: Ledger, event: events.Write, listed: list[Checkpoint]
 ) -> tuple[str | None, list[Checkpoint]]:
     """A resource whose checkpoint holds the write, if any, and then the checkpoints that would restore other data."""
-    holders = [place for place in listed if holds(monitor, ledger, event, place)]
+    holders = [place for place in listed if has_write(monitor, ledger, event, place)]
     if not holders:
         return None, listed
     return holders[0][0], [each for each in listed if each not in holders and not _agrees(monitor, ledger, event, each)]
@@ -111,7 +111,7 @@ def _agrees(monitor: Monitor, ledger: Ledger, event: events.Write, place: Checkp
     return state != ONLINE or ledger.nodes[host].value_at(event.key, event.value) == data_of(event)
 
 
-def holds(monitor: Monitor, ledger: Ledger, event: events.Write, place: Checkpoint) -> bool:
+def has_write(monitor: Monitor, ledger: Ledger, event: events.Write, place: Checkpoint) -> bool:
     """Return whether this checkpoint contains the write, as does the owner node's registry if the resource is online.
 
     `ledger` is the monitor itself or a what-if ledger.
@@ -145,11 +145,11 @@ def _hosts(monitor: Monitor, resource: str, node: str) -> bool:
     return state in (ONLINE, *PENDING) and host == node
 
 
-class Case(msgspec.Struct, frozen=True):
+class CauseContext(msgspec.Struct, frozen=True):
     """A lost or stranded write, and the resource that decides its fate."""
 
     monitor: Monitor
-    course: Course
+    course: WriteRecord
     resource: str
 
     @property
@@ -184,75 +184,75 @@ class Case(msgspec.Struct, frozen=True):
         return isinstance(undone, events.HiveReverted) and undone.to == "flush" and not self.course.savers
 
 
-class Reason(msgspec.Struct, frozen=True):
+class CauseRule(msgspec.Struct, frozen=True):
     """A cause, its description in the documentation, and the predicate that detects it."""
 
     cause: Cause
     when: str
-    fits: Callable[[Case], bool]
+    fits: Callable[[CauseContext], bool]
 
 
-REASONS = (
-    Reason(
+CAUSE_RULES = (
+    CauseRule(
         Cause.WATCH_ENDED,
         "The resource was online on this node, but this write or an earlier one deleted the checkpointed key, so the "
         "cluster stopped monitoring it.",
         lambda case: case.here == 0 and case.resource in case.course.unwatched and not case.course.savers,
     ),
-    Reason(
+    CauseRule(
         Cause.UNSAVED,
         "The resource was online on this node, but the node, its Cluster service or the resource went down before the "
         "save completed.",
         lambda case: case.here == 0 and case.resource in case.course.outrun,
     ),
-    Reason(
+    CauseRule(
         Cause.UNFLUSHED,
         "The node lost power before it flushed the write to its own disk, and no checkpoint contained the write.",
         lambda case: case.unflushed,
     ),
-    Reason(
+    CauseRule(
         Cause.SHARED_KEY,
         "The write was saved, but another resource checkpoints the same or an overlapping key, and its restore "
         "reverted the write or will revert it.",
         lambda case: case.overruled,
     ),
-    Reason(
+    CauseRule(
         Cause.CHECKPOINT_DAMAGED,
         "The write was saved, but the checkpoint file was later damaged or removed.",
         lambda case: case.course.damaged is not None,
     ),
-    Reason(
+    CauseRule(
         Cause.RESTORE_FAILED,
         "The write was saved, but the restore failed on the current owner node (event 1024).",
         lambda case: case.unrestored,
     ),
-    Reason(
+    CauseRule(
         Cause.CHECKPOINT_ROLLED_BACK,
         "The write was saved, or made while no checkpoint covered it. The checkpoint was later overwritten from a "
         "registry that did not contain the write.",
         lambda case: case.course.displaced is not None,
     ),
-    Reason(
+    CauseRule(
         Cause.SAVE_FAILED,
         "The save failed: the quorum disk rejected it, or the checkpointed key no longer existed.",
         lambda case: case.course.failed is not None or case.resource in case.course.unread,
     ),
-    Reason(
+    CauseRule(
         Cause.PENDING_EDIT,
         "The resource was coming online or going offline on this node, at a point where the cluster does not save.",
         lambda case: case.here == 1,
     ),
-    Reason(
+    CauseRule(
         Cause.WRONG_NODE,
         "The write was made on a passive node while the resource was online on another node.",
         lambda case: case.elsewhere,
     ),
-    Reason(
+    CauseRule(
         Cause.OFFLINE_EDIT,
         "The resource was not online on any node.",
         lambda case: case.here != 0,
     ),
-    Reason(
+    CauseRule(
         Cause.UNSAVED,
         "The resource was online on this node, but the engine is configured not to save changes as they happen.",
         lambda case: True,
@@ -261,13 +261,13 @@ REASONS = (
 """The causes of a lost or stranded write. The first rule that matches applies."""
 
 
-def cause_of(monitor: Monitor, course: Course, resource: str) -> Cause:
+def cause_of(monitor: Monitor, course: WriteRecord, resource: str) -> Cause:
     """Why a write is lost or stranded."""
-    case = Case(monitor, course, resource)
-    return next(reason.cause for reason in REASONS if reason.fits(case))
+    case = CauseContext(monitor, course, resource)
+    return next(reason.cause for reason in CAUSE_RULES if reason.fits(case))
 
 
-def causes() -> str:
+def render_cause_table() -> str:
     """The table of causes, as the documentation shows it."""
-    rows = (f"| `{reason.cause}` | {reason.when} |" for reason in REASONS)
+    rows = (f"| `{reason.cause}` | {reason.when} |" for reason in CAUSE_RULES)
     return "\n".join(("| Cause | What happened |", "| --- | --- |", *rows))

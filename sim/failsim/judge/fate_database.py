@@ -17,8 +17,8 @@ from typing import TYPE_CHECKING
 from failsim.history import events
 from failsim.history.fates import Cause, Fate
 from failsim.history.ledger import Place, cell
-from failsim.judge.judgment import Judged
-from failsim.judge.write_record import QUORUM, Course, data_of
+from failsim.judge.judgment import Judgment
+from failsim.judge.write_record import QUORUM, WriteRecord, data_of
 
 if TYPE_CHECKING:
     from failsim.judge.monitor import Monitor
@@ -26,26 +26,28 @@ if TYPE_CHECKING:
 UP = ("Up", "Paused")
 
 
-def of_database(monitor: Monitor, course: Course) -> Judged:
+def judge_database_write(monitor: Monitor, course: WriteRecord) -> Judgment:
     """Return the fate of a database write that was not rejected outright."""
     event = course.event
     node = event.node
     assert node is not None
     if event.command in monitor.refused and not event.nodes:
-        return Judged(Fate.REJECTED)
-    if all(_has(monitor, event, place) for place in in_force(monitor)):
-        return Judged(Fate.KEPT)
+        return Judgment(Fate.REJECTED)
+    if all(_has(monitor, event, place) for place in effective_copies(monitor)):
+        return Judgment(Fate.KEPT)
     if course.replaced is not None:
-        return Judged(Fate.SUPERSEDED, masked=monitor.begin.expect.changes is not None and QUORUM not in course.secured)
+        return Judgment(
+            Fate.SUPERSEDED, masked=monitor.begin.expect.changes is not None and QUORUM not in course.secured
+        )
     if course.undone is not None:
-        return Judged(Fate.LOST, _cause(monitor, course))
+        return Judgment(Fate.LOST, _cause(monitor, course))
     stands = event.write in monitor.copies[node].standing.get(cell(event.key, event.value), ())
     if stands and monitor.members[node] in UP:
-        return Judged(Fate.PENDING)
-    return Judged(Fate.STRANDED, _cause(monitor, course))
+        return Judgment(Fate.PENDING)
+    return Judgment(Fate.STRANDED, _cause(monitor, course))
 
 
-def in_force(monitor: Monitor) -> list[Place]:
+def effective_copies(monitor: Monitor) -> list[Place]:
     members = [monitor.copies[node] for node in monitor.begin.nodes if monitor.members[node] in UP]
     if members:
         return members
@@ -71,7 +73,7 @@ def is_local(monitor: Monitor, event: events.Write) -> bool:
     return event.nodes == (event.node,) and command.by == events.OPERATOR and command.text.lower().startswith("reg ")
 
 
-def _cause(monitor: Monitor, course: Course) -> Cause:
+def _cause(monitor: Monitor, course: WriteRecord) -> Cause:
     """Why the write is lost or stranded: the first cause that fits."""
     if not course.savers:
         own = course.owner == course.event.node

@@ -18,11 +18,11 @@ from failsim.judge.monitor import Monitor
 from failsim.judge.write_record import OFFLINE, ONLINE
 from failsim.registry import KeyPath, Value, physical
 
-COMING = (ONLINE, "OnlinePending")
+ONLINE_OR_STARTING = (ONLINE, "OnlinePending")
 """Online, or about to be: a command that asks for it just waits."""
 
 
-class Span(msgspec.Struct, frozen=True):
+class CheckpointSpan(msgspec.Struct, frozen=True):
     """The period in which a checkpoint is registered: event indices [first, last); `last` None: to the end."""
 
     resource: str
@@ -41,7 +41,7 @@ class Span(msgspec.Struct, frozen=True):
         return self.first <= index and self.reaches(index)
 
 
-class Track:
+class ValueHistory:
     """A value that changes over time, with the event index of each change."""
 
     __slots__ = ("_at", "values")
@@ -68,7 +68,7 @@ class Track:
         return self.values[-1]
 
 
-class Reading:
+class HistoryIndex:
     """An index of a complete history that a monitor has processed."""
 
     def __init__(self, history: Sequence[AnyEvent], monitor: Monitor) -> None:
@@ -83,16 +83,18 @@ class Reading:
         self.saves: list[events.Saved] = []
         self.aside: dict[int, events.Quarantined] = {}
         self.deaths: dict[tuple[KeyPath, str, Value | None], list[events.ProcessEnded]] = {}
-        self.spans: list[Span] = []
-        self.states = {name: Track(each.state) for name, each in begin.resources.items()}
-        self.hosts = {name: Track(each.node) for name, each in begin.resources.items()}
-        self.nodes = {node: Track("Up") for node in begin.nodes}
-        self.disk = Track(frozenset())
+        self.spans: list[CheckpointSpan] = []
+        self.states = {name: ValueHistory(each.state) for name, each in begin.resources.items()}
+        self.hosts = {name: ValueHistory(each.node) for name, each in begin.resources.items()}
+        self.nodes = {node: ValueHistory("Up") for node in begin.nodes}
+        self.disk = ValueHistory(frozenset())
         self._groups = {name: each.group for name, each in begin.resources.items()}
-        self._open: dict[tuple[str, KeyPath], Span] = {}
+        self._open: dict[tuple[str, KeyPath], CheckpointSpan] = {}
         for checkpoint in begin.checkpoints:
             key = checkpoint.key
-            self._open[checkpoint.resource, key] = Span(checkpoint.resource, key, physical(key), checkpoint.number, 0)
+            self._open[checkpoint.resource, key] = CheckpointSpan(
+                checkpoint.resource, key, physical(key), checkpoint.number, 0
+            )
         for index, event in enumerate(history):
             self._read(index, event)
         self.spans += self._open.values()
@@ -117,8 +119,8 @@ class Reading:
                         self.hosts[name].add(index, event.owner)
             case events.ResourceCreated():
                 self._groups[event.resource] = event.group
-                self.states.setdefault(event.resource, Track(OFFLINE))
-                self.hosts.setdefault(event.resource, Track(event.node)).add(index, event.node)
+                self.states.setdefault(event.resource, ValueHistory(OFFLINE))
+                self.hosts.setdefault(event.resource, ValueHistory(event.node)).add(index, event.node)
             case events.ResourceMoved():
                 self._groups[event.resource] = event.group
             case events.NodeState():
@@ -128,7 +130,9 @@ class Reading:
                 self._look_at_disk(index, event)
             case events.CheckpointAdded():
                 key = event.key
-                self._open[event.resource, key] = Span(event.resource, key, physical(key), event.number, index)
+                self._open[event.resource, key] = CheckpointSpan(
+                    event.resource, key, physical(key), event.number, index
+                )
             case events.CheckpointRemoved():
                 span = self._open.pop((event.resource, event.key))
                 self.spans.append(msgspec.structs.replace(span, last=index))
@@ -147,7 +151,7 @@ class Reading:
 
     # --- questions ----------------------------------------------------------------------------------------
 
-    def covering(self, key: KeyPath) -> list[Span]:
+    def covering(self, key: KeyPath) -> list[CheckpointSpan]:
         """The checkpoints that ever covered a key, in order of resources and file numbers."""
         order = list(self.resources)
         found = [span for span in self.spans if span.physical.covers(key)]

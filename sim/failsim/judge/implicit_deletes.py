@@ -9,7 +9,7 @@ from failsim.history import events
 from failsim.history.events import Change
 from failsim.history.fates import Fate
 from failsim.judge.fate import judge
-from failsim.judge.history_index import Reading
+from failsim.judge.history_index import HistoryIndex
 from failsim.registry import KeyPath, as_typed
 
 Wipe = tuple[events.Write, tuple[events.Write, ...]]
@@ -19,7 +19,7 @@ Wipe = tuple[events.Write, tuple[events.Write, ...]]
 class ImplicitDeletes:
     """The commands of a run that empty a key by creating it again."""
 
-    def __init__(self, reading: Reading) -> None:
+    def __init__(self, reading: HistoryIndex) -> None:
         self._reading = reading
         self._wipes = [wipe for command in reading.made for wipe in _wipes(reading, command)]
 
@@ -58,7 +58,7 @@ class ImplicitDeletes:
         return judge(self._reading.ledger, event.write).fate
 
 
-def _wipes(reading: Reading, command: int) -> list[Wipe]:
+def _wipes(reading: HistoryIndex, command: int) -> list[Wipe]:
     """The keys that a command creates after it has deleted their content, but not the keys themselves."""
     made = [event for write in reading.made[command] if not (event := reading.writes[write][1]).rejected]
     deletes = [event for event in made if event.change is Change.DELETE]

@@ -7,7 +7,7 @@ import msgspec
 from failsim.history.fates import Cause, Fate
 
 
-class Judged(msgspec.Struct, frozen=True):
+class Judgment(msgspec.Struct, frozen=True):
     """The outcome of a write. `resource`: the one whose checkpoint decided; None if none covered the write.
 
     `masked`, in a procedure only: the write is superseded, and would not have been kept otherwise.

@@ -25,16 +25,16 @@ from failsim.history import events
 from failsim.history.account import Entry, Location, Status
 from failsim.history.events import AnyEvent, Trigger
 from failsim.history.ledger import DATABASE, HistoryError, Ledger, cell
-from failsim.judge.anomalies import Amiss
+from failsim.judge.anomalies import AnomalyState
 from failsim.judge.fate_database import UP
 from failsim.judge.write_record import (
     OFFLINE,
     ONLINE,
     QUORUM,
-    Content,
-    Course,
-    Situation,
-    Undoing,
+    RevertEvent,
+    StateAndOwner,
+    WriteContent,
+    WriteRecord,
     content_of,
     has_data,
 )
@@ -44,7 +44,7 @@ Checkpoint = tuple[str, KeyPath]
 """A resource and its key."""
 
 
-class Listing(msgspec.Struct, frozen=True):
+class Registration(msgspec.Struct, frozen=True):
     """A checkpoint that is or was registered. `left`: the event that removed it, or None."""
 
     physical: KeyPath
@@ -65,24 +65,26 @@ class Monitor(Ledger):
 
     def __init__(self, begin: events.Begin) -> None:
         super().__init__(begin)
-        self.courses: dict[int, Course] = {}
+        self.courses: dict[int, WriteRecord] = {}
         self.commands: dict[int, events.Command] = {}
         self.account: dict[Entry, None] = {}
         self.locations: dict[int, Location] = {}
         self.refused: dict[int, events.ErrorCode] = {}
-        self.secured: dict[Content, frozenset[tuple[str, str | None]]] = {}
+        self.secured: dict[WriteContent, frozenset[tuple[str, str | None]]] = {}
         self.replaces: dict[int, tuple[int, ...]] = {}
         self.resources = dict(begin.resources)
         self.deleted: frozenset[str] = frozenset()
-        self.around: Mapping[str, Situation] = {name: (each.state, each.node) for name, each in begin.resources.items()}
+        self.around: Mapping[str, StateAndOwner] = {
+            name: (each.state, each.node) for name, each in begin.resources.items()
+        }
         self.members = dict.fromkeys(begin.nodes, "Up")
         self.last_down: str | None = None
         self.quorum_owner: str | None = begin.quorum_owner
         self.unwatched: dict[Checkpoint, events.WatchEnded] = {}
         self.unrestored: dict[Checkpoint, events.RestoreFailed] = {}
-        self.listed = {(each.resource, each.key): Listing(physical(each.key)) for each in begin.checkpoints}
+        self.listed = {(each.resource, each.key): Registration(physical(each.key)) for each in begin.checkpoints}
         self.lists_more = False
-        self.amiss = Amiss()
+        self.amiss = AnomalyState()
         self.logged: frozenset[int] = frozenset()
         self.end: events.End | None = None
         self.held: dict[Checkpoint | None, frozenset[int]] = {}
@@ -167,7 +169,7 @@ class Monitor(Ledger):
     def _written(self, event: events.Write) -> None:
         step = self.commands[event.command].step
         self._made[step] = self._made.get(step, 0) + 1
-        course = Course(event=event, name=(step, self._made[step]), around=self.around, owner=self.quorum_owner)
+        course = WriteRecord(event=event, name=(step, self._made[step]), around=self.around, owner=self.quorum_owner)
         if not self.is_covered(event):
             course = msgspec.structs.replace(course, covered=False)
         if self.unwatched:
@@ -306,7 +308,7 @@ class Monitor(Ledger):
             if course.savers and self.in_database(course.event.key) and course.damaged is None:
                 self._note(write, damaged=event)
 
-    def _undone(self, event: Undoing) -> None:
+    def _undone(self, event: RevertEvent) -> None:
         everywhere = isinstance(event, events.HiveReverted) and event.to == "setup"
         for write in event.undone:
             course = self.courses[write]
@@ -377,7 +379,7 @@ class Monitor(Ledger):
         if place not in self.listed:
             self._covering.clear()
             self.lists_more = True
-        self.listed[place] = Listing(physical(event.key))
+        self.listed[place] = Registration(physical(event.key))
         self.unwatched.pop(place, None)
 
     def _removed_checkpoint(self, event: events.CheckpointRemoved) -> None:
@@ -422,9 +424,9 @@ _READERS: dict[type, Callable[[Monitor, Any], None]] = {
 }
 
 
-def watched(history: Sequence[AnyEvent]) -> Monitor:
+def monitor_history(history: Sequence[AnyEvent]) -> Monitor:
     """Return a monitor that has processed a whole history. Raise HistoryError if the history is inconsistent."""
-    check_whole(history)
+    validate_history(history)
     begin = history[0]
     assert isinstance(begin, events.Begin)
     monitor = Monitor(begin)
@@ -434,7 +436,7 @@ def watched(history: Sequence[AnyEvent]) -> Monitor:
     return monitor
 
 
-def check_whole(history: Sequence[AnyEvent]) -> None:
+def validate_history(history: Sequence[AnyEvent]) -> None:
     """Raise HistoryError unless the history goes from `begin` to `end` without a gap, in order of time."""
     if not history or not isinstance(history[0], events.Begin):
         raise HistoryError("the history must start with a 'begin' event")

@@ -44,7 +44,7 @@ _PROVIDER_TYPES: dict[int, str] = {
 _PROMPT = LineWriter(TargetShell.CMD)
 
 
-def typed(writes: Sequence[events.Write]) -> list[events.Write]:
+def top_level_writes(writes: Sequence[events.Write]) -> list[events.Write]:
     """Return the writes that need their own command. Deleting a key also deletes its contents."""
     gone = [event.key for event in writes if event.change is Change.DELETE and event.value is None]
     return [

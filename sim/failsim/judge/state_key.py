@@ -19,17 +19,17 @@ from failsim.history import events
 from failsim.history.account import Status
 from failsim.history.expect import Invariant
 from failsim.history.ledger import Image, Place, cell
-from failsim.judge.anomalies import group_of, torn
-from failsim.judge.fate import cause_of, deciding
+from failsim.judge.anomalies import find_torn_steps, write_group_key
+from failsim.judge.fate import cause_of, deciding_resource
 from failsim.judge.fate_database import is_local
 from failsim.judge.monitor import Monitor
-from failsim.judge.write_record import ONLINE, PENDING, Course
+from failsim.judge.write_record import ONLINE, PENDING, WriteRecord
 from failsim.registry import physical
 
 Names = Mapping[int, tuple[int, int]]
 
 
-class Ahead(msgspec.Struct, frozen=True):
+class FutureEvents(msgspec.Struct, frozen=True):
     """The events that may still happen. Ruling some out gives coarser keys.
 
     `checkpoints`: a checkpoint may be added for a resource and key that never had one. `steps`: the numbers (from 1) of
@@ -42,16 +42,21 @@ class Ahead(msgspec.Struct, frozen=True):
     safe: frozenset[str] = frozenset()
 
 
-ANYTHING = Ahead()
+ANY_FUTURE = FutureEvents()
 
 
-def key(monitor: Monitor, ahead: Ahead = ANYTHING) -> object:
+def state_key(monitor: Monitor, ahead: FutureEvents = ANY_FUTURE) -> object:
     """Return everything that the verdict can depend on, apart from future events."""
     names = {write: course.name for write, course in monitor.courses.items()}
     courses = sorted(
-        [(each.name, _made(monitor, each), _came(monitor, each, ahead)) for each in monitor.courses.values()]
+        [(each.name, _made(monitor, each), _fate_state(monitor, each, ahead)) for each in monitor.courses.values()]
     )
-    found = tuple(courses), _cluster(monitor), _stands(monitor, names, ahead), _amiss(monitor, names, ahead)
+    found = (
+        tuple(courses),
+        _cluster(monitor),
+        _registry_state(monitor, names, ahead),
+        _anomaly_state(monitor, names, ahead),
+    )
     return *found, _account(monitor), _procedure(monitor, names)
 
 
@@ -76,13 +81,13 @@ def _procedure(monitor: Monitor, names: Names) -> object:
 # --- the writes ---------------------------------------------------------------------------------------------------
 
 
-def _made(monitor: Monitor, course: Course) -> object:
+def _made(monitor: Monitor, course: WriteRecord) -> object:
     event = course.event
     label = monitor.commands[event.command].label
     return label, event.node, cell(event.key, event.value), event.change, event.data, event.rejected
 
 
-def _came(monitor: Monitor, course: Course, ahead: Ahead) -> object:
+def _fate_state(monitor: Monitor, course: WriteRecord, ahead: FutureEvents) -> object:
     """Return the state that can still affect a write's fate and cause."""
     event = course.event
     if event.rejected:
@@ -100,9 +105,9 @@ def _came(monitor: Monitor, course: Course, ahead: Ahead) -> object:
     elif not covering:
         return places
     elif course.explained and course.unrestored is None:
-        return places, cause_of(monitor, course, deciding(course, covering))
+        return places, cause_of(monitor, course, deciding_resource(course, covering))
     else:
-        resource = deciding(course, covering)
+        resource = deciding_resource(course, covering)
         around = resource, _near(course, resource)
     held = frozenset(place for place, writes in monitor.held.items() if event.write in writes)
     unrestored = None if course.unrestored is None else (course.unrestored.resource, course.unrestored.key)
@@ -118,7 +123,7 @@ def _came(monitor: Monitor, course: Course, ahead: Ahead) -> object:
     return _end(course), places, around, course.savers, held, accidents
 
 
-def _end(course: Course) -> object:
+def _end(course: WriteRecord) -> object:
     """Return how the write ended, in as much detail as causes distinguish."""
     match course.undone:
         case None:
@@ -131,7 +136,7 @@ def _end(course: Course) -> object:
             return "loaded"
 
 
-def _near(course: Course, resource: str) -> tuple[int, bool, bool, bool, bool]:
+def _near(course: WriteRecord, resource: str) -> tuple[int, bool, bool, bool, bool]:
     """Return the resource's `distance`, whether it ran elsewhere, and what prevented its save."""
     state, host = course.situation(resource)
     elsewhere = state in (ONLINE, *PENDING) and host != course.event.node
@@ -162,7 +167,7 @@ def _cluster(monitor: Monitor) -> object:
     )
 
 
-def _stands(monitor: Monitor, names: Names, ahead: Ahead) -> object:
+def _registry_state(monitor: Monitor, names: Names, ahead: FutureEvents) -> object:
     """Return the contents of every registry and image. Pending saves of one checkpoint keep their order."""
 
     def place(found: Place | Image | None) -> object:
@@ -188,7 +193,7 @@ def _stands(monitor: Monitor, names: Names, ahead: Ahead) -> object:
     )
 
 
-def _amiss(monitor: Monitor, names: Names, ahead: Ahead) -> object:
+def _anomaly_state(monitor: Monitor, names: Names, ahead: FutureEvents) -> object:
     """Return the anomalies so far, and the state that may still lead to one."""
     amiss = monitor.amiss
     first: dict[str, str] = {}
@@ -205,9 +210,9 @@ def _amiss(monitor: Monitor, names: Names, ahead: Ahead) -> object:
         return of_single_writes
     return (
         of_single_writes,
-        frozenset(names[write] for write in amiss.replaced if len(amiss.groups[group_of(monitor, write)]) > 1),
-        any(True for save in used for _ in torn(monitor, save)),
-        frozenset((place, step) for place, save in _images(monitor) for step, _ in torn(monitor, save)),
+        frozenset(names[write] for write in amiss.replaced if len(amiss.groups[write_group_key(monitor, write)]) > 1),
+        any(True for save in used for _ in find_torn_steps(monitor, save)),
+        frozenset((place, step) for place, save in _images(monitor) for step, _ in find_torn_steps(monitor, save)),
     )
 
 

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING
 
 from failsim.history import events, resource_types
 from failsim.history.ledger import cell
-from failsim.judge.fate_database import in_force
+from failsim.judge.fate_database import effective_copies
 from failsim.judge.write_record import data_of
 from failsim.registry import KeyPath, KeyTree, physical, upcase
 
@@ -28,22 +28,24 @@ def is_everywhere(monitor: Monitor, event: events.Write) -> bool:
     """Return whether the write is still in effect on its node, and every possible owner has the same data."""
     assert event.node is not None
     stands = event.write in monitor.nodes[event.node].standing.get(cell(event.key, event.value), ())
-    return stands and not lacking(monitor, event)
+    return stands and not nodes_lacking(monitor, event)
 
 
-def lacking(monitor: Monitor, event: events.Write) -> list[str]:
+def nodes_lacking(monitor: Monitor, event: events.Write) -> list[str]:
     """The nodes that can own the service of a write's key, and do not have its data."""
     data = data_of(event)
-    return [node for node in owners(monitor, event) if monitor.nodes[node].value_at(event.key, event.value) != data]
+    return [
+        node for node in possible_owners(monitor, event) if monitor.nodes[node].value_at(event.key, event.value) != data
+    ]
 
 
-def owners(monitor: Monitor, event: events.Write) -> tuple[str, ...]:
+def possible_owners(monitor: Monitor, event: events.Write) -> tuple[str, ...]:
     """Return the possible owners of the service that the key belongs to; all nodes if that is unknown."""
     nodes = monitor.begin.nodes
     resource = service_of(monitor, event.key)
     if resource is None:
         return nodes
-    database = in_force(monitor)[0].tree
+    database = effective_copies(monitor)[0].tree
     listed = _plain(database, ("Resources", monitor.resources[resource].guid), "PossibleOwners")
     if not isinstance(listed, list):
         return nodes
@@ -56,7 +58,7 @@ def service_of(monitor: Monitor, key: KeyPath) -> str | None:
     """Return the resource that runs the service that the key belongs to, if any."""
     if len(key) <= len(SERVICES) or not SERVICES.covers(key):
         return None
-    database, service = in_force(monitor)[0].tree, key.folded[len(SERVICES)]
+    database, service = effective_copies(monitor)[0].tree, key.folded[len(SERVICES)]
     for name, resource in monitor.resources.items():
         private = partial(_plain, database, ("Resources", resource.guid, "Parameters"))
         named = resource_types.service_of(resource.type, private)

@@ -17,18 +17,18 @@ from failsim.history.account import Entry, Location, Status
 from failsim.history.events import AnyEvent
 from failsim.history.fates import Cause, Fate
 from failsim.history.jsonl import digest
-from failsim.judge.advice import Advice, Rules, going_on
+from failsim.judge.advice import Advice, FixRules, describe_next_step
 from failsim.judge.anomalies import Anomaly, anomalies
-from failsim.judge.cluster_commands import Tool
+from failsim.judge.cluster_commands import CommandWriter
 from failsim.judge.expectations import Failure, failures
-from failsim.judge.explain import why
+from failsim.judge.explain import explain_write
 from failsim.judge.fate import judge
-from failsim.judge.history_index import Reading
-from failsim.judge.judgment import Judged
-from failsim.judge.monitor import Monitor, watched
+from failsim.judge.history_index import HistoryIndex
+from failsim.judge.judgment import Judgment
+from failsim.judge.monitor import Monitor, monitor_history
 from failsim.judge.result import decide
-from failsim.judge.warnings import doubts, left_out
-from failsim.judge.wording import MANY
+from failsim.judge.warnings import find_removal_warnings, find_write_warnings
+from failsim.judge.wording import MAX_LISTED
 from failsim.registry import KeyPath, KeyTree, as_typed
 
 Adviser = Callable[["Verdict", int], Advice]
@@ -229,9 +229,9 @@ class Verdict:
         self._replay = replay
         self._adviser = adviser
         self._advised: dict[int, Advice] = {}
-        self._judged: dict[int, Judged] = {}
+        self._judged: dict[int, Judgment] = {}
         self.diverged = diverged
-        self.monitor = watched(self.history) if monitor is None else monitor
+        self.monitor = monitor_history(self.history) if monitor is None else monitor
         self.begin = self.monitor.begin
         self.file = self.begin.file if file is None else file
 
@@ -239,9 +239,9 @@ class Verdict:
         return f"<run of {self.file or self.begin.scenario!r}>"
 
     @cached_property
-    def reading(self) -> Reading:
+    def reading(self) -> HistoryIndex:
         """An index of the history, used for explanations, fixes and reports."""
-        return Reading(self.history, self.monitor)
+        return HistoryIndex(self.history, self.monitor)
 
     @cached_property
     def replay(self) -> str:
@@ -269,13 +269,15 @@ class Verdict:
         for write in self.writes:
             command = self.monitor.courses[write.id].event.command
             alike.setdefault((command, write.fate, write.survives, write.cause, write.undone_at), []).append(write)
-        found = [each if len(each) <= MANY else [replace(each[0], others=len(each) - 1)] for each in alike.values()]
+        found = [
+            each if len(each) <= MAX_LISTED else [replace(each[0], others=len(each) - 1)] for each in alike.values()
+        ]
         return tuple(sorted((write for each in found for write in each), key=lambda write: write.id))
 
     @cached_property
-    def rules(self) -> Rules:
+    def rules(self) -> FixRules:
         """The rules that suggest fixes from Microsoft's documentation, without testing them."""
-        return Rules(self.reading)
+        return FixRules(self.reading)
 
     @cached_property
     def anomalies(self) -> tuple[Anomaly, ...]:
@@ -309,14 +311,17 @@ class Verdict:
                 found = self.rules.advice(write)
             else:
                 found = self._adviser(self, write)
-            then, shell = going_on(self.reading, write, found.commands), found.shell or Tool(self.begin.profile).shell
+            then, shell = (
+                describe_next_step(self.reading, write, found.commands),
+                found.shell or CommandWriter(self.begin.profile).shell,
+            )
             self._advised[write] = structs.replace(found, then=then, shell=shell)
         return self._advised[write]
 
     def story(self, write: int, *, advice: bool = True) -> tuple[str, ...]:
         """The explanation of a write's outcome, as sentences in time order. `advice=False` leaves out the fix."""
         judged = self.judged(write)
-        made, *became = why(self.reading, write, judged)
+        made, *became = explain_write(self.reading, write, judged)
         told = (made, *([self.doubts[write]] if write in self.doubts else []), *became)
         if advice and judged.fate in (Fate.LOST, Fate.STRANDED):
             return *told, *self.advised(write).why_none()
@@ -325,17 +330,17 @@ class Verdict:
     @cached_property
     def doubts(self) -> dict[int, str]:
         """Warnings about changes that look like mistakes, by write ID."""
-        return doubts(self.history)
+        return find_write_warnings(self.history)
 
     @property
     def warnings(self) -> tuple[tuple[str | None, str], ...]:
         """Likely mistakes that do not affect the result, as pairs of a step's label and a message."""
         commands = self.monitor.commands
         found = [(write.label, write.doubt) for write in self.told if write.doubt is not None]
-        found += [(commands[command].label, said) for command, said in left_out(self.history).items()]
+        found += [(commands[command].label, said) for command, said in find_removal_warnings(self.history).items()]
         return tuple(dict.fromkeys(found))
 
-    def judged(self, write: int) -> Judged:
+    def judged(self, write: int) -> Judgment:
         """The fate and cause of a write, without the explanation."""
         if write not in self._judged:
             self._judged[write] = judge(self.monitor, write)

@@ -22,7 +22,7 @@ WIDER = (Type.SZ, Type.EXPAND_SZ)
 """A change from REG_SZ to REG_EXPAND_SZ needs no warning: readers get the same text."""
 
 
-def doubts(history: Sequence[AnyEvent]) -> dict[int, str]:
+def find_write_warnings(history: Sequence[AnyEvent]) -> dict[int, str]:
     """Return a warning for each operator write that looks like a mistake, by write ID."""
     begin = history[0]
     assert isinstance(begin, Begin)
@@ -37,7 +37,7 @@ def doubts(history: Sequence[AnyEvent]) -> dict[int, str]:
     return found
 
 
-def left_out(history: Sequence[AnyEvent]) -> dict[int, str]:
+def find_removal_warnings(history: Sequence[AnyEvent]) -> dict[int, str]:
     """Return a warning for each command that permanently removed the checkpoint of a written key, by command ID."""
     gone: dict[tuple[str, KeyPath], int] = {}
     written: list[KeyPath] = []
@@ -66,7 +66,7 @@ def _doubt(ledger: Ledger, event: events.Write) -> str | None:
     tree = ledger.nodes[event.node].tree
     there = tree.at(event.key)
     if there is None:
-        key = meant(tree, event.key)
+        key = guess_intended_key(tree, event.key)
         return None if key is None else f"The key {as_typed(event.key)} did not exist. Did you mean {as_typed(key)}?"
     before = there.value(event.value)
     if before is None:
@@ -82,7 +82,7 @@ def _retyped(name: str, before: Value, after: Value) -> str | None:
     return f"{name or '(default)'} changes type {types}. Is that intended?"
 
 
-def meant(tree: KeyTree, key: KeyPath) -> KeyPath | None:
+def guess_intended_key(tree: KeyTree, key: KeyPath) -> KeyPath | None:
     """Return the existing key that `key` is probably a typo of, if any."""
     there = tree
     for depth, name in enumerate(key.names):
@@ -94,25 +94,25 @@ def meant(tree: KeyTree, key: KeyPath) -> KeyPath | None:
     return None
 
 
-def unheard_of(begin: Begin, key: KeyPath) -> KeyPath | None:
+def unknown_vendor_key(begin: Begin, key: KeyPath) -> KeyPath | None:
     """Return the key's vendor or product key, if no node has it at the start."""
     top = KeyPath(key.names[: 3 if key.folded[1:2] == ("WOW6432NODE",) else 2])
     known = len(key) == len(top) or any(tree.at(top) is not None for tree in begin.registry.values())
     return None if known else top
 
 
-def of_another_cluster(begin: Begin, key: KeyPath) -> str | None:
+def wrong_cluster_warning(begin: Begin, key: KeyPath) -> str | None:
     """Return a warning if the key's vendor or product exists on no node."""
-    top = unheard_of(begin, key)
+    top = unknown_vendor_key(begin, key)
     return None if top is None else f"{as_typed(top)} does not exist on any node. Is this the right cluster?"
 
 
 def _like(name: str, names: Iterable[str]) -> str | None:
     """Return the name that `name` is probably a typo of, if any."""
-    return next((each for each in names if _slipped(name.lower(), each.lower())), None)
+    return next((each for each in names if _is_typo(name.lower(), each.lower())), None)
 
 
-def _slipped(typed: str, meant: str) -> bool:
+def _is_typo(typed: str, meant: str) -> bool:
     """Return whether the names differ by a swapped, missing or doubled letter, or by one wrong letter in a long name.
 
     A name that extends the other, or differs only in digits, is not a typo.

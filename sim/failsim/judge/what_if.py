@@ -15,12 +15,12 @@ import msgspec
 from failsim.history import events
 from failsim.history.events import AnyEvent, Change, Trigger
 from failsim.history.ledger import Ledger
-from failsim.judge.fate import holding
-from failsim.judge.history_index import COMING, Reading
-from failsim.judge.registry_commands import typed
+from failsim.judge.fate import find_holder
+from failsim.judge.history_index import ONLINE_OR_STARTING, HistoryIndex
+from failsim.judge.registry_commands import top_level_writes
 from failsim.registry import EMPTY, KeyPath, Win32, physical
 
-PATIENCE = 60_000_000
+EDIT_DURATION = 60_000_000
 """The time allowed for a careful change. Later commands and faults are delayed by this much."""
 
 UNREADABLE = (Win32.FILE_NOT_FOUND.value, Win32.REGISTRY_CORRUPT.value)
@@ -31,7 +31,7 @@ Place = tuple[str, KeyPath]
 """A checkpoint: its resource and its key."""
 
 
-class Instead(msgspec.Struct, frozen=True, kw_only=True):
+class WhatIfEdit(msgspec.Struct, frozen=True, kw_only=True):
     """The writes of one command, made on `node` instead of their original node, at event `index`.
 
     `made`: their time; simultaneous events come first. `brought`: the resources brought online there, dependencies
@@ -52,14 +52,14 @@ class Instead(msgspec.Struct, frozen=True, kw_only=True):
     added: tuple[str, ...] = ()
 
 
-def would_stand(reading: Reading, instead: Instead) -> bool:
+def would_survive(reading: HistoryIndex, instead: WhatIfEdit) -> bool:
     """Whether every one of the writes that a checkpoint covers would have been kept, or superseded."""
-    reread = _Reread(reading, instead)
+    reread = _WhatIfReplay(reading, instead)
     for event in reading.history[: instead.index]:
         reread.read(event)
     saved_at = None if instead.saved is None else max(instead.made, instead.saved)
     made, saved = False, saved_at is None
-    for at, event in postponed(reading, instead.index):
+    for at, event in postpone_events(reading, instead.index):
         if not made and at > instead.made:
             made = True
             if not reread.make():
@@ -71,7 +71,7 @@ def would_stand(reading: Reading, instead: Instead) -> bool:
     return all(reread.stands(event) for event in reread.writes)
 
 
-def postponed(reading: Reading, index: int) -> list[tuple[int, AnyEvent]]:
+def postpone_events(reading: HistoryIndex, index: int) -> list[tuple[int, AnyEvent]]:
     """Return the events from `index` on with their new times. Those not yet in progress come a minute later."""
     late: set[int] = set()
     found = []
@@ -81,20 +81,22 @@ def postponed(reading: Reading, index: int) -> list[tuple[int, AnyEvent]]:
         )
         if begins or not late.isdisjoint(event.because):
             late.add(event.id)
-        found.append((event.at + PATIENCE if event.id in late else event.at, event))
+        found.append((event.at + EDIT_DURATION if event.id in late else event.at, event))
     return sorted(found, key=lambda each: each[0])
 
 
-class _Reread:
+class _WhatIfReplay:
     """A replay of a history that tracks where the changed data is."""
 
-    def __init__(self, reading: Reading, instead: Instead) -> None:
+    def __init__(self, reading: HistoryIndex, instead: WhatIfEdit) -> None:
         self.reading = reading
         self.instead = instead
         self.ledger = Ledger(reading.begin)
         self.writes = [reading.writes[write][1] for write in instead.writes]
         self.listed = [span for span in reading.spans if span.at(instead.index)]
-        self.online = {name: each.node for name, each in reading.begin.resources.items() if each.state in COMING}
+        self.online = {
+            name: each.node for name, each in reading.begin.resources.items() if each.state in ONLINE_OR_STARTING
+        }
         self.damaged: set[Place] = set()
         self.before = EMPTY
         self.undone: set[int] = set()
@@ -111,7 +113,7 @@ class _Reread:
                 if span.resource == resource:
                     self._restore(node, (resource, span.key))
         self.before = place.tree
-        deleted = [event for event in typed(self.writes) if event.change is Change.DELETE]
+        deleted = [event for event in top_level_writes(self.writes) if event.change is Change.DELETE]
         if not all(place.value_at(event.key, event.value) for event in deleted):
             return False
         for event in self.writes:
@@ -198,7 +200,7 @@ class _Reread:
                 self.ledger.take(event)
             case events.ResourceState():
                 self.online.pop(event.resource, None)
-                if event.state in COMING and event.node is not None:
+                if event.state in ONLINE_OR_STARTING and event.node is not None:
                     self.online[event.resource] = event.node
             case events.NodeState(state="Down"):
                 self.online = {name: node for name, node in self.online.items() if node != event.node}
@@ -254,6 +256,6 @@ class _Reread:
         made = msgspec.structs.replace(event, node=self.instead.node)
         spans = [span for span in self.reading.covering(event.key) if span.reaches(self.instead.index)]
         listed = [(span.resource, span.key) for span in spans if span.last is None]
-        holder, others = holding(self.reading.ledger, self.ledger, made, listed)
+        holder, others = find_holder(self.reading.ledger, self.ledger, made, listed)
         kept = holder is not None and not others
         return kept or not spans or event.write in self.superseded

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Sequence
 from failsim.history import events
 from failsim.registry import as_typed
 
-MANY = 10
+MAX_LISTED = 10
 """Lists longer than this are summarized."""
 
 MOVES = "somebody moves "
@@ -16,19 +16,19 @@ MOVES = "somebody moves "
 DEFAULT_TIMING = "the default timing (as in 'failsim run')"
 
 
-def clock(at: int) -> str:
+def format_clock(at: int) -> str:
     """Format microseconds as seconds, such as `1.5 s`."""
     seconds = at / 1_000_000
     text = f"{seconds:.3f}".rstrip("0").rstrip(".")
     return f"{text} s"
 
 
-def seconds(time: float) -> str:
+def format_seconds(time: float) -> str:
     """A time in seconds, exact to the microsecond."""
     return f"{time:.6f}".rstrip("0").rstrip(".") + " s"
 
 
-def choice(name: str) -> str:
+def describe_choice(name: str) -> str:
     """The readable name of a time that can vary: `step/2/1` is `step 2`."""
     match name.split("/"):
         case ["step", number, _]:
@@ -49,12 +49,12 @@ def _occurrence(count: str) -> str:
     return "" if count == "1" else f" (occurrence {count})"
 
 
-def enumerated(names: Sequence[str]) -> str:
+def summarize_names(names: Sequence[str]) -> str:
     """Join the names with commas. Shorten a long list to `A and 11 more`."""
-    return ", ".join(names) if len(names) <= MANY else f"{names[0]} and {len(names) - 1:,} more"
+    return ", ".join(names) if len(names) <= MAX_LISTED else f"{names[0]} and {len(names) - 1:,} more"
 
 
-def joined(names: Sequence[str]) -> str:
+def join_with_and(names: Sequence[str]) -> str:
     """`A`, `A and B`, or `A, B and C`."""
     return " and ".join(filter(None, (", ".join(names[:-1]), *names[-1:])))
 
@@ -64,16 +64,16 @@ def line_ranges(numbers: Iterable[int]) -> str:
     known = set(numbers)
     firsts, lasts = ([each for each in sorted(known) if each + side not in known] for side in (-1, 1))
     spans = [str(first) if first == last else f"{first}-{last}" for first, last in zip(firsts, lasts, strict=True)]
-    more = f" and {sum(each > lasts[MANY - 1] for each in known):,} more" if len(spans) > MANY else ""
-    return f"line{'s' * (len(known) > 1)} {', '.join(spans[:MANY])}{more}"
+    more = f" and {sum(each > lasts[MAX_LISTED - 1] for each in known):,} more" if len(spans) > MAX_LISTED else ""
+    return f"line{'s' * (len(known) > 1)} {', '.join(spans[:MAX_LISTED])}{more}"
 
 
-def disturbance(key: str) -> str:
+def describe_disturbance(key: str) -> str:
     """The readable name of a disturbance, whose JSON key is `key`."""
     return f"{key.removeprefix(MOVES)} is moved" if key.startswith(MOVES) else key
 
 
-def place(event: events.Write) -> str:
+def format_target(event: events.Write) -> str:
     """Return the path of the value or key that a write changes."""
     if event.value is None:
         return as_typed(event.key)

@@ -19,16 +19,16 @@ ONLINE = "Online"
 OFFLINE = "Offline"
 PENDING = ("OnlinePending", "OfflinePending")
 
-Undoing = events.Restored | events.HiveReverted | events.DatabaseLoaded
+RevertEvent = events.Restored | events.HiveReverted | events.DatabaseLoaded
 """The events that can revert a write on its own node."""
 
 QUORUM = ""
 """The pseudo-resource for the quorum disk, which saves writes to the cluster database."""
 
-Situation = tuple[str, str]
+StateAndOwner = tuple[str, str]
 """A resource's state, and the owner of its group."""
 
-Content = tuple[Cell, object]
+WriteContent = tuple[Cell, object]
 """A value or key, and the data that a write leaves there."""
 
 
@@ -44,12 +44,12 @@ def has_data(image: Image, key: KeyPath, event: events.Write) -> bool:
     return held == data_of(event)
 
 
-def content_of(event: events.Write) -> Content:
+def content_of(event: events.Write) -> WriteContent:
     """The target and new data of a write; equal for the same edit on two nodes."""
     return cell(event.key, event.value), data_of(event)
 
 
-class Course(msgspec.Struct, frozen=True, kw_only=True):
+class WriteRecord(msgspec.Struct, frozen=True, kw_only=True):
     """One write and the events that have affected it so far.
 
     `name`: its step, and its position in that step. `around`, `owner`, `covered`: the resource states, the quorum
@@ -68,7 +68,7 @@ class Course(msgspec.Struct, frozen=True, kw_only=True):
 
     event: events.Write
     name: tuple[int, int]
-    around: Mapping[str, Situation]
+    around: Mapping[str, StateAndOwner]
     owner: str | None
     covered: bool = True
     unwatched: Mapping[str, events.WatchEnded] = {}
@@ -80,7 +80,7 @@ class Course(msgspec.Struct, frozen=True, kw_only=True):
     damaged: events.ImageDamaged | events.DatabaseDamaged | None = None
     unrestored: events.RestoreFailed | None = None
     displaced: events.Saved | events.DatabaseSaved | None = None
-    undone: Undoing | None = None
+    undone: RevertEvent | None = None
     replaced: events.Write | None = None
     secured: frozenset[str] = frozenset()
 
@@ -95,7 +95,7 @@ class Course(msgspec.Struct, frozen=True, kw_only=True):
         spared = isinstance(self.undone, events.HiveReverted) and self.undone.to == "flush" and bool(self.savers)
         return self.ended and not spared
 
-    def situation(self, resource: str) -> Situation:
+    def situation(self, resource: str) -> StateAndOwner:
         """Return the resource's state and owner at the write. One that did not exist yet counts as offline."""
         return self.around.get(resource, (OFFLINE, ""))
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from multiprocessing.connection import Connection
 
-from failsim.live.processes import answer, ask
+from failsim.live.processes import ask, serve_request
 from failsim.live.registry_service import connect
 
 
@@ -12,4 +12,4 @@ def main(parent: Connection, address: str) -> None:
     """Forward registry calls to the registry service until the parent disconnects."""
     registry = connect(address)
     while True:
-        answer(parent, lambda *request: ask(registry, *request))
+        serve_request(parent, lambda *request: ask(registry, *request))

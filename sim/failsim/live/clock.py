@@ -12,9 +12,9 @@ import heapq
 import time
 from typing import NoReturn
 
-from failsim.driver.core.flights import Flight, Flights, Running
+from failsim.driver.core.pending_effects import PendingEffect, PendingEffects, RunningOperation
 
-Timer = tuple[int, int, Flight]
+Timer = tuple[int, int, PendingEffect]
 """Due time, sequence number and effect."""
 
 
@@ -25,16 +25,16 @@ class LiveClock:
         self.speed = speed
         self.now = 0
         self.lag = 0.0
-        self.flights = Flights()
-        self.ready: list[Flight] = []
+        self.flights = PendingEffects()
+        self.ready: list[PendingEffect] = []
         self._due: list[Timer] = []
         self._timed = 0
-        self._queue: list[Flight] = []
-        self._transfer: Flight | None = None
+        self._queue: list[PendingEffect] = []
+        self._transfer: PendingEffect | None = None
         self._order = 0
         self._began = time.monotonic()
 
-    def launch(self, flight: Flight) -> None:
+    def launch(self, flight: PendingEffect) -> None:
         """Schedule an effect. The quorum disk serves one transfer at a time."""
         flight.order = self._next_order()
         self.flights.add(flight)
@@ -44,17 +44,17 @@ class LiveClock:
         elif not flight.parked:
             self._time(flight)
 
-    def wake(self, flight: Flight, answer: object) -> None:
+    def wake(self, flight: PendingEffect, answer: object) -> None:
         flight.order, flight.answer = self._next_order(), answer
         self.land(flight)
 
-    def reschedule(self, flight: Flight, length: int | None, order: int) -> None:
+    def reschedule(self, flight: PendingEffect, length: int | None, order: int) -> None:
         flight.timer, flight.order, flight.parked = None, order, length is None
         if length is not None:
             flight.length = length
             self._time(flight)
 
-    def abort(self, flight: Flight) -> None:
+    def abort(self, flight: PendingEffect) -> None:
         self.wake(flight, None)
 
     def cancel(self, number: int) -> None:
@@ -80,7 +80,7 @@ class LiveClock:
     def drain(self) -> None:
         """Do nothing: this clock has no internal events."""
 
-    def copy(self, running: dict[int, Running]) -> NoReturn:
+    def copy(self, running: dict[int, RunningOperation]) -> NoReturn:
         raise AssertionError("real time cannot be copied")
 
     def _pass(self, due: int) -> None:
@@ -99,11 +99,11 @@ class LiveClock:
         else:
             self.reschedule(flight, flight.again, flight.order)
 
-    def land(self, flight: Flight) -> None:
+    def land(self, flight: PendingEffect) -> None:
         self._forget(flight)
         self.ready.append(flight)
 
-    def _forget(self, flight: Flight) -> None:
+    def _forget(self, flight: PendingEffect) -> None:
         flight.timer = None
         self.flights.remove(flight.running.number)
         if flight in self._queue:
@@ -118,7 +118,7 @@ class LiveClock:
             self._transfer.order = self._next_order()
             self._time(self._transfer)
 
-    def _time(self, flight: Flight) -> None:
+    def _time(self, flight: PendingEffect) -> None:
         flight.due = self.now + flight.length
         self._timed += 1
         flight.timer = (flight.due, self._timed, flight)

@@ -14,7 +14,7 @@ from failsim.checkpoint import store
 from failsim.checkpoint.effects import Op
 from failsim.cluster.effects import Operation
 from failsim.live.files import RealFiles, Reservation
-from failsim.live.processes import answer, ask
+from failsim.live.processes import ask, serve_request
 from failsim.live.registry_service import connect
 
 
@@ -61,4 +61,4 @@ def main(parent: Connection, address: str, disk: str) -> None:
     """Serve requests until the parent disconnects."""
     service = ClusterService(address, disk)
     while True:
-        answer(parent, service.perform)
+        serve_request(parent, service.perform)

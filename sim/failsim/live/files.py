@@ -30,7 +30,7 @@ from failsim.checkpoint.files import (
 from failsim.checkpoint.image import decode, encode
 from failsim.registry import Win32
 
-RELEASE = 5.0
+LOCK_TIMEOUT = 5.0
 """Seconds that the kernel may take to release the lock of a process that was killed."""
 
 
@@ -100,7 +100,7 @@ class Reservation:
         if self._file is not None:
             return None
         file = os.open(self._path, os.O_RDWR | os.O_CREAT, 0o600)
-        given_up = time.monotonic() + RELEASE
+        given_up = time.monotonic() + LOCK_TIMEOUT
         while True:
             try:
                 fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)

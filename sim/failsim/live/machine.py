@@ -18,21 +18,21 @@ from typing import Any
 
 from failsim.checkpoint.effects import Checkpoint, Op
 from failsim.cluster.effects import Operation
-from failsim.driver.core.ground import UnreachableError
+from failsim.driver.core.backend import UnreachableError
 from failsim.driver.run import RunError
 from failsim.history.events import OPERATOR
 from failsim.live import application, cluster_service, registry_service
 from failsim.live.cluster_service import Ended
 from failsim.live.hive_file import HiveFile
-from failsim.live.processes import GoneError, Template, Worker
+from failsim.live.processes import ForkServer, Worker, WorkerGoneError
 from failsim.live.wine import Prefix
 from failsim.registry import KeyPath, KeyTree, Value
 
-FIRST = 600.0
+BOOT_TIMEOUT = 600.0
 """Seconds to wait for a system to start. The very first start has to create the Wine prefix."""
 
 
-class RegistryOf:
+class RegistryProxy:
     """A proxy for a node's registry that sends each call through one of the node's processes."""
 
     def __init__(self, machine: LiveMachine, worker: Worker | None, *, service: bool = False) -> None:
@@ -47,7 +47,7 @@ class RegistryOf:
             if self._service:
                 return self._worker.ask("registry", verb, *arguments)
             return self._worker.ask(verb, *arguments)
-        except GoneError:
+        except WorkerGoneError:
             raise UnreachableError(self._machine.name, service=self._service and self._machine.running) from None
 
     @property
@@ -106,7 +106,7 @@ class LiveMachine:
     """One node. `address` is its socket file, which is in a separate folder because socket paths must be short."""
 
     def __init__(
-        self, name: str, folder: Path, address: str, disk: Path, setup: KeyTree, template: Template, ground: str
+        self, name: str, folder: Path, address: str, disk: Path, setup: KeyTree, template: ForkServer, ground: str
     ) -> None:
         self.name = name
         self.folder = folder
@@ -128,30 +128,30 @@ class LiveMachine:
     # --- the registry -------------------------------------------------------------------------------------
 
     @property
-    def registry(self) -> RegistryOf:
+    def registry(self) -> RegistryProxy:
         """The registry, accessed through the Cluster service if it runs, and otherwise directly."""
         if self.service is not None:
-            return RegistryOf(self, self.service, service=True)
-        return RegistryOf(self, self._system)
+            return RegistryProxy(self, self.service, service=True)
+        return RegistryProxy(self, self._system)
 
-    def registry_of(self, by: str) -> RegistryOf:
+    def registry_of(self, by: str) -> RegistryProxy:
         """Return the registry as accessed by an operator or a resource's process, however started."""
         if by == OPERATOR:
-            return RegistryOf(self, self._system)
+            return RegistryProxy(self, self._system)
         if by not in self.applications:
             self.start_process(by)
-        return RegistryOf(self, self.applications[by])
+        return RegistryProxy(self, self.applications[by])
 
     @property
     def unflushed(self) -> bool:
-        return bool(RegistryOf(self, self._system)._ask("unflushed"))
+        return bool(RegistryProxy(self, self._system)._ask("unflushed"))
 
     @property
     def on_disk(self) -> KeyTree:
         return HiveFile(self.folder).read()
 
     def flush(self) -> None:
-        RegistryOf(self, self._system)._ask("flush")
+        RegistryProxy(self, self._system)._ask("flush")
         self.dirty = False
 
     # --- power --------------------------------------------------------------------------------------------
@@ -166,7 +166,7 @@ class LiveMachine:
     def await_system(self) -> None:
         """Wait until the system runs. Raises RunError where it cannot."""
         assert self._system is not None, f"{self.name} is off"
-        reason = self._system.told(FIRST)
+        reason = self._system.told(BOOT_TIMEOUT)
         if reason is not None:
             raise RunError(reason)
 
@@ -181,7 +181,7 @@ class LiveMachine:
             return False
         try:
             self._system.ask("root")
-        except GoneError:
+        except WorkerGoneError:
             return False
         return True
 
@@ -250,21 +250,21 @@ class LiveMachine:
             raise UnreachableError(self.name, service=True)
         try:
             return self.service.ask(*request)
-        except GoneError:
+        except WorkerGoneError:
             raise UnreachableError(self.name, service=self.running) from None
 
     def copy(self) -> LiveMachine:
         raise AssertionError("a real machine cannot be copied")
 
 
-class Carried:
+class RemoteOperation:
     """A generator-like proxy for an operation that runs in a node's Cluster service."""
 
     _started = 0
 
     def __init__(self, machine: LiveMachine, operation: Operation) -> None:
-        Carried._started += 1
-        self._number = Carried._started
+        RemoteOperation._started += 1
+        self._number = RemoteOperation._started
         self._machine = machine
         machine.ask_service("start", self._number, operation)
 
@@ -282,8 +282,8 @@ class Carried:
             return
 
 
-def carried(machine: LiveMachine, operation: Operation) -> Op[None]:
+def run_remotely(machine: LiveMachine, operation: Operation) -> Op[None]:
     """Start an operation in the node's Cluster service and return its generator. Raises UnreachableError."""
-    remote: Any = Carried(machine, operation)
+    remote: Any = RemoteOperation(machine, operation)
     generator: Op[None] = remote
     return generator

@@ -32,15 +32,15 @@ from failsim.registry import Win32, Win32Error
 _PR_SET_PDEATHSIG, _PR_SET_CHILD_SUBREAPER = 1, 36
 _PRELOADED = ("failsim.live.registry_service", "failsim.live.cluster_service", "failsim.live.application")
 
-PATIENCE = 60.0
+REPLY_TIMEOUT = 60.0
 """Seconds after which a worker that has not replied is considered dead."""
 
 
-class GoneError(Exception):
+class WorkerGoneError(Exception):
     """The worker has died, or its connection has ended."""
 
 
-class Template:
+class ForkServer:
     """The process that forks workers. It ends on `close`, or when this program ends.
 
     `folder`: a private temporary folder for the workers' socket files, removed when the server ends.
@@ -87,7 +87,7 @@ class Template:
 class Worker:
     """A process that runs the `main` function of a failsim module."""
 
-    def __init__(self, template: Template, module: str, *arguments: Any) -> None:
+    def __init__(self, template: ForkServer, module: str, *arguments: Any) -> None:
         self._template = template
         self.pid, self.connection = template.fork(module, arguments)
 
@@ -98,11 +98,11 @@ class Worker:
 
     def tell(self, *request: Any) -> None:
         """Send a request without waiting for the reply. Raises WorkerGoneError."""
-        tell(self.connection, *request)
+        send_request(self.connection, *request)
 
-    def told(self, patience: float = PATIENCE) -> Any:
+    def told(self, patience: float = REPLY_TIMEOUT) -> Any:
         """Wait for the reply to `tell`. Raises Win32Error, WorkerGoneError."""
-        return told(self.connection, patience)
+        return receive_reply(self.connection, patience)
 
     def kill(self) -> None:
         """SIGKILL, and reap it."""
@@ -112,32 +112,32 @@ class Worker:
 
 def ask(connection: Connection, *request: Any) -> Any:
     """Send a request and return the reply. Raises Win32Error, WorkerGoneError."""
-    tell(connection, *request)
-    return told(connection)
+    send_request(connection, *request)
+    return receive_reply(connection)
 
 
-def tell(connection: Connection, *request: Any) -> None:
+def send_request(connection: Connection, *request: Any) -> None:
     """Send a request without waiting for the reply. Raises WorkerGoneError."""
     try:
         connection.send(request)
     except OSError:
-        raise GoneError from None
+        raise WorkerGoneError from None
 
 
-def told(connection: Connection, patience: float = PATIENCE) -> Any:
+def receive_reply(connection: Connection, patience: float = REPLY_TIMEOUT) -> Any:
     """Wait for the reply to a request. Raises Win32Error, WorkerGoneError."""
     try:
         if not connection.poll(patience):
-            raise GoneError
+            raise WorkerGoneError
         error, answer = connection.recv()
     except (EOFError, OSError):
-        raise GoneError from None
+        raise WorkerGoneError from None
     if error is not None:
         raise Win32Error(Win32(error), answer)
     return answer
 
 
-def answer(connection: Connection, perform: Callable[..., Any]) -> None:
+def serve_request(connection: Connection, perform: Callable[..., Any]) -> None:
     """Receive one request and reply with the result of `perform`. Raises EOFError if the peer has disconnected."""
     request = connection.recv()
     made: tuple[int | None, Any]
@@ -173,7 +173,7 @@ def _serve(asked: socket.socket) -> None:
         workers -= _reaped()
         with Connection(received[1][0]) as connection:
             if received[0] == b"k":
-                answer(connection, partial(_kill, workers))
+                serve_request(connection, partial(_kill, workers))
             elif worker := os.fork():
                 workers.add(worker)
             else:
@@ -222,8 +222,8 @@ def _work(connection: Connection) -> None:
     try:
         ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, signal.SIGKILL)
         module, arguments = connection.recv()
-        answer(connection, lambda _: (os.getpid(),))
-        with contextlib.suppress(EOFError, OSError, GoneError):
+        serve_request(connection, lambda _: (os.getpid(),))
+        with contextlib.suppress(EOFError, OSError, WorkerGoneError):
             importlib.import_module(module).main(connection, *arguments)
         status = 0
     except Exception:

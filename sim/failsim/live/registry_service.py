@@ -14,9 +14,9 @@ from multiprocessing.connection import Connection, wait
 from pathlib import Path
 from typing import Any
 
-from failsim.driver.core.ground import NodeRegistry
+from failsim.driver.core.backend import NodeRegistry
 from failsim.live.hive_file import HiveFile
-from failsim.live.processes import GoneError, answer
+from failsim.live.processes import WorkerGoneError, serve_request
 from failsim.live.wine import Prefix, WineError
 from failsim.live.wine_registry import WineRegistry, power_up
 from failsim.registry import KeyTree, Registry, Win32Error
@@ -81,7 +81,7 @@ class RegistryService:
         try:
             return self._perform(client, verb, *arguments)
         except WineError:
-            raise GoneError from None
+            raise WorkerGoneError from None
 
     def _perform(self, client: Connection, verb: str, *arguments: Any) -> Any:
         match verb:
@@ -125,7 +125,7 @@ def main(parent: Connection, folder: str, address: str, ground: str) -> None:
                     continue
                 assert isinstance(ready, Connection)
                 try:
-                    answer(ready, lambda *request, client=ready: service.perform(client, *request))
+                    serve_request(ready, lambda *request, client=ready: service.perform(client, *request))
                 except (EOFError, OSError):
                     if ready is parent:
                         return

@@ -13,14 +13,14 @@ from failsim.cluster.profile import Profile
 from failsim.driver.run import Run, RunError
 from failsim.history.events import AnyEvent
 from failsim.live import wine
-from failsim.live.ground import LiveGround
+from failsim.live.backend import LiveBackend
 from failsim.registry import KeyTree
 from failsim.scenario.model import Fault, FaultKind, Scenario
 
 SPEED = 60.0
 """Scenario seconds per real second."""
 
-SIMULATED = (
+UNSUPPORTED_FAULTS = (
     FaultKind.FREEZE,
     FaultKind.QUORUM_OFFLINE,
     FaultKind.QUORUM_ONLINE,
@@ -38,14 +38,14 @@ class LiveRun(msgspec.Struct, frozen=True):
     lag: float
 
 
-def unreal(scenario: Scenario) -> str | None:
+def unsupported_reason(scenario: Scenario) -> str | None:
     """Return one sentence on why the scenario cannot run live, or None if it can."""
     if scenario.cluster.profile is not Profile.NT4:
         return f"'live' does not support profile {scenario.cluster.profile.value!r}; use 'failsim run' to simulate it"
     faults = [step.act for step in scenario.steps if isinstance(step.act, Fault)]
     faults += [may.act for may in scenario.may if isinstance(may.act, Fault)]
     for fault in faults:
-        if fault.kind in SIMULATED:
+        if fault.kind in UNSUPPORTED_FAULTS:
             return f"'live' does not support fault {fault.kind.value!r}; use 'failsim run' to simulate it"
     return None
 
@@ -58,22 +58,22 @@ def run(
     speed: float = SPEED,
     policy: Policy | None = None,
     until: int | None = None,
-    watch: Callable[[LiveGround], None] | None = None,
+    watch: Callable[[LiveBackend], None] | None = None,
 ) -> LiveRun:
     """Run a scenario in an empty folder, with nodes on hive files or Wine prefixes. Raises RunError.
 
     `watch` is a test hook, called with the backend once its processes are running.
     """
-    reason = unreal(scenario) or (wine.missing() if ground == "wine" else None)
+    reason = unsupported_reason(scenario) or (wine.missing_tools() if ground == "wine" else None)
     if reason is not None:
         raise RunError(reason)
     if folder.exists() and (not folder.is_dir() or any(folder.iterdir())):
         raise RunError(f"{folder} is not an empty folder; choose an empty or new folder")
     folder.mkdir(parents=True, exist_ok=True)
-    begun: list[LiveGround] = []
+    begun: list[LiveBackend] = []
 
-    def put_up(plan: ClusterPlan, registries: dict[str, KeyTree]) -> LiveGround:
-        begun.append(LiveGround(plan, registries, folder, speed, ground))
+    def put_up(plan: ClusterPlan, registries: dict[str, KeyTree]) -> LiveBackend:
+        begun.append(LiveBackend(plan, registries, folder, speed, ground))
         return begun[0]
 
     try:

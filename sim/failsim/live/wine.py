@@ -46,7 +46,7 @@ COMPILER = "x86_64-w64-mingw32-gcc"
 PACKAGES = {"wine": "wine wine64", "wineserver": "wine wine64", COMPILER: "gcc-mingw-w64-x86-64"}
 """The programs that are needed, and the Debian packages that have them."""
 
-PATIENCE = 60.0
+TIMEOUT = 60.0
 """Seconds allowed for Wine to start or stop, and for the agent to reply (on top of any requested wait)."""
 
 CODE_PAGE = "cp437"
@@ -71,7 +71,7 @@ class WineError(Exception):
     """Wine or the agent is missing or has failed. The message is one line."""
 
 
-def missing() -> str | None:
+def missing_tools() -> str | None:
     """Return one line that names the missing programs, or None."""
     absent = [program for program in PACKAGES if shutil.which(program) is None]
     if not absent:
@@ -80,8 +80,8 @@ def missing() -> str | None:
     return f"{', '.join(absent)} not found; on Debian: apt-get install --no-install-recommends {packages}"
 
 
-def _demand() -> None:
-    absent = missing()
+def _require_tools() -> None:
+    absent = missing_tools()
     if absent is not None:
         raise WineError(absent)
 
@@ -96,7 +96,7 @@ def cache_folder() -> Path:
 
 def build_agent(cache: Path | None = None) -> Path:
     """Return the agent's executable, and compile it if this version is not cached. Raises WineError."""
-    _demand()
+    _require_tools()
     folder = cache_folder() if cache is None else cache
     version = sha256(SOURCE.read_bytes() + Path(__file__).read_bytes()).hexdigest()[:16]
     program = folder / f"agent-{version}.exe"
@@ -115,7 +115,7 @@ def build_agent(cache: Path | None = None) -> Path:
     return program
 
 
-class Ran(msgspec.Struct, frozen=True):
+class ProgramResult(msgspec.Struct, frozen=True):
     """The result of a program run in the prefix. `status` is None if it timed out and was terminated."""
 
     status: int | None
@@ -242,16 +242,16 @@ class Agent:
 
     def wait(self, watch: int, seconds: float) -> bool:
         """Wait up to `seconds` for the event, and return whether it is set."""
-        (given,) = self._ask("wait", str(watch), str(int(seconds * 1000)), patience=seconds + PATIENCE)
+        (given,) = self._ask("wait", str(watch), str(int(seconds * 1000)), patience=seconds + TIMEOUT)
         return given == "1"
 
     def signals(self, seconds: float = 0) -> tuple[int, ...]:
         """Return the watches whose events are set, after waiting up to `seconds` for one of the first 64."""
-        return tuple(map(int, self._ask("signals", str(int(seconds * 1000)), patience=seconds + PATIENCE)))
+        return tuple(map(int, self._ask("signals", str(int(seconds * 1000)), patience=seconds + TIMEOUT)))
 
     # --- programs -----------------------------------------------------------------------------------------
 
-    def run(self, command: str, *, typed: str = "", seconds: float = PATIENCE) -> Ran:
+    def run(self, command: str, *, typed: str = "", seconds: float = TIMEOUT) -> ProgramResult:
         """Run a command line in the prefix's folder, with `typed` as its input.
 
         Output goes to files, because Wine's background processes would inherit a pipe and hold it open.
@@ -261,14 +261,14 @@ class Agent:
         files = [_text(f"C:\\{name}") for name in (_INPUT, _OUTPUT, _ERRORS)]
         status: int | None = None
         with contextlib.suppress(_TookTooLongError):
-            answer = self._ask("run", _text(command), str(int(seconds * 1000)), *files, patience=seconds + PATIENCE)
+            answer = self._ask("run", _text(command), str(int(seconds * 1000)), *files, patience=seconds + TIMEOUT)
             status = int(answer[0])
         read = [(disk / name).read_text(encoding=CODE_PAGE) for name in (_OUTPUT, _ERRORS)]
-        return Ran(status, *read)
+        return ProgramResult(status, *read)
 
     # --- protocol -----------------------------------------------------------------------------------------
 
-    def _ask(self, *words: str, patience: float = PATIENCE) -> list[str]:
+    def _ask(self, *words: str, patience: float = TIMEOUT) -> list[str]:
         """Send a request and return the words of the reply. Raises Win32Error, WineError."""
         assert self._process.stdin is not None
         message = memoryview((" ".join(words) + "\n").encode("ascii"))
@@ -315,7 +315,7 @@ class Agent:
                 with contextlib.suppress(OSError):
                     pipe.close()
         try:
-            self._process.wait(PATIENCE / 6)
+            self._process.wait(TIMEOUT / 6)
         except subprocess.TimeoutExpired:
             self._process.kill()
             self._process.wait()
@@ -426,7 +426,7 @@ class Prefix:
     @staticmethod
     def make(folder: Path) -> Prefix:
         """Make a prefix in a folder that is not there yet, and wait until its registry is on the disk."""
-        _demand()
+        _require_tools()
         prefix = Prefix(folder)
         prefix.folder.mkdir(parents=True)
         prefix._boot()
@@ -442,7 +442,7 @@ class Prefix:
         It has 0.7 GB of Wine programs, which copies on the same file system share. `SYSTEM\ControlSet001` links to
         `CurrentControlSet`, so both name one key as on Windows (where the link is reversed: fact 98). Raises WineError.
         """
-        _demand()
+        _require_tools()
         version = subprocess.run(["wine", "--version"], capture_output=True, check=False).stdout
         folder = cache_folder() / f"prefix-1-{sha256(version).hexdigest()[:16]}"
         folder.parent.mkdir(parents=True, exist_ok=True)
@@ -495,11 +495,11 @@ class Prefix:
                 stdin=subprocess.DEVNULL,
                 stdout=subprocess.DEVNULL,
                 stderr=subprocess.DEVNULL,
-                timeout=PATIENCE,
+                timeout=TIMEOUT,
                 check=False,
             )
         except subprocess.TimeoutExpired:
-            raise WineError(f"wineboot timed out after {PATIENCE:.0f} s in {self.folder}") from None
+            raise WineError(f"wineboot timed out after {TIMEOUT:.0f} s in {self.folder}") from None
 
     def start_agent(self, program: Path | None = None) -> Agent:
         """Start the agent, and with the first one the machine. Raises WineError."""
@@ -592,7 +592,7 @@ def _end(process: int, by: signal.Signals) -> None:
         return
     try:
         signal.pidfd_send_signal(watched, by)
-        select.select([watched], [], [], PATIENCE)
+        select.select([watched], [], [], TIMEOUT)
     except ProcessLookupError:
         pass
     finally:

@@ -30,7 +30,7 @@ REGISTRY = "system.reg"
 """Wine's file of HKEY_LOCAL_MACHINE, in the prefix."""
 
 
-class Wines:
+class BuiltinNames:
     """The upper-cased names of Wine's built-in subkeys and values in a key that the scenario also uses."""
 
     __slots__ = ("keys", "values")
@@ -45,7 +45,7 @@ class WineRegistry:
 
     def __init__(self, agent: Agent, tree: KeyTree) -> None:
         self._agent = agent
-        self._shared = {TOP: Wines(agent, TOP)}
+        self._shared = {TOP: BuiltinNames(agent, TOP)}
         self._volatile: set[KeyPath] = set()  # Win32 does not report volatility
         self._handles: dict[int, tuple[int, KeyPath]] = {}  # our number (never reused) -> agent's handle, key
         self._watches: dict[int, int] = {}
@@ -72,7 +72,7 @@ class WineRegistry:
             if at.folded[-1] not in self._shared[above].keys:
                 return
             if at not in self._shared:
-                self._shared[at] = Wines(self._agent, at)
+                self._shared[at] = BuiltinNames(self._agent, at)
 
     def _shown(self, key: KeyPath) -> KeyPath:
         """Return the key, or raise Win32Error FILE_NOT_FOUND if it is a hidden built-in key."""

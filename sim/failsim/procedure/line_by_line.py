@@ -20,37 +20,37 @@ from failsim.commands.arguments import CommandError
 from failsim.commands.hints import PROMPT
 from failsim.commands.side_effects import command_name
 from failsim.commands.transcript import (
-    LEAVES,
-    REMARK,
+    COMMENT,
+    EXIT_COMMANDS,
     SESSION,
-    Typed,
-    as_in_a_file,
+    SourceLine,
     begins_a_command,
-    lines,
+    logical_lines,
     text_of,
+    to_batch_syntax,
     tool_of,
 )
+from failsim.commands.unsupported import explain_unsupported
 from failsim.history.fates import Fate
-from failsim.procedure.scenario_builder import as_text, build, written_span
+from failsim.procedure.scenario_builder import as_text, build_scenario, written_span
 from failsim.scenario.loading.source import Beside
 from failsim.scenario.loading.steps import Steps
 from failsim.scenario.model import Scenario, Script
-from failsim.scenario.times import LONGEST, format_time, parse_time
-from failsim.scenario.unsupported import explained
-from failsim.shells.detect import shell_for
+from failsim.scenario.times import MAX_TIME, format_time, parse_time
+from failsim.shells.detect import shell_for_line
 from failsim.shells.environment import names_of
 from failsim.shells.input_validation import as_keys, is_modelled_change
 from failsim.shells.inputs import Inputs
-from failsim.shells.lowering import Piece, pieces
+from failsim.shells.lowering import LoweredCommand, lower_line
 from failsim.shells.reasons import MARK_HARMLESS
-from failsim.syntax.yaml_document import Item, Kind, ScenarioError, item_of
+from failsim.syntax.yaml_document import FileKind, ScenarioError, YamlNode, to_yaml_node
 
-__all__ = ["RUNBOOK_FILE", "SURVIVES", "Line", "Runbook", "as_text", "parse_pace", "written_span"]
+__all__ = ["RUNBOOK_FILE", "SURVIVES", "Runbook", "RunbookLine", "as_text", "parse_pace", "written_span"]
 
 SURVIVES = tuple(fate for fate in Fate if fate.survives)
 """A released name; use `Fate.survives`."""
 
-RUNBOOK_FILE = Kind(
+RUNBOOK_FILE = FileKind(
     "a procedure is a text file that contains a script or ticket", (".txt", ".cmd", ".bat", ".ps1", ".psm1")
 )
 
@@ -71,13 +71,13 @@ def parse_pace(text: str) -> Span:
     return Window(parse_time(low), parse_time(high))
 
 
-class Line(NamedTuple):
+class RunbookLine(NamedTuple):
     """A runbook command that runs on `node`. `after`: the minimum and maximum delay before it, in microseconds.
 
     `script`: the keys of a `script:` step, for a line that a shell must run because it uses one of the user's inputs.
     """
 
-    command: Typed
+    command: SourceLine
     after: tuple[int, int]
     node: str | None
     label: str
@@ -92,7 +92,7 @@ class Runbook:
     ) -> None:
         """`file`: the name for errors; referenced files are looked up in its folder. Raises ScenarioError."""
         self.cluster = cluster
-        self.lines: list[Line] = []
+        self.lines: list[RunbookLine] = []
         self._source = Beside(file, Path(file).parent)
         self._source.code_page = cluster.code_page
         self._pace = (pace.low, pace.high) if isinstance(pace, Window) else (pace, pace)
@@ -100,7 +100,7 @@ class Runbook:
         self._inputs = inputs
         self._marked = 0  # the last line that is a `failsim: harmless` comment
         self._nodes: list[tuple[str | None, ...]] = [(on,)]
-        typed = list(lines(text_of(data, file, cluster.code_page)))
+        typed = list(logical_lines(text_of(data, file, cluster.code_page)))
         pasted = any(PROMPT.match(line.value) for line in typed)
         for line in typed:
             prompt = PROMPT.match(line.value)
@@ -119,7 +119,7 @@ class Runbook:
         """Build the scenario. `failing`: the node that loses power afterward."""
         items = [_step(line, first=not number) for number, line in enumerate(self.lines)]
         try:
-            steps = Steps(self._source, self.cluster.cluster).steps(Item(items, 1, 1), None)
+            steps = Steps(self._source, self.cluster.cluster).steps(YamlNode(items, 1, 1), None)
         except ScenarioError as error:
             raise ScenarioError(error.file, error.line, error.column, error.problem + self._option(error)) from None
         written = [
@@ -128,7 +128,7 @@ class Runbook:
         ]
         low, high = (passed + pace for passed, pace in zip(self._passed, self._pace, strict=True))
         pace = " to ".join(format_time(time) for time in dict.fromkeys(self._pace))
-        return build(
+        return build_scenario(
             self.cluster,
             self._source,
             written,
@@ -146,15 +146,15 @@ class Runbook:
                 if found["command"] is None:
                     return f", or add --env {found['percent'] or found['env']}=VALUE"
                 if not is_modelled_change(found["command"]):
-                    return f"; {explained(found['command'], '')[1] or MARK_HARMLESS}"
+                    return f"; {explain_unsupported(found['command'], '')[1] or MARK_HARMLESS}"
         return ""
 
-    def _read(self, line: Typed, nodes: tuple[str | None, ...], *, powershell: bool = False) -> None:
+    def _read(self, line: SourceLine, nodes: tuple[str | None, ...], *, powershell: bool = False) -> None:
         """Process a line run on these nodes: enter or leave a remote session, or add steps."""
-        if not line.value or REMARK.match(line.value) or line.value.startswith(":"):
+        if not line.value or COMMENT.match(line.value) or line.value.startswith(":"):
             self._marked = line.line if _MARKED.search(line.value) else self._marked
             return
-        if tool_of(line) in LEAVES:
+        if tool_of(line) in EXIT_COMMANDS:
             self._nodes = self._nodes[:-1] or self._nodes
             return
         opened = SESSION.fullmatch(line.value)
@@ -162,21 +162,21 @@ class Runbook:
             self._pass(line, *self._pace)
             self._nodes.append(self._named(line, *opened.span("nodes")))
             return
-        shell = "powershell" if powershell else shell_for(line.value)
+        shell = "powershell" if powershell else shell_for_line(line.value)
         script = self._with_inputs(line, shell)
         if script is not None:
             self._pass(line, *self._pace)
             for node in nodes:
-                self.lines.append(Line(line, self._passed, node, f"line {line.line}", script))
+                self.lines.append(RunbookLine(line, self._passed, node, f"line {line.line}", script))
                 self._passed = (0, 0)
             return
         names = names_of(self.cluster.cluster)
         try:
-            found = pieces(line.value, shell, names, nodes[0] or names.nodes[0])
+            found = lower_line(line.value, shell, names, nodes[0] or names.nodes[0])
         except CommandError as error:
             raise self._source.fail(line, error.problem, error.offset) from None
         if found is None:
-            found = [Piece(line.value, 0)]
+            found = [LoweredCommand(line.value, 0)]
         if found:
             self._pass(line, *self._pace)
         for piece in found:
@@ -185,7 +185,7 @@ class Runbook:
             else:
                 self._take(line, piece, found, nodes)
 
-    def _with_inputs(self, line: Typed, shell: str) -> dict[str, Any] | None:
+    def _with_inputs(self, line: SourceLine, shell: str) -> dict[str, Any] | None:
         """The `script:` step for a line that is marked harmless, or names a harmless command or a supplied variable."""
         names = (*map(command_name, self._inputs.harmless), *self._inputs.environment)
         named = any(re.search(rf"(?<![\w-]){re.escape(name)}(?![\w-])", line.value, re.IGNORECASE) for name in names)
@@ -194,14 +194,16 @@ class Runbook:
             return None
         if re.search(r"\$env:", line.value, re.IGNORECASE) and not re.search(r"%\w+%", line.value):
             shell, above = "powershell", above and _COMMENT["powershell"]
-        text = as_in_a_file(line.value) if shell == "cmd" else line.value
+        text = to_batch_syntax(line.value) if shell == "cmd" else line.value
         return {"shell": shell, "script": above + text, "line": line.line - bool(above), **as_keys(self._inputs)}
 
-    def _take(self, line: Typed, piece: Piece, found: Sequence[Piece], nodes: tuple[str | None, ...]) -> None:
+    def _take(
+        self, line: SourceLine, piece: LoweredCommand, found: Sequence[LoweredCommand], nodes: tuple[str | None, ...]
+    ) -> None:
         """Add one command of a line as a step on its node."""
         command = line.cut(piece.offset, piece.offset + len(piece.text))
         if command.value != piece.text.strip():  # lowering reworded the command
-            command = Typed(piece.text, [(0, *line.place(piece.offset))])
+            command = SourceLine(piece.text, [(0, *line.place(piece.offset))])
         beside = [each for each in found if each.node == piece.node and line.place(each.offset)[0] == command.line]
         number = next(at for at, each in enumerate(beside, 1) if each is piece)
         of_several = f", command {number}" if len(beside) > 1 else ""
@@ -212,16 +214,16 @@ class Runbook:
         apart = len({each.node for each in found}) > 1
         for node in on:
             there = f" on {node}" if apart else ""
-            self.lines.append(Line(command, self._passed, node, f"line {command.line}{of_several}{there}"))
+            self.lines.append(RunbookLine(command, self._passed, node, f"line {command.line}{of_several}{there}"))
             self._passed = (0, 0)
 
-    def _pass(self, command: Typed, low: int, high: int) -> None:
+    def _pass(self, command: SourceLine, low: int, high: int) -> None:
         """Add a delay before the next step. Raises ScenarioError."""
         self._passed = self._passed[0] + low, self._passed[1] + high
-        if self._passed[1] + self._pace[1] > LONGEST:
+        if self._passed[1] + self._pace[1] > MAX_TIME:
             raise self._source.fail(command, "the delays add up to more than 100 years; shorten them")
 
-    def _named(self, line: Typed, start: int, end: int) -> tuple[str, ...]:
+    def _named(self, line: SourceLine, start: int, end: int) -> tuple[str, ...]:
         """Parse the comma-separated node names in a slice of the line. Raises ScenarioError."""
         found = []
         for name in line.value[start:end].split(","):
@@ -230,11 +232,11 @@ class Runbook:
         return tuple(found)
 
 
-def _step(line: Line, *, first: bool) -> Item:
+def _step(line: RunbookLine, *, first: bool) -> YamlNode:
     """Return the scenario step for a line."""
     on = {} if line.node is None else {"on": line.node}
     does = line.script or {"do": "", "as": line.label, "line": line.command.line}
-    step = item_of({**_when(line.after, first=first), **on, **does})
+    step = to_yaml_node({**_when(line.after, first=first), **on, **does})
     if line.script is None:
         step.value["do"] = line.command
     else:

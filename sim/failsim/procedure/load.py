@@ -10,23 +10,23 @@ from contextlib import suppress
 from pathlib import Path, PureWindowsPath
 
 from failsim.cluster.profile import Span
-from failsim.commands.arguments import find
+from failsim.commands.arguments import find_name
 from failsim.commands.transcript import text_of
 from failsim.procedure.line_by_line import NO_INPUTS, Runbook
-from failsim.procedure.scenario_builder import build, written_span
+from failsim.procedure.scenario_builder import build_scenario, written_span
 from failsim.scenario.loading.source import Beside
 from failsim.scenario.model import Scenario, Script, Step
-from failsim.shells.detect import Form, as_script, detect, is_script, is_transcript
-from failsim.shells.environment import Surroundings, names_of
-from failsim.shells.input_validation import as_keys, check_fit, with_inputs
+from failsim.shells.detect import ProcedureForm, as_script, detect, is_script, is_transcript
+from failsim.shells.environment import ScriptEnvironment, names_of
+from failsim.shells.input_validation import as_keys, check_inputs_for_shell, with_inputs
 from failsim.shells.inputs import Inputs
-from failsim.shells.launch import start
-from failsim.syntax.errors import SyntaxProblem
+from failsim.shells.launch import start_script
+from failsim.syntax.errors import ParseError
 from failsim.syntax.yaml_document import ScenarioError
 
-__all__ = ["AFTERWARDS", "Scripted", "is_script", "is_transcript", "procedure", "taken_for_talk"]
+__all__ = ["DEFAULT_DELAY", "ScriptProcedure", "is_script", "is_transcript", "load_procedure", "taken_for_talk"]
 
-AFTERWARDS = 30_000_000
+DEFAULT_DELAY = 30_000_000
 """The delay between typed lines, and before the owner node loses power, if no pace is given."""
 
 
@@ -38,42 +38,42 @@ _RUN_ON = re.compile(
 )
 
 
-def _meant_for(text: str, nodes: tuple[str, ...]) -> str:
+def _default_node(text: str, nodes: tuple[str, ...]) -> str:
     """Return the node that the script's header comment names (`# Run this on DB2`), or else the first node."""
     head = _HEAD.match(text)
     said = None if head is None else _RUN_ON.search(head[0])
-    return (None if said is None else find(said[1], nodes)) or nodes[0]
+    return (None if said is None else find_name(said[1], nodes)) or nodes[0]
 
 
-def procedure(
+def load_procedure(
     data: bytes | str, file: str, cluster: Scenario, *, on: str | None, pace: Span | None, inputs: Inputs = NO_INPUTS
-) -> Runbook | Scripted:
+) -> Runbook | ScriptProcedure:
     """Load a procedure. Raises ScenarioError, or InputError for inputs that this kind of text cannot take."""
     text, first = text_of(data, file, cluster.code_page), cluster.cluster.nodes[0]
     if not text.strip():
         raise ScenarioError(
             file, 1, 1, "the file is empty; check that it was saved and not overwritten by a '>' redirect"
         )
-    around = Surroundings(names_of(cluster.cluster), on or first, {}, cluster.machines[first], inputs=inputs)
+    around = ScriptEnvironment(names_of(cluster.cluster), on or first, {}, cluster.machines[first], inputs=inputs)
     detected = detect(text, file, around)
     if detected.is_file:
-        return Scripted(text, file, cluster, detected.form, on=on, pace=pace, inputs=inputs)
+        return ScriptProcedure(text, file, cluster, detected.form, on=on, pace=pace, inputs=inputs)
     if re.search(r"^scenario:\s", text, re.MULTILINE):
         raise ScenarioError(
             file, 1, 1, "this file is a scenario, not a script or ticket; use 'failsim run' for scenarios"
         )
-    typed = AFTERWARDS if pace is None else pace
-    if detected.form is Form.COMMANDS:
-        check_fit(inputs, None, around)
+    typed = DEFAULT_DELAY if pace is None else pace
+    if detected.form is ProcedureForm.COMMANDS:
+        check_inputs_for_shell(inputs, None, around)
         try:
             found = Runbook(text, file, cluster, on=on, pace=typed, inputs=inputs)
             found.scenario()
             return found
         except ScenarioError:
             detected = detect(text, file, around, line_by_line=False)
-            if detected.form is Form.COMMANDS:
+            if detected.form is ProcedureForm.COMMANDS:
                 raise
-    return Scripted(as_script(detected), file, cluster, detected.form, on=on, pace=typed, inputs=inputs)
+    return ScriptProcedure(as_script(detected), file, cluster, detected.form, on=on, pace=typed, inputs=inputs)
 
 
 def taken_for_talk(scenario: Scenario) -> dict[int, str]:
@@ -81,12 +81,12 @@ def taken_for_talk(scenario: Scenario) -> dict[int, str]:
     script = scenario.steps[0].act
     if not isinstance(script, Script) or script.shell != "prose":
         return {}
-    from failsim.tickets.reader import talk_in  # noqa: PLC0415 - only where a text is read
+    from failsim.tickets.reader import find_commentary  # noqa: PLC0415 - only where a text is read
 
-    return talk_in(script.text, names_of(scenario.cluster), scenario.machines[script.node])
+    return find_commentary(script.text, names_of(scenario.cluster), scenario.machines[script.node])
 
 
-class Scripted:
+class ScriptProcedure:
     """A script to run on a cluster. The steps and expectations in the cluster file are ignored."""
 
     def __init__(
@@ -106,16 +106,16 @@ class Scripted:
         self._source = Beside(file, Path(file).parent)
         self._source.code_page = cluster.code_page
         text = text_of(data, file, cluster.code_page)
-        node = on or _meant_for(text, cluster.cluster.nodes)
+        node = on or _default_node(text, cluster.cluster.nodes)
         files = self._source.named_in(with_inputs(text, inputs))
         for name, found in files.items():
             with suppress(ScenarioError):  # the run reports the error if it imports the file
                 self._source.parsed(name, found)
-        around = Surroundings(names_of(cluster.cluster), node, files, cluster.machines[node], inputs=inputs)
-        check_fit(inputs, shell, around)
+        around = ScriptEnvironment(names_of(cluster.cluster), node, files, cluster.machines[node], inputs=inputs)
+        check_inputs_for_shell(inputs, shell, around)
         try:
-            start(shell, text, around)
-        except SyntaxProblem as problem:
+            start_script(shell, text, around)
+        except ParseError as problem:
             before = text[: problem.offset]
             column = len(before) - (before.rfind("\n") + 1) + 1
             raise ScenarioError(file, before.count("\n") + 1, column, problem.problem) from None
@@ -127,5 +127,5 @@ class Scripted:
         script = self._script
         pace = {} if self._pace is None else {"pace": written_span(self._pace)}
         keys = {"on": script.node, "shell": script.shell, "script": script.text, **pace, **as_keys(script.inputs)}
-        after = AFTERWARDS if self._pace is None else self._pace
-        return build(self.cluster, self._source, [(Step(act=script), keys)], failing=failing, after=after)
+        after = DEFAULT_DELAY if self._pace is None else self._pace
+        return build_scenario(self.cluster, self._source, [(Step(act=script), keys)], failing=failing, after=after)

@@ -12,14 +12,14 @@ r"""The start of a registry key argument: `HKLM\`, `\\NODE1\HKLM\`, `%KEY%` or `
 
 _REG = re.compile(r"(?<![\w-])reg(?:\.exe)?\s+(?:add|delete)\s", re.IGNORECASE)
 _CONDITION = re.compile(r"\s*@?(?:if|for|foreach)\b", re.IGNORECASE)
-REMOTE = re.compile(r"\b(?:Invoke-Command|icm|New-PSSession)\b", re.IGNORECASE)
+REMOTING_COMMAND = re.compile(r"\b(?:Invoke-Command|icm|New-PSSession)\b", re.IGNORECASE)
 
 _DONE = re.compile(
     r"\balready\b|\b(?:have|has|had)\s+(?:\w+\s+)?(?:done|set|changed|typed|run|made|entered|put)\b", re.IGNORECASE
 )
 
 
-def reg_sent(line: str, nodes: Sequence[str]) -> str | None:
+def retarget_reg(line: str, nodes: Sequence[str]) -> str | None:
     """Rewrite a `reg add` or `reg delete` as one remote command per node; return None if the line has neither."""
     program, prompt = _REG.search(line), PROMPT.match(line)
     key = None if program is None else _KEY.search(line, program.end())
@@ -37,12 +37,12 @@ def _one_of(nodes: Sequence[str]) -> str:
     return rf"(?:{'|'.join(map(re.escape, sorted(nodes, key=len, reverse=True)))})"
 
 
-def named(line: str, nodes: Sequence[str]) -> str | None:
+def first_named_node(line: str, nodes: Sequence[str]) -> str | None:
     found = re.search(rf"(?<![\w-]){_one_of(nodes)}(?![\w-])", line, re.IGNORECASE)
     return None if found is None else found[0]
 
 
-def session(lines: Sequence[str], number: int) -> list[int]:
+def session_lines(lines: Sequence[str], number: int) -> list[int]:
     """Return the indexes of the lines in the same remote session as this one, including the line that opens it."""
     prompt = PROMPT.match(lines[number])
     node = None if prompt is None else prompt["node"]
@@ -53,7 +53,7 @@ def session(lines: Sequence[str], number: int) -> list[int]:
     return [at for at, found in prompts if (found is not None and found["node"] == node) or opens.search(lines[at])]
 
 
-def placed(line: str, nodes: Sequence[str]) -> str | None:
+def instructed_node(line: str, nodes: Sequence[str]) -> str | None:
     """Return the node that a sentence selects for the following steps: `On NODE1:`, `Log on to NODE1`."""
     found = re.match(rf"\W*(?:(?:log\s?on|connect|rdp|ssh|go)\s+to|on)\s+({_one_of(nodes)})\b", line, re.IGNORECASE)
     return None if found is None else found[1]
@@ -64,14 +64,14 @@ def is_done(line: str) -> bool:
     return _DONE.search(line) is not None
 
 
-def is_shown(lines: Sequence[str], number: int) -> bool:
+def is_command_output(lines: Sequence[str], number: int) -> bool:
     """Return whether a line is one word of command output, as from `hostname`, which a fix cannot change."""
     return (
         number > 0 and PROMPT.match(lines[number - 1]) is not None and bool(re.fullmatch(r"[\w.-]+\s*", lines[number]))
     )
 
 
-def named_instead(line: str, nodes: Sequence[str]) -> Iterator[str]:
+def substitute_node(line: str, nodes: Sequence[str]) -> Iterator[str]:
     """For a line that names one node as its target, yield a variant for each other node."""
     found = re.compile(rf"(?<![\w-]){_one_of(nodes)}(?![\w-])(?!\s+(?:is|has|was|hosts|owns|runs)\b)", re.IGNORECASE)
     said = {each.lower() for each in found.findall(line)}
@@ -83,7 +83,7 @@ _FILTERED = re.compile(r"(?<=\)\.Name)\s+-[ci]?(?:ne|notin|notlike|notmatch)\s+[
 """`(Get-ClusterNode).Name -ne $owner`."""
 
 
-def with_all(line: str, nodes: Sequence[str]) -> str | None:
+def include_all_nodes(line: str, nodes: Sequence[str]) -> str | None:
     """Extend a line's node list, or remove its exclusion, to cover all nodes; return None if neither applies."""
     name = _one_of(nodes)
     excepted = re.compile(

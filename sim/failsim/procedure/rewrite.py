@@ -12,10 +12,21 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from failsim.commands.hints import PROMPT
-from failsim.procedure.retarget import REMOTE, named, placed
-from failsim.tickets.layout import page_of
-from failsim.tickets.markup import MARK
-from failsim.tickets.outline import NUMBER, ORDER, PRINTS, TIME, Block, Part, around, is_marked, outline, within
+from failsim.procedure.retarget import REMOTING_COMMAND, first_named_node, instructed_node
+from failsim.tickets.layout import layout_of
+from failsim.tickets.markup import STEP_MARKER
+from failsim.tickets.outline import (
+    NUMBER,
+    ORDER,
+    PRINTS,
+    TIME,
+    OutlineBlock,
+    OutlineItem,
+    enclosing_block,
+    enclosing_items,
+    is_marked,
+    outline,
+)
 
 _OPENS = re.compile(
     r"\b(?:regedit|registry\s+editor|navigate|browse|go\s+to|expand|log\s?(?:on|in)|connect|rdp|ssh"
@@ -27,8 +38,8 @@ _OPENS = re.compile(
 _SETS = re.compile(r"\s*(?:#.*\n\s*)*(?:set\s+\"?)?(\$?\w+)\s*=(?:[^\n]*|\s*@['\"]\n.*)\Z", re.IGNORECASE | re.DOTALL)
 """A statement that sets a variable, and nothing else."""
 
-_GOES = re.compile(r"(?:\b(?:cd|sl|pushd)|(?:Set|Push)-Location)\s+(?:-\w+\s+)?[\"']?(?:HKLM:|\$)", re.IGNORECASE)
-_COMES_BACK = re.compile(r"\s*(?:popd|Pop-Location)\s*\Z", re.IGNORECASE)
+_ENTERS_KEY = re.compile(r"(?:\b(?:cd|sl|pushd)|(?:Set|Push)-Location)\s+(?:-\w+\s+)?[\"']?(?:HKLM:|\$)", re.IGNORECASE)
+_LEAVES_KEY = re.compile(r"\s*(?:popd|Pop-Location)\s*\Z", re.IGNORECASE)
 r"""The counterpart of `_ENTERS_KEY`, which matches a change of directory such as `cd HKLM:\SOFTWARE`."""
 
 _KEY = re.compile(r"\bnew-item\s+(?:-(?:literal)?path\s+)?[\"']?([^\"'\s|}]+)")
@@ -47,11 +58,11 @@ _EDITS = re.compile(
 _HAS_COMMAND = re.compile(r"[^`]*`(?:reg\b|\w+-\w+)[^`]* [^`]*`[^`]*", re.IGNORECASE)
 """A table row with one command in it."""
 
-Item = tuple[int, list[str]]
+BlockItem = tuple[int, list[str]]
 """A part's index in its block (-1 if it is new), and its lines."""
 
 
-class Move(NamedTuple):
+class LineMove(NamedTuple):
     """The text after moving the lines `moved` above the lines `passed`. Both use the original numbering."""
 
     text: str
@@ -59,7 +70,7 @@ class Move(NamedTuple):
     passed: tuple[int, ...]
 
 
-class Procedure:
+class ProcedureEditor:
     """A procedure's text and its outline. Lines count from 0."""
 
     def __init__(self, text: str, shell: str) -> None:
@@ -68,14 +79,16 @@ class Procedure:
         self.shell = shell
         self.prose = shell == "prose"
         self.root = (
-            page_of(text).outline if self.prose else outline([_as_statement(line) for line in self.lines], prose=False)
+            layout_of(text).outline
+            if self.prose
+            else outline([_as_statement(line) for line in self.lines], prose=False)
         )
 
     def instead(self, made: Mapping[int, str | None]) -> str:
         """Return the text with some lines replaced. None keeps a line."""
         return "\n".join(made.get(number) or line for number, line in enumerate(self.lines))
 
-    def before(self, moving: Sequence[int], to: int) -> Move | None:
+    def before(self, moving: Sequence[int], to: int) -> LineMove | None:
         """Move the parts that contain these lines above line `to`; return None if that is not possible."""
         found = self._apart([line for line in moving if line > to], to)
         if found is None:
@@ -92,17 +105,17 @@ class Procedure:
         moved, above = (
             tuple(n for at in places for n in range(block[at].first, block[at].after)) for places in (taken, passed)
         )
-        return Move(self._moved(block, taken, there), moved, above)
+        return LineMove(self._moved(block, taken, there), moved, above)
 
     def span(self, lines: Sequence[int]) -> range | None:
         """The lines of the statements that hold these, in their smallest common block; None if there are none."""
-        block = around(self.root, lines)
+        block = enclosing_block(self.root, lines)
         places = sorted(_place(block, line) for line in lines)
         return None if places[0] < 0 else range(block[places[0]].first, block[places[-1]].after)
 
     def framed(self, lines: Sequence[int], first: str | None, *last: str) -> str | None:
         """Insert `first` before these lines and `last` after them; return None if that is not possible."""
-        block = around(self.root, lines)
+        block = enclosing_block(self.root, lines)
         places = _with_same(block, [_place(block, line) for line in lines])
         if places[0] < 0:
             return None
@@ -128,8 +141,8 @@ class Procedure:
         block, parts, there = found
         own = [line for part in parts for line in self._of(block[part])]
         passed = [line for place in range(there, parts[0]) for line in self._of(block[place])]
-        said = [node for line in passed if (node := placed(line[_mark_end(line) :], nodes)) is not None]
-        return said[-1] if said and not any(named(line, nodes) for line in own) else None
+        said = [node for line in passed if (node := instructed_node(line[_mark_end(line) :], nodes)) is not None]
+        return said[-1] if said and not any(first_named_node(line, nodes) for line in own) else None
 
     def within_line(self, line: int) -> str | None:
         """Move a line's registry edits before its other commands; return None if nothing changes."""
@@ -144,7 +157,7 @@ class Procedure:
 
     def callers(self, line: int) -> list[int]:
         """Return the lines that call the function that contains this line."""
-        opened = [self.lines[part.first] for part in within(self.root, line)]
+        opened = [self.lines[part.first] for part in enclosing_items(self.root, line)]
         if not self.prose and not any(map(_FUNCTION.match, opened)):  # in a batch file it has a label
             opened = [each for each in self.lines[:line] if each.startswith(":")][-1:]
         names = [found[1] for each in opened if (found := _FUNCTION.match(each))]
@@ -157,24 +170,24 @@ class Procedure:
 
     def is_sent(self, line: int) -> bool:
         """Return whether a line already runs remotely, where a second hop is not possible."""
-        return any(REMOTE.search(self.lines[at]) for at in self.openings(line))
+        return any(REMOTING_COMMAND.search(self.lines[at]) for at in self.openings(line))
 
     def openings(self, line: int) -> list[int]:
         """The lines that open the statements around a line, the outermost first."""
-        outer = within(self.root, line)[:-1]
+        outer = enclosing_items(self.root, line)[:-1]
         return [at for part in outer for at in range(part.first, next(b[0].first for b in part.blocks if b))]
 
     # --- helpers ---
 
-    def _apart(self, moving: Sequence[int], to: int) -> tuple[Block, list[int], int] | None:
+    def _apart(self, moving: Sequence[int], to: int) -> tuple[OutlineBlock, list[int], int] | None:
         """Return the block that separates these lines from line `to`, and the indexes of their parts."""
         if not moving:
             return None
-        block = around(self.root, {*moving, to})
+        block = enclosing_block(self.root, {*moving, to})
         there, parts = _place(block, to), sorted({_place(block, line) for line in moving})
         return None if there in parts or -1 in (there, *parts) else (block, parts, there)
 
-    def _led_to(self, block: Block, part: int, there: int) -> Iterator[int]:
+    def _led_to(self, block: OutlineBlock, part: int, there: int) -> Iterator[int]:
         """Yield a part and those that must move with it: navigation, and what creates its variables or keys."""
         yield part
         told, near = "\n".join(self._of(block[part])), True
@@ -186,19 +199,19 @@ class Procedure:
                 *_KEY.findall(above.lower()),
                 *([sets[1].lower()] if sets is not None else []),
             }
-            if near or _GOES.search(above) or any(each in told.lower() for each in made):
+            if near or _ENTERS_KEY.search(above) or any(each in told.lower() for each in made):
                 told += above
                 yield place
-        if _GOES.search(told) and part + 1 < len(block) and _COMES_BACK.match(self.lines[block[part + 1].first]):
+        if _ENTERS_KEY.search(told) and part + 1 < len(block) and _LEAVES_KEY.match(self.lines[block[part + 1].first]):
             yield part + 1
 
-    def _beside_table(self, command: str, row: Part, *, below: bool) -> str | None:
+    def _beside_table(self, command: str, row: OutlineItem, *, below: bool) -> str | None:
         """A command above or below a table, with a blank line between them; None if the part is no row."""
         if "|" not in self.lines[row.first]:
             return None
         return f"\n{command}" if below else f"{command}\n"
 
-    def _whole_table(self, block: Block, places: Sequence[int]) -> list[int]:
+    def _whole_table(self, block: OutlineBlock, places: Sequence[int]) -> list[int]:
         """The places of the line that introduces a table, and of its last row."""
         first, last = places[0], places[-1]
         while first and _is_row(self.lines[block[first - 1].first]):
@@ -207,17 +220,17 @@ class Procedure:
             last += 1
         return [first - (first > 0 and self.lines[block[first - 1].after - 1].rstrip().endswith(":")), last]
 
-    def _of(self, part: Part) -> list[str]:
+    def _of(self, part: OutlineItem) -> list[str]:
         return self.lines[part.first : part.after]
 
-    def _items(self, block: Block) -> list[Item]:
+    def _items(self, block: OutlineBlock) -> list[BlockItem]:
         return [(place, self._of(part)) for place, part in enumerate(block)]
 
-    def _gaps(self, block: Block) -> list[list[str]]:
+    def _gaps(self, block: OutlineBlock) -> list[list[str]]:
         """Return the blank lines after each part but the last."""
         return [self.lines[one.after : other.first] for one, other in pairwise(block)]
 
-    def _moved(self, block: Block, parts: Sequence[int], to: int) -> str:
+    def _moved(self, block: OutlineBlock, parts: Sequence[int], to: int) -> str:
         """Return the text with these parts moved before part `to`; `len(block)` means the end."""
         items = self._items(block)
         gaps = self._gaps(block)
@@ -234,17 +247,17 @@ class Procedure:
             gaps = stood[1:]
         return self._rebuilt(block, order, gaps)
 
-    def _rebuilt(self, block: Block, items: Sequence[Item], gaps: Sequence[list[str]]) -> str:
+    def _rebuilt(self, block: OutlineBlock, items: Sequence[BlockItem], gaps: Sequence[list[str]]) -> str:
         """Return the text with the block's parts replaced by `items` and renumbered."""
         new = self._numbered(block, items) if self.prose else {}
         made = [line for (_, lines), gap in zip(items, [*gaps, []], strict=True) for line in (*lines, *gap)]
         text = [*self.lines[: block[0].first], *made, *self.lines[block[-1].after :]]
         everywhere = [found[2] for line in self.lines if (found := NUMBER.match(line))]
         if all(everywhere.count(each) == 1 for each in new):  # otherwise step references are ambiguous
-            text = [_referring(line, new) for line in text]
+            text = [_update_references(line, new) for line in text]
         return "\n".join(text)
 
-    def _numbered(self, block: Block, items: Sequence[Item]) -> dict[str, str]:
+    def _numbered(self, block: OutlineBlock, items: Sequence[BlockItem]) -> dict[str, str]:
         """Reassign step numbers and times in their original order. Return a map from old to new numbers."""
         new: dict[str, str] = {}
         for pattern in (NUMBER, TIME, ORDER) if len(items) == len(block) else (NUMBER,):
@@ -284,11 +297,11 @@ def _is_row(line: str) -> bool:
 
 
 def _mark_end(line: str) -> int:
-    mark = MARK.match(line)
+    mark = STEP_MARKER.match(line)
     return 0 if mark is None else mark.end()
 
 
-def _place(block: Block, line: int) -> int:
+def _place(block: OutlineBlock, line: int) -> int:
     return next((place for place, part in enumerate(block) if part.has(line)), -1)
 
 
@@ -299,7 +312,7 @@ def _first_of_run(place: int, parts: Sequence[int]) -> int:
     return place
 
 
-def _with_same(block: Block, parts: Collection[int]) -> list[int]:
+def _with_same(block: OutlineBlock, parts: Collection[int]) -> list[int]:
     """Add the parts that mean "do the same elsewhere", and the parts that those refer to."""
     found = set(parts)
     for place in range(1, len(block)):
@@ -311,7 +324,7 @@ def _with_same(block: Block, parts: Collection[int]) -> list[int]:
     return sorted(found)
 
 
-def _referring(line: str, new: Mapping[str, str]) -> str:
+def _update_references(line: str, new: Mapping[str, str]) -> str:
     """Update the step numbers that a line refers to."""
     mark = NUMBER.match(line)
     start = 0 if mark is None else mark.end()

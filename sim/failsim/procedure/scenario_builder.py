@@ -17,14 +17,14 @@ from failsim.scenario.times import format_time
 from failsim.syntax.yaml_document import compose
 from failsim.syntax.yaml_writer import write
 
-Written = tuple[Step, dict[str, Any]]
+StepWithKeys = tuple[Step, dict[str, Any]]
 """A step, and its keys in YAML."""
 
 
-def build(
+def build_scenario(
     cluster: Scenario,
     source: Source,
-    steps: Sequence[Written],
+    steps: Sequence[StepWithKeys],
     *,
     failing: str | None,
     after: Span,

@@ -27,7 +27,7 @@ from failsim.registry.reg_text import (
 )
 from failsim.registry.tree import EMPTY, Change, KeyTree, diff
 from failsim.registry.values import Type, Value
-from failsim.text import WESTERN
+from failsim.text import WESTERN_CODE_PAGE
 
 MOUNTED = KeyPath.parse(r"SOFTWARE\Hive")
 """The default mount point of a hive."""
@@ -52,7 +52,7 @@ class RegistryFile(msgspec.Struct, frozen=True):
     remarks: tuple[Remark, ...] = ()
 
 
-def read_file(data: bytes, source: str, key: KeyPath | None = None, code_page: int = WESTERN) -> RegistryFile:
+def read_file(data: bytes, source: str, key: KeyPath | None = None, code_page: int = WESTERN_CODE_PAGE) -> RegistryFile:
     """Parse a hive or a `.reg` file, detected by content.
 
     For a `.reg` file, `key` selects a subtree and `code_page` decodes ANSI text.
@@ -97,7 +97,7 @@ def remarks_on(file: RegistryFile | RegFile, source: str) -> list[str]:
 
 
 def read_two(
-    first: tuple[bytes, str], second: tuple[bytes, str], key: KeyPath | None, code_page: int = WESTERN
+    first: tuple[bytes, str], second: tuple[bytes, str], key: KeyPath | None, code_page: int = WESTERN_CODE_PAGE
 ) -> tuple[RegistryFile, ...]:
     """Read two files for comparison. Two `.reg` files are both rooted at their deepest common key."""
     files = tuple(read_file(data, source, key, code_page) for data, source in (first, second))

@@ -47,7 +47,7 @@ _SHORT_ROOTS = {
 _CLASSES = ("SOFTWARE", "Classes")  # what HKEY_CLASSES_ROOT shows
 _ANSI_TYPES = (Type.EXPAND_SZ.value, Type.MULTI_SZ.value)  # whose bytes are ANSI in a REGEDIT4 file
 
-_ANSI = texts.ansi(bytes(range(256)))
+_ANSI = texts.decode_ansi(bytes(range(256)))
 _TO_ANSI = codecs.charmap_build(_ANSI)
 _ANSI_REMOVED = dict.fromkeys(map(ord, _ANSI))  # for str.translate: leaves what code page 1252 does not have
 
@@ -138,10 +138,10 @@ class RegTextError(ValueError):
 
 def parse_reg(data: bytes, *, source: str = "<reg>") -> RegFile:
     """Parse a `.reg` file strictly. Invalid input raises only RegTextError, which carries the file name `source`."""
-    return _Reader(data, source, texts.WESTERN, strict=True).file()
+    return _Reader(data, source, texts.WESTERN_CODE_PAGE, strict=True).file()
 
 
-def import_reg(data: bytes, *, code_page: int = texts.WESTERN, source: str = "<reg>") -> RegFile:
+def import_reg(data: bytes, *, code_page: int = texts.WESTERN_CODE_PAGE, source: str = "<reg>") -> RegFile:
     """Parse a `.reg` file as reg.exe imports it: skip invalid lines, and warn about those that look intended.
 
     `code_page` applies to ANSI files. Raise RegTextError if reg.exe rejects the whole file or it is not text.
@@ -149,10 +149,10 @@ def import_reg(data: bytes, *, code_page: int = texts.WESTERN, source: str = "<r
     return _Reader(data, source, code_page, strict=False).file()
 
 
-def _text(data: bytes, source: str, code_page: int) -> texts.Text:
+def _text(data: bytes, source: str, code_page: int) -> texts.DecodedText:
     """Return the text of a file as regedit would read it. Raises RegTextError."""
     if data.lstrip(b" \t").startswith(HEADERS[4].encode("ascii")):
-        return texts.Text(texts.ansi(data, code_page), f"cp{code_page}")
+        return texts.DecodedText(texts.decode_ansi(data, code_page), f"cp{code_page}")
     try:
         found = texts.read_text(data, code_page)
     except texts.TextError as error:
@@ -350,7 +350,7 @@ class _Reader:
         number = Type.BINARY.value if header[1] is None else int(header[1], 16)
         data = self._bytes(header.end())
         if self.version == 4 and number in _ANSI_TYPES:
-            data = texts.ansi(data, self.code_page).encode("utf-16-le")
+            data = texts.decode_ansi(data, self.code_page).encode("utf-16-le")
         return Value(number, data)
 
     def _dword(self, at: int) -> Value:

@@ -7,12 +7,12 @@ from collections.abc import Iterable, Iterator
 from failsim.history.account import DECLARED, Entry, Location
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.verdict import Verdict
-from failsim.judge.warnings import left_out
-from failsim.judge.wording import enumerated
+from failsim.judge.warnings import find_removal_warnings
+from failsim.judge.wording import summarize_names
 from failsim.syntax.quoting import TargetShell
 
 
-def source(label: str, location: Location | None) -> str:
+def format_source(label: str, location: Location | None) -> str:
     """A command's label. For a command in a called file, that file and its line come first."""
     return label if location is None or not location.file else f"{location} (called from {label})"
 
@@ -21,36 +21,36 @@ def warnings(verdict: Verdict) -> Iterator[tuple[str | None, Location | None, st
     """`Verdict.warnings` with the location of each command."""
     monitor = verdict.monitor
     found = [(write.label, write.location, write.doubt) for write in verdict.told if write.doubt is not None]
-    for command, said in left_out(verdict.history).items():
+    for command, said in find_removal_warnings(verdict.history).items():
         found.append((monitor.commands[command].label, monitor.locations.get(command), said))
     return iter(dict.fromkeys(found))
 
 
-def described(entry: Entry) -> str:
+def describe_entry(entry: Entry) -> str:
     """The command, the reason for its status, and the remedy if it has one."""
     return f"{entry.text} ({entry.why})" + (f"; {entry.remedy}" if entry.remedy else "")
 
 
-def not_reached(entries: Iterable[Entry]) -> list[str]:
+def not_reached_lines(entries: Iterable[Entry]) -> list[str]:
     """A warning for each command that did not run for a known reason."""
-    return list(dict.fromkeys(f"Warning: {each.location} was not reached: {described(each)}" for each in entries))
+    return list(dict.fromkeys(f"Warning: {each.location} was not reached: {describe_entry(each)}" for each in entries))
 
 
-def assumed(entries: Iterable[Entry]) -> list[str]:
+def assumption_lines(entries: Iterable[Entry]) -> list[str]:
     """A line for each assumption. A `--harmless` option is listed once, not again for each command that it covers."""
     entries = list(entries)
     if any(each.why == DECLARED and not each.location.line for each in entries):
         entries = [each for each in entries if each.why != DECLARED or not each.location.line]
-    lines = (f"Assumed: {f'{each.location}: ' if each.location.line else ''}{described(each)}" for each in entries)
+    lines = (f"Assumed: {f'{each.location}: ' if each.location.line else ''}{describe_entry(each)}" for each in entries)
     return list(dict.fromkeys(lines))
 
 
 def notes(verdict: Verdict) -> list[str]:
     """The part of the account that does not change the result: warnings, then assumptions."""
-    return [*not_reached(verdict.not_reached), *assumed(verdict.assumptions)]
+    return [*not_reached_lines(verdict.not_reached), *assumption_lines(verdict.assumptions)]
 
 
-def without_writes(verdict: Verdict) -> str:
+def no_writes_summary(verdict: Verdict) -> str:
     """The summary of a procedure that passes and writes nothing."""
     if verdict.not_reached:
         changed = any(command.is_change for command in verdict.monitor.commands.values())
@@ -61,9 +61,9 @@ def without_writes(verdict: Verdict) -> str:
     return "No line changes the registry, so a failover has nothing to revert."
 
 
-def depends(condition: OwnerCondition, *, passed: bool = True) -> str:
+def describe_condition(condition: OwnerCondition, *, passed: bool = True) -> str:
     """The text of an owner condition, without its guard. `passed`: whether the overall result is a pass."""
-    role, untried = condition.role, enumerated(list(condition.untried)) if condition.untried else ""
+    role, untried = condition.role, summarize_names(list(condition.untried)) if condition.untried else ""
     if not condition.others:
         return f"Not checked with {untried} as the owner of {role}. Add --any-owner to check every node."
     alike: dict[tuple[bool | None, str], list[str]] = {}
@@ -83,6 +83,6 @@ def depends(condition: OwnerCondition, *, passed: bool = True) -> str:
     return " ".join((f"{start} {condition.owner} owns {role}.", *others, fix))
 
 
-def in_a_line(condition: OwnerCondition) -> str:
+def condition_with_guard(condition: OwnerCondition) -> str:
     """An owner condition with its guard."""
-    return f"{depends(condition)} {condition.guard}" if condition.others else depends(condition)
+    return f"{describe_condition(condition)} {condition.guard}" if condition.others else describe_condition(condition)

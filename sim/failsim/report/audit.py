@@ -6,11 +6,11 @@ from rich.console import Console
 
 from failsim.inventory.audit import FAILING, Audit, Coverage, Finding, Kind
 from failsim.registry import Value, as_typed
-from failsim.report.summary import counted as counted  # noqa: PLC0414 - the audit page imports it from here
-from failsim.report.summary import last_line
-from failsim.report.terminal import command, say, signs
+from failsim.report.summary import format_count as counted
+from failsim.report.summary import show_last_line
+from failsim.report.terminal import say, show_command, symbols_for
 
-MEANS = {
+KIND_DESCRIPTIONS = {
     Kind.EDITED: "changed on a passive node; reverted when the resource comes online there",
     Kind.MISSING: "the checkpointed key does not exist on the owner node, so nothing is saved",
     Kind.DIFFERS: "different on a passive node; either an edit or an old copy",
@@ -20,13 +20,13 @@ MEANS = {
 }
 """The description of each kind of finding, in display order."""
 
-MANY = 50
+MAX_FINDINGS = 50
 """The most findings of one kind that the terminal shows."""
 
-FEW = 12
+MAX_RESOURCES = 12
 """The most fully checkpointed resources that are listed by name."""
 
-TYPE_IF_MEANT = {Kind.EDITED, Kind.DIFFERS}
+KEEP_VERSION_KINDS = {Kind.EDITED, Kind.DIFFERS}
 
 _ACTIONS = {
     Kind.MISSING: "To remove the checkpoint, run this",
@@ -41,7 +41,7 @@ def headline(audit: Audit) -> str:
     return f"Registry checkpoint audit of {audit.cluster or 'the cluster'}"
 
 
-def verdict(audit: Audit) -> tuple[bool | None, str]:
+def audit_result(audit: Audit) -> tuple[bool | None, str]:
     """Pass (True), fail (False) or inconclusive (None), as in the exit code, and a summary with counts."""
     failing = sum(finding.kind in FAILING for finding in audit.findings)
     others = len(audit.findings) - failing
@@ -51,36 +51,42 @@ def verdict(audit: Audit) -> tuple[bool | None, str]:
     if audit.inconclusive:
         parts = [*(parts or ["no findings"]), "the collected data is incomplete or conflicting"]
     elif not parts:
-        parts = ["the next failover reverts nothing" + (" in the keys that were checked" if gaps(audit) else "")]
+        parts = [
+            "the next failover reverts nothing" + (" in the keys that were checked" if unchecked_items(audit) else "")
+        ]
     return {0: True, 1: False, 3: None}[audit.exit_code], "; ".join(parts) + "."
 
 
-def gaps(audit: Audit) -> list[str]:
+def unchecked_items(audit: Audit) -> list[str]:
     """Return the items that were not checked."""
     return [*(f"{each.file}: {each.why}" for each in audit.unread), *audit.missed, *audit.inconclusive]
 
 
 def show_audit(audit: Audit, out: Console) -> None:
     """Print the findings by kind, the checkpoint coverage, anything that was not checked, and the verdict."""
-    sign = signs(out)
+    sign = symbols_for(out)
     say(out, headline(audit), style="bold")
-    for kind, meaning in MEANS.items():
+    for kind, meaning in KIND_DESCRIPTIONS.items():
         found = [finding for finding in audit.findings if finding.kind is kind]
         if found:
             say(out, "")
             say(out, f"{sign['dot']} {str(kind).upper()}: {meaning}", style="bold yellow")
-        for finding in found[:MANY]:
+        for finding in found[:MAX_FINDINGS]:
             _show(finding, out)
-        if len(found) > MANY:
-            say(out, f"... and {len(found) - MANY:,} more. Use --page FILE or --json to see all of them.", indent=2)
+        if len(found) > MAX_FINDINGS:
+            say(
+                out,
+                f"... and {len(found) - MAX_FINDINGS:,} more. Use --page FILE or --json to see all of them.",
+                indent=2,
+            )
     _show_coverage(audit, out)
-    if gaps(audit):
+    if unchecked_items(audit):
         say(out, "")
         say(out, "Not checked:", style="bold")
-        for gap in gaps(audit):
+        for gap in unchecked_items(audit):
             say(out, f"{sign['bullet']} {gap}", indent=2, hang=2)
     say(out, "")
-    last_line(out, *verdict(audit))
+    show_last_line(out, *audit_result(audit))
 
 
 def _show_coverage(audit: Audit, out: Console) -> None:
@@ -93,17 +99,17 @@ def _show_coverage(audit: Audit, out: Console) -> None:
     for each in audit.coverage:
         found.setdefault(each.resource, []).append(each)
     whole = [name for name, keys in found.items() if all(each.held for each in keys)]
-    told = [name for name in found if name not in whole or len(whole) <= FEW]
+    told = [name for name in found if name not in whole or len(whole) <= MAX_RESOURCES]
     for name in told:
         bare = [as_typed(each.key) for each in found[name] if not each.held]
         loose = f"; not checkpointed: {', '.join(bare)}" if bare else ""
-        line = f"{signs(out)['bullet']} {name or '(no resource)'}: {_held(found[name])}{loose}"
+        line = f"{symbols_for(out)['bullet']} {name or '(no resource)'}: {_held(found[name])}{loose}"
         say(out, line, indent=2, hang=2)
     if len(told) < len(found):
         others = [each for name in whole for each in found[name]]
         say(
             out,
-            f"{signs(out)['bullet']} {len(whole):,} {'other resources' if told else 'resources'}: {_held(others)}",
+            f"{symbols_for(out)['bullet']} {len(whole):,} {'other resources' if told else 'resources'}: {_held(others)}",
             indent=2,
             hang=2,
         )
@@ -115,26 +121,28 @@ def _held(keys: list[Coverage]) -> str:
 
 
 def _show(finding: Finding, out: Console) -> None:
-    say(out, f"{signs(out)['bullet']} {finding.why}", indent=2, hang=2)
+    say(out, f"{symbols_for(out)['bullet']} {finding.why}", indent=2, hang=2)
     if finding.value is not None:
-        say(out, instead(finding), indent=4)
+        say(out, describe_values(finding), indent=4)
     if finding.advice:
-        say(out, asked(finding), indent=4)
+        say(out, fix_heading(finding), indent=4)
         for line in finding.advice:
-            command(out, line)
+            show_command(out, line)
 
 
-def asked(finding: Finding) -> str:
+def fix_heading(finding: Finding) -> str:
     """Return the line above a finding's commands."""
     verb = (
-        f"To keep the version on {finding.node}, run this" if finding.kind in TYPE_IF_MEANT else _ACTIONS[finding.kind]
+        f"To keep the version on {finding.node}, run this"
+        if finding.kind in KEEP_VERSION_KINDS
+        else _ACTIONS[finding.kind]
     )
     if finding.kind is Kind.UNSETTLED and len(finding.advice) > 1:
         verb = "To back up the key and bring the resource online, run this"
     return f"{verb}:" if finding.shell is None else f"{verb} {finding.shell.phrase}:"
 
 
-def instead(finding: Finding) -> str:
+def describe_values(finding: Finding) -> str:
     """Describe the value on this node and on the other node."""
     return f"Value on {finding.node}: {_data(finding.here)}. Value on the other node: {_data(finding.truth)}."
 

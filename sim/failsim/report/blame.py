@@ -8,25 +8,25 @@ from typing import Any
 from rich.console import Console
 from rich.text import Text
 
-from failsim.judge.advice import GONE
+from failsim.judge.advice import LOSS_FATES
 from failsim.judge.expectations import MASKED
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import DEFAULT_TIMING
-from failsim.report.summary import counted
-from failsim.report.terminal import STYLES, command, printable, say, signs
+from failsim.report.summary import format_count
+from failsim.report.terminal import STYLES, printable, say, show_command, symbols_for
 
 
 def show_blame(verdict: Verdict, found: Mapping[str, dict[str, Any] | None], out: Console) -> None:
     """Print each loss by label, with its fix. The values of `found` come from `Cure.to_json`."""
-    sign = signs(out)
-    for write in masked(verdict):
+    sign = symbols_for(out)
+    for write in masked_writes(verdict):
         say(out, f"{sign['bad']} {write.label}: {MASKED}; no fix was searched for", style="bold red", hang=2)
     for line in verdict.undecided:
         say(out, f"Inconclusive: {line}", style="yellow", hang=2)
-    if not (found or masked(verdict) or verdict.unresolved):
+    if not (found or masked_writes(verdict) or verdict.unresolved):
         say(out, f"{sign['ok']} No labeled write is lost or stranded.", style="green")
     for label, cure in found.items():
-        lost = next(write for write in verdict.writes[label] if write.fate in GONE)
+        lost = next(write for write in verdict.writes[label] if write.fate in LOSS_FATES)
         cause = f" ({lost.cause})" if lost.cause else ""
         head = Text.assemble(
             (f"{sign['dot']} ", STYLES[lost.fate]),
@@ -34,28 +34,28 @@ def show_blame(verdict: Verdict, found: Mapping[str, dict[str, Any] | None], out
             (f" {lost.fate}{cause}", STYLES[lost.fate]),
         )
         out.print(head, soft_wrap=True)
-        command(out, lost.command, indent=2)
+        show_command(out, lost.command, indent=2)
         if cure is None:
             fix = verdict.rules.implicit_deletes.fix(lost.id)
             say(out, f"Fix: {fix}." if fix else "No fix was found.", indent=2)
         else:
             say(out, f"The change would have been kept {cure['change']}.", indent=2, hang=2)
-            say(out, extent(cure["verified"]), indent=2, hang=2, style="dim")
+            say(out, describe_fix_scope(cure["verified"]), indent=2, hang=2, style="dim")
             if cure["smaller"]:
                 smaller = f"It would also have been kept {cure['smaller']}, but that is not verified for every timing."
                 say(out, smaller, indent=2, hang=2, style="dim")
 
 
-def masked(verdict: Verdict) -> list[WriteVerdict]:
+def masked_writes(verdict: Verdict) -> list[WriteVerdict]:
     """The superseded writes that would have been lost otherwise."""
     return [write for write in verdict.told if verdict.judged(write.id).masked]
 
 
-def extent(verified: dict[str, Any]) -> str:
+def describe_fix_scope(verified: dict[str, Any]) -> str:
     """Describe for which timings a fix works. `verified` comes from `Verified.to_json`."""
     schedules, breaks = verified["schedules"], verified["breaks"]
     if breaks is not None:
         return f"This fix works with this timing, but fails with another: {'; '.join(breaks) or DEFAULT_TIMING}."
     if not verified["complete"]:
-        return f"This fix works with the {counted(schedules, 'timing')} checked. Other timings were not checked."
+        return f"This fix works with the {format_count(schedules, 'timing')} checked. Other timings were not checked."
     return f"Verified for every possible timing ({schedules:,} checked)."

@@ -9,9 +9,9 @@ from failsim.history import events
 from failsim.history.account import Location
 from failsim.history.fates import Fate
 from failsim.history.ledger import Ledger, cell
-from failsim.judge.uniform_values import lacking
+from failsim.judge.uniform_values import nodes_lacking
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.judge.wording import enumerated
+from failsim.judge.wording import summarize_names
 from failsim.judge.write_record import data_of
 from failsim.registry import Value, as_typed, physical
 
@@ -19,7 +19,7 @@ _UNKNOWN = object()
 """The data of a checkpoint that was not collected."""
 
 
-class Described(NamedTuple):
+class ChangeDescription(NamedTuple):
     """A registry change. `outcome` is its fate and cause, and `text` says what happens to the value."""
 
     write: WriteVerdict
@@ -28,7 +28,7 @@ class Described(NamedTuple):
     text: str
 
 
-def described(verdict: Verdict) -> list[Described]:
+def describe_changes(verdict: Verdict) -> list[ChangeDescription]:
     """Every registry change of a run, in the order in which it was made."""
     restored = _restored_data(verdict)
     keys = defaultdict(set)
@@ -44,7 +44,7 @@ def described(verdict: Verdict) -> list[Described]:
         outcome = f"{write.fate} ({write.cause})" if write.cause else str(write.fate)
         node = f" on {write.node}" if several_nodes and write.fate is not Fate.UNPROTECTED else ""
         text = f"{_subject(event, name)}{node}{_ending(verdict, write, restored)}"
-        found.append(Described(write, write.location, outcome, write.command if event.rejected else text))
+        found.append(ChangeDescription(write, write.location, outcome, write.command if event.rejected else text))
     return found
 
 
@@ -67,7 +67,7 @@ def _ending(verdict: Verdict, write: WriteVerdict, restored: dict[int, object]) 
                 return " is not applied on the new owner node after a failover"
             return f" {_reverts(event, data, future=True)}"
         case Fate.UNPROTECTED:
-            nodes = enumerated(lacking(verdict.monitor, event))
+            nodes = summarize_names(nodes_lacking(verdict.monitor, event))
             if not nodes:
                 return " is not in a checkpoint"
             return f" still exists on {nodes}" if deletes else f": this change is not made on {nodes}"

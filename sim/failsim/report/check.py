@@ -10,26 +10,28 @@ from rich.console import Console
 from failsim.history.account import Location
 from failsim.history.expect import Expect
 from failsim.judge.verdict import Verdict, WriteGroup
-from failsim.judge.wording import DEFAULT_TIMING, choice, seconds
-from failsim.report.explored import conclude, fate_style, is_expected_loss, show_left
-from failsim.report.summary import Tokens, counted
-from failsim.report.terminal import command, say, signs
+from failsim.judge.wording import DEFAULT_TIMING, describe_choice, format_seconds
+from failsim.report.explored import fate_style, is_expected_loss, show_conclusion, show_incomplete
+from failsim.report.summary import ReplayPrinter, format_count
+from failsim.report.terminal import say, show_command, symbols_for
 
 Document = dict[str, Any]
-Told = Callable[[str], Verdict]
+ReplayFunction = Callable[[str], Verdict]
 """A callback that returns the verdict for a replay token."""
 
 EVERY_TIMING = "with any possible timing"
 
 
-def show_check(document: Document, told: Told, out: Console, expect: Expect, *, verbose: bool = False) -> None:
+def show_check(
+    document: Document, told: ReplayFunction, out: Console, expect: Expect, *, verbose: bool = False
+) -> None:
     """Print the result from its JSON document. `told` replays a schedule to explain it."""
     say(out, document["scenario"], style="bold")
     file = f"{document['file']}: " if document["file"] else ""
-    say(out, f"{file}{counted(document['schedules'], 'timing')} checked", style="dim")
-    for line in bounds(document["bounds"]):
+    say(out, f"{file}{format_count(document['schedules'], 'timing')} checked", style="dim")
+    for line in describe_bounds(document["bounds"]):
         say(out, line, indent=2, hang=2, style="dim")
-    tokens = Tokens(out, verbose=verbose)
+    tokens = ReplayPrinter(out, verbose=verbose)
     for label in document["writes"]:
         out.print()
         _label(label, document, expect, told, tokens, out)
@@ -40,15 +42,15 @@ def show_check(document: Document, told: Told, out: Console, expect: Expect, *, 
     out.print()
     _outcome(document, tokens, out)
     fates = {label: writes["fates"] for label, writes in document["writes"].items()}
-    conclude(document, fates, expect, EVERY_TIMING, out)
+    show_conclusion(document, fates, expect, EVERY_TIMING, out)
 
 
-def bounds(within: Document) -> Iterator[str]:
+def describe_bounds(within: Document) -> Iterator[str]:
     """Yield one line for each timing or fault that the check varies."""
     held = within.get("choices", {})
     for name, (low, high) in within["windows"].items():
         if f"{name}/1" not in held or not name.startswith(("step/", "for/", "quorum-slow/")):
-            yield f"{'the time of ' * name.startswith('step/')}{choice(f'{name}/1')} varies from {_span(low, high)}"
+            yield f"{'the time of ' * name.startswith('step/')}{describe_choice(f'{name}/1')} varies from {_span(low, high)}"
     for number, may in enumerate(within["may"], 1):
         told = [str(may[part]) for part in ("do", "fault", "node", "resource") if may.get(part)]
         told += [f"{name} {value}" for name, value in may.get("parameters", {}).items()]
@@ -64,35 +66,37 @@ def bounds(within: Document) -> Iterator[str]:
 
 
 def _span(low: float, high: float) -> str:
-    return f"{seconds(low)} to {seconds(high)}"
+    return f"{format_seconds(low)} to {format_seconds(high)}"
 
 
-def would_finish(within: Document) -> Iterator[str]:
+def finishing_hints(within: Document) -> Iterator[str]:
     """Yield suggestions that reduce the number of schedules."""
     strikes = sum(may["at_most"] for may in within["may"])
     if strikes > 1:
         yield f"check one fault per scenario instead of {strikes} together"
     windows = [name for name in within["windows"] if f"{name}/1" not in within.get("choices", {})]
     if windows:
-        names = ", ".join(choice(f"{name}/1") for name in windows[:3]) + " and others" * (len(windows) > 3)
+        names = ", ".join(describe_choice(f"{name}/1") for name in windows[:3]) + " and others" * (len(windows) > 3)
         yield f"use a fixed time instead of a range for {names}"
     if within["may"] and within.get("until") is None:
         yield "check each half of the procedure separately"
 
 
-def _label(label: str, document: Document, expect: Expect, told: Told, tokens: Tokens, out: Console) -> None:
-    writes, total = document["writes"][label], counted(document["schedules"], "timing")
+def _label(
+    label: str, document: Document, expect: Expect, told: ReplayFunction, tokens: ReplayPrinter, out: Console
+) -> None:
+    writes, total = document["writes"][label], format_count(document["schedules"], "timing")
     fates = writes["fates"]
     marks = {fate: ", as expected" * is_expected_loss(expect, label, fate, writes["causes"]) for fate in fates}
-    head = f"{label} {heading(writes, complete=document['complete'])}"
+    head = f"{label} {summarize_fates(writes, complete=document['complete'])}"
     only = next(iter(fates)) if len(fates) == 1 and not writes["without"] else ""
-    say(out, f"{signs(out)['dot']} {head}{marks.get(only, '')}", style=fate_style(writes["always"] or ""))
+    say(out, f"{symbols_for(out)['dot']} {head}{marks.get(only, '')}", style=fate_style(writes["always"] or ""))
     for fate, shown in fates.items():
         if not only:
             share = f"{fate}{marks[fate]}{',' * bool(marks[fate])} in {shown['schedules']:,} of {total}"
             say(out, f"{share}, for example:", indent=2, hang=2, style=fate_style(fate))
         for line in shown["departures"] or ([] if only else [DEFAULT_TIMING]):
-            say(out, f"{signs(out)['arrow']} {line}", indent=4, hang=len(signs(out)["arrow"]) + 1)
+            say(out, f"{symbols_for(out)['arrow']} {line}", indent=4, hang=len(symbols_for(out)["arrow"]) + 1)
         if shown["replay"]:
             verdict = told(shown["replay"])
             _explain(verdict, label, out)
@@ -102,7 +106,7 @@ def _label(label: str, document: Document, expect: Expect, told: Told, tokens: T
         say(out, f"makes no change in {writes['without']:,} of {total}", indent=2, hang=2)
 
 
-def heading(writes: Document, *, complete: bool) -> str:
+def summarize_fates(writes: Document, *, complete: bool) -> str:
     """Summarize the fates of a label's writes."""
     fates = writes["fates"]
     if not fates:
@@ -121,20 +125,20 @@ def _explain(verdict: Verdict, label: str, out: Console) -> None:
     if all(write.survives for write in group):
         return
     for sentence in group.why:
-        say(out, f"{signs(out)['bullet']} {sentence}", indent=4, hang=2)
+        say(out, f"{symbols_for(out)['bullet']} {sentence}", indent=4, hang=2)
     if group.advice:
         say(out, group.advised.heading(group.fate), indent=4, style="bold")
         for line in group.advice:
-            command(out, line, indent=6)
+            show_command(out, line, indent=6)
 
 
-def _outcome(document: Document, tokens: Tokens, out: Console) -> None:
+def _outcome(document: Document, tokens: ReplayPrinter, out: Console) -> None:
     for failure in document["failures"]:
-        say(out, f"{signs(out)['bad']} {failure}", style="bold red", hang=2)
+        say(out, f"{symbols_for(out)['bad']} {failure}", style="bold red", hang=2)
     tokens.show(document["counterexample"] or "", indent=2)
-    show_left(document, out)
+    show_incomplete(document, out)
     unfinished = len(document["left"]) > len(document.get("passed_over", ()))  # no search resolves a command
-    if unfinished and (ways := list(would_finish(document["bounds"]))):
+    if unfinished and (ways := list(finishing_hints(document["bounds"]))):
         say(out, f"To make the check finish, {', or '.join(ways)}.", style="yellow", hang=2)
     for title, key in (("Never reached", "not_reached"), ("Assumed", "assumptions")):
         for entry in document.get(key, ()):

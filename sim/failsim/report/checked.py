@@ -9,7 +9,7 @@ from failsim.history.account import Entry
 from failsim.judge.verdict import Verdict
 
 
-class Failing(NamedTuple):
+class CheckFailure(NamedTuple):
     """A failure, the number of schedules that have it, and the shortest of them. `run` is None without a token."""
 
     line: str
@@ -20,7 +20,7 @@ class Failing(NamedTuple):
 
 
 @dataclass(frozen=True, kw_only=True)
-class Checked:
+class CheckResultData:
     """One search of all schedules. Most fields are those of `failsim.explore.check.Check`.
 
     `writing`: the labels that write in any schedule. `skipping`: those of them that do not write in every schedule.
@@ -31,7 +31,7 @@ class Checked:
     schedules: int
     complete: bool
     interrupted: bool
-    failing: tuple[Failing, ...]
+    failing: tuple[CheckFailure, ...]
     writing: tuple[str, ...]
     skipping: tuple[str, ...]
     uniform: bool

@@ -13,20 +13,20 @@ from failsim.history import events
 from failsim.history.fates import Fate
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.report.moment import Moment
-from failsim.report.scenario_result import outcome
+from failsim.report.scenario_result import show_outcome
 from failsim.report.terminal import STYLES, say
 
-Run = Callable[[str], Verdict]
+RunFunction = Callable[[str], Verdict]
 
-Page = Callable[[Mapping[str, Verdict]], str]
+PageWriter = Callable[[Mapping[str, Verdict]], str]
 """Puts runs side by side on a web page; the sentence that says where it is."""
 
 
-def play(
+def run_demo(
     out: Console,
     scenario: Callable[[], str],
-    run: Run,
-    page: Page | None = None,
+    run: RunFunction,
+    page: PageWriter | None = None,
     written: str | None = None,
     pause: Callable[[], None] | None = None,
 ) -> bool:
@@ -59,7 +59,7 @@ def play(
         say(out, "To save this example as a scenario file: failsim demo --scenario my.yaml")
     say(out, f"To try your own commands, edit the file and run: failsim run {written or 'my.yaml'}")
     if edit.fate is not Fate.KEPT:
-        outcome(fixed, out)
+        show_outcome(fixed, out)
     return verdict.passed is True and edit.fate is Fate.KEPT
 
 

@@ -9,7 +9,7 @@ from rich.console import Console
 
 from failsim.history.expect import Expect
 from failsim.history.fates import Fate
-from failsim.report.summary import counted, last_line
+from failsim.report.summary import format_count, show_last_line
 from failsim.report.terminal import STYLES, say
 
 Document = Mapping[str, Any]
@@ -33,7 +33,7 @@ def is_expected_loss(expect: Expect, label: str, fate: str, causes: Collection[s
     return set(fate.split("+")) <= set(wanted.fates) and (not wanted.causes or set(causes) <= set(wanted.causes))
 
 
-def show_left(document: Document, out: Console) -> None:
+def show_incomplete(document: Document, out: Console) -> None:
     """Print why a result is incomplete, and the option that resolves each command that was not analyzed."""
     for left in document.get("left", ()):
         say(out, f"Inconclusive: {left}", style="yellow", hang=2)
@@ -41,18 +41,18 @@ def show_left(document: Document, out: Console) -> None:
         say(out, f"To resolve: {remedy}", indent=2, hang=2)
 
 
-def conclude(
+def show_conclusion(
     document: Document, fates: Mapping[str, Collection[str]], expect: Expect, scope: str, out: Console
 ) -> None:
     """Print the last line. `fates`: all fates of each label. `scope`: what a pass covers, such as `in 20 runs`."""
     if document["passed"] is False:
-        last_line(out, False, f"{counted(len(document['failures']), 'expectation failure')}.")
+        show_last_line(out, False, f"{format_count(len(document['failures']), 'expectation failure')}.")
         return
     if document["passed"] is None:
         skipped = len(document.get("passed_over", ()))
-        reasons = [f"{counted(skipped, 'command')} could not be analyzed"] if skipped else []
+        reasons = [f"{format_count(skipped, 'command')} could not be analyzed"] if skipped else []
         reasons += ["not every timing was checked"] if len(document["left"]) > skipped else []
-        last_line(out, None, f"no failure was found, but {' and '.join(reasons)}.")
+        show_last_line(out, None, f"no failure was found, but {' and '.join(reasons)}.")
         return
     losses = {label: lost for label, found in fates.items() if (lost := [f for f in found if not survives(f)])}
     said = {
@@ -66,10 +66,10 @@ def conclude(
         advice = "To make that a failure, add 'changes: survive' under 'expect:'."
         say(out, f"Warning: {unjudged}. {advice}", style="yellow", hang=2)
     if not expect.stated:
-        last_line(out, True, "the scenario has no 'expect:' section, so no outcome counts as a failure.")
+        show_last_line(out, True, "the scenario has no 'expect:' section, so no outcome counts as a failure.")
     elif unjudged:
-        last_line(out, True, f"no failure {scope}, but {unjudged}, which 'expect:' does not cover.")
+        show_last_line(out, True, f"no failure {scope}, but {unjudged}, which 'expect:' does not cover.")
     elif wanted:
-        last_line(out, True, f"{'; '.join(wanted)}, as expected. No failure {scope}.")
+        show_last_line(out, True, f"{'; '.join(wanted)}, as expected. No failure {scope}.")
     else:
-        last_line(out, True, f"no failure {scope}.")
+        show_last_line(out, True, f"no failure {scope}.")

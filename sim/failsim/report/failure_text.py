@@ -11,13 +11,13 @@ from collections.abc import Collection, Iterator
 from failsim.history.fates import AnomalyKind
 from failsim.judge.expectations import Subject, without_detail
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.judge.wording import clock
+from failsim.judge.wording import format_clock
 
-SHOWN = 12
+MAX_SUMMARIZED = 12
 """The most label and fate pairs in a one-line summary."""
 
 
-def story(verdict: Verdict, failures: Collection[str]) -> Iterator[str]:
+def explain_failures(verdict: Verdict, failures: Collection[str]) -> Iterator[str]:
     """Yield the failures, then explain the writes that they name, or else all writes that do not survive."""
     yield from failures
     labels = {each.name for each in verdict.failed if each.subject is Subject.WRITES and str(each) in failures}
@@ -28,19 +28,19 @@ def story(verdict: Verdict, failures: Collection[str]) -> Iterator[str]:
         yield from _told(write, _name(write, told))
 
 
-def in_a_line(verdict: Verdict) -> str:
+def summarize_writes(verdict: Verdict) -> str:
     """Summarize the writes in one line, with each label and fate once."""
     told = list(dict.fromkeys(f"{each.label or f'write {each.id}'} {each.fate}" for each in verdict.writes))
-    more = [f"and {len(told) - SHOWN} more"] if len(told) > SHOWN else []
-    return ", ".join([*told[:SHOWN], *more]) or "no registry changes"
+    more = [f"and {len(told) - MAX_SUMMARIZED} more"] if len(told) > MAX_SUMMARIZED else []
+    return ", ".join([*told[:MAX_SUMMARIZED], *more]) or "no registry changes"
 
 
-def golden(verdict: Verdict) -> str:
+def render_golden(verdict: Verdict) -> str:
     """Return the verdict as a golden file, which contains only what a user would notice."""
     return "\n".join(_golden(verdict)) + "\n"
 
 
-def facts(text: str) -> list[str]:
+def golden_facts(text: str) -> list[str]:
     """Return the lines of a golden file that must not change. Explanations and fixes may improve, so they are omitted.
 
     An anomaly is compared by kind, time and node. Doubled backslashes equal single ones.
@@ -63,7 +63,7 @@ def _golden(verdict: Verdict) -> Iterator[str]:
     begin = verdict.begin
     yield _line(begin.scenario)
     seed = "" if begin.seed is None else f", seed {begin.seed}"
-    yield f"profile {begin.profile}, policy {begin.policy}{seed}, {clock(verdict.ended_at)}"
+    yield f"profile {begin.profile}, policy {begin.policy}{seed}, {format_clock(verdict.ended_at)}"
     yield "NOT AS EXPECTED" if verdict.failures else "as expected"
     yield from (f"  {_line(failure)}" for failure in verdict.failures)
     writes = verdict.told
@@ -75,7 +75,7 @@ def _golden(verdict: Verdict) -> Iterator[str]:
         yield "anomalies"
         for each in verdict.anomalies:
             node = f" on {each.node}" if each.node else ""
-            yield f"  {each.kind} at {clock(each.at)}{node}: {_line(each.detail)}"
+            yield f"  {each.kind} at {format_clock(each.at)}{node}: {_line(each.detail)}"
     yield ""
     yield "at the end"
     for name, found in verdict.resources.items():

@@ -21,7 +21,7 @@ import msgspec
 import yaml
 from rich.console import Console
 
-from failsim.report.terminal import say, signs
+from failsim.report.terminal import say, symbols_for
 
 FACTS = "The numbered facts are listed in failsim's documentation, in `sim/docs/reference/facts.md`."
 
@@ -96,7 +96,7 @@ class FidelityLedger(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
         return {strength: counted[strength] for strength in Strength}
 
 
-def read() -> FidelityLedger:
+def load_ledger() -> FidelityLedger:
     """Load the bundled ledger. Raise msgspec.ValidationError if it is malformed."""
     text = files("failsim").joinpath("fidelity.yaml").read_text(encoding="utf-8")
     loader: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)  # ten times as fast, if available
@@ -110,9 +110,9 @@ def summary(ledger: FidelityLedger) -> str:
     return f"{sum(ledger.counts().values())} behaviors: {told}. Of the assumed behaviors, {fixed} are not configurable."
 
 
-def show(ledger: FidelityLedger, out: Console) -> None:
+def show_ledger(ledger: FidelityLedger, out: Console) -> None:
     """Print the ledger."""
-    sign = signs(out)
+    sign = symbols_for(out)
     for chapter in ledger.chapters:
         say(out, chapter.title, style="bold")
         for clause in chapter.clauses:

@@ -22,7 +22,7 @@ FAILED, NOT_DECIDED = "failed", "not decided"
 ASSUMED, OWNER = "assumed", "owner"
 """The rules for notes, which are not findings: an assumption, and an owner on which a pass depends."""
 
-TOP = Location(1)
+FIRST_LINE = Location(1)
 """The location of a finding that belongs to no line."""
 
 
@@ -42,23 +42,26 @@ def findings(verdict: Verdict) -> Iterator[Finding]:
     for write in verdict.writes:
         if not write.survives:
             value = "" if write.value is None else f"\\{write.value or '(default)'}"
-            yield Finding(write.location or TOP, str(write.fate), f"{write.key}{value}: {write.why[-1]}")
+            yield Finding(write.location or FIRST_LINE, str(write.fate), f"{write.key}{value}: {write.why[-1]}")
     for failure in verdict.failed:
         if failure.subject is Subject.COMMANDS:
-            yield Finding(failure.location or TOP, str(Fate.REJECTED), failure.why)
+            yield Finding(failure.location or FIRST_LINE, str(Fate.REJECTED), failure.why)
         elif failure.write is None:
-            yield Finding(failure.location or TOP, FAILED, str(failure))
-    yield from (Finding(location or TOP, WARNING, said) for _, location, said in account.warnings(verdict))
+            yield Finding(failure.location or FIRST_LINE, FAILED, str(failure))
+    yield from (Finding(location or FIRST_LINE, WARNING, said) for _, location, said in account.warnings(verdict))
     yield from _of_entries(verdict.unresolved, NOT_RUN)
     yield from _of_entries(verdict.not_reached, NOT_REACHED)
 
 
 def _of_entries(entries: Iterable[Entry], rule: str) -> Iterable[Finding]:
-    found = (Finding(each.location if each.location.line else TOP, rule, account.described(each)) for each in entries)
+    found = (
+        Finding(each.location if each.location.line else FIRST_LINE, rule, account.describe_entry(each))
+        for each in entries
+    )
     return dict.fromkeys(found)
 
 
-def of_schedules(
+def merge_findings(
     verdicts: Iterable[Verdict],
     left: Iterable[str],
     unresolved: Iterable[Entry] = (),
@@ -73,17 +76,17 @@ def of_schedules(
         known = {each[:2] for each in found}
         found += [each for each in findings(verdict) if each[:2] not in known and each.rule != NOT_REACHED]
     found += [*_of_entries(unresolved, NOT_RUN), *_of_entries(not_reached, NOT_REACHED)]
-    found += [Finding(TOP, NOT_DECIDED, said) for said in left]
+    found += [Finding(FIRST_LINE, NOT_DECIDED, said) for said in left]
     return list(dict.fromkeys(found))
 
 
 def notes(assumptions: Iterable[Entry], conditions: Iterable[OwnerCondition] = ()) -> list[Finding]:
     """The assumptions of a result. These are kept apart from findings, because a CI may fail on any finding."""
-    owners = (Finding(TOP, OWNER, account.in_a_line(each)) for each in conditions)
+    owners = (Finding(FIRST_LINE, OWNER, account.condition_with_guard(each)) for each in conditions)
     return [*_of_entries(assumptions, ASSUMED), *owners]
 
 
-def placed(location: Location, message: str, file: str) -> tuple[str, int, str]:
+def locate_finding(location: Location, message: str, file: str) -> tuple[str, int, str]:
     """The file and line of a finding, and its message. A called file is beside the procedure."""
     if not location.file:
         return file, location.line, message
@@ -97,7 +100,7 @@ def placed(location: Location, message: str, file: str) -> tuple[str, int, str]:
 def as_lines(found: Iterable[Finding], file: str) -> Iterator[str]:
     """Yield compiler-style lines, such as `change.ps1:14:1: lost: ...`."""
     for each in found:
-        where, line, message = placed(each.location, each.message, file)
+        where, line, message = locate_finding(each.location, each.message, file)
         rule = "not analyzed" if each.rule == NOT_RUN else each.rule  # the SARIF rule ID stays not-run
         yield f"{where}:{line}:1: {'note: ' * (each.rule in (ASSUMED, OWNER))}{rule}: {message}"
 
@@ -106,7 +109,7 @@ def as_sarif(found: Sequence[Finding], file: str, noted: Sequence[Finding] = ())
     """Return a SARIF 2.1.0 document. The notes become notifications of the invocation."""
 
     def entry(finding: Finding, level: str) -> dict[str, Any]:
-        where, line, message = placed(finding.location, finding.message, file)
+        where, line, message = locate_finding(finding.location, finding.message, file)
         region = {"startLine": line, "startColumn": 1}
         physical = {"artifactLocation": {"uri": PurePath(where).as_posix()}, "region": region}
         return {"level": level, "message": {"text": message}, "locations": [{"physicalLocation": physical}]}

@@ -21,11 +21,11 @@ from failsim.judge.verdict import Verdict
 RESERVED = {"con", "prn", "aux", "nul", *(f"{name}{n}" for name in ("com", "lpt") for n in "0123456789¹²³")}
 """Device names that Windows reserves, with any extension."""
 
-LONGEST = 100
+MAX_NAME_LENGTH = 100
 """The longest file name. With a folder and an extension, it stays within the limits of NTFS and old tools."""
 
 
-class Form(StrEnum):
+class ReportFormat(StrEnum):
     """A report format."""
 
     PAGE = "page"
@@ -37,11 +37,11 @@ class Form(StrEnum):
     """A page for a classroom exercise, which shows the commands and hides the outcome."""
 
 
-ALL = tuple(form for form in Form if form is not Form.QUESTION)
+DEFAULT_FORMATS = tuple(form for form in ReportFormat if form is not ReportFormat.QUESTION)
 """The default formats."""
 
 
-MISSING = "figures need matplotlib; install it with 'python -m pip install matplotlib'"
+MATPLOTLIB_MISSING = "figures need matplotlib; install it with 'python -m pip install matplotlib'"
 
 
 def can_draw() -> bool:
@@ -52,28 +52,28 @@ def can_draw() -> bool:
         return False
 
 
-def files(verdicts: Sequence[Verdict], forms: Collection[Form]) -> dict[str, bytes]:
+def render_reports(verdicts: Sequence[Verdict], forms: Collection[ReportFormat]) -> dict[str, bytes]:
     """Return the reports by file name. All runs share one JUnit file, and several pages get an index."""
     found: dict[str, bytes] = {}
     made: dict[str, list[str]] = {}
     for name, verdict in zip(_names(verdicts), verdicts, strict=True):
-        of_one = {f"{name}{end}": data for form in Form if form in forms for end, data in _made(verdict, form)}
+        of_one = {f"{name}{end}": data for form in ReportFormat if form in forms for end, data in _made(verdict, form)}
         made[name] = [*of_one]
         found |= of_one
-    if Form.PAGE in forms and len(verdicts) > 1:
+    if ReportFormat.PAGE in forms and len(verdicts) > 1:
         from failsim.report.page import index  # noqa: PLC0415 - import only the requested formats
 
         pages = {f"{name}.html": verdict for name, verdict in zip(made, verdicts, strict=True)}
         others = {f"{name}.html": [each for each in names if each not in pages] for name, names in made.items()}
         found["index.html"] = index(pages, others).encode("ascii")
-    if Form.JUNIT in forms:
+    if ReportFormat.JUNIT in forms:
         from failsim.report.junit import junit  # noqa: PLC0415
 
         found["junit.xml"] = junit(verdicts)
     return found
 
 
-def write(folder: Path, reports: dict[str, bytes]) -> list[Path]:
+def write_reports(folder: Path, reports: dict[str, bytes]) -> list[Path]:
     """Write the files, creating the folder if necessary. On OSError, no partial file remains."""
     folder.mkdir(parents=True, exist_ok=True)
     for path in (folder / name for name in reports):
@@ -95,9 +95,9 @@ def write(folder: Path, reports: dict[str, bytes]) -> list[Path]:
     return [path for _, path in asides]
 
 
-def legal(name: str) -> str:
+def sanitize_filename(name: str) -> str:
     """Return a valid NTFS name: no reserved or control characters, no trailing dots or spaces, no device name."""
-    kept = re.sub(r'[<>:"/\\|?*\x00-\x1f\x7f\ud800-\udfff]', "-", name)[:LONGEST].rstrip(". ")
+    kept = re.sub(r'[<>:"/\\|?*\x00-\x1f\x7f\ud800-\udfff]', "-", name)[:MAX_NAME_LENGTH].rstrip(". ")
     if not kept:
         return "scenario"
     return f"{kept}-" if kept.split(".")[0].rstrip().lower() in RESERVED else kept
@@ -107,7 +107,7 @@ def _names(verdicts: Sequence[Verdict]) -> Iterator[str]:
     """Yield each run's file name, with a number if the name is already taken."""
     taken = {"index", "junit"}
     for verdict in verdicts:
-        name = stem = legal(PurePath(verdict.file.replace("\\", "/")).stem)
+        name = stem = sanitize_filename(PurePath(verdict.file.replace("\\", "/")).stem)
         number = 1
         while name.lower() in taken:
             number += 1
@@ -116,30 +116,30 @@ def _names(verdicts: Sequence[Verdict]) -> Iterator[str]:
         yield name
 
 
-def _made(verdict: Verdict, form: Form) -> Iterator[tuple[str, bytes]]:
+def _made(verdict: Verdict, form: ReportFormat) -> Iterator[tuple[str, bytes]]:
     """Yield the suffix and contents of each of one run's files."""
     match form:
-        case Form.PAGE:
+        case ReportFormat.PAGE:
             from failsim.report.page import page  # noqa: PLC0415
 
             yield ".html", page(verdict).encode("utf-8")
-        case Form.MARKDOWN:
+        case ReportFormat.MARKDOWN:
             from failsim.report.markdown import markdown  # noqa: PLC0415
 
             yield ".md", markdown(verdict).encode("utf-8", "replace")
-        case Form.TRACE:
+        case ReportFormat.TRACE:
             from failsim.report.trace import trace  # noqa: PLC0415
 
             yield ".trace.json", trace(verdict)
-        case Form.FIGURE:
+        case ReportFormat.FIGURE:
             from failsim.report.figures import timeline_files  # noqa: PLC0415
 
             svg, png = timeline_files(verdict)
             yield ".svg", svg
             yield ".png", png
-        case Form.QUESTION:
+        case ReportFormat.QUESTION:
             from failsim.report.page import page  # noqa: PLC0415
 
             yield "-question.html", page(verdict, guess=True).encode("utf-8")
-        case Form.JUNIT:
+        case ReportFormat.JUNIT:
             return

@@ -11,20 +11,20 @@ from rich.console import Console
 from failsim.history.account import Entry
 from failsim.report.terminal import say
 
-Talk = Mapping[int, str]
+IgnoredText = Mapping[int, str]
 """The ignored text, by the first line of its paragraph."""
 
-NO_TALK: Talk = MappingProxyType({})
-TAKEN = "ignored as commentary"
+NO_IGNORED_TEXT: IgnoredText = MappingProxyType({})
+IGNORED_LABEL = "ignored as commentary"
 
 
-def without(talk: Talk, unresolved: Iterable[Entry]) -> dict[int, str]:
+def drop_unresolved(talk: IgnoredText, unresolved: Iterable[Entry]) -> dict[int, str]:
     """Drop the sentences that became unresolved because an edit at their point in the run would be lost."""
     lines = {each.location.main_line for each in unresolved}
     return {line: text for line, text in talk.items() if line not in lines}
 
 
-def show_talk(talk: Talk, out: Console) -> None:
+def show_ignored(talk: IgnoredText, out: Console) -> None:
     """Print each sentence in full, because the important part may be at its end."""
     if talk:
         say(out, "Ignored as commentary (if a line is a step, rewrite it as a command):", hang=2)
@@ -34,11 +34,11 @@ def show_talk(talk: Talk, out: Console) -> None:
         out.print()
 
 
-def talk_as_json(talk: Talk) -> dict[str, Any]:
+def ignored_as_json(talk: IgnoredText) -> dict[str, Any]:
     """Return the JSON field for the ignored sentences; empty if there are none."""
     return {"taken_for_talk": [{"line": line, "text": text} for line, text in talk.items()]} if talk else {}
 
 
-def talk_as_lines(talk: Talk, file: str) -> Iterator[str]:
+def ignored_as_lines(talk: IgnoredText, file: str) -> Iterator[str]:
     """Yield compiler-style lines, such as `change.txt:3:1: note: ignored as commentary: ...`."""
-    return (f"{file}:{line}:1: note: {TAKEN}: {text}" for line, text in talk.items())
+    return (f"{file}:{line}:1: note: {IGNORED_LABEL}: {text}" for line, text in talk.items())

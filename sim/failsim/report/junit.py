@@ -14,7 +14,7 @@ from xml.etree import ElementTree
 from failsim.judge.expectations import Subject
 from failsim.judge.verdict import Verdict
 from failsim.report.account import notes
-from failsim.report.failure_text import story
+from failsim.report.failure_text import explain_failures
 
 HEADER = '<?xml version="1.0" encoding="UTF-8"?>'
 EVERY_STEP = "every step is run"
@@ -42,8 +42,8 @@ def _suite(verdict: Verdict) -> ElementTree.Element:
     failed = sum(bool(failures) for failures in cases.values())
     suite = ElementTree.Element(
         "testsuite",
-        name=xml(verdict.begin.scenario),
-        file=xml(verdict.file),
+        name=sanitize_xml(verdict.begin.scenario),
+        file=sanitize_xml(verdict.file),
         tests=str(len(cases)),
         failures=str(failed),
         errors="0",
@@ -55,14 +55,18 @@ def _suite(verdict: Verdict) -> ElementTree.Element:
     settings = {"profile": begin.profile, "policy": begin.policy, "seed": seed, "replay": verdict.replay}
     for name, value in settings.items():
         if value:
-            ElementTree.SubElement(properties, "property", name=name, value=xml(value))
+            ElementTree.SubElement(properties, "property", name=name, value=sanitize_xml(value))
     for name, failures in cases.items():
-        case = ElementTree.SubElement(suite, "testcase", classname=xml(_class(verdict)), name=xml(name))
+        case = ElementTree.SubElement(
+            suite, "testcase", classname=sanitize_xml(_class(verdict)), name=sanitize_xml(name)
+        )
         if failures:
-            failure = ElementTree.SubElement(case, "failure", type="expectation", message=xml("; ".join(failures)))
-            failure.text = xml("\n".join(story(verdict, failures)))
+            failure = ElementTree.SubElement(
+                case, "failure", type="expectation", message=sanitize_xml("; ".join(failures))
+            )
+            failure.text = sanitize_xml("\n".join(explain_failures(verdict, failures)))
     if noted := notes(verdict):
-        ElementTree.SubElement(suite, "system-out").text = xml("\n".join(noted))
+        ElementTree.SubElement(suite, "system-out").text = sanitize_xml("\n".join(noted))
     return suite
 
 
@@ -88,7 +92,7 @@ def _cases(verdict: Verdict) -> dict[str, list[str]]:
     return cases
 
 
-def xml(text: str) -> str:
+def sanitize_xml(text: str) -> str:
     """The text without the characters that XML 1.0 cannot hold at all; each is replaced by U+FFFD."""
     return "".join(char if _legal(ord(char)) else "\N{REPLACEMENT CHARACTER}" for char in text)
 

@@ -13,70 +13,70 @@ from rich.text import Text
 from failsim.history.account import MISSING_INPUT, Entry, Location
 from failsim.judge.expectations import Subject
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import MANY
+from failsim.judge.wording import MAX_LISTED
 from failsim.report import account
-from failsim.report.changes import described
-from failsim.report.findings import placed
-from failsim.report.reasons import Reason, reason, rejection
+from failsim.report.changes import describe_changes
+from failsim.report.findings import locate_finding
+from failsim.report.reasons import Explanation, explain_change, explain_rejection
 from failsim.report.terminal import STYLES, printable, say
 
 
-class Row(NamedTuple):
+class FindingRow(NamedTuple):
     """One line of the list: `file:line: kind: text`. `label` is that of the step that it belongs to."""
 
     location: Location | None
     kind: str
     text: str
     style: str = "yellow"
-    reason: Reason = Reason()
+    reason: Explanation = Explanation()
     label: str = ""
 
 
-def failing_rows(verdict: Verdict) -> Iterator[Row]:
+def failing_rows(verdict: Verdict) -> Iterator[FindingRow]:
     """The changes that do not survive, and then the other failures."""
-    for write, location, outcome, text in described(verdict):
+    for write, location, outcome, text in describe_changes(verdict):
         if not write.survives:
-            yield Row(location, outcome, text, "bold red", reason(verdict, write), write.label or "")
+            yield FindingRow(location, outcome, text, "bold red", explain_change(verdict, write), write.label or "")
     rejected = verdict.monitor.rejected_changes()
     for failure in verdict.failed:
         if failure.subject is Subject.COMMANDS:
             for command, _ in rejected:
                 if verdict.monitor.locations.get(command.id) == failure.location:
-                    why = rejection(verdict, command.id)
-                    yield Row(failure.location, "rejected", command.text, "bold red", why, failure.name)
+                    why = explain_rejection(verdict, command.id)
+                    yield FindingRow(failure.location, "rejected", command.text, "bold red", why, failure.name)
         elif failure.write is None:
-            yield Row(failure.location, "failed", str(failure), "bold red", label=failure.name)
+            yield FindingRow(failure.location, "failed", str(failure), "bold red", label=failure.name)
 
 
-def surviving_rows(verdict: Verdict) -> Iterator[Row]:
+def surviving_rows(verdict: Verdict) -> Iterator[FindingRow]:
     """The changes that survive, unless their line was not analyzed or an input is missing."""
     if any(each.code == MISSING_INPUT for each in verdict.unresolved):
         return
     unresolved = {each.location for each in verdict.unresolved}
-    for write, location, outcome, text in described(verdict):
+    for write, location, outcome, text in describe_changes(verdict):
         if write.survives and location not in unresolved:
-            yield Row(location, outcome, text, STYLES[write.fate])
+            yield FindingRow(location, outcome, text, STYLES[write.fate])
 
 
-def warning_rows(verdict: Verdict) -> Iterator[Row]:
+def warning_rows(verdict: Verdict) -> Iterator[FindingRow]:
     """The changes that may be mistakes."""
-    return (Row(location, "warning", text) for _, location, text in account.warnings(verdict))
+    return (FindingRow(location, "warning", text) for _, location, text in account.warnings(verdict))
 
 
-class Listing:
+class FindingPrinter:
     """Prints rows for one file. Unless `verbose`, it shortens long lists of changes that have the same outcome."""
 
     def __init__(self, file: str, out: Console, *, verbose: bool) -> None:
         self._file, self._out, self._verbose = file, out, verbose
 
-    def changes(self, rows: Iterable[Row]) -> None:
+    def changes(self, rows: Iterable[FindingRow]) -> None:
         """Print groups of rows, each followed by its reason and an empty line."""
-        groups: dict[Reason, list[Row]] = {}
-        omitted: dict[str, list[Row]] = {}
+        groups: dict[Explanation, list[FindingRow]] = {}
+        omitted: dict[str, list[FindingRow]] = {}
         seen: Counter[str] = Counter()
         for row in dict.fromkeys(rows):
             seen[row.kind] += 1
-            if self._verbose or seen[row.kind] <= MANY:
+            if self._verbose or seen[row.kind] <= MAX_LISTED:
                 groups.setdefault(row.reason, []).append(row)
             else:
                 omitted.setdefault(row.kind, []).append(row)
@@ -95,7 +95,9 @@ class Listing:
     def entries(self, kind: str, entries: Iterable[Entry]) -> None:
         """Print every command of an account, and below neighbors that share them, the reason and the remedy."""
         ordered = sorted(entries, key=lambda each: (each.location.main_line, each.location.file, each.location.line))
-        unique = dict.fromkeys(((each.why, each.remedy), Row(each.location, kind, each.text)) for each in ordered)
+        unique = dict.fromkeys(
+            ((each.why, each.remedy), FindingRow(each.location, kind, each.text)) for each in ordered
+        )
         for (why, remedy), group in groupby(unique, key=lambda each: each[0]):
             for _, row in group:
                 self._row(row)
@@ -105,21 +107,21 @@ class Listing:
         if ordered:
             self._out.print()
 
-    def _row(self, row: Row) -> None:
+    def _row(self, row: FindingRow) -> None:
         """Never wrapped, so that editors and `findstr` see one line."""
         where, text = self._file, row.text
         if row.location is not None and row.location.line:
-            file, line, text = placed(row.location, text, self._file)
+            file, line, text = locate_finding(row.location, text, self._file)
             where = f"{file}:{line}"
         parts = ((f"{where}: ", "bold"), (row.kind, row.style), (f": {text}", ""))
         self._out.print(Text.assemble(*((printable(part, self._out), style) for part, style in parts)), soft_wrap=True)
 
 
-def _on_lines(rows: Sequence[Row]) -> str:
+def _on_lines(rows: Sequence[FindingRow]) -> str:
     """` on lines 3-5, 8`, or only the first and last if there are many ranges."""
     known = {row.location.main_line for row in rows if row.location is not None}
     firsts, lasts = ([each for each in sorted(known) if each + side not in known] for side in (-1, 1))
     spans = [str(first) if first == last else f"{first}-{last}" for first, last in zip(firsts, lasts, strict=True)]
-    if len(spans) > MANY:
+    if len(spans) > MAX_LISTED:
         return f" between lines {firsts[0]} and {lasts[-1]}"
     return f" on line{'s' * (len(known) > 1)} {', '.join(spans)}" if known else ""

@@ -13,10 +13,10 @@ from rich.text import Text
 
 from failsim.history.expect import Expect
 from failsim.history.fates import Fate
-from failsim.judge.wording import seconds
-from failsim.report.explored import is_expected_loss, show_left
-from failsim.report.regions import ANYWHERE, words
-from failsim.report.terminal import STYLES, say, signs
+from failsim.judge.wording import format_seconds
+from failsim.report.explored import is_expected_loss, show_incomplete
+from failsim.report.regions import ANYWHERE, describe_region
+from failsim.report.terminal import STYLES, say, symbols_for
 
 Document = dict[str, Any]
 Cells = Sequence[Sequence[set[tuple[tuple[str, str], ...]]]]
@@ -35,7 +35,7 @@ LETTERS = {
 
 DIRECTIONS = ("left to right", "bottom to top")
 
-MANY = 12
+MAX_REGIONS = 12
 """The most regions that are listed. `--json` has all of them."""
 
 
@@ -43,8 +43,12 @@ def show_map(document: Document, cells: Cells, expect: Expect, out: Console, *, 
     """The picture of each label, the regions, and what fails or is incomplete."""
     say(out, document["scenario"], style="bold")
     for direction, (name, (low, high)) in zip(DIRECTIONS, document["windows"].items(), strict=False):
-        say(out, f"{direction}: {document['axes'][name]['name']}, {seconds(low)} to {seconds(high)}", style="dim")
-    labels = fates_on(document)
+        say(
+            out,
+            f"{direction}: {document['axes'][name]['name']}, {format_seconds(low)} to {format_seconds(high)}",
+            style="dim",
+        )
+    labels = fates_by_label(document)
     for label in labels:
         out.print()
         say(out, label, style="bold")
@@ -58,11 +62,11 @@ def show_map(document: Document, cells: Cells, expect: Expect, out: Console, *, 
     if overlapping:
         say(out, "Some regions overlap. There, the outcome also depends on a timing that is not mapped.", style="dim")
     for failure in document["failures"]:
-        say(out, f"{signs(out)['bad']} {failure}", style="bold red", hang=2)
-    show_left(document, out)
+        say(out, f"{symbols_for(out)['bad']} {failure}", style="bold red", hang=2)
+    show_incomplete(document, out)
 
 
-def fates_on(document: Document) -> dict[str, list[str]]:
+def fates_by_label(document: Document) -> dict[str, list[str]]:
     """All fates of each label on the map."""
     found: dict[str, list[str]] = {}
     for region in document["regions"]:
@@ -87,7 +91,7 @@ def _cell(fates: set[str]) -> tuple[str, str]:
 
 def _regions(document: Document, expect: Expect, out: Console) -> None:
     regions = document["regions"]
-    if len(regions) > MANY:
+    if len(regions) > MAX_REGIONS:
         say(out, f"The map has {len(regions):,} regions. Use --json to see their exact bounds.", style="dim")
         return
     for region in regions:
@@ -96,6 +100,6 @@ def _regions(document: Document, expect: Expect, out: Console) -> None:
             + " (as expected)" * (document["passed"] is not False and is_expected_loss(expect, label, fate))
             for label, fate in region["fates"].items()
         ]
-        where = words(region, document)
+        where = describe_region(region, document)
         condition = where if where == ANYWHERE else f"if {where}"
         say(out, f"{', '.join(fates) or 'nothing changes'} {condition}", indent=2, hang=2)

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 
 from failsim.history.events import End
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.judge.wording import clock
+from failsim.judge.wording import format_clock
 from failsim.report import account
 from failsim.report.explored import is_expected_loss
 
@@ -23,13 +23,13 @@ def markdown(verdict: Verdict) -> str:
     return "\n".join(_lines(verdict)) + "\n"
 
 
-def prose(text: str) -> str:
+def escape_markdown(text: str) -> str:
     """Escape the text for Markdown and put it on one line."""
     shown = "".join(char if char.isprintable() else " " for char in text)
     return _SPECIAL.sub(r"\\\1", " ".join(shown.split()))
 
 
-def code(text: str) -> str:
+def inline_code(text: str) -> str:
     """Return the text as an inline code span."""
     shown = "".join(char if char.isprintable() else " " for char in text)
     fence = "`" * (_longest_run(shown) + 1)
@@ -37,7 +37,7 @@ def code(text: str) -> str:
     return f"{fence}{gap}{shown}{gap}{fence}"
 
 
-def block(lines: tuple[str, ...]) -> Iterator[str]:
+def code_block(lines: tuple[str, ...]) -> Iterator[str]:
     """Yield a fenced code block with these lines."""
     shown = ["".join(char if char.isprintable() else " " for char in line) for line in lines]
     fence = "`" * max(3, _longest_run("\n".join(shown)) + 1)
@@ -46,7 +46,7 @@ def block(lines: tuple[str, ...]) -> Iterator[str]:
 
 def name_of(write: WriteVerdict) -> str:
     """Return a write's display name: its label, or else its ID."""
-    return f"write {write.id}" if write.label is None else account.source(write.label, write.location)
+    return f"write {write.id}" if write.label is None else account.format_source(write.label, write.location)
 
 
 def fate_of(write: WriteVerdict) -> str:
@@ -59,16 +59,16 @@ def _longest_run(text: str) -> int:
 
 def _lines(verdict: Verdict) -> Iterator[str]:
     begin = verdict.begin
-    yield f"# {prose(begin.scenario)}"
+    yield f"# {escape_markdown(begin.scenario)}"
     yield ""
     yield from _outcome(verdict)
     yield ""
     for note in account.notes(verdict):
-        yield from (prose(note), "")
+        yield from (escape_markdown(note), "")
     seed = "" if begin.seed is None else f", seed {begin.seed}"
-    where = f"{code(verdict.file)}: " if verdict.file else ""
+    where = f"{inline_code(verdict.file)}: " if verdict.file else ""
     settings = f"profile {begin.profile}, policy {begin.policy}{seed}"
-    yield f"{where}{len(begin.nodes)} nodes, {settings}, {clock(verdict.ended_at)}."
+    yield f"{where}{len(begin.nodes)} nodes, {settings}, {format_clock(verdict.ended_at)}."
     for write in verdict.told:
         yield ""
         yield from _write(write)
@@ -77,8 +77,8 @@ def _lines(verdict: Verdict) -> Iterator[str]:
         yield "## Anomalies"
         yield ""
         for each in verdict.anomalies:
-            node = f" on {prose(each.node)}" if each.node else ""
-            yield f"- {each.kind} at {clock(each.at)}{node}: {prose(each.detail)}"
+            node = f" on {escape_markdown(each.node)}" if each.node else ""
+            yield f"- {each.kind} at {format_clock(each.at)}{node}: {escape_markdown(each.detail)}"
     yield ""
     yield from _end(verdict)
 
@@ -87,14 +87,14 @@ def _outcome(verdict: Verdict) -> Iterator[str]:
     if not verdict.passed:
         yield "**FAIL:**" if verdict.passed is False else "**INCONCLUSIVE:**"
         yield ""
-        yield from (f"- {prose(failure)}" for failure in (*verdict.failures, *verdict.undecided))
+        yield from (f"- {escape_markdown(failure)}" for failure in (*verdict.failures, *verdict.undecided))
         return
     expect = verdict.begin.expect
     lost = dict.fromkeys(f"{name_of(each)} is {each.fate}" for each in verdict.told if _is_expected_loss(verdict, each))
     if not expect.stated:
         yield "**PASS:** the scenario has no `expect:` section, so no outcome counts as a failure."
     elif lost:
-        yield f"**PASS:** {prose('; '.join(lost))}, as expected."
+        yield f"**PASS:** {escape_markdown('; '.join(lost))}, as expected."
     else:
         yield "**PASS:** the run meets the expectations."
 
@@ -104,16 +104,16 @@ def _is_expected_loss(verdict: Verdict, write: WriteVerdict) -> bool:
 
 
 def _write(write: WriteVerdict) -> Iterator[str]:
-    yield f"## {prose(name_of(write))}: {fate_of(write)}"
+    yield f"## {escape_markdown(name_of(write))}: {fate_of(write)}"
     yield ""
-    yield code(write.command)
+    yield inline_code(write.command)
     yield ""
-    yield from (f"- {prose(sentence)}" for sentence in write.why)
+    yield from (f"- {escape_markdown(sentence)}" for sentence in write.why)
     if write.advice:
         yield ""
-        yield prose(write.advised.heading(write.fate))
+        yield escape_markdown(write.advised.heading(write.fate))
         yield ""
-        yield from block(write.advice)
+        yield from code_block(write.advice)
 
 
 def _end(verdict: Verdict) -> Iterator[str]:
@@ -124,9 +124,9 @@ def _end(verdict: Verdict) -> Iterator[str]:
     yield "| Resource | State | Node |"
     yield "| --- | --- | --- |"
     for name, found in verdict.resources.items():
-        yield f"| {prose(name)} | {found['state']} | {prose(found['node'])} |"
+        yield f"| {escape_markdown(name)} | {found['state']} | {escape_markdown(found['node'])} |"
     if verdict.replay:
         yield ""
         yield "To repeat this run exactly:"
         yield ""
-        yield from block((f"failsim replay {verdict.replay}",))
+        yield from code_block((f"failsim replay {verdict.replay}",))

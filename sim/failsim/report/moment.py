@@ -12,11 +12,11 @@ from typing import Any
 import msgspec
 
 from failsim.history.ledger import Image, Place, cell
-from failsim.judge.history_index import Reading, Span
+from failsim.judge.history_index import CheckpointSpan, HistoryIndex
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import clock
+from failsim.judge.wording import format_clock
 from failsim.registry import KeyPath, KeyTree, as_typed, physical
-from failsim.report.page.registries import roots
+from failsim.report.page.registries import relevant_roots
 
 ABSENT, UNCOVERED = "absent", ""
 """The cell text for a missing value, and for a value that the checkpoint does not cover."""
@@ -48,16 +48,16 @@ class Moment:
         told = [event for event in verdict.history[:-1] if event.at <= at]
         end = msgspec.structs.replace(verdict.history[-1], id=len(told) + 1, at=self.at)
         self._now = Verdict([*told, end])
-        self._roots = roots(verdict.reading)
+        self._roots = relevant_roots(verdict.reading)
 
     def __repr__(self) -> str:
         states = ", ".join(f"{name} {found['state']} on {found['node']}" for name, found in self.resources.items())
-        return f"<at {clock(self.at)}: {states}>"
+        return f"<at {format_clock(self.at)}: {states}>"
 
     def _repr_html_(self) -> str:
-        from failsim.report.notebook import moment  # noqa: PLC0415 - needed only for display
+        from failsim.report.notebook import render_moment  # noqa: PLC0415 - needed only for display
 
-        return moment(self)
+        return render_moment(self)
 
     @property
     def resources(self) -> dict[str, dict[str, str]]:
@@ -82,7 +82,7 @@ class Moment:
         return tuple(_table(self._now.reading, root) for root in self._roots)
 
 
-def _table(reading: Reading, root: KeyPath) -> Table:
+def _table(reading: HistoryIndex, root: KeyPath) -> Table:
     spans = [span for span in reading.spans if span.last is None and _meet(root, span.physical)]
     images = [reading.ledger.newest.get((span.resource, span.key)) for span in spans]
     nodes = reading.begin.nodes
@@ -128,7 +128,7 @@ class _Seen:
                 yield KeyPath((*start.names, *below)), name
 
 
-def _entry(reading: Reading, seen: _Seen, key: KeyPath, name: str) -> Entry:
+def _entry(reading: HistoryIndex, seen: _Seen, key: KeyPath, name: str) -> Entry:
     if not seen.top.covers(key):
         return Entry(UNCOVERED)
     if seen.place is None:
@@ -141,7 +141,7 @@ def _entry(reading: Reading, seen: _Seen, key: KeyPath, name: str) -> Entry:
     return Entry(ABSENT if value is None else value.show(), tuple(dict.fromkeys(called)))
 
 
-def _head(reading: Reading, node: str) -> str:
+def _head(reading: HistoryIndex, node: str) -> str:
     state = str(reading.nodes[node].last)
     if state != "Up":
         return f"{node}: {state}"
@@ -149,5 +149,5 @@ def _head(reading: Reading, node: str) -> str:
     return ": ".join((node, ", ".join(here))) if here else node
 
 
-def _image_head(span: Span, image: Image | None) -> str:
+def _image_head(span: CheckpointSpan, image: Image | None) -> str:
     return f"checkpoint of {span.resource}: " + ("none" if image is None else f"version {image.version}")

@@ -11,50 +11,50 @@ from typing import Any
 
 from failsim.history.fates import Fate
 from failsim.judge.verdict import Verdict, WriteGroup, WriteVerdict
-from failsim.judge.wording import clock
-from failsim.report.check import bounds, heading
+from failsim.judge.wording import format_clock
+from failsim.report.check import describe_bounds, summarize_fates
 from failsim.report.colors import COLOURS
 from failsim.report.moment import UNCOVERED, Entry, Moment, Table
-from failsim.report.page.escaping import legible
-from failsim.report.regions import words
+from failsim.report.page.escaping import escape_invisible
+from failsim.report.regions import describe_region
 from failsim.report.sweep import percent
 
 Document = Mapping[str, Any]
 
 LEFT = ' style="padding-right: 1.5em; text-align: left"'
 
-MANY = 12
+MAX_ITEMS = 12
 """The most items of one kind that are shown. The rest are counted."""
 
 
-def run(verdict: Verdict) -> str:
+def render_run(verdict: Verdict) -> str:
     """Render each write's fate, explanation and fix."""
     begin = verdict.begin
     seed = "" if begin.seed is None else f", seed {begin.seed}"
     parts = [_title(begin.scenario, f"profile {begin.profile}, policy {begin.policy}{seed}")]
     told = [*(verdict.writes[label] for label in verdict.writes.labels)]
     told += [write for write in verdict.writes if write.label is None]
-    parts += [_write(write) for write in told[:MANY]]
-    if len(told) > MANY:
-        parts.append(f"<p>and {len(told) - MANY} more</p>")
-    anomalies = [f"{each.kind} at {clock(each.at)}: {each.detail}" for each in verdict.anomalies]
-    parts += [f"<p>{_text(line)}</p>" for line in anomalies[:MANY]]
+    parts += [_write(write) for write in told[:MAX_ITEMS]]
+    if len(told) > MAX_ITEMS:
+        parts.append(f"<p>and {len(told) - MAX_ITEMS} more</p>")
+    anomalies = [f"{each.kind} at {format_clock(each.at)}: {each.detail}" for each in verdict.anomalies]
+    parts += [f"<p>{_text(line)}</p>" for line in anomalies[:MAX_ITEMS]]
     parts += _failures(verdict.failures) + _undecided(verdict.undecided)
     return "\n".join(parts)
 
 
-def moment(now: Moment) -> str:
+def render_moment(now: Moment) -> str:
     """Render the registries and checkpoints side by side. Values that differ from the checkpoint are bold, with ≠."""
-    return "\n".join([f"<p><b>At {_text(clock(now.at))}</b></p>", *map(_side_by_side, now.tables)])
+    return "\n".join([f"<p><b>At {_text(format_clock(now.at))}</b></p>", *map(_side_by_side, now.tables)])
 
 
-def check(document: Document) -> str:
+def render_check(document: Document) -> str:
     """Render each fate with its number of schedules and its simplest example."""
     every = "complete" if document["complete"] else "incomplete"
     parts = [_title(document["scenario"], f"Timings checked: {document['schedules']:,} ({every} search)")]
-    parts += [_list(bounds(dict(document["bounds"])))]
+    parts += [_list(describe_bounds(dict(document["bounds"])))]
     for label, writes in document["writes"].items():
-        parts.append(f"<p><b>{_text(label)}</b> {_text(heading(writes, complete=document['complete']))}</p>")
+        parts.append(f"<p><b>{_text(label)}</b> {_text(summarize_fates(writes, complete=document['complete']))}</p>")
         rows = (
             (_fate(fate), f"{shown['schedules']:,}", _lines(shown["departures"] or ["the default timing"]))
             for fate, shown in writes["fates"].items()
@@ -66,7 +66,7 @@ def check(document: Document) -> str:
     return "\n".join(parts)
 
 
-def sweep(document: Document) -> str:
+def render_sweep(document: Document) -> str:
     """Render each fate with its share, its confidence interval and its first seed."""
     parts = [_title(document["scenario"], f"{document['seeds']:,} runs with random timing")]
     for label, swept in document["writes"].items():
@@ -88,7 +88,7 @@ def sweep(document: Document) -> str:
     return "\n".join(parts)
 
 
-def loss_map(document: Document) -> str:
+def render_loss_map(document: Document) -> str:
     """The regions of each fate, in words."""
     # The caller may have renamed the windows, so the axes are matched by position.
     document = {**document, "axes": dict(zip(document["windows"], document["axes"].values(), strict=True))}
@@ -98,13 +98,13 @@ def loss_map(document: Document) -> str:
     rows = [
         (
             ", ".join(f"{_text(label)} {_fate(fate)}" for label, fate in region["fates"].items()),
-            _text(words(region, document)),
+            _text(describe_region(region, document)),
         )
-        for region in regions[:MANY]
+        for region in regions[:MAX_ITEMS]
     ]
     parts.append(_table(("result", "when"), rows))
-    if len(regions) > MANY:
-        parts.append(f"<p>and {len(regions) - MANY} more</p>")
+    if len(regions) > MAX_ITEMS:
+        parts.append(f"<p>and {len(regions) - MAX_ITEMS} more</p>")
     parts += _undecided(document["left"])
     return "\n".join(parts)
 
@@ -173,4 +173,4 @@ def _lines(lines: Iterable[str], between: str = "<br>") -> str:
 
 
 def _text(text: str) -> str:
-    return escape(legible(text))
+    return escape(escape_invisible(text))

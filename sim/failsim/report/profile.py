@@ -12,21 +12,21 @@ from rich.table import Table
 
 from failsim.cluster.generation import NEVER
 from failsim.cluster.profile import GENERATIONS, Generation, Number, Profile, release_of
-from failsim.report.terminal import say, signs
+from failsim.report.terminal import say, symbols_for
 from failsim.scenario.times import format_time
 
 
-def show(profile: Profile, release: str | None, out: Console) -> None:
+def show_profile(profile: Profile, release: str | None, out: Console) -> None:
     """Print every setting of one release, with its source."""
     generation = GENERATIONS[profile]
     named = release_of(profile, release)
     say(out, f"Profile {profile}, version {named} (available: {', '.join(generation.releases)})", style="bold")
-    for title, found in chapters(generation):
+    for title, found in setting_groups(generation):
         out.print()
         say(out, title, style="bold")
         for name, number in found.items():
             stands = generation.at(number, named)
-            say(out, f"{signs(out)['bullet']} {name}: {worth(title, name, stands)}", indent=2, hang=2)
+            say(out, f"{symbols_for(out)['bullet']} {name}: {format_setting(title, name, stands)}", indent=2, hang=2)
             word = "assumed: " if stands.assumed else ""
             say(out, f"{word}{stands.source}", indent=4, hang=2, style="yellow" if stands.assumed else "dim")
     out.print()
@@ -35,15 +35,15 @@ def show(profile: Profile, release: str | None, out: Console) -> None:
     say(out, f"Event log source: {generation.log_source}")
 
 
-def differences(out: Console) -> None:
+def show_differences(out: Console) -> None:
     """Print the settings that differ between profiles, each at its default release."""
     generations = [*GENERATIONS.values()]
     table = Table(box=None, pad_edge=False)
     for heading in ("", *(f"{each.name} ({each.release})" for each in generations)):
         table.add_column(heading)
-    titles = [title for title, _ in chapters(generations[0])]
+    titles = [title for title, _ in setting_groups(generations[0])]
     for at, title in enumerate(titles):
-        tables = [[*chapters(each)][at][1] for each in generations]
+        tables = [[*setting_groups(each)][at][1] for each in generations]
         for name in dict.fromkeys(name for each in tables for name in each):
             shown = [_stated(title, name, each, tables[which].get(name)) for which, each in enumerate(generations)]
             if len(set(shown)) > 1:
@@ -56,7 +56,7 @@ def differences(out: Console) -> None:
 TIMES, COUNTS, QUORUM = "Timers (set under timing:)", "Limits (set under timing:)", "Quorum (set under quorum:)"
 
 
-def chapters(generation: Generation) -> Iterator[tuple[str, dict[str, Number]]]:
+def setting_groups(generation: Generation) -> Iterator[tuple[str, dict[str, Number]]]:
     """Yield a profile's settings, grouped by the scenario key that sets them."""
     yield TIMES, generation.timers
     yield COUNTS, generation.counts
@@ -66,7 +66,7 @@ def chapters(generation: Generation) -> Iterator[tuple[str, dict[str, Number]]]:
 
 
 def _stated(title: str, name: str, generation: Generation, number: Number | None) -> str:
-    return "n/a" if number is None else worth(title, name, generation.at(number, generation.release))
+    return "n/a" if number is None else format_setting(title, name, generation.at(number, generation.release))
 
 
 _UNITS = {
@@ -91,7 +91,7 @@ _MEANINGS = {
 }
 
 
-def worth(title: str, name: str, number: Number) -> str:
+def format_setting(title: str, name: str, number: Number) -> str:
     """A setting's value with its unit, or its meaning if the value is a code."""
     if title == QUORUM:
         return "on" if number.value else "off"

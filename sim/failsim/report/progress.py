@@ -25,7 +25,7 @@ class _Rate(ProgressColumn):
 
 
 @contextmanager
-def drawn(what: str) -> Iterator[Callable[[int, int], None]]:
+def progress_bar(what: str) -> Iterator[Callable[[int, int], None]]:
     """Yield a callback (done, total) that updates a progress bar, or does nothing without a terminal."""
     if not sys.stderr.isatty():
         yield lambda _done, _of: None
@@ -36,12 +36,12 @@ def drawn(what: str) -> Iterator[Callable[[int, int], None]]:
         yield lambda done, of: progress.update(task, completed=done, total=of)
 
 
-LOGGED = 30.0
+LOG_INTERVAL = 30.0
 """Seconds between progress lines when standard error is not a terminal."""
 
 
 @contextmanager
-def searching() -> Iterator[tuple[Callable[[Iterable[tuple[str, str]]], None], Callable[[int, int], None]]]:
+def search_progress() -> Iterator[tuple[Callable[[Iterable[tuple[str, str]]], None], Callable[[int, int], None]]]:
     """Yield two callbacks for a search: one for the (label, fate) pairs found, one for (schedules done, remaining).
 
     A terminal gets one updating line. A log gets a line every 30 seconds, so a quick search prints nothing.
@@ -65,7 +65,7 @@ def searching() -> Iterator[tuple[Callable[[Iterable[tuple[str, str]]], None], C
 
     def log(done: int, left: int) -> None:
         nonlocal last
-        if time.monotonic() - last >= LOGGED:
+        if time.monotonic() - last >= LOG_INTERVAL:
             last = time.monotonic()
             print(line(done, left).encode("ascii", "replace").decode(), file=sys.stderr, flush=True)
 

@@ -1,6 +1,6 @@
 """Explains why a procedure's change does not survive, by line numbers and names instead of simulated times.
 
-Changes with the same explanation get equal `Reason`s, so that a report can print it once for all of them.
+Changes with the same explanation get equal `Explanation`s, so that a report can print it once for all of them.
 """
 
 from __future__ import annotations
@@ -10,8 +10,8 @@ from typing import NamedTuple
 from failsim.history import events
 from failsim.history.fates import Cause, Fate
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.judge.warnings import of_another_cluster
-from failsim.judge.write_record import ONLINE, PENDING, Course
+from failsim.judge.warnings import wrong_cluster_warning
+from failsim.judge.write_record import ONLINE, PENDING, WriteRecord
 
 _CHANGES = "\0"
 """Marks where a sentence says "this change" or "these changes"."""
@@ -31,7 +31,7 @@ _SENTENCES = {
 }
 
 
-class Reason(NamedTuple):
+class Explanation(NamedTuple):
     """The sentences that explain a finding."""
 
     sentences: tuple[str, ...] = ()
@@ -41,42 +41,42 @@ class Reason(NamedTuple):
         return [each.replace(_CHANGES, "this change" if changes == 1 else "these changes") for each in self.sentences]
 
 
-def reason(verdict: Verdict, write: WriteVerdict) -> Reason:
+def explain_change(verdict: Verdict, write: WriteVerdict) -> Explanation:
     """Why a write does not survive."""
     course, judged = verdict.monitor.courses[write.id], verdict.judged(write.id)
     event, resource = course.event, judged.resource
     if write.fate is Fate.REJECTED:
-        return rejection(verdict, event.command)
+        return explain_rejection(verdict, event.command)
     if write.fate is Fate.UNPROTECTED:
         missing = f"No checkpoint covers {write.key}, so a failover does not copy {_CHANGES} to another node."
-        return Reason(tuple(filter(None, (missing, of_another_cluster(verdict.begin, event.key)))))
+        return Explanation(tuple(filter(None, (missing, wrong_cluster_warning(verdict.begin, event.key)))))
     if write.fate is Fate.SUPERSEDED:
         unsaved = f"Even without the later change, {_CHANGES} would not survive a failover."
         if resource is None or not course.distance(resource):
-            return Reason((unsaved,))
+            return Explanation((unsaved,))
         state, owner = course.situation(resource)
         away = Cause.WRONG_NODE if state in (ONLINE, *PENDING) and owner != event.node else Cause.OFFLINE_EDIT
         cause = Cause.PENDING_EDIT if course.distance(resource) == 1 else away
-        return Reason((_not_saved(verdict, course, resource, cause), unsaved))
+        return Explanation((_not_saved(verdict, course, resource, cause), unsaved))
     if resource is None or verdict.monitor.in_database(event.key):
-        return Reason(tuple(each for each in verdict.story(write.id, advice=False)[1:] if each != write.doubt))
+        return Explanation(tuple(each for each in verdict.story(write.id, advice=False)[1:] if each != write.doubt))
     if write.cause is None:
-        return Reason((f"The simulation ends before the cluster saves {_CHANGES}.",))
+        return Explanation((f"The simulation ends before the cluster saves {_CHANGES}.",))
     first = _not_saved(verdict, course, resource, write.cause)
     if write.fate is Fate.UNKNOWN:
         unread = f"The contents of the checkpoint are unknown, because {resource} was offline at the start."
-        return Reason((first, unread, f"To find out, bring {resource} online and collect the cluster again."))
-    return Reason((first, *_restore(verdict, course, resource, write.cause)))
+        return Explanation((first, unread, f"To find out, bring {resource} online and collect the cluster again."))
+    return Explanation((first, *_restore(verdict, course, resource, write.cause)))
 
 
-def rejection(verdict: Verdict, command: int) -> Reason:
+def explain_rejection(verdict: Verdict, command: int) -> Explanation:
     """The error with which a command fails."""
     error, location = verdict.monitor.refused[command], verdict.monitor.locations.get(command)
     where = "" if location is None else f" on {location}"
-    return Reason((f"The command{where} fails with error {error.number} ({error.name}).",))
+    return Explanation((f"The command{where} fails with error {error.number} ({error.name}).",))
 
 
-def _not_saved(verdict: Verdict, course: Course, resource: str, cause: Cause) -> str:
+def _not_saved(verdict: Verdict, course: WriteRecord, resource: str, cause: Cause) -> str:
     node = course.event.node
     if cause is Cause.OFFLINE_EDIT:
         return f"{resource} {_offline(verdict, course, resource)}, so the cluster does not save {_CHANGES}."
@@ -92,7 +92,7 @@ def _not_saved(verdict: Verdict, course: Course, resource: str, cause: Cause) ->
     return f"{what} before the cluster saves {_CHANGES}."
 
 
-def _offline(verdict: Verdict, course: Course, resource: str) -> str:
+def _offline(verdict: Verdict, course: WriteRecord, resource: str) -> str:
     """Since when a resource is not online, as the predicate of a sentence."""
     if course.situation(resource)[0] == "Failed":
         return "is in the Failed state"
@@ -105,7 +105,7 @@ def _offline(verdict: Verdict, course: Course, resource: str) -> str:
     return "is offline" if line is None else f"is offline from {line}"
 
 
-def _restore(verdict: Verdict, course: Course, resource: str, cause: Cause) -> tuple[str, ...]:
+def _restore(verdict: Verdict, course: WriteRecord, resource: str, cause: Cause) -> tuple[str, ...]:
     """The restore that reverts a change, or that will."""
     undone, node = course.undone, course.event.node
     if isinstance(undone, events.Restored):

@@ -9,7 +9,7 @@ import math
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from failsim.judge.wording import choice, seconds
+from failsim.judge.wording import describe_choice, format_seconds
 
 Point = tuple[float, float]
 Region = Mapping[str, Any]
@@ -17,7 +17,7 @@ Region = Mapping[str, Any]
 
 ANYWHERE = "anywhere on the map"
 
-FAR = 1e9
+UNBOUNDED = 1e9
 """A bound beyond this many seconds counts as infinite."""
 
 
@@ -47,15 +47,16 @@ def _cut(found: Sequence[Point], across: float, up: float, most: float) -> list[
     return kept
 
 
-def window(name: str) -> str:
+def window_name(name: str) -> str:
     """Return the readable name of a window, such as `step 2` for `step/2/1`."""
-    return choice(name)
+    return describe_choice(name)
 
 
-def words(region: Region, loss_map: Mapping[str, Any] | None = None) -> str:
+def describe_region(region: Region, loss_map: Mapping[str, Any] | None = None) -> str:
     """Describe the bounds as conditions. With the map's document, name the steps and omit redundant bounds."""
     axes: list[Mapping[str, Any]] = [
-        loss_map["axes"][name] if loss_map else {"name": window(name), "instant": False} for name in region["bounds"]
+        loss_map["axes"][name] if loss_map else {"name": window_name(name), "instant": False}
+        for name in region["bounds"]
     ]
     bounds = [list(each) for each in region["bounds"].values()]
     bounds += [list(region[key]) for key in ("difference", "sum") if key in region]
@@ -64,9 +65,9 @@ def words(region: Region, loss_map: Mapping[str, Any] | None = None) -> str:
     said = [
         f"{each['name']} {'comes' if each['instant'] else 'is'} {_range(low, high, instant=each['instant'])}"
         for each, (low, high) in zip(axes, bounds, strict=False)
-        if low > -FAR or high < FAR
+        if low > -UNBOUNDED or high < UNBOUNDED
     ]
-    if len(bounds) > len(axes) and (bounds[-1][0] > -FAR or bounds[-1][1] < FAR):
+    if len(bounds) > len(axes) and (bounds[-1][0] > -UNBOUNDED or bounds[-1][1] < UNBOUNDED):
         first, second = (each["name"] for each in axes)
         if "difference" in region and all(each["instant"] for each in axes):
             said.append(f"{second} comes {_offset(*bounds[-1])} {first}")
@@ -99,25 +100,25 @@ def _drop_implied(bounds: list[list[float]], windows: Sequence[Sequence[float]],
 
 def _range(low: float, high: float, *, instant: bool = False) -> str:
     if low == high:
-        return f"{'at ' * instant}exactly {seconds(low)}"
-    if high >= FAR:
-        return f"at {seconds(low)} or later" if instant else f"at least {seconds(low)}"
-    if low <= -FAR:
-        return f"at {seconds(high)} or earlier" if instant else f"at most {seconds(high)}"
-    return f"between {seconds(low)} and {seconds(high)}"
+        return f"{'at ' * instant}exactly {format_seconds(low)}"
+    if high >= UNBOUNDED:
+        return f"at {format_seconds(low)} or later" if instant else f"at least {format_seconds(low)}"
+    if low <= -UNBOUNDED:
+        return f"at {format_seconds(high)} or earlier" if instant else f"at most {format_seconds(high)}"
+    return f"between {format_seconds(low)} and {format_seconds(high)}"
 
 
 def _offset(low: float, high: float) -> str:
     """How one point in time relates to another, from the bounds of their difference."""
     if low == high == 0:
         return "at the same time as"
-    if low < 0 < high and low > -FAR and high < FAR:
-        return f"between {seconds(-low)} before and {seconds(high)} after"
+    if low < 0 < high and low > -UNBOUNDED and high < UNBOUNDED:
+        return f"between {format_seconds(-low)} before and {format_seconds(high)} after"
     word = "after"
-    if high <= 0 or (low < 0 and high >= FAR):
+    if high <= 0 or (low < 0 and high >= UNBOUNDED):
         low, high, word = -high, -low, "before"
     if low < 0:
-        return f"no {'later' if word == 'after' else 'earlier'} than {seconds(high)} {word}"
+        return f"no {'later' if word == 'after' else 'earlier'} than {format_seconds(high)} {word}"
     if low == 0:
-        return f"at the same time as or {word}" if high >= FAR else f"within {seconds(high)} {word}"
+        return f"at the same time as or {word}" if high >= UNBOUNDED else f"within {format_seconds(high)} {word}"
     return f"{_range(low, high)} {word}"

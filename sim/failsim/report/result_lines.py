@@ -12,8 +12,8 @@ from failsim.judge.expectations import Subject
 from failsim.judge.result import combined
 from failsim.judge.verdict import Verdict
 from failsim.report import account
-from failsim.report.checked import Checked
-from failsim.report.summary import counted
+from failsim.report.checked import CheckResultData
+from failsim.report.summary import format_count
 
 _ONE_TIMING = "only one timing is possible"
 
@@ -23,7 +23,7 @@ def procedure_summary(verdict: Verdict, conditions: Sequence[OwnerCondition] = (
     if not verdict.passed:
         return _sentence((*_failures(verdict), *_unresolved(verdict.unresolved)))
     if not verdict.writes:
-        said = account.without_writes(verdict).removesuffix(".")
+        said = account.no_writes_summary(verdict).removesuffix(".")
         return _sentence((said[0].lower() + said[1:], *_depends(conditions)))
     total = len(verdict.writes)
     every = "both" if total == 2 else f"all {total:,}"
@@ -31,7 +31,9 @@ def procedure_summary(verdict: Verdict, conditions: Sequence[OwnerCondition] = (
     return _sentence((f"{changes} a failover{_if_owned(conditions)}", *_not_reached(verdict.not_reached)))
 
 
-def check_summary(result: Checked, disturbed: Mapping[str, Checked], conditions: Sequence[OwnerCondition] = ()) -> str:
+def check_summary(
+    result: CheckResultData, disturbed: Mapping[str, CheckResultData], conditions: Sequence[OwnerCondition] = ()
+) -> str:
     """The summary of `--check`. The counts of a failure are those of the shortest failing run."""
     checks = (result, *disturbed.values())
     passed = combined(*(each.passed for each in checks))
@@ -48,7 +50,7 @@ def check_summary(result: Checked, disturbed: Mapping[str, Checked], conditions:
             parts = [f"{subject} in {every}{_if_owned(conditions)}"]
         parts += _not_reached(result.not_reached)
     elif passed is None:
-        parts = [*open_, f"no failure was found in {counted(total, 'timing')}"]
+        parts = [*open_, f"no failure was found in {format_count(total, 'timing')}"]
     elif result.passed is False:
         always = result.complete and all(each.schedules == result.schedules for each in result.failing)
         when = "in every possible timing" if always else "in at least one timing"
@@ -59,7 +61,7 @@ def check_summary(result: Checked, disturbed: Mapping[str, Checked], conditions:
             parts = [f"{failures} {when} ({result.schedules:,} checked)", *open_]
     else:
         failing = sum(each.passed is False for each in disturbed.values())
-        parts = [f"the procedure can fail under {failing} of {counted(len(disturbed), 'disturbance')}", *open_]
+        parts = [f"the procedure can fail under {failing} of {format_count(len(disturbed), 'disturbance')}", *open_]
     return _sentence(parts)
 
 
@@ -68,7 +70,7 @@ def scenario_summary(verdict: Verdict) -> str:
     expect, failed = verdict.begin.expect, len(verdict.failures)
     parts = ["the run differs from the recorded one"] if verdict.diverged is not None else []
     if failed:
-        parts.append(f"{counted(failed, 'expectation')} {_is(failed)} not met")
+        parts.append(f"{format_count(failed, 'expectation')} {_is(failed)} not met")
     parts += _unresolved(verdict.unresolved)
     missed = {each.name for each in verdict.failed if each.subject is Subject.WRITES}
 
@@ -80,7 +82,7 @@ def scenario_summary(verdict: Verdict) -> str:
     fates = Counter((write.fate, remark(write.label, survives=write.survives)) for write in verdict.writes)
     for at, ((fate, said), number) in enumerate(sorted(fates.items(), key=lambda each: each[0][0].survives)):
         outcome = "may be lost" if fate is Fate.UNKNOWN else f"{_is(number)} {fate}"
-        parts.append(f"{f'{number:,}' if at else counted(number, 'registry change')} {outcome}{said}")
+        parts.append(f"{f'{number:,}' if at else format_count(number, 'registry change')} {outcome}{said}")
     if not fates:
         parts.append("no registry change is made")
     if verdict.passed and verdict.diverged is None and not expect.stated:
@@ -95,7 +97,7 @@ def scenarios_summary(verdicts: Sequence[Verdict]) -> str:
     results = Counter(verdict.passed for verdict in verdicts)
     words = {False: "failed", None: "could not be fully analyzed", True: "passed"}
     first, *rest = (result for result in words if results[result])
-    parts = [f"{results[first]:,} of {counted(len(verdicts), 'scenario')} {words[first]}"]
+    parts = [f"{results[first]:,} of {format_count(len(verdicts), 'scenario')} {words[first]}"]
     parts += [f"{results[result]:,} {words[result]}" for result in rest]
     passed = [verdict for verdict in verdicts if verdict.passed]
     if losing := sum(map(_expects_a_loss, passed)):
@@ -117,24 +119,24 @@ def _failures(verdict: Verdict) -> Iterator[str]:
             outcome = f"{_is(len(gone))} lost"
         else:
             outcome = f"{'may' if {Fate.UNKNOWN, Fate.PENDING} & set(gone) else 'will'} not survive a failover"
-        yield f"{f'{len(gone):,} of ' * (len(made) > 1)}{counted(len(made), 'registry change')} {outcome}"
+        yield f"{f'{len(gone):,} of ' * (len(made) > 1)}{format_count(len(made), 'registry change')} {outcome}"
     courses = verdict.monitor.courses.values()
     rejected = {each.event.command for each in courses if each.event.rejected}
     rejected |= {command.id for command, _ in verdict.monitor.rejected_changes()}
     if rejected:
-        yield f"{counted(len(rejected), 'command')} {_is(len(rejected))} rejected"
+        yield f"{format_count(len(rejected), 'command')} {_is(len(rejected))} rejected"
     if any(each.write is None and each.subject is not Subject.COMMANDS for each in verdict.failed):
         yield "the procedure does not finish"
 
 
 def _unresolved(entries: Iterable[Entry]) -> Iterator[str]:
     if lines := {(each.location.file, each.location.line) for each in entries}:
-        yield f"{counted(len(lines), 'line')} could not be analyzed"
+        yield f"{format_count(len(lines), 'line')} could not be analyzed"
 
 
 def _not_reached(entries: Iterable[Entry]) -> Iterator[str]:
     if lines := {(each.location.file, each.location.line) for each in entries}:
-        yield f"{counted(len(lines), 'line')} did not run"
+        yield f"{format_count(len(lines), 'line')} did not run"
 
 
 def _owned(conditions: Iterable[OwnerCondition]) -> str:

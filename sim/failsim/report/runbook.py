@@ -14,22 +14,22 @@ from failsim.judge.advice import Advice
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.result import combined
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import disturbance, enumerated, line_ranges
+from failsim.judge.wording import describe_disturbance, line_ranges, summarize_names
 from failsim.report import account, terminal
-from failsim.report.check import bounds
-from failsim.report.checked import Checked
-from failsim.report.ignored_sentences import Talk, show_talk
-from failsim.report.listing import Listing, Row, failing_rows, surviving_rows, warning_rows
+from failsim.report.check import describe_bounds
+from failsim.report.checked import CheckResultData
+from failsim.report.ignored_sentences import IgnoredText, show_ignored
+from failsim.report.listing import FindingPrinter, FindingRow, failing_rows, surviving_rows, warning_rows
 from failsim.report.result_lines import check_summary, procedure_summary
-from failsim.report.summary import Tokens, counted, last_line
+from failsim.report.summary import ReplayPrinter, format_count, show_last_line
 from failsim.report.terminal import say
 
-ADVISED = 3
+MAX_ADVISED = 3
 """Without one fix for the whole procedure, commands are suggested for at most this many changes."""
 
 
 @dataclass(frozen=True, kw_only=True)
-class Context:
+class RunbookContext:
     """The display options and extra information for a result.
 
     `conditions`: the owners on which a pass depends. `recommended`: the fix, which replaces each write's advice.
@@ -38,7 +38,7 @@ class Context:
     """
 
     file: str
-    talk: Talk = field(default_factory=dict)
+    talk: IgnoredText = field(default_factory=dict)
     conditions: Sequence[OwnerCondition] = ()
     recommended: str = ""
     pace: str = ""
@@ -56,9 +56,9 @@ def without_advice(verdict: Verdict) -> Verdict:
     )
 
 
-def show_runbook(verdict: Verdict, context: Context, out: Console) -> None:
+def show_runbook(verdict: Verdict, context: RunbookContext, out: Console) -> None:
     """Print the result of one run of a procedure."""
-    listing = Listing(context.file, out, verbose=context.verbose)
+    listing = FindingPrinter(context.file, out, verbose=context.verbose)
     _timeline(verdict, context, out)
     if verdict.passed is not False or context.verbose:
         listing.changes(surviving_rows(verdict))
@@ -67,18 +67,25 @@ def show_runbook(verdict: Verdict, context: Context, out: Console) -> None:
     _fix(verdict, context, out)
     _assumptions(verdict, verdict.assumptions, context, out)
     if verdict.passed is False and (verdict.begin.seed is not None or context.verbose):
-        Tokens(out, verbose=context.verbose).show(verdict.replay)
+        ReplayPrinter(out, verbose=context.verbose).show(verdict.replay)
     out.print()
-    last_line(out, verdict.passed, procedure_summary(verdict, context.conditions))
+    show_last_line(out, verdict.passed, procedure_summary(verdict, context.conditions))
 
 
 def show_checked(
-    result: Checked, disturbed: Mapping[str, Checked], verdict: Verdict, context: Context, out: Console
+    result: CheckResultData,
+    disturbed: Mapping[str, CheckResultData],
+    verdict: Verdict,
+    context: RunbookContext,
+    out: Console,
 ) -> None:
     """Print the result of `--check`. `verdict` is the run with the default timing."""
-    listing, tokens = Listing(context.file, out, verbose=context.verbose), Tokens(out, verbose=context.verbose)
+    listing, tokens = (
+        FindingPrinter(context.file, out, verbose=context.verbose),
+        ReplayPrinter(out, verbose=context.verbose),
+    )
     checks = (result, *disturbed.values())
-    disturbed = {disturbance(what): each for what, each in disturbed.items()}
+    disturbed = {describe_disturbance(what): each for what, each in disturbed.items()}
     passed, shown = combined(*(each.passed for each in checks)), result.shortest or verdict
     _timeline(shown, context, out)
     if passed and result.uniform:
@@ -97,15 +104,17 @@ def show_checked(
     _unfinished(result, disturbed, out)
     _fix(shown, context, out, passed=bool(passed))
     _assumptions(verdict, [entry for each in checks for entry in each.assumptions], context, out)
-    for line in bounds(result.bounds if context.verbose else {"windows": {}, "may": result.bounds["may"]}):
+    for line in describe_bounds(result.bounds if context.verbose else {"windows": {}, "may": result.bounds["may"]}):
         say(out, f"Checked: {line}", style="dim", hang=2)
     for each in checks:
         tokens.show(each.failing[0].token if each.failing else "")
     out.print()
-    last_line(out, passed, check_summary(result, disturbed, context.conditions))
+    show_last_line(out, passed, check_summary(result, disturbed, context.conditions))
 
 
-def _disturbances(disturbed: Mapping[str, Checked], listed: Iterable[Row], listing: Listing, out: Console) -> None:
+def _disturbances(
+    disturbed: Mapping[str, CheckResultData], listed: Iterable[FindingRow], listing: FindingPrinter, out: Console
+) -> None:
     """The result under each disturbance, with the findings that are not `listed` yet."""
     seen = {(row.location, row.kind): "without a disturbance" for row in listed}
     for number, (what, result) in enumerate(disturbed.items(), 1):
@@ -120,7 +129,7 @@ def _disturbances(disturbed: Mapping[str, Checked], listed: Iterable[Row], listi
         seen = {(row.location, row.kind): f"if {what}" for row in new} | seen
 
 
-def _rows(result: Checked) -> Iterator[Row]:
+def _rows(result: CheckResultData) -> Iterator[FindingRow]:
     """The findings of a check. Those that depend on the timing say how often they occur."""
     runs = dict.fromkeys(each.run for each in result.failing if each.run is not None)
     rows = {run: list(failing_rows(run)) for run in runs}
@@ -128,18 +137,18 @@ def _rows(result: Checked) -> Iterator[Row]:
     for line, schedules, _, _, run in result.failing:
         found = [] if run is None else [row for row in rows[run] if row.label == labels[run].get(line)]
         often = f" (in {schedules:,} of {result.schedules:,} timings)" * (schedules < result.schedules)
-        for row in found or [Row(None, "failed", line, "bold red")]:
+        for row in found or [FindingRow(None, "failed", line, "bold red")]:
             yield row._replace(text=row.text + often)
 
 
-def _shortest(result: Checked, out: Console) -> None:
+def _shortest(result: CheckResultData, out: Console) -> None:
     """How to get the first failure, if the default timing does not show it."""
     if result.failing and result.failing[0].departures:
         say(out, f"Example of a failing timing: {'; '.join(result.failing[0].departures)}.", hang=2)
         out.print()
 
 
-def _disturbance(what: str, result: Checked, same: Iterable[str], out: Console) -> None:
+def _disturbance(what: str, result: CheckResultData, same: Iterable[str], out: Console) -> None:
     """The result under one disturbance. `same`: the cases above that already list all of its findings."""
     like = " and ".join(dict.fromkeys(same))
     outcome, style = {
@@ -147,7 +156,7 @@ def _disturbance(what: str, result: Checked, same: Iterable[str], out: Console) 
         False: (f"same findings as {like}" if like else "the procedure can fail", "bold red"),
         None: ("inconclusive", "yellow"),
     }[result.passed]
-    say(out, f"If {what}: {outcome} ({counted(result.schedules, 'timing')} checked).", style=style, hang=2)
+    say(out, f"If {what}: {outcome} ({format_count(result.schedules, 'timing')} checked).", style=style, hang=2)
     for line in result.unfinished:
         say(out, f"Incomplete check: {line}", style="yellow", indent=2, hang=2)
     if result.skipping:
@@ -157,51 +166,53 @@ def _disturbance(what: str, result: Checked, same: Iterable[str], out: Console) 
 def _without_change(labels: Sequence[str]) -> str:
     """`lines 7-9 make no change`, for the labels of those lines."""
     numbers = [int(found[1]) for label in labels if (found := re.fullmatch(r"line (\d+)", label))]
-    names = line_ranges(numbers) if len(numbers) == len(labels) else enumerated(labels)
+    names = line_ranges(numbers) if len(numbers) == len(labels) else summarize_names(labels)
     return f"{names} make{'s' * (len(labels) == 1)} no change"
 
 
-def _unfinished(result: Checked, disturbed: Mapping[str, Checked], out: Console) -> None:
+def _unfinished(result: CheckResultData, disturbed: Mapping[str, CheckResultData], out: Console) -> None:
     """How to let an incomplete search finish."""
     if any(each.unfinished and not each.interrupted for each in (result, *disturbed.values())):
         hint = "To finish the check, raise --at-most or --within, or use a smaller --pace range."
         say(out, hint, style="yellow", hang=2)
 
 
-def _timeline(verdict: Verdict, context: Context, out: Console) -> None:
+def _timeline(verdict: Verdict, context: RunbookContext, out: Console) -> None:
     if context.timeline:
-        terminal.timeline(verdict, out, verbose=context.verbose)
+        terminal.show_timeline(verdict, out, verbose=context.verbose)
         out.print()
 
 
-def _account(listing: Listing, verdict: Verdict, unresolved: Iterable[Entry], not_reached: Iterable[Entry]) -> None:
+def _account(
+    listing: FindingPrinter, verdict: Verdict, unresolved: Iterable[Entry], not_reached: Iterable[Entry]
+) -> None:
     listing.entries("not analyzed", unresolved)
     listing.entries("not reached", not_reached)
     listing.changes(warning_rows(verdict))
 
 
-def _fix(verdict: Verdict, context: Context, out: Console, *, passed: bool = True) -> None:
+def _fix(verdict: Verdict, context: RunbookContext, out: Console, *, passed: bool = True) -> None:
     """Warnings about the end state, and then the fix or the owner guard."""
     for line in terminal.end_state(verdict):
         say(out, f"Warning: {line}", style="yellow", hang=2)
-    show_talk(context.talk, out)
+    show_ignored(context.talk, out)
     terminal.show_conditions(context.conditions, out, passed=passed)
     if context.recommended:
         say(out, context.recommended, style="bold", hang=2)
     elif not context.conditions:
         first = {write.location: write for write in reversed(verdict.told) if not write.survives}
-        for write in sorted(first.values(), key=lambda write: write.id)[:ADVISED]:
+        for write in sorted(first.values(), key=lambda write: write.id)[:MAX_ADVISED]:
             if write.advice or write.advised.fix:
                 say(out, f"For {write.location or write.label}:")
-                terminal.advice(write, out)
+                terminal.show_advice(write, out)
 
 
-def _assumptions(verdict: Verdict, assumed: Iterable[Entry], context: Context, out: Console) -> None:
-    for line in (*account.assumed(assumed), *_setting(verdict, context)):
+def _assumptions(verdict: Verdict, assumed: Iterable[Entry], context: RunbookContext, out: Console) -> None:
+    for line in (*account.assumption_lines(assumed), *_setting(verdict, context)):
         say(out, line, hang=2)
 
 
-def _setting(verdict: Verdict, context: Context) -> Iterator[str]:
+def _setting(verdict: Verdict, context: RunbookContext) -> Iterator[str]:
     """Where the procedure runs, who owns its roles, and which failover is simulated."""
     begin = verdict.begin
     if context.script_node is not None:
@@ -214,11 +225,11 @@ def _setting(verdict: Verdict, context: Context) -> Iterator[str]:
     for role in dict.fromkeys(begin.resources[name].group for name in resources):
         roles.setdefault(begin.groups[role].owner, []).append(role)
     owners = "".join(
-        f"{', which' if [node] == nodes == list(roles) else f'; at the start, {node}'} owns {enumerated(names)}"
+        f"{', which' if [node] == nodes == list(roles) else f'; at the start, {node}'} owns {summarize_names(names)}"
         for node, names in roles.items()
     )
     if nodes:
-        yield f"Assumed: {where} {enumerated(nodes)}{owners}."
+        yield f"Assumed: {where} {summarize_names(nodes)}{owners}."
     parts = [f"{context.pace} between lines"] if context.pace else []
     if context.crashed_node is not None:
         parts.append(f"a failover after the last line ({context.crashed_node} loses power)")

@@ -10,31 +10,31 @@ from failsim.judge.result import combined
 from failsim.judge.verdict import Verdict
 from failsim.report import account
 from failsim.report.result_lines import scenario_summary, scenarios_summary
-from failsim.report.summary import STYLES, WORDS, Tokens, last_line
-from failsim.report.terminal import say, tell
+from failsim.report.summary import RESULT_WORDS, STYLES, ReplayPrinter, show_last_line
+from failsim.report.terminal import say, show_run
 
 
-def show(
+def show_scenario(
     verdict: Verdict, out: Console, *, verbose: bool = False, notes: Iterable[str] = (), token: bool = False
 ) -> None:
     """Print the title, the timeline, each write, the notes and the last line. `token`: print that of a failure."""
-    tell(verdict, out, verbose=verbose)
+    show_run(verdict, out, verbose=verbose)
     for line in notes:
         say(out, line, style="dim")
     if token and verdict.passed is False:
-        Tokens(out, verbose=verbose).show(verdict.replay)
-    outcome(verdict, out)
+        ReplayPrinter(out, verbose=verbose).show(verdict.replay)
+    show_outcome(verdict, out)
 
 
-def outcome(verdict: Verdict, out: Console) -> None:
+def show_outcome(verdict: Verdict, out: Console) -> None:
     """Print what was not as expected, what was not analyzed or is assumed, and the last line."""
     _details(verdict, out, indent=0)
-    last_line(out, verdict.passed if verdict.diverged is None else None, scenario_summary(verdict))
+    show_last_line(out, verdict.passed if verdict.diverged is None else None, scenario_summary(verdict))
 
 
 def show_briefly(verdict: Verdict, out: Console) -> None:
     """Print the result of one of several scenarios."""
-    line = f"{verdict.file}: {WORDS[verdict.passed]}: {scenario_summary(verdict)}"
+    line = f"{verdict.file}: {RESULT_WORDS[verdict.passed]}: {scenario_summary(verdict)}"
     say(out, line, style=STYLES[verdict.passed].removeprefix("bold "), hang=4)
     _details(verdict, out, indent=2)
 
@@ -44,13 +44,13 @@ def show_total(verdicts: Sequence[Verdict], out: Console, notes: Iterable[str] =
     out.print()
     for line in notes:
         say(out, line, style="dim")
-    last_line(out, combined(*(each.passed for each in verdicts)), scenarios_summary(verdicts))
+    show_last_line(out, combined(*(each.passed for each in verdicts)), scenarios_summary(verdicts))
 
 
 def _details(verdict: Verdict, out: Console, *, indent: int) -> None:
     for failure in verdict.failures:
         say(out, f"Not as expected: {failure}", style="bold red", indent=indent, hang=2)
-    for line in (*verdict.undecided, *account.not_reached(verdict.not_reached)):
+    for line in (*verdict.undecided, *account.not_reached_lines(verdict.not_reached)):
         say(out, line, style="yellow", indent=indent, hang=2)
-    for line in account.assumed(verdict.assumptions):
+    for line in account.assumption_lines(verdict.assumptions):
         say(out, line, indent=indent, hang=2)

@@ -5,23 +5,23 @@ from __future__ import annotations
 from rich.console import Console
 from rich.text import Text
 
-from failsim.report.terminal import command, printable, say
+from failsim.report.terminal import printable, say, show_command
 
-WORDS = {True: "PASS", False: "FAIL", None: "INCONCLUSIVE"}
+RESULT_WORDS = {True: "PASS", False: "FAIL", None: "INCONCLUSIVE"}
 STYLES = {True: "bold green", False: "bold red", None: "bold yellow"}
 
 
-def counted(number: int, noun: str) -> str:
+def format_count(number: int, noun: str) -> str:
     """A number with its noun, such as `1 line` or `1,200 lines`."""
     return f"{number:,} {noun}{'s' * (number != 1)}"
 
 
-def last_line(out: Console, passed: bool | None, text: str) -> None:
+def show_last_line(out: Console, passed: bool | None, text: str) -> None:
     """Print `PASS: text`, `FAIL: text` or `INCONCLUSIVE: text`. It is never wrapped, so it stays the last line."""
-    out.print(Text(printable(f"{WORDS[passed]}: {text}", out), style=STYLES[passed]), soft_wrap=True)
+    out.print(Text(printable(f"{RESULT_WORDS[passed]}: {text}", out), style=STYLES[passed]), soft_wrap=True)
 
 
-class Tokens:
+class ReplayPrinter:
     """Prints the replay commands of one result: each token once, and one longer than a line only if `verbose`."""
 
     def __init__(self, out: Console, *, verbose: bool = False) -> None:
@@ -37,7 +37,7 @@ class Tokens:
         self._seen.add(token)
         line = f"failsim replay {token}"
         if self._verbose or indent + len(line) <= self._out.width:
-            command(self._out, line, indent=indent)
+            show_command(self._out, line, indent=indent)
         elif not self._hinted:
             self._hinted = True
             say(self._out, "Add --verbose to print the command that replays this failure.", style="dim", indent=indent)

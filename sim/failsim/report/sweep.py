@@ -8,9 +8,9 @@ from typing import Any
 from rich.console import Console
 
 from failsim.history.expect import Expect
-from failsim.report.explored import conclude, fate_style, is_expected_loss, show_left
-from failsim.report.summary import Tokens, counted
-from failsim.report.terminal import say, signs
+from failsim.report.explored import fate_style, is_expected_loss, show_conclusion, show_incomplete
+from failsim.report.summary import ReplayPrinter, format_count
+from failsim.report.terminal import say, symbols_for
 
 Document = dict[str, Any]
 
@@ -19,7 +19,7 @@ def show_sweep(
     document: Document, replays: Sequence[str], expect: Expect, out: Console, *, verbose: bool = False
 ) -> None:
     """The whole result, from its JSON document. `replays`: the token of the first run with each failure."""
-    runs = counted(document["seeds"], "run")
+    runs = format_count(document["seeds"], "run")
     say(out, document["scenario"], style="bold")
     file = f"{document['file']}: " if document["file"] else ""
     drawn = (
@@ -41,28 +41,33 @@ def show_sweep(
         for kind, share in document["anomalies"].items():
             _share(kind, share, out, style="yellow")
     out.print()
-    tokens = Tokens(out, verbose=verbose)
+    tokens = ReplayPrinter(out, verbose=verbose)
     for failure, token in zip(document["failures"], replays, strict=True):
-        say(out, f"{signs(out)['bad']} {failure}", style="bold red", hang=2)
+        say(out, f"{symbols_for(out)['bad']} {failure}", style="bold red", hang=2)
         tokens.show(token, indent=2)
-    show_left(document, out)
+    show_incomplete(document, out)
     if document["passed"] and expect.stated:
         say(out, "A sweep tests a sample of timings. Use 'failsim check' to test all of them.", style="dim")
     fates = {label: swept["fates"] for label, swept in document["writes"].items()}
-    conclude(document, fates, expect, f"in {runs}", out)
+    show_conclusion(document, fates, expect, f"in {runs}", out)
 
 
 def _share(what: str, share: Document, out: Console, *, style: str) -> None:
     told = percent(share["share"])
     if "ci95" in share:
         told += f" [{' to '.join(map(percent, share['ci95']))}]"
-    runs = counted(share["count"], "run")
+    runs = format_count(share["count"], "run")
     say(out, f"{what}: {told}, {runs}, first seed {share['first_seed']}", indent=2, hang=2, style=style)
 
 
 def _causes(causes: Document, out: Console) -> None:
     for cause, share in causes.items():
-        say(out, f"cause {cause}: {counted(share['count'], 'run')}, first seed {share['first_seed']}", indent=2, hang=2)
+        say(
+            out,
+            f"cause {cause}: {format_count(share['count'], 'run')}, first seed {share['first_seed']}",
+            indent=2,
+            hang=2,
+        )
 
 
 def percent(share: float) -> str:

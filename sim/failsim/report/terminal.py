@@ -19,9 +19,9 @@ from failsim.history import events
 from failsim.history.events import AnyEvent, Change
 from failsim.history.fates import Fate
 from failsim.judge.conditions import OwnerCondition
-from failsim.judge.explain import of_misfit
+from failsim.judge.explain import describe_misfit
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.judge.wording import MANY, clock, enumerated
+from failsim.judge.wording import MAX_LISTED, format_clock, summarize_names
 from failsim.registry import KeyPath
 from failsim.report import account
 
@@ -38,11 +38,11 @@ STYLES = {
 
 QUORUM, SHARED = "quorum disk", "cluster"
 """The name of the lane for events without a node: the disk, or the cluster if quorum is vote-based."""
-NOBODYS = ""
+NO_NODE = ""
 NARROW = 64
 """Below this many columns, the timeline is a list instead of lanes."""
 
-CELL = 1_000
+MAX_CELL_LENGTH = 1_000
 """The timeline shows this many characters of a command or value."""
 
 
@@ -57,7 +57,7 @@ def console(file: IO[str] | None = None, *, width: int | None = None, stderr: bo
     return _Console(file=file, width=width, stderr=stderr, highlight=False, emoji=False, markup=False, soft_wrap=False)
 
 
-def signs(out: Console) -> dict[str, str]:
+def symbols_for(out: Console) -> dict[str, str]:
     """Return the Unicode symbols, or ASCII replacements if the output's encoding lacks them."""
     nice = {"bar": "│", "dot": "●", "bullet": "•", "ok": "✓", "bad": "✗", "arrow": "→", "rule": "─"}
     plain = {"bar": "|", "dot": "*", "bullet": "-", "ok": "+", "bad": "x", "arrow": "->", "rule": "-"}
@@ -68,17 +68,17 @@ def signs(out: Console) -> dict[str, str]:
     return nice
 
 
-def tell(verdict: Verdict, out: Console, *, verbose: bool = False) -> None:
+def show_run(verdict: Verdict, out: Console, *, verbose: bool = False) -> None:
     """Print the title, timeline, writes, anomalies, and the resources that are not online at the end."""
     say(out, verdict.begin.scenario, style="bold")
     say(out, subtitle(verdict), style="dim")
     out.print()
-    timeline(verdict, out, verbose=verbose)
+    show_timeline(verdict, out, verbose=verbose)
     out.print()
-    writes(verdict.told, out)
+    show_writes(verdict.told, out)
     for each in verdict.anomalies:
         node = f" on {each.node}" if each.node else ""
-        say(out, f"Anomaly ({each.kind}) at {clock(each.at)}{node}: {each.detail}", style="yellow", hang=2)
+        say(out, f"Anomaly ({each.kind}) at {format_clock(each.at)}{node}: {each.detail}", style="yellow", hang=2)
     for line in end_state(verdict):
         say(out, line, style="yellow", hang=2)
 
@@ -89,7 +89,7 @@ def end_state(verdict: Verdict) -> Iterator[str]:
     for name, found in verdict.resources.items():
         if found["state"] != "Online":
             misfit = misfits.get(name)
-            why = "" if misfit is None else f" Its process crashes: {of_misfit(misfit)}."
+            why = "" if misfit is None else f" Its process crashes: {describe_misfit(misfit)}."
             yield f"{name} is {found['state']} at the end.{why}"
 
 
@@ -101,15 +101,15 @@ def subtitle(verdict: Verdict) -> str:
     policy = "" if begin.policy == "overwrite" else f", policy {begin.policy}"
     settings = f"profile {begin.profile}{policy}{seed}"
     nodes = f"{len(begin.nodes)} node{'s' * (len(begin.nodes) > 1)}"
-    return f"{file}{nodes}, {settings}, {clock(verdict.ended_at)} simulated"
+    return f"{file}{nodes}, {settings}, {format_clock(verdict.ended_at)} simulated"
 
 
 def show_conditions(conditions: Iterable[OwnerCondition], out: Console, *, passed: bool = True) -> None:
     """The owners on which a pass depends, each with the guard to add."""
     for condition in conditions:
-        say(out, account.depends(condition, passed=passed), style="yellow", hang=2)
+        say(out, account.describe_condition(condition, passed=passed), style="yellow", hang=2)
         if condition.others:
-            command(out, condition.guard, indent=4)
+            show_command(out, condition.guard, indent=4)
 
 
 def say(out: Console, text: str, *, style: str = "", indent: int = 0, hang: int = 0) -> None:
@@ -122,7 +122,7 @@ def say(out: Console, text: str, *, style: str = "", indent: int = 0, hang: int 
         out.print(Text(pad + line, style=style), soft_wrap=True)
 
 
-def command(out: Console, text: str, *, indent: int = 6) -> None:
+def show_command(out: Console, text: str, *, indent: int = 6) -> None:
     """Print a command without wrapping, so that it can be copied."""
     out.print(Text(" " * indent + printable(text, out), style="bold cyan"), soft_wrap=True)
     if printable(text, out).split() != text.split():
@@ -178,7 +178,7 @@ def _folded(text: str, width: int) -> Iterator[str]:
 # --- writes -----------------------------------------------------------------------------------------------------
 
 
-def writes(found: Collection[WriteVerdict], out: Console) -> None:
+def show_writes(found: Collection[WriteVerdict], out: Console) -> None:
     """Print each write with its fate, explanation and fix."""
     shared = Counter(write.label for write in found)
     for write in found:
@@ -189,14 +189,14 @@ def _name(write: WriteVerdict, shared: Counter[str | None]) -> str:
     """Return the write's label, plus its value or key if other writes share the label."""
     if write.label is None:
         return f"write {write.id}"
-    name = account.source(write.label, write.location)
+    name = account.format_source(write.label, write.location)
     if shared[write.label] == 1:
         return name
     return f"{name}: {write.key if write.value is None else write.value or '(default)'}"
 
 
 def _write(write: WriteVerdict, name: str, out: Console) -> None:
-    sign = signs(out)
+    sign = symbols_for(out)
     cause = f" ({write.cause})" if write.cause else ""
     head = Text.assemble(
         (f"{sign['dot']} ", STYLES[write.fate]),
@@ -208,16 +208,16 @@ def _write(write: WriteVerdict, name: str, out: Console) -> None:
     for sentence in write.why:
         say(out, f"{sign['bullet']} {sentence}", indent=2, hang=2)
     if write.advice or write.fate not in (Fate.LOST, Fate.STRANDED):  # their explanation ends with the fix
-        advice(write, out, indent=4)
+        show_advice(write, out, indent=4)
     out.print()
 
 
-def advice(write: WriteVerdict, out: Console, *, indent: int = 2) -> None:
+def show_advice(write: WriteVerdict, out: Console, *, indent: int = 2) -> None:
     """Print the fix for one write, with its commands if it has any."""
     if write.advice:
         say(out, write.advised.heading(write.fate), indent=indent, style="bold")
         for line in write.advice:
-            command(out, line)
+            show_command(out, line)
     elif write.advised.fix:
         say(out, f"Fix: {write.advised.fix}.", indent=indent, style="bold")
 
@@ -225,7 +225,7 @@ def advice(write: WriteVerdict, out: Console, *, indent: int = 2) -> None:
 # --- the timeline -----------------------------------------------------------------------------------------------
 
 
-def timeline(verdict: Verdict, out: Console, *, verbose: bool = False) -> None:
+def show_timeline(verdict: Verdict, out: Console, *, verbose: bool = False) -> None:
     """Print the events in a lane for each node and the quorum disk, or as a list if the terminal is narrow.
 
     `verbose` adds membership and witness events, and the version numbers of checkpoints.
@@ -239,23 +239,23 @@ def timeline(verdict: Verdict, out: Console, *, verbose: bool = False) -> None:
     lanes = [*verdict.begin.nodes, shared]
     if out.width < max(NARROW, 12 + 16 * len(lanes)):
         for at, lane, text, style in rows:
-            say(out, f"{clock(at)} {lane}: {text}", style=style, hang=4)
+            say(out, f"{format_clock(at)} {lane}: {text}", style=style, hang=4)
         return
     table = Table(box=None, padding=(0, 1), pad_edge=False, show_edge=False, expand=False)
-    times = max(len("time"), *(len(clock(at)) for at, *_ in rows))
+    times = max(len("time"), *(len(format_clock(at)) for at, *_ in rows))
     width = -(-(out.width - times) // len(lanes)) - 2  # a blank on each side; the last lane takes what is left
     widths = dict.fromkeys(lanes, width) | {shared: out.width - times - len(lanes) * 2 - width * (len(lanes) - 1)}
     table.add_column("time", justify="right", style="dim", no_wrap=True, width=times)
     for lane in lanes:
         table.add_column(printable(lane, out), overflow="fold", width=widths[lane])
     previous = None
-    bar = signs(out)["bar"]
+    bar = symbols_for(out)["bar"]
     for at, lane, text, style in rows:
         cells = [Text(bar, style="dim") for _ in lanes]
         if lane in lanes:
-            shown = text if len(text) <= CELL else f"{text[:CELL]} ..."
+            shown = text if len(text) <= MAX_CELL_LENGTH else f"{text[:MAX_CELL_LENGTH]} ..."
             cells[lanes.index(lane)] = Text("\n".join(_folded(printable(shown, out), widths[lane])), style=style)
-        table.add_row("" if at == previous else clock(at), *cells)
+        table.add_row("" if at == previous else format_clock(at), *cells)
         previous = at
     for line in out.render_lines(table):
         row = Text.assemble(*((part.text, part.style or "") for part in line))
@@ -273,19 +273,19 @@ def _rows(history: Sequence[AnyEvent], fates: dict[int, Fate], *, verbose: bool)
     begun = set()
     for event in history:
         told = _told(event, fates, called, names, verbose=verbose) or (_membership(event) if verbose else None)
-        if told is not None and isinstance(event, events.Write) and alike[kind := _kind(event, fates)] > MANY:
+        if told is not None and isinstance(event, events.Write) and alike[kind := _kind(event, fates)] > MAX_LISTED:
             if kind in begun:
                 continue
             begun.add(kind)
             told = f"{told[0]} and {alike[kind] - 1:,} more", *told[1:]
         if told is not None:
             text, style, lane = told
-            yield event.at, event.node or NOBODYS if lane is None else lane, text, style
+            yield event.at, event.node or NO_NODE if lane is None else lane, text, style
         if isinstance(event, events.Command) and event.status == 0 and event.id not in followed:  # a query
             answer = [" ".join(line.split()) for line in event.output.splitlines() if line.strip(" -")]
-            more = [f"and {len(answer) - MANY:,} more lines"] if len(answer) > MANY else []
-            for line in (*answer[:MANY], *more):
-                yield event.at, event.node or NOBODYS, line, "dim"
+            more = [f"and {len(answer) - MAX_LISTED:,} more lines"] if len(answer) > MAX_LISTED else []
+            for line in (*answer[:MAX_LISTED], *more):
+                yield event.at, event.node or NO_NODE, line, "dim"
 
 
 def _called(history: Sequence[AnyEvent]) -> dict[tuple[str, KeyPath], str]:
@@ -325,7 +325,7 @@ def _told(
     """Return an event's text, its style, and its lane if that is not its node's; None to omit it."""
 
     def named(before: str, writes: tuple[int, ...]) -> str:
-        return before + enumerated(list(dict.fromkeys(names[write] for write in writes))) if writes else ""
+        return before + summarize_names(list(dict.fromkeys(names[write] for write in writes))) if writes else ""
 
     def numbered(version: int) -> str:
         return f" (version {version})" if verbose else ""
@@ -343,11 +343,11 @@ def _told(
             return f"{resource} {state}", "green" if state == "Online" else "", None
         case events.Saved(resource=resource, version=version):
             saved = f"checkpoint{called[resource, event.key]} saved{numbered(version)}"
-            return f"{resource}: {saved}{named(' with ', event.writes)}", "blue", NOBODYS
+            return f"{resource}: {saved}{named(' with ', event.writes)}", "blue", NO_NODE
         case events.WatchEnded(resource=resource, key=key):
             return f"{resource}: key {key.name} was deleted and is no longer monitored", "bold red", None
         case events.SaveFailed(resource=resource):
-            return f"{resource}: checkpoint save failed, {event.error.name}", "red", NOBODYS
+            return f"{resource}: checkpoint save failed, {event.error.name}", "red", NO_NODE
         case events.Restored(resource=resource, version=version, undone=undone):
             restored = f"checkpoint{called[resource, event.key]} restored{numbered(version)}"
             return f"{resource}: {restored}{named(', reverts ', undone)}", "bold red" if undone else "blue", None
@@ -356,9 +356,9 @@ def _told(
         case events.Merged(resource=resource, changes=changes):
             return f"{resource}: {_changes(changes)} merged{named(': ', event.writes)}", "green", None
         case events.Quarantined(resource=resource, changes=changes):
-            return f"{resource}: {_changes(changes)} quarantined{named(': ', event.writes)}", "magenta", NOBODYS
+            return f"{resource}: {_changes(changes)} quarantined{named(': ', event.writes)}", "magenta", NO_NODE
         case events.ProcessEnded(resource=resource, misfit=events.Misfit() as misfit):
-            return f"{resource} crashes: {of_misfit(misfit)}", "bold red", None
+            return f"{resource} crashes: {describe_misfit(misfit)}", "bold red", None
         case events.ProcessEnded(resource=resource, reason="terminated"):
             return f"{resource} is not responding and is terminated", "red", None
         case events.HiveReverted(to=to):
@@ -371,13 +371,13 @@ def _told(
         case events.GroupOwner(group=group, owner=owner):
             return f"{group} is owned by {owner}", "", None
         case events.CheckpointAdded(key=key):
-            return f"checkpoint added: {key}", "blue", NOBODYS
+            return f"checkpoint added: {key}", "blue", NO_NODE
         case events.CheckpointRemoved(key=key):
-            return f"checkpoint removed: {key}", "blue", NOBODYS
+            return f"checkpoint removed: {key}", "blue", NO_NODE
         case events.ImageDamaged(resource=resource, version=version):
-            return f"{resource}: checkpoint damaged{numbered(version)}", "red", NOBODYS
+            return f"{resource}: checkpoint damaged{numbered(version)}", "red", NO_NODE
         case events.EventLog(event_id=number, stamp=stamp, at=at):
-            stamped = "" if stamp == at else f", with timestamp {clock(stamp)}"
+            stamped = "" if stamp == at else f", with timestamp {format_clock(stamp)}"
             return f"event {number} logged{stamped}", "yellow", None
         case _:
             return None
@@ -387,19 +387,19 @@ def _membership(event: AnyEvent) -> tuple[str, str, str | None] | None:
     """As `_told`, for the events of cluster membership, the quorum disk and the witness."""
     match event:
         case events.QuorumOwner(owner=owner):
-            return f"owned by {owner}" if owner else "no owner", "", NOBODYS
+            return f"owned by {owner}" if owner else "no owner", "", NO_NODE
         case events.Reservation(node=node, action="reset"):
-            return f"{node} resets the SCSI bus", "yellow", NOBODYS
+            return f"{node} resets the SCSI bus", "yellow", NO_NODE
         case events.Reservation(node=node, action="refused"):
-            return f"reservation denied to {node}", "yellow", NOBODYS
+            return f"reservation denied to {node}", "yellow", NO_NODE
         case events.Reservation(node=node, action="registered"):
-            return f"{node} registers with the witness", "yellow", NOBODYS
+            return f"{node} registers with the witness", "yellow", NO_NODE
         case events.Reservation(node=node, action="defended" | "preempted" as action):
-            return f"witness {action} by {node}", "yellow", NOBODYS
+            return f"witness {action} by {node}", "yellow", NO_NODE
         case events.Votes(nodes=nodes, witness=witness):
-            return f"votes: {', '.join((*nodes, 'the witness') if witness else nodes)}", "", NOBODYS
+            return f"votes: {', '.join((*nodes, 'the witness') if witness else nodes)}", "", NO_NODE
         case events.View(epoch=epoch, members=members):
-            return f"members (view {epoch}): {', '.join(members) or 'none'}", "", NOBODYS
+            return f"members (view {epoch}): {', '.join(members) or 'none'}", "", NO_NODE
         case _:
             return None
 

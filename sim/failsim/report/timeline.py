@@ -20,7 +20,7 @@ Checkpoint = tuple[str, KeyPath]
 """A resource and the key that it checkpoints."""
 
 
-class Span(msgspec.Struct, frozen=True):
+class TimelineSpan(msgspec.Struct, frozen=True):
     """A period in a row: a state of a resource or node, or a version of an image."""
 
     row: tuple[str, str]
@@ -29,7 +29,7 @@ class Span(msgspec.Struct, frozen=True):
     end: int
 
 
-class Stand(msgspec.Struct, frozen=True):
+class WriteLifetime(msgspec.Struct, frozen=True):
     """The period in which a write is in a node's registry. `until`: the event that ended it, or None."""
 
     write: int
@@ -68,11 +68,11 @@ class Timeline(msgspec.Struct, frozen=True):
     end: int
     nodes: tuple[str, ...]
     writes: tuple[WriteVerdict, ...]
-    states: tuple[Span, ...]
-    node_states: tuple[Span, ...]
-    images: tuple[Span, ...]
+    states: tuple[TimelineSpan, ...]
+    node_states: tuple[TimelineSpan, ...]
+    images: tuple[TimelineSpan, ...]
     checkpoints: tuple[Checkpoint, ...]
-    stands: tuple[Stand, ...]
+    stands: tuple[WriteLifetime, ...]
     arrows: tuple[Arrow, ...]
     marks: tuple[Mark, ...]
 
@@ -80,7 +80,12 @@ class Timeline(msgspec.Struct, frozen=True):
     def moments(self) -> tuple[int, ...]:
         """The times at which something is drawn, in order, with beginning and end."""
         found = {0, self.end}
-        spans: tuple[Span | Stand | Arrow, ...] = (*self.states, *self.node_states, *self.images, *self.stands)
+        spans: tuple[TimelineSpan | WriteLifetime | Arrow, ...] = (
+            *self.states,
+            *self.node_states,
+            *self.images,
+            *self.stands,
+        )
         for span in (*spans, *self.arrows):
             found |= {span.start, span.end}
         return tuple(sorted(found | {mark.at for mark in self.marks}))
@@ -110,7 +115,7 @@ class _Rows:
 
     def __init__(self) -> None:
         self._open: dict[tuple[str, str], tuple[str, int]] = {}
-        self.closed: list[Span] = []
+        self.closed: list[TimelineSpan] = []
 
     def show(self, row: tuple[str, str], what: str, at: int) -> None:
         self.clear(row, at)
@@ -119,15 +124,15 @@ class _Rows:
     def clear(self, row: tuple[str, str], at: int) -> None:
         what, start = self._open.pop(row, ("", at))
         if start < at:
-            self.closed.append(Span(row, what, start, at))
+            self.closed.append(TimelineSpan(row, what, start, at))
 
-    def close(self, at: int) -> list[Span]:
+    def close(self, at: int) -> list[TimelineSpan]:
         for row in list(self._open):
             self.clear(row, at)
         return sorted(self.closed, key=lambda span: (span.start, span.row))
 
 
-def _states(history: tuple[AnyEvent, ...], begin: events.Begin, end: int) -> list[Span]:
+def _states(history: tuple[AnyEvent, ...], begin: events.Begin, end: int) -> list[TimelineSpan]:
     """States of resources, on the node that owns their group."""
     rows = _Rows()
     now = {name: (each.node, each.state) for name, each in begin.resources.items()}
@@ -160,7 +165,7 @@ def _states(history: tuple[AnyEvent, ...], begin: events.Begin, end: int) -> lis
     return rows.close(end)
 
 
-def _node_states(history: tuple[AnyEvent, ...], begin: events.Begin, end: int) -> list[Span]:
+def _node_states(history: tuple[AnyEvent, ...], begin: events.Begin, end: int) -> list[TimelineSpan]:
     rows = _Rows()
     for node in begin.nodes:
         rows.show((node, ""), "Up", 0)
@@ -170,7 +175,7 @@ def _node_states(history: tuple[AnyEvent, ...], begin: events.Begin, end: int) -
     return rows.close(end)
 
 
-def _images(history: tuple[AnyEvent, ...], begin: events.Begin, end: int) -> list[Span]:
+def _images(history: tuple[AnyEvent, ...], begin: events.Begin, end: int) -> list[TimelineSpan]:
     """Versions of the images on the quorum disk; a damaged one until the next save."""
     rows = _Rows()
     for each in begin.checkpoints:
@@ -188,15 +193,15 @@ def _images(history: tuple[AnyEvent, ...], begin: events.Begin, end: int) -> lis
     return rows.close(end)
 
 
-def _stands(history: tuple[AnyEvent, ...], end: int) -> Iterator[Stand]:
+def _stands(history: tuple[AnyEvent, ...], end: int) -> Iterator[WriteLifetime]:
     """Yield the period in which each write was in each node's registry."""
     standing: dict[tuple[int, str], int] = {}
 
-    def ended(writes: tuple[int, ...], node: str | None, event: AnyEvent, undone: bool) -> Iterator[Stand]:
+    def ended(writes: tuple[int, ...], node: str | None, event: AnyEvent, undone: bool) -> Iterator[WriteLifetime]:
         for write in writes:
             start = standing.pop((write, str(node)), None)
             if start is not None:
-                yield Stand(write, str(node), start, event.at, undone, event.id)
+                yield WriteLifetime(write, str(node), start, event.at, undone, event.id)
 
     for event in history:
         match event:
@@ -212,7 +217,7 @@ def _stands(history: tuple[AnyEvent, ...], end: int) -> Iterator[Stand]:
             case _:
                 pass
     for (write, node), start in standing.items():
-        yield Stand(write, node, start, end, False, None)
+        yield WriteLifetime(write, node, start, end, False, None)
 
 
 def _arrows(history: tuple[AnyEvent, ...]) -> Iterator[Arrow]:

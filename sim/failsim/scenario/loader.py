@@ -18,11 +18,11 @@ from failsim.scenario.loading.expectations import expect, labelled
 from failsim.scenario.loading.registries import checkpointed, healthy, registry
 from failsim.scenario.loading.source import Source, entries, pairs
 from failsim.scenario.loading.steps import Steps
-from failsim.scenario.misplaced import is_misplaced, next_step
+from failsim.scenario.misplaced import is_misplaced, suggest_command
 from failsim.scenario.model import Scenario
-from failsim.scenario.schema import check
-from failsim.syntax.yaml_document import Item, ScenarioError, compose, read_bytes
-from failsim.text import WESTERN, is_code_page
+from failsim.scenario.schema import validate_document
+from failsim.syntax.yaml_document import ScenarioError, YamlNode, compose, read_bytes
+from failsim.text import WESTERN_CODE_PAGE, is_code_page
 
 NO_FILE = "<scenario>"
 """The file name in error messages for a scenario that has no file."""
@@ -37,7 +37,7 @@ def load(path: str | Path) -> Scenario:
     except ScenarioError:
         if file and is_misplaced(Path(path), data):
             problem = "expected a YAML scenario or cluster file" + (", found a folder" if os.path.isdir(file) else "")
-            raise ScenarioError(file, 1, 1, f"{problem}; {next_step(file)}") from None
+            raise ScenarioError(file, 1, 1, f"{problem}; {suggest_command(file)}") from None
         raise
 
 
@@ -45,19 +45,19 @@ def loads(text: str | bytes, *, file: str = NO_FILE, folder: Path | None = None)
     """The scenario in a text; files that it names are looked for in `folder` (None: there are none)."""
     data = text.encode("utf-8", "surrogatepass") if isinstance(text, str) else text
     document = compose(data, file)
-    check(document, file)
+    validate_document(document, file)
     source = Source(file, folder)
     scenario = _scenario(source, document, sha256(data).hexdigest())
     return scenario if source.read else replace(scenario, text=data.decode("utf-8-sig"))
 
 
-def of_document(document: Item, folder: Path | None = None) -> Scenario:
+def of_document(document: YamlNode, folder: Path | None = None) -> Scenario:
     """Build a scenario from a parsed document. Raises ScenarioError."""
-    check(document, NO_FILE)
+    validate_document(document, NO_FILE)
     return _scenario(Source(NO_FILE, folder), document, "")
 
 
-def _scenario(source: Source, document: Item, digest: str) -> Scenario:
+def _scenario(source: Source, document: YamlNode, digest: str) -> Scenario:
     cluster_item, title, about = document.value["cluster"], document.get("scenario"), document.get("about")
     source.code_page = _code_page(source, cluster_item.get("code_page"))
     plan = cluster(source, cluster_item)
@@ -90,9 +90,9 @@ def _scenario(source: Source, document: Item, digest: str) -> Scenario:
     )
 
 
-def _code_page(source: Source, item: Item | None) -> int:
+def _code_page(source: Source, item: YamlNode | None) -> int:
     if item is None:
-        return WESTERN
+        return WESTERN_CODE_PAGE
     if not is_code_page(item.value):
         raise source.fail(item, f"unknown Windows code page {item.value}; use one such as 1250, 1251 or 932")
     return int(item.value)

@@ -13,17 +13,17 @@ _REGISTRY_SUFFIXES = (".reg", ".hiv", ".cpt")
 _SCENARIO_KEY = re.compile(rb"""(?m)^\W*scenario["']?:|\bcluster["']?:\s*(?:[{#]|$)""")
 
 
-def argument(name: str) -> str:
+def quote_argument(name: str) -> str:
     """A path as it is written on a command line, in cmd.exe, PowerShell or a Unix shell."""
     return f'"{name}"' if re.search(r"[\s&();']", name) else name
 
 
-def next_step(name: str) -> str:
+def suggest_command(name: str) -> str:
     """The command that takes this path, judging by its name, as the second half of an error message."""
-    path, typed = Path(name), argument(name)
+    path, typed = Path(name), quote_argument(name)
     suffix = path.suffix.lower()
     if os.path.isdir(path) and any(path.glob("*.yaml")):
-        return f"to run the scenarios in it, use 'failsim run {argument(str(path / '*.yaml'))}'"
+        return f"to run the scenarios in it, use 'failsim run {quote_argument(str(path / '*.yaml'))}'"
     if os.path.isdir(path) or suffix == ".zip" or path.name.lower() == "cluster.json":
         return f"to audit a collected cluster, use 'failsim audit {typed}' ('failsim import' converts it to a scenario)"
     if suffix in SCENARIO_SUFFIXES:

@@ -18,7 +18,7 @@ from failsim.commands.requests import Command
 from failsim.history.expect import Expect
 from failsim.registry import EMPTY, KeyPath, KeyTree
 from failsim.shells.inputs import Inputs
-from failsim.text import WESTERN
+from failsim.text import WESTERN_CODE_PAGE
 
 
 class FaultKind(StrEnum):
@@ -83,7 +83,7 @@ class Script(msgspec.Struct, frozen=True):
     name: str
     pace: Span = 0
     files: dict[str, bytes] = {}
-    code_page: int = WESTERN
+    code_page: int = WESTERN_CODE_PAGE
     inputs: Inputs = Inputs()
 
 
@@ -164,7 +164,7 @@ class Scenario(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     sha256: str = ""
     generation: Profile | None = None
     text: str = ""
-    code_page: int = WESTERN
+    code_page: int = WESTERN_CODE_PAGE
     remarks: tuple[str, ...] = ()
 
     def __repr__(self) -> str:
@@ -189,7 +189,7 @@ class Scenario(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     @cached_property
     def database(self) -> KeyTree:
         """The cluster database when time starts, the stated checkpoints listed."""
-        return database.at_start(self.cluster)
+        return database.initial_database(self.cluster)
 
 
 def _with_hives(tree: KeyTree) -> KeyTree:

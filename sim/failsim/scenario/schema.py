@@ -18,8 +18,8 @@ from failsim.cluster.votes import Model
 from failsim.history.expect import Invariant
 from failsim.history.fates import AnomalyKind, Cause, Fate
 from failsim.scenario.model import FaultKind
-from failsim.scenario.times import PATTERN, meant
-from failsim.syntax.yaml_document import Item, ScenarioError, nearest, one_of, quoted
+from failsim.scenario.times import TIME_PATTERN, suggest_time
+from failsim.syntax.yaml_document import ScenarioError, YamlNode, did_you_mean, one_of, quoted
 
 Schema = dict[str, Any]
 
@@ -31,7 +31,11 @@ _SYNONYMS = {"role": "group", "roles": "groups", "servers": "nodes", "hosts": "n
 
 TEXT: Schema = {"type": "string"}
 WORD: Schema = {"type": "string", "minLength": 1}
-TIME: Schema = {"type": "string", "pattern": PATTERN, "description": "a time such as 250ms, 10s, 2min, 1h, 3d, 1min30s"}
+TIME: Schema = {
+    "type": "string",
+    "pattern": TIME_PATTERN,
+    "description": "a time such as 250ms, 10s, 2min, 1h, 3d, 1min30s",
+}
 AFTER: Schema = {
     "type": "string",
     "pattern": r"^\+?(\d+(\.\d+)?(d|h|min|s|ms|us))+$",
@@ -353,7 +357,7 @@ _NAMES = {
 }
 
 
-def check(item: Item, file: str, described: Schema = SCENARIO, where: str = "the scenario") -> None:
+def validate_document(item: YamlNode, file: str, described: Schema = SCENARIO, where: str = "the scenario") -> None:
     """Raise ScenarioError at the first schema violation."""
     if described is CLUSTER["properties"]["profile"] and (release := release_in(str(item.value))):
         problem = f"'profile' must be {one_of(Profile)}; for Windows Server {release}, write 'release: {release}'"
@@ -391,7 +395,7 @@ def _alternatives(described: Schema) -> list[Schema]:
     return [each for alternative in described["anyOf"] for each in _alternatives(alternative)]
 
 
-def _wanted(item: Item, described: Schema) -> str:
+def _wanted(item: YamlNode, described: Schema) -> str:
     """Describe the expected value, with the corrected spelling if the intent is clear."""
     name = _NAMES[described["type"]]
     if "enum" in described:
@@ -406,45 +410,45 @@ def _wanted(item: Item, described: Schema) -> str:
     return name
 
 
-def _refuse_unitless(item: Item, file: str, alternatives: list[Schema], where: str) -> None:
+def _refuse_unitless(item: YamlNode, file: str, alternatives: list[Schema], where: str) -> None:
     """Raise ScenarioError for a bare number where a time is expected."""
     is_number = isinstance(item.value, int | float) and not isinstance(item.value, bool)
-    if is_number and any(each.get("pattern") in (PATTERN, AFTER["pattern"]) for each in alternatives):
-        raise ScenarioError(file, item.line, item.column, f"{where} is {item.value}; {meant(str(item.value))}")
+    if is_number and any(each.get("pattern") in (TIME_PATTERN, AFTER["pattern"]) for each in alternatives):
+        raise ScenarioError(file, item.line, item.column, f"{where} is {item.value}; {suggest_time(str(item.value))}")
 
 
-def _nearest_alternative(item: Item, fitting: list[Schema]) -> Schema:
+def _nearest_alternative(item: YamlNode, fitting: list[Schema]) -> Schema:
     if isinstance(item.value, dict) and len(fitting) > 1:
         return max(fitting, key=lambda each: len(set(each.get("properties", ())) & set(item.value)))
     return fitting[0]
 
 
-def _fits(item: Item, described: Schema) -> bool:
+def _fits(item: YamlNode, described: Schema) -> bool:
     if isinstance(item.value, bool):
         return bool(described["type"] == "boolean")
     return isinstance(item.value, _TYPES[described["type"]])
 
 
-def _check_object(item: Item, file: str, described: Schema, where: str) -> None:
+def _check_object(item: YamlNode, file: str, described: Schema, where: str) -> None:
     known, others = described.get("properties", {}), described["additionalProperties"]
     for key, below in item.items():
         place = item.keys[key]
         if key in known:
-            check(below, file, known[key], f"'{key}'")
+            validate_document(below, file, known[key], f"'{key}'")
         elif others is False:
             synonym = _SYNONYMS.get(key.lower(), "")
-            hint = nearest(synonym if synonym in known else key, known)
+            hint = did_you_mean(synonym if synonym in known else key, known)
             raise ScenarioError(file, place.line, place.column, f"unknown key {quoted(key)} in {where}{hint}")
         else:
             if not key:
                 raise ScenarioError(file, place.line, place.column, f"empty key in {where}; give it a name")
-            check(below, file, others, quoted(key))
+            validate_document(below, file, others, quoted(key))
     for key in described.get("required", ()):
         if key not in item.value:
             raise ScenarioError(file, item.line, item.column, f"missing required key '{key}'; add it to {where}")
 
 
-def _check_array(item: Item, file: str, described: Schema, where: str) -> None:
+def _check_array(item: YamlNode, file: str, described: Schema, where: str) -> None:
     size = len(item.value)
     low, high = described.get("minItems", 0), described.get("maxItems", size)
     if not low <= size <= high:
@@ -454,24 +458,24 @@ def _check_array(item: Item, file: str, described: Schema, where: str) -> None:
         found = "1 entry" if size == 1 else f"{size} entries"
         raise ScenarioError(file, item.line, item.column, f"{where} has {found}; expected {wanted}")
     for below in item.value:
-        check(below, file, described["items"], f"an entry of {where}")
+        validate_document(below, file, described["items"], f"an entry of {where}")
 
 
-def _check_scalar(item: Item, file: str, described: Schema, where: str) -> None:
+def _check_scalar(item: YamlNode, file: str, described: Schema, where: str) -> None:
     value = item.value
     if "enum" in described and value not in described["enum"]:
         cause = _cause(value) if described["enum"] == _FATES["enum"] else None
         if cause is not None:
             hint = f"; expected a fate, so write {{fate: lost, cause: {cause}}}"
         elif isinstance(value, str):
-            hint = nearest(value, described["enum"])
+            hint = did_you_mean(value, described["enum"])
             if described["enum"] in _EXPLAINED and "did you mean" not in hint:
                 hint += f" ({described['description']})"
         else:
             hint = f"; expected {one_of(described['enum'])}"
         raise ScenarioError(file, item.line, item.column, f"{where} is {quoted(value)}{hint}")
     if "pattern" in described and not re.match(described["pattern"], value):
-        hint = meant(value) if described["pattern"] in (PATTERN, AFTER["pattern"]) else ""
+        hint = suggest_time(value) if described["pattern"] in (TIME_PATTERN, AFTER["pattern"]) else ""
         problem = f"{where} is {quoted(value)}; {hint or 'expected ' + described['description']}"
         raise ScenarioError(file, item.line, item.column, problem)
     if "minLength" in described and not value:
@@ -492,7 +496,7 @@ def _cause(word: object) -> Cause | None:
     return next((cause for cause in Cause if re.search(rf"(^|\(){cause}\)?$", str(word))), None)
 
 
-def _shown(item: Item) -> str:
+def _shown(item: YamlNode) -> str:
     match item.value:
         case dict():
             return "a mapping"

@@ -5,19 +5,21 @@ from __future__ import annotations
 import re
 
 UNITS = {"d": 86_400_000_000, "h": 3_600_000_000, "min": 60_000_000, "s": 1_000_000, "ms": 1_000, "us": 1}
-PATTERN = r"^(\d+(\.\d+)?(d|h|min|s|ms|us))+$"
+TIME_PATTERN = r"^(\d+(\.\d+)?(d|h|min|s|ms|us))+$"
 
 _PART = re.compile(r"(\d+)(?:\.(\d+))?(d|h|min|ms|us|s)")
-_WHOLE = re.compile(PATTERN)
+_WHOLE = re.compile(TIME_PATTERN)
 
-LONGEST = 100 * 365 * UNITS["d"]
+MAX_TIME = 100 * 365 * UNITS["d"]
 """The maximum length of a run: 100 years, in microseconds."""
 
 
 def parse_time(text: str) -> int:
     """Parse a duration into microseconds. Raises ValueError with a hint."""
     if not _WHOLE.match(text) or len(text) > 60:
-        raise ValueError(meant(text) or "expected a number and a unit, such as 250ms, 10s, 2min, 1h, 3d or 1min30s")
+        raise ValueError(
+            suggest_time(text) or "expected a number and a unit, such as 250ms, 10s, 2min, 1h, 3d or 1min30s"
+        )
     total = 0
     for whole, fraction, unit in _PART.findall(text):
         scale = UNITS[unit]
@@ -27,12 +29,12 @@ def parse_time(text: str) -> int:
             if rest:
                 raise ValueError("the smallest unit of time is one microsecond (1us)")
             total += part
-    if total > LONGEST:
+    if total > MAX_TIME:
         raise ValueError("the maximum time is 100 years")
     return total
 
 
-def microseconds(time: int | str, name: str) -> int:
+def to_microseconds(time: int | str, name: str) -> int:
     """Convert an API argument: a number of microseconds, or a string such as `10min`. Raises ValueError."""
     try:
         found = parse_time(time) if isinstance(time, str) else time
@@ -40,12 +42,12 @@ def microseconds(time: int | str, name: str) -> int:
         raise ValueError(f"{name}={time!r}: {error}") from None
     if isinstance(found, bool) or not isinstance(found, int):
         raise ValueError(f"{name}={time!r}: expected a number of microseconds, or a string such as '10min'")
-    if not 0 <= found <= LONGEST:
+    if not 0 <= found <= MAX_TIME:
         raise ValueError(f"{name}={time!r}: the time must be between 0 and 100 years")
     return found
 
 
-SPELLED = {
+UNIT_SPELLINGS = {
     "d": "days?",
     "h": "hours?|hrs?",
     "min": "minutes?|mins|m",
@@ -55,10 +57,10 @@ SPELLED = {
 }
 """Other common spellings of the units."""
 
-_SPELLED = {unit: re.compile(rf"(?<=\d)({spelled}|{unit})(?=\d|$)") for unit, spelled in SPELLED.items()}
+_SPELLED = {unit: re.compile(rf"(?<=\d)({spelled}|{unit})(?=\d|$)") for unit, spelled in UNIT_SPELLINGS.items()}
 
 
-def meant(text: str) -> str:
+def suggest_time(text: str) -> str:
     """Return a short hint for an invalid duration; empty if there is none."""
     plus, close = ("+" if text.startswith("+") else ""), re.sub(r"\s+", "", text.lower()).removeprefix("+")
     if re.fullmatch(r"\d{1,2}:\d\d(:\d\d)?", close):

@@ -8,9 +8,9 @@ from functools import lru_cache
 from msgspec.structs import replace
 
 from failsim.history.account import Entry, Location, Status
-from failsim.shells.environment import Surroundings
-from failsim.shells.filesystem import decoded
-from failsim.shells.protocol import Ask, Note, PassOver
+from failsim.shells.environment import ScriptEnvironment
+from failsim.shells.filesystem import decode_unicode
+from failsim.shells.protocol import Note, ShellRequest, Skipped
 from failsim.shells.reasons import MARK_HARMLESS, code_of, remedy_of
 
 _MARKER = r"(?:<?\#|::|//|@?\brem\b)\s*failsim:\s*harmless\b"
@@ -38,22 +38,22 @@ def _without_strings(line: str) -> str:
     return re.sub(r"""(?<!\w)(?:"[^"]*"|'[^']*')""", "''", line)
 
 
-def _is_marked(location: Location, text: str, surroundings: Surroundings) -> bool:
+def _is_marked(location: Location, text: str, surroundings: ScriptEnvironment) -> bool:
     called = surroundings.data(location.file) if location.file else None
-    if called is not None and location.line in marked_lines(decoded(called)):
+    if called is not None and location.line in marked_lines(decode_unicode(called)):
         return True
     return location.main_line in marked_lines(text)
 
 
-def entry_of(asked: PassOver) -> Entry:
+def entry_of(asked: Skipped) -> Entry:
     """Return the account entry for a skipped command."""
     location = asked.location or Location(asked.line)
     return Entry(Status.UNRESOLVED, location, asked.text, asked.why, asked.remedy, code=asked.code)
 
 
-def settled(asked: Ask, text: str, surroundings: Surroundings) -> Ask:
+def apply_markers_and_remedy(asked: ShellRequest, text: str, surroundings: ScriptEnvironment) -> ShellRequest:
     """Add a remedy to an unresolved command, or make it an assumption if a comment declares it harmless."""
-    if isinstance(asked, PassOver):
+    if isinstance(asked, Skipped):
         entry = entry_of(asked)
     elif isinstance(asked, Note) and asked.entry.status is Status.UNRESOLVED:
         entry = asked.entry
@@ -63,6 +63,6 @@ def settled(asked: Ask, text: str, surroundings: Surroundings) -> Ask:
         return Note(Entry(Status.ASSUMED, entry.location, entry.text, "declared harmless by a comment"))
     why, remedy = str(entry.why), entry.remedy or remedy_of(entry.why) or MARK_HARMLESS
     code = entry.code or code_of(entry.why)
-    if isinstance(asked, PassOver):
+    if isinstance(asked, Skipped):
         return replace(asked, why=why, remedy=remedy, code=code)
     return Note(replace(entry, why=why, remedy=remedy, code=code))

@@ -9,24 +9,24 @@ from typing import NamedTuple
 
 from failsim.commands.hints import PROMPT
 from failsim.commands.transcript import (
-    REMARK,
-    Typed,
-    as_in_a_file,
+    COMMENT,
+    SourceLine,
     begins_a_command,
-    behind_prompts,
-    in_sessions,
-    lines,
+    logical_lines,
+    rewrite_sessions,
+    strip_prompts,
+    to_batch_syntax,
 )
 from failsim.registry import EMPTY
-from failsim.shells.environment import Surroundings
-from failsim.shells.launch import ENDINGS
-from failsim.syntax.errors import SyntaxProblem
+from failsim.shells.environment import ScriptEnvironment
+from failsim.shells.launch import SHELL_BY_SUFFIX
+from failsim.syntax.errors import ParseError
 
 # The readers of prose and of PowerShell are slow to import, and a batch file needs neither.
 # ruff: noqa: PLC0415
 
 
-class Form(StrEnum):
+class ProcedureForm(StrEnum):
     """The kinds of procedure. All but COMMANDS are also the name of the shell that runs them."""
 
     COMMANDS = "commands"
@@ -38,19 +38,19 @@ class Form(StrEnum):
 class Detected(NamedTuple):
     """A procedure's form, and its text without pasted prompts and output. `is_file`: it runs as a script file."""
 
-    form: Form
+    form: ProcedureForm
     text: str
     is_file: bool = False
 
 
-_ENDINGS = {**ENDINGS, ".psm1": Form.POWERSHELL}
+_ENDINGS = {**SHELL_BY_SUFFIX, ".psm1": ProcedureForm.POWERSHELL}
 
 _NO_CODE = {
-    Form.POWERSHELL: re.compile(
+    ProcedureForm.POWERSHELL: re.compile(
         r"""<\#.*?\#> | \#[^\n]* | @(["'])[ \t]*\r?\n.*?^\1@ | "(?:`.|[^"`])*+" | '[^']*+' | `.""",
         re.DOTALL | re.MULTILINE | re.VERBOSE,
     ),
-    Form.CMD: re.compile(r"^@?(?:goto|exit)\b.*?(?=^\s*:|\Z)", re.DOTALL | re.MULTILINE | re.IGNORECASE),
+    ProcedureForm.CMD: re.compile(r"^@?(?:goto|exit)\b.*?(?=^\s*:|\Z)", re.DOTALL | re.MULTILINE | re.IGNORECASE),
 }
 """The parts of a script that may show an example: comments, strings, and the lines that a batch file jumps over."""
 
@@ -67,7 +67,7 @@ _IN_POWERSHELL = re.compile(
 _PRINTS = re.compile(r"(?:echo|rem|title|set)(?![\w-])", re.IGNORECASE)
 _CARET_QUOTE = re.compile(r"\w+ [^\"';]*\s\^\"")
 
-_DECIDES = {
+_SHELL_LOGIC = {
     "powershell": re.compile(
         r"^\s*(?:\};?\s*)?(?:Invoke-Command\s+\S+\s*\{\s*)?(?:\$(?!\w+Preference\b)[\w:]+\s*[-+]?=|(?:\[[\w.]+(?:\[\]|\([^\n]*?\))?\]\s*)+\$[\w:]+\s*=|(?:if|foreach|while|switch|param)\s*\(|function\s+\S+\s*[{(]|(?:try|do)\s*\{|(?:cd|chdir|sl|Set-Location|pushd|Push-Location)\s+['\"]?HKLM:)|^(?!\s*(?:Invoke-Command|icm)\b).*\{\s*$",
         re.IGNORECASE | re.MULTILINE,
@@ -80,25 +80,31 @@ _DECIDES = {
 """Assignments and control flow, which need an interpreter: `$x = 1`, `foreach (`, `set A=1`, `goto end`."""
 
 
-def detect(text: str, file: str, surroundings: Surroundings, *, line_by_line: bool = True) -> Detected:
+def detect(text: str, file: str, surroundings: ScriptEnvironment, *, line_by_line: bool = True) -> Detected:
     """Classify a text. `line_by_line` False: reading it as plain commands has failed, so a shell is preferred."""
     named = _ENDINGS.get(PureWindowsPath(file).suffix.lower())
-    if named is not None and not _is_pasted_session(text, Form(named)):
-        return Detected(Form(named), text, is_file=True)
+    if named is not None and not _is_pasted_session(text, ProcedureForm(named)):
+        return Detected(ProcedureForm(named), text, is_file=True)
     if not line_by_line:
-        return Detected(Form(shell_of(text, surroundings) or Form.COMMANDS), text)
-    from failsim.tickets.layout import page_of
+        return Detected(ProcedureForm(shell_for_text(text, surroundings) or ProcedureForm.COMMANDS), text)
+    from failsim.tickets.layout import layout_of
 
-    prose = page_of(text).is_prose  # line by line, its sentences would be mistaken for output
-    bare = behind_prompts(text) if is_transcript(text) and not prose else text
-    shell = shell_of(bare, surroundings) if prose or decides(bare) else None
-    return Detected(Form.COMMANDS, text) if shell is None else Detected(Form(shell), bare)
+    prose = layout_of(text).is_prose  # line by line, its sentences would be mistaken for output
+    bare = strip_prompts(text) if is_transcript(text) and not prose else text
+    shell = shell_for_text(bare, surroundings) if prose or has_shell_logic(bare) else None
+    return Detected(ProcedureForm.COMMANDS, text) if shell is None else Detected(ProcedureForm(shell), bare)
 
 
 def as_script(detected: Detected) -> str:
     """The script that does what the lines do when they are typed at a prompt."""
     form, text, _ = detected
-    return as_in_a_file(text) if form is Form.CMD else in_sessions(text) if form is Form.POWERSHELL else text
+    return (
+        to_batch_syntax(text)
+        if form is ProcedureForm.CMD
+        else rewrite_sessions(text)
+        if form is ProcedureForm.POWERSHELL
+        else text
+    )
 
 
 def is_script(file: str) -> bool:
@@ -108,18 +114,18 @@ def is_script(file: str) -> bool:
 
 def is_transcript(text: str) -> bool:
     """Return whether any line starts with a shell prompt."""
-    return any(PROMPT.match(line.value) for line in lines(text))
+    return any(PROMPT.match(line.value) for line in logical_lines(text))
 
 
-def _is_pasted_session(text: str, form: Form) -> bool:
+def _is_pasted_session(text: str, form: ProcedureForm) -> bool:
     """Whether a file that is named like a script has a prompt where a statement would begin."""
     if not is_transcript(text):
         return False
-    prompts = (PROMPT.match(line.value) for line in lines(_NO_CODE[form].sub(" _ ", text)))
+    prompts = (PROMPT.match(line.value) for line in logical_lines(_NO_CODE[form].sub(" _ ", text)))
     return any(prompt is not None and not _REDIRECTED.match(prompt[0]) for prompt in prompts)
 
 
-def shell_for(line: str) -> str:
+def shell_for_line(line: str) -> str:
     """Return "powershell" if the line uses PowerShell-only syntax, otherwise "cmd"."""
     line = line.lstrip()
     if _PRINTS.match(line) or _CARET_QUOTE.match(line):
@@ -127,46 +133,46 @@ def shell_for(line: str) -> str:
     return "powershell" if _POWERSHELL.match(line) or _IN_POWERSHELL.match(line) else "cmd"
 
 
-def decides(text: str) -> bool:
+def has_shell_logic(text: str) -> bool:
     """Return whether the text has assignments or control flow."""
-    return any(each.search(text) for each in _DECIDES.values())
+    return any(each.search(text) for each in _SHELL_LOGIC.values())
 
 
-def shell_of(text: str, surroundings: Surroundings) -> str | None:
+def shell_for_text(text: str, surroundings: ScriptEnvironment) -> str | None:
     """Return the name of the shell that the text needs, or None for a plain list of commands."""
     from failsim.shells.powershell.self_contained import knows
     from failsim.shells.ticket import prose
     from failsim.tickets.layout import RESTARTS
 
-    needed = next((shell for shell, each in _DECIDES.items() if each.search(text)), None)
+    needed = next((shell for shell, each in _SHELL_LOGIC.items() if each.search(text)), None)
     if needed == "powershell" and knows(text):
         return needed
-    typed = list(lines(text))
-    if all(map(_is_typed, typed)) and (needed or not any(RESTARTS.match(line.value) for line in typed)):
-        return needed or ("prose" if _is_told(text, surroundings) else None)
+    typed = list(logical_lines(text))
+    if all(map(_is_command_or_filler, typed)) and (needed or not any(RESTARTS.match(line.value) for line in typed)):
+        return needed or ("prose" if _has_instructions(text, surroundings) else None)
     try:
         return "prose" if prose(text, surroundings) is not None else needed
-    except SyntaxProblem:
+    except ParseError:
         return "prose"
 
 
-def _is_told(text: str, surroundings: Surroundings) -> bool:
+def _has_instructions(text: str, surroundings: ScriptEnvironment) -> bool:
     """Return whether the text says which nodes run its commands, or states the cluster's condition."""
-    from failsim.tickets.ambiguity import doubted
-    from failsim.tickets.items import Instruction, Said
-    from failsim.tickets.layout import page_of
-    from failsim.tickets.reader import read
+    from failsim.tickets.ambiguity import check_ambiguity
+    from failsim.tickets.items import Instruction, Unclassified
+    from failsim.tickets.layout import layout_of
+    from failsim.tickets.reader import parse_ticket
 
-    reading = read(text, surroundings.names, surroundings.registry or EMPTY)
-    found = [] if reading is None else doubted(reading, page_of(text), surroundings.names, surroundings.node)
-    return any(each.nodes if isinstance(each, Instruction) else not isinstance(each, Said) for each in found)
+    reading = parse_ticket(text, surroundings.names, surroundings.registry or EMPTY)
+    found = [] if reading is None else check_ambiguity(reading, layout_of(text), surroundings.names, surroundings.node)
+    return any(each.nodes if isinstance(each, Instruction) else not isinstance(each, Unclassified) for each in found)
 
 
-def _is_typed(line: Typed) -> bool:
+def _is_command_or_filler(line: SourceLine) -> bool:
     """Return whether a line is a command, shell logic, a comment or a label."""
     line = line.cut(1) if line.value.startswith("@") else line
     if re.match(r"\w+[,:]\s", line.value):
         return False  # `Timeout: 30 -> 60`
-    decides = any(each.match(line.value) for each in _DECIDES.values())
-    between = REMARK.match(line.value) is not None or line.value.startswith(":")
+    decides = any(each.match(line.value) for each in _SHELL_LOGIC.values())
+    between = COMMENT.match(line.value) is not None or line.value.startswith(":")
     return decides or between or begins_a_command(line)

@@ -8,20 +8,20 @@ from pathlib import PureWindowsPath
 from msgspec import Struct
 
 from failsim.cluster.plan import ClusterPlan
-from failsim.commands.arguments import CommandError, Files, Names, show
+from failsim.commands.arguments import ClusterNames, CommandError, FileReaders, show
 from failsim.commands.requests import CompareKeys, QueryKey
 from failsim.commands.services import running_services
 from failsim.registry import EMPTY, HiveError, KeyPath, KeyTree, physical, read_hive
 from failsim.registry.placeholders import NOT_COLLECTED, PLACEHOLDER, is_placeholder
 from failsim.registry.reg_text import RegFile, RegTextError, import_reg
-from failsim.shells.filesystem import Beside, Content, Disks, Written, bytes_of
+from failsim.shells.filesystem import FileContent, FileSystem, SuppliedFile, WrittenFile, bytes_of
 from failsim.shells.inputs import Inputs
-from failsim.shells.known_keys import HIDDEN_DATA, Described
-from failsim.shells.reasons import CORRECT_NAME, FILE_NOT_FOUND, SUPPLY_FILE, Reason, prefixed
-from failsim.shells.windows_defaults import FOLDER, has_file
-from failsim.text import WESTERN
+from failsim.shells.known_keys import HIDDEN_DATA, KnownRegistry
+from failsim.shells.reasons import CORRECT_NAME, FILE_NOT_FOUND, SUPPLY_FILE, Reason, prefix_reason
+from failsim.shells.windows_defaults import SCRIPT_FOLDER, has_file
+from failsim.text import WESTERN_CODE_PAGE
 
-CONFIRMS = re.compile(r"\b(?:y(?:es)?\s*(?:/|or|,)\s*n(?:o)?|continue|proceed|sure|press)\b", re.IGNORECASE)
+CONFIRMATION_PROMPT = re.compile(r"\b(?:y(?:es)?\s*(?:/|or|,)\s*n(?:o)?|continue|proceed|sure|press)\b", re.IGNORECASE)
 """Prompts that the user is assumed to answer with yes. The answer to any other prompt is unknown."""
 
 
@@ -29,7 +29,7 @@ OTHER_PROVIDER = re.compile(r"(?!filesystem::)(?:[\w.]+\\)?\w{2,}:", re.IGNORECA
 """A path on a PowerShell drive that has no drive letter, such as `Cert:`, or one that names its provider."""
 
 
-class Surroundings(Struct, frozen=True):
+class ScriptEnvironment(Struct, frozen=True):
     """The read-only context of a script.
 
     `files`: the supplied files that it names, by lowercase base name. They are assumed to exist on every node.
@@ -38,17 +38,17 @@ class Surroundings(Struct, frozen=True):
     `knows_time`: the scenario states the time of day. `collected`: as `ClusterPlan.collected`.
     """
 
-    names: Names
+    names: ClusterNames
     node: str
     files: dict[str, bytes] = {}
     registry: KeyTree | None = None
-    code_page: int = WESTERN
+    code_page: int = WESTERN_CODE_PAGE
     several: bool = False
     inputs: Inputs = Inputs()
     knows_time: bool = True
     collected: dict[str, tuple[KeyPath, ...]] = {}
 
-    def readers(self, disks: Disks, node: str) -> Files:
+    def readers(self, disks: FileSystem, node: str) -> FileReaders:
         """Return the file readers for commands on this node.
 
         They return None for a missing file or one that the simulator wrote, and raise CommandError for an invalid one.
@@ -56,8 +56,8 @@ class Surroundings(Struct, frozen=True):
 
         def reg(name: str) -> RegFile | None:
             content = self.held(name, disks, node)
-            if isinstance(content, Written) and content.unknown:
-                raise CommandError(prefixed(f"the content of {show(name)}", content.unknown))
+            if isinstance(content, WrittenFile) and content.unknown:
+                raise CommandError(prefix_reason(f"the content of {show(name)}", content.unknown))
             text = bytes_of(content)
             try:
                 return None if text is None else import_reg(text, code_page=self.code_page)
@@ -71,20 +71,20 @@ class Surroundings(Struct, frozen=True):
             except HiveError as error:
                 raise CommandError(f"file {show(name)} is not a readable registry hive: {error}") from None
 
-        return Files(reg, tree)
+        return FileReaders(reg, tree)
 
-    def held(self, path: str, disks: Disks, node: str) -> Content:
+    def held(self, path: str, disks: FileSystem, node: str) -> FileContent:
         """Return the content of a path on this node, or None if no such file is known."""
         data = self.data(path)
         place = disks.known(path, node, beside=data is not None)
         if place is not None:
             return disks.files[place]
-        return None if data is None else Beside(data, self.code_page)
+        return None if data is None else SuppliedFile(data, self.code_page)
 
-    def described(self, node: str | None = None) -> Described:
+    def described(self, node: str | None = None) -> KnownRegistry:
         """The known part of a node's registry; by default, of the node on which the script runs."""
         listed = EMPTY if self.registry is None else self.registry
-        return Described(listed, tuple(self.names.services), self.collected.get(node or self.node))
+        return KnownRegistry(listed, tuple(self.names.services), self.collected.get(node or self.node))
 
     def has_key(self, key: KeyPath, node: str | None = None) -> bool | None:
         """Return whether the real node has a key that the simulated registry lacks; None if unknown."""
@@ -136,7 +136,7 @@ class Surroundings(Struct, frozen=True):
             for held, value in below.values.items()
         )
 
-    def has(self, path: str, disks: Disks, node: str) -> bool | None:
+    def has(self, path: str, disks: FileSystem, node: str) -> bool | None:
         """Return whether a file or folder exists on this node; None if unknown."""
         if OTHER_PROVIDER.match(path):
             return None
@@ -147,10 +147,10 @@ class Surroundings(Struct, frozen=True):
         if found or (found is False and not self.several):
             return found
         # A relative path is in the script's folder, whose contents are fully known.
-        beside = not PureWindowsPath(path).anchor or folder.startswith(FOLDER.lower())
+        beside = not PureWindowsPath(path).anchor or folder.startswith(SCRIPT_FOLDER.lower())
         return False if (beside and "*" not in path and "?" not in path) or disks.elsewhere(path, node) else None
 
-    def missing(self, path: str, disks: Disks, node: str) -> str:
+    def missing(self, path: str, disks: FileSystem, node: str) -> str:
         """Return why the file is not found on this node; empty if it may exist."""
         if self.held(path, disks, node) is not None:
             return ""
@@ -175,10 +175,10 @@ class Surroundings(Struct, frozen=True):
         return self.files.get(PureWindowsPath(name.strip('" ')).name.lower())
 
 
-def names_of(plan: ClusterPlan) -> Names:
+def names_of(plan: ClusterPlan) -> ClusterNames:
     """Return the cluster's object names, for resolving names in commands."""
     services = {}
     for name in plan.resources:
         services[plan.service_name(name)] = name
     named = (plan.nodes, tuple(plan.groups), tuple(plan.resources), services, tuple(plan.network_names))
-    return Names(*named, plan.name, running_services(plan))
+    return ClusterNames(*named, plan.name, running_services(plan))

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from failsim.commands.requests import Command, OnResource, ResourceVerb, Shell
-from failsim.shells.protocol import Answer, Look, Thing
-from failsim.tickets.items import Guess
+from failsim.shells.protocol import Answer, CmdletObject, Query
+from failsim.tickets.items import ClassifierGuess
 from failsim.tickets.node_mentions import OWNER
 
 _QUESTIONS = tuple(
@@ -14,15 +14,15 @@ _QUESTIONS = tuple(
 )
 
 
-def next_look(answers: Sequence[Answer], nodes: Sequence[str]) -> Look | None:
+def next_exposure_query(answers: Sequence[Answer], nodes: Sequence[str]) -> Query | None:
     """Return the next query for resources and checkpoints, trying nodes until one answers; None when done."""
     node, question = divmod(len(answers), len(_QUESTIONS))
     if node == len(nodes) or (node and not question and answers[-1].error is None):
         return None
-    return Look(_QUESTIONS[question], nodes[node], instant=True)
+    return Query(_QUESTIONS[question], nodes[node], instant=True)
 
 
-def exposure(guess: Guess, answers: Sequence[Answer], ticket: str) -> str:
+def explain_exposure(guess: ClassifierGuess, answers: Sequence[Answer], ticket: str) -> str:
     """Why an edit would be lost where a sentence is; empty if it would be kept. `ticket`: its text in lower case.
 
     The node must own one of the checkpointed resources that the sentence names, or else that the ticket names.
@@ -48,7 +48,7 @@ def exposure(guess: Guess, answers: Sequence[Answer], ticket: str) -> str:
     return ""
 
 
-def _names(resource: Thing, keys: Sequence[tuple[str, str]]) -> Iterator[str]:
+def _names(resource: CmdletObject, keys: Sequence[tuple[str, str]]) -> Iterator[str]:
     """Yield the ways a ticket may refer to a resource: its name, its role, or a checkpointed key."""
     yield resource.get("Name")
     yield resource.get("OwnerGroup").get("Name")

@@ -10,14 +10,16 @@ import ntpath
 import re
 from collections.abc import Sequence
 
-from failsim.shells.environment import Surroundings
-from failsim.shells.filesystem import Content, Disks, Written
+from failsim.shells.environment import ScriptEnvironment
+from failsim.shells.filesystem import FileContent, FileSystem, WrittenFile
 from failsim.shells.reasons import not_supplied
 
-TOOLS = ("copy", "move", "ren", "rename", "del", "erase", "xcopy", "robocopy")
+FILE_TOOLS = ("copy", "move", "ren", "rename", "del", "erase", "xcopy", "robocopy")
 
 
-def carried(tool: str, words: Sequence[str], around: Surroundings, disks: Disks, node: str) -> tuple[Disks, int]:
+def run_file_command(
+    tool: str, words: Sequence[str], around: ScriptEnvironment, disks: FileSystem, node: str
+) -> tuple[FileSystem, int]:
     """Run a file command on a node. Return the new file system and the exit code."""
     if tool == "net":
         drive, share = (*words[1:], "", "")[:2]
@@ -27,7 +29,7 @@ def carried(tool: str, words: Sequence[str], around: Surroundings, disks: Disks,
     names = [word.strip('"') for word in words if not word.startswith("/")]
     if tool in ("del", "erase"):
         for name in names:
-            disks = removed(name, disks, node)
+            disks = remove_files(name, disks, node)
         return disks, 0
     if not names:
         return disks, 1
@@ -35,37 +37,44 @@ def carried(tool: str, words: Sequence[str], around: Surroundings, disks: Disks,
     if tool in ("ren", "rename"):
         target = ntpath.join(ntpath.dirname(source), target)
     if tool == "robocopy":
-        found: Disks | None = None
+        found: FileSystem | None = None
         for name in names[2:] or ["*"]:
-            found = copied(f"{source}\\{name}", target, around, found or disks, node, folder=True) or found
+            found = copy_files(f"{source}\\{name}", target, around, found or disks, node, folder=True) or found
         return found or disks, int(found is not None)
-    found = copied(source, target, around, disks, node, folder=bool(switches & {"/i", "/s", "/e"}))
+    found = copy_files(source, target, around, disks, node, folder=bool(switches & {"/i", "/s", "/e"}))
     if found is not None and tool in ("move", "ren", "rename"):
-        found = removed(source, found, node)
+        found = remove_files(source, found, node)
     return found or disks, int(found is None)
 
 
-def copied(
-    source: str, target: str, around: Surroundings, disks: Disks, node: str, there: str = "", *, folder: bool = False
-) -> Disks | None:
+def copy_files(
+    source: str,
+    target: str,
+    around: ScriptEnvironment,
+    disks: FileSystem,
+    node: str,
+    there: str = "",
+    *,
+    folder: bool = False,
+) -> FileSystem | None:
     """Copy one or more files; return None if the source is missing. `there`: the node that resolves `target`."""
-    held = Written("") if source.lower() == "nul" else around.held(source, disks, node)
+    held = WrittenFile("") if source.lower() == "nul" else around.held(source, disks, node)
     name = ntpath.basename(source.rstrip("\\/"))
-    files: dict[str, Content] = {name: held}
+    files: dict[str, FileContent] = {name: held}
     if held is None:
         files = disks.below(source, node)
         folder = folder or bool(files)
         if not files and around.has(source, disks, node) is False:
             return None
         if not files and set("*?").isdisjoint(name):
-            files = {name: Written("", not_supplied(source))}
+            files = {name: WrittenFile("", not_supplied(source))}
     into = folder or target.endswith(("\\", "/", ":", ".")) or bool(ntpath.splitext(name)[1] and not _ending(target))
     for inner, content in files.items():
         disks = disks.having(f"{target}\\{inner}" if into else target, there or node, content)
     return disks
 
 
-def removed(name: str, disks: Disks, node: str) -> Disks:
+def remove_files(name: str, disks: FileSystem, node: str) -> FileSystem:
     """Delete a file, or all files that match a wildcard path."""
     folder = ntpath.dirname(name) if set("*?") & set(name) else name
     for inner in disks.below(name, node):

@@ -20,18 +20,18 @@ from typing import Any
 from msgspec import Struct
 from msgspec.structs import replace
 
-from failsim.commands.arguments import find
-from failsim.commands.parse import HERE
+from failsim.commands.arguments import find_name
+from failsim.commands.parse import LOCALHOST_NAMES
 from failsim.registry import HiveError, KeyPath, KeyTree, read_hive, upcase, write_reg
 from failsim.registry.reg_text import RegFile, RegTextError, import_reg
 from failsim.shells.windows_defaults import ENVIRONMENT
-from failsim.text import WESTERN, TextError, read_text
+from failsim.text import WESTERN_CODE_PAGE, TextError, read_text
 
-MOST_TEXT = 4 << 20
+MAX_WRITTEN_CHARS = 4 << 20
 """Characters that a run may write into files."""
 
 
-class RunFile(Struct, frozen=True):
+class SavedKeyFile(Struct, frozen=True):
     """A key's tree, exported (`text`) or saved as a hive."""
 
     key: KeyPath
@@ -39,7 +39,7 @@ class RunFile(Struct, frozen=True):
     text: bool
 
 
-class Written(Struct, frozen=True):
+class WrittenFile(Struct, frozen=True):
     """A file that a script wrote. `unknown`: why part of it is unknown; empty if it is fully known.
 
     `objects`: the objects that `Import-Clixml` reads from it, as plain data.
@@ -50,17 +50,17 @@ class Written(Struct, frozen=True):
     objects: tuple[Any, ...] = ()
 
 
-class Beside(Struct, frozen=True):
+class SuppliedFile(Struct, frozen=True):
     """A copy of a file supplied with the procedure. `code_page` applies if it is ANSI."""
 
     data: bytes
-    code_page: int = WESTERN
+    code_page: int = WESTERN_CODE_PAGE
 
 
-Content = RunFile | Written | Beside | None
+FileContent = SavedKeyFile | WrittenFile | SuppliedFile | None
 """None marks a deleted file."""
 
-Place = tuple[str, str]
+FileLocation = tuple[str, str]
 """The node (empty for shared storage) and the uppercase path."""
 
 
@@ -72,7 +72,7 @@ def _named(found: re.Match[str]) -> str:
     return ENVIRONMENT.get((found[1] or found[2]).lower(), found[0])
 
 
-class Disks(Struct, frozen=True):
+class FileSystem(Struct, frozen=True):
     """An immutable snapshot of all files in a run.
 
     `leads`: network name to its current node. `clustered`: clustered disk's drive letter to its current owner.
@@ -80,7 +80,7 @@ class Disks(Struct, frozen=True):
     """
 
     nodes: tuple[str, ...] = ()
-    files: dict[Place, Content] = {}
+    files: dict[FileLocation, FileContent] = {}
     leads: dict[str, str] = {}
     clustered: dict[str, str] = {}
     down: tuple[str, ...] = ()
@@ -89,22 +89,22 @@ class Disks(Struct, frozen=True):
     def machine(self, name: str, node: str) -> str | None:
         """Resolve a computer name used on `node`; return None if it is outside the cluster."""
         plain = name.partition(".")[0]
-        if name.lower() in HERE:
+        if name.lower() in LOCALHOST_NAMES:
             return node
-        lead = find(name, self.leads) or find(plain, self.leads)
-        return find(plain, self.nodes) or (None if lead is None else self.leads[lead])
+        lead = find_name(name, self.leads) or find_name(plain, self.leads)
+        return find_name(plain, self.nodes) or (None if lead is None else self.leads[lead])
 
     def whole(self, path: str) -> str:
         """Expand standard environment variables in a path, and prepend the working directory if it is known."""
         text = _FOLDER.sub(_named, _PROVIDER.sub("", path.strip(' "'))).replace("/", "\\")
         return ntpath.join(self.folder, text) if self.folder and not ntpath.splitdrive(text)[0] else text
 
-    def place(self, path: str, node: str) -> Place:
+    def place(self, path: str, node: str) -> FileLocation:
         """Resolve a path used on `node`."""
         text = self.whole(path)
         drive, colon, rest = text.partition(":")
         mapped = self.files.get((node, f"{drive.upper()}:")) if colon else None
-        if isinstance(mapped, Written):
+        if isinstance(mapped, WrittenFile):
             text = mapped.text + rest
         share = _SHARE.match(text)
         if share is not None:
@@ -119,7 +119,7 @@ class Disks(Struct, frozen=True):
         shared = text.startswith("C:\\CLUSTERSTORAGE\\") or self.clustered.get(text[:1]) == node
         return "" if shared and text[1:2] == ":" else node, text
 
-    def known(self, path: str, node: str, *, beside: bool = False) -> Place | None:
+    def known(self, path: str, node: str, *, beside: bool = False) -> FileLocation | None:
         """Return the location of a written file that the path could refer to, or None.
 
         `beside`: a supplied file has that name, and takes precedence over a match in another folder.
@@ -146,23 +146,23 @@ class Disks(Struct, frozen=True):
         others = {other: self.known(text, other) for other in self.nodes}
         return next((other for other, place in others.items() if place and self.files[place] is not None), "")
 
-    def content(self, path: str, node: str, other: str) -> Content:
+    def content(self, path: str, node: str, other: str) -> FileContent:
         """Resolve the path on `node`, and return the content of that local path on `other`."""
         place = self.known(self.place(path, node)[1], other)
         return None if place is None else self.files[place]
 
-    def connected(self, drive: str, share: str, node: str) -> Disks:
+    def connected(self, drive: str, share: str, node: str) -> FileSystem:
         """Return a copy with a drive such as `Z:` mapped to a share. An empty share removes the mapping."""
-        return replace(self, files={**self.files, (node, drive.upper()): Written(share) if share else None})
+        return replace(self, files={**self.files, (node, drive.upper()): WrittenFile(share) if share else None})
 
-    def having(self, path: str, node: str, content: Content) -> Disks:
+    def having(self, path: str, node: str, content: FileContent) -> FileSystem:
         """Return a copy that contains this file. Raises MemoryError above `MAX_WRITTEN_CHARS`."""
         files = {**self.files, self.place(path, node): content}
-        if sum(len(each.text) for each in files.values() if isinstance(each, Written)) > MOST_TEXT:
+        if sum(len(each.text) for each in files.values() if isinstance(each, WrittenFile)) > MAX_WRITTEN_CHARS:
             raise MemoryError
         return replace(self, files=files)
 
-    def below(self, path: str, node: str) -> dict[str, Content]:
+    def below(self, path: str, node: str) -> dict[str, FileContent]:
         """Return the files in a folder, or those that match a wildcard path, by relative name."""
         machine, text = self.place(path, node)
         folder, _, last = text.rpartition("\\")
@@ -174,46 +174,46 @@ class Disks(Struct, frozen=True):
         return {name: each for name, each in inner.items() if fnmatchcase(name, last.replace("*.*", "*"))}
 
 
-def text_of(content: Content) -> Written | None:
+def text_of(content: FileContent) -> WrittenFile | None:
     """Return a file's text, or None if it is not a text file."""
-    if isinstance(content, RunFile):
-        return Written(write_reg(content.tree, content.key).decode("utf-16")) if content.text else None
-    if isinstance(content, Beside):
+    if isinstance(content, SavedKeyFile):
+        return WrittenFile(write_reg(content.tree, content.key).decode("utf-16")) if content.text else None
+    if isinstance(content, SuppliedFile):
         try:
-            return Written(re.sub(r"\r(?!\n)", "\n", read_text(content.data, content.code_page).text))
+            return WrittenFile(re.sub(r"\r(?!\n)", "\n", read_text(content.data, content.code_page).text))
         except TextError as error:
-            return unreadable(error)
+            return unreadable_file(error)
     return content
 
 
-def unreadable(error: TextError) -> Written:
+def unreadable_file(error: TextError) -> WrittenFile:
     """The unknown text of a file that cannot be decoded."""
-    return Written("", f"depends on a file that cannot be read (line {error.line}: {error.problem})")
+    return WrittenFile("", f"depends on a file that cannot be read (line {error.line}: {error.problem})")
 
 
-def registry_file(content: Content) -> RunFile | RegFile | None:
+def registry_file(content: FileContent) -> SavedKeyFile | RegFile | None:
     """Parse a file as `reg` would; return None if `reg` cannot read it."""
     try:
         match content:
-            case Written(unknown=""):
+            case WrittenFile(unknown=""):
                 return import_reg(bytes_of(content) or b"")
-            case Beside(data=data) if data.startswith(b"regf"):
-                return RunFile(KeyPath(()), read_hive(data), text=False)
-            case Beside(data=data, code_page=code_page):
+            case SuppliedFile(data=data) if data.startswith(b"regf"):
+                return SavedKeyFile(KeyPath(()), read_hive(data), text=False)
+            case SuppliedFile(data=data, code_page=code_page):
                 return import_reg(data, code_page=code_page)
     except (RegTextError, HiveError):
         return None
-    return content if isinstance(content, RunFile) else None
+    return content if isinstance(content, SavedKeyFile) else None
 
 
-def bytes_of(content: Content) -> bytes | None:
+def bytes_of(content: FileContent) -> bytes | None:
     """Return the bytes of a written or supplied file; None for a saved key or a missing file."""
-    if isinstance(content, Written):
+    if isinstance(content, WrittenFile):
         return content.text.encode("utf-8", "surrogatepass")
-    return content.data if isinstance(content, Beside) else None
+    return content.data if isinstance(content, SuppliedFile) else None
 
 
-def decoded(data: bytes) -> str:
+def decode_unicode(data: bytes) -> str:
     """Decode UTF-16 (with a byte order mark) or UTF-8."""
     return data.decode("utf-16" if data[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig", "replace")
 

@@ -9,15 +9,15 @@ from typing import Any
 
 from failsim.commands.cmdlet_specs import ALIASES
 from failsim.commands.side_effects import command_name
+from failsim.commands.unsupported import SIMULATED_CHANGES
 from failsim.history.account import DECLARED, Entry, Location, Status
-from failsim.scenario.unsupported import CHANGING
-from failsim.shells.environment import Surroundings
+from failsim.shells.environment import ScriptEnvironment
 from failsim.shells.inputs import Inputs
-from failsim.shells.launch import start
-from failsim.syntax.errors import SyntaxProblem
+from failsim.shells.launch import start_script
+from failsim.syntax.errors import ParseError
 from failsim.syntax.yaml_document import quoted
 
-KEYS = ("arguments", "call", "env", "harmless")
+INPUT_KEYS = ("arguments", "call", "env", "harmless")
 """The names of the inputs, as parameters of `failsim.runbook` and as keys of a `script:` step."""
 
 _NOT_A_NAME = re.compile(r"\s[-/]|[*?|<>,;]")
@@ -39,10 +39,10 @@ class InputError(ValueError):
 def is_modelled_change(command: str) -> bool:
     """Whether failsim simulates the changes that this command makes. Such a command cannot be declared harmless."""
     name = command_name(command)
-    return name in CHANGING or ALIASES.get(name, name).lower() in CHANGING
+    return name in SIMULATED_CHANGES or ALIASES.get(name, name).lower() in SIMULATED_CHANGES
 
 
-def supplied(
+def validate_inputs(
     arguments: Iterable[object] = (),
     call: str | None = None,
     env: Mapping[str, object] | None = None,
@@ -90,7 +90,7 @@ def _declared(command: str) -> str:
     return command.strip()
 
 
-def check_fit(inputs: Inputs, shell: str | None, surroundings: Surroundings) -> None:
+def check_inputs_for_shell(inputs: Inputs, shell: str | None, surroundings: ScriptEnvironment) -> None:
     """Raise InputError for inputs that this shell cannot take. `shell` None: the text is a list of plain commands."""
     kind = _KINDS.get(shell or "", "a list of commands")
     if inputs.arguments and shell not in ("powershell", "cmd"):
@@ -101,8 +101,8 @@ def check_fit(inputs: Inputs, shell: str | None, surroundings: Surroundings) -> 
     if shell != "powershell":
         raise InputError("call", f"{quoted(inputs.call)}: only a PowerShell script has functions, but this is {kind}")
     try:
-        start(shell, inputs.call, Surroundings(surroundings.names, surroundings.node))
-    except SyntaxProblem as problem:
+        start_script(shell, inputs.call, ScriptEnvironment(surroundings.names, surroundings.node))
+    except ParseError as problem:
         raise InputError("call", f"{quoted(inputs.call)}: {problem.problem}") from None
 
 
@@ -114,10 +114,10 @@ def with_inputs(text: str, inputs: Inputs) -> str:
 def as_keys(inputs: Inputs) -> dict[str, Any]:
     """The inputs as keys of a `script:` step."""
     values = (list(inputs.arguments), inputs.call, inputs.environment, list(inputs.harmless))
-    return {key: value for key, value in zip(KEYS, values, strict=True) if value}
+    return {key: value for key, value in zip(INPUT_KEYS, values, strict=True) if value}
 
 
-def assumed(inputs: Inputs) -> list[Entry]:
+def input_assumptions(inputs: Inputs) -> list[Entry]:
     """The inputs as assumptions of a run. They belong to no line, which is line 0."""
     words = " ".join(f'"{word}"' if not word or " " in word else word for word in inputs.arguments)
     found = [

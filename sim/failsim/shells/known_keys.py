@@ -19,7 +19,7 @@ HIDDEN_DATA = Reason(
 """The reason for whatever depends on a placeholder (`failsim.registry.placeholders`)."""
 
 
-class Described(Struct, frozen=True):
+class KnownRegistry(Struct, frozen=True):
     """The known part of one node's registry. All keys are physical.
 
     `listed`: its tree in the scenario. `collected`: the keys that were read from it completely, including those that
@@ -47,7 +47,9 @@ class Described(Struct, frozen=True):
         """Whether the real key may have values and subkeys that the simulated one lacks."""
         if self.collected is not None:
             return not self._is_collected(key)
-        return windows_defaults.has_more(key) or (windows_defaults.is_own(key) and self.has_key(key) is not False)
+        return windows_defaults.may_have_more(key) or (
+            windows_defaults.is_windows_key(key) and self.has_key(key) is not False
+        )
 
     def is_left_out(self, key: KeyPath) -> bool:
         """Whether the scenario leaves out a key that is likely to exist, so that a change to it is not a mistake.
@@ -56,7 +58,7 @@ class Described(Struct, frozen=True):
         """
         if self.listed.at(key) is not None or self.has_key(key) is False:
             return False
-        return self.collected is not None or windows_defaults.is_own(key)
+        return self.collected is not None or windows_defaults.is_windows_key(key)
 
     @property
     def lack(self) -> str:
@@ -66,7 +68,7 @@ class Described(Struct, frozen=True):
     def reason(self, key: KeyPath, name: str = "") -> Reason:
         """The reason for whatever depends on an unknown key, or on an unknown value in it."""
         if self.collected is None:
-            return Reason(windows_defaults.not_listed(key, name), self.remedy(key))
+            return Reason(windows_defaults.not_listed_reason(key, name), self.remedy(key))
         what = f"the value {name} in {as_typed(key)}" if name else as_typed(key)
         return Reason(f"depends on {what}, which was not collected", self.remedy(key))
 
@@ -74,7 +76,7 @@ class Described(Struct, frozen=True):
         """Return the advice for making the key known."""
         if self.collected is None:
             listing = f"list {as_typed(key)} and its values under 'registry:' in the cluster file"
-            if self.listed.at(key) is None or not windows_defaults.has_more(key):
+            if self.listed.at(key) is None or not windows_defaults.may_have_more(key):
                 return listing
             return f"{listing}; if the script enumerates the key, collect the cluster with -Keys '{as_typed(key)}'"
         return f"collect the cluster again with -Keys '{as_typed(key)}'"

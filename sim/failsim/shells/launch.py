@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from importlib import import_module
 
-from failsim.shells.environment import Surroundings
-from failsim.shells.protocol import Machine
+from failsim.shells.environment import ScriptEnvironment
+from failsim.shells.protocol import ScriptMachine
 
 SHELLS = {
     "powershell": "failsim.shells.powershell.script",
@@ -14,10 +14,10 @@ SHELLS = {
 }
 """Shell name to the lazily imported module that defines its `script`. `prose` is a ticket."""
 
-ENDINGS = {".ps1": "powershell", ".cmd": "cmd", ".bat": "cmd"}
+SHELL_BY_SUFFIX = {".ps1": "powershell", ".cmd": "cmd", ".bat": "cmd"}
 
 
-def start(shell: str, text: str, surroundings: Surroundings) -> Machine:
+def start_script(shell: str, text: str, surroundings: ScriptEnvironment) -> ScriptMachine:
     """Return the script, ready to run its first command. Raises ParseError."""
-    machine: Machine = import_module(SHELLS[shell]).script(text, surroundings)
+    machine: ScriptMachine = import_module(SHELLS[shell]).script(text, surroundings)
     return machine

@@ -14,10 +14,10 @@ from msgspec.structs import replace
 
 from failsim.commands.requests import Command
 from failsim.history.account import Entry, Location
-from failsim.shells.filesystem import Disks
+from failsim.shells.filesystem import FileSystem
 
 
-class Thing(Struct, frozen=True):
+class CmdletObject(Struct, frozen=True):
     """An object that a cmdlet outputs. A property is a string, a number, a registry `Value`, or more objects.
 
     `kind`: `ClusterResource`, `ClusterGroup`, `ClusterNode`, `RegistryKey`, ...
@@ -34,7 +34,7 @@ class Thing(Struct, frozen=True):
 # --- requests ---
 
 
-class Enter(Struct, frozen=True):
+class Execute(Struct, frozen=True):
     """A request to run a command, answered when the command returns.
 
     `label`: the name of its writes: `line 7`, `line 7 on NODE2`. `node` None: the script's node.
@@ -50,7 +50,7 @@ class Enter(Struct, frozen=True):
     location: Location | None = None
 
 
-class Look(Struct, frozen=True):
+class Query(Struct, frozen=True):
     """A request to run a read-only command. It logs no event, and its answer includes `things`.
 
     `instant`: it takes no simulated time, so the history is the same as without it.
@@ -71,7 +71,7 @@ class Clock(Struct, frozen=True):
     """A request for the current time, answered in `now`."""
 
 
-class Say(Struct, frozen=True):
+class Print(Struct, frozen=True):
     """A request to print `output`. `text` is the command that prints it."""
 
     text: str
@@ -80,7 +80,7 @@ class Say(Struct, frozen=True):
     status: int = 0
 
 
-class PassOver(Struct, frozen=True):
+class Skipped(Struct, frozen=True):
     """A report that a line was skipped although it could change a registry, a service or the cluster.
 
     It becomes an event and an unresolved account entry. `location` None: `line` of the procedure itself.
@@ -112,19 +112,19 @@ class End(Struct, frozen=True):
     accounted: bool = False
 
 
-Ask = Enter | Look | Pause | Clock | Say | PassOver | Note | End
+ShellRequest = Execute | Query | Pause | Clock | Print | Skipped | Note | End
 
 
-def nested(asked: Ask, caller: Location) -> Ask:
+def relocate_request(asked: ShellRequest, caller: Location) -> ShellRequest:
     """A nested shell's request, with its location as seen from the shell that started it at `caller`."""
     if isinstance(asked, Note):
         return Note(replace(asked.entry, location=asked.entry.location.within(caller)))
-    if isinstance(asked, Enter | PassOver):
+    if isinstance(asked, Execute | Skipped):
         return replace(asked, location=caller if asked.location is None else asked.location.within(caller))
     return asked
 
 
-NOT_THERE = "ERROR_FILE_NOT_FOUND"
+NOT_FOUND_ERROR = "ERROR_FILE_NOT_FOUND"
 """The error for a missing registry key or value."""
 
 
@@ -138,30 +138,30 @@ class Answer(Struct, frozen=True):
     status: int = 0
     error: str | None = None
     output: str = ""
-    things: tuple[Thing, ...] = ()
+    things: tuple[CmdletObject, ...] = ()
     now: int = 0
 
 
-class Machine(Protocol):
+class ScriptMachine(Protocol):
     """A running script. It can be pickled.
 
     `disks`: the file system, set before each `resume` and read back after it. It is not part of the script's state,
     because other steps also write files.
     """
 
-    disks: Disks
+    disks: FileSystem
 
     @property
     def reached(self) -> int:
         """The current line number."""
 
-    def resume(self, answer: Answer | None) -> Ask:
+    def resume(self, answer: Answer | None) -> ShellRequest:
         """Run until the next request. `answer` is None on the first call. Not called again after `End`."""
 
-    def follow(self, before: Machine) -> None:
+    def follow(self, before: ScriptMachine) -> None:
         """Inherit the session state of a finished script of the same shell, as in one console window."""
 
-    def copy(self) -> Machine:
+    def copy(self) -> ScriptMachine:
         """Return an independent copy. This must be cheap, because the checker copies constantly."""
 
     def key(self) -> object:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from failsim.commands.arguments import Code, CommandError
+from failsim.commands.arguments import CommandError, CommandErrorCode
 from failsim.history.account import STOPPED
 
 MISSING_FILE = "missing-file"
@@ -45,7 +45,7 @@ class Reason(str):
         return Reason, (str(self), self.remedy, self.code)
 
 
-def stopped(why: str) -> Reason:
+def stopped_reason(why: str) -> Reason:
     """The reason for a command that does not run because the script has met an error, or has given up."""
     return Reason(
         why,
@@ -54,7 +54,7 @@ def stopped(why: str) -> Reason:
     )
 
 
-def failed(error: str) -> Reason:
+def failed_reason(error: str) -> Reason:
     """The reason for the line on which the script meets an error."""
     return Reason(
         f"this line fails: {error}",
@@ -78,14 +78,14 @@ def not_supplied(path: str) -> Reason:
     return Reason(f"depends on the file {path}, which is not in the script's folder", SUPPLY_FILE)
 
 
-def rejected(error: CommandError) -> str:
+def rejected_reason(error: CommandError) -> str:
     """The reason for a command that could not be parsed, with the remedy that fits the error's code."""
-    if error.code in (Code.UNKNOWN_NAME, Code.CORE_OBJECT):
+    if error.code in (CommandErrorCode.UNKNOWN_NAME, CommandErrorCode.CORE_OBJECT):
         return Reason(error.problem, CORRECT_NAME)
     return error.problem
 
 
-def prefixed(prefix: str, why: str) -> str:
+def prefix_reason(prefix: str, why: str) -> str:
     """A reason with some words before it. It keeps its remedy and code, which an f-string would drop."""
     text = f"{prefix} {why}"
     return Reason(text, why.remedy, why.code) if isinstance(why, Reason) else text

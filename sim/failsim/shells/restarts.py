@@ -3,7 +3,7 @@
 `shutdown /m` and `Restart-Computer` without `-Wait` return at once (their pages). The node leaves the cluster and
 returns while the script sleeps, or after it has ended. A change made in between is unresolved: its order is not known.
 
-Assumed:  the node leaves gracefully and is away for `BOOT`. Only the script's sleeps count toward that time. Someone
+Assumed:  the node leaves gracefully and is away for `BOOT_TIME`. Only the script's sleeps count toward that time. Someone
           who follows a ticket, or types the next step of a scenario, waits until the node is back.
 """
 
@@ -14,13 +14,13 @@ from msgspec.structs import replace
 
 from failsim.cluster.generation import SECOND
 from failsim.commands.requests import NodeVerb, OnNode
-from failsim.commands.side_effects import only_reads
+from failsim.commands.side_effects import is_read_only
 from failsim.history.account import Entry, Location, Status
 from failsim.registry import Win32
-from failsim.shells.protocol import Answer, Ask, End, Enter, Look, Note, PassOver, Pause
+from failsim.shells.protocol import Answer, End, Execute, Note, Pause, Query, ShellRequest, Skipped
 
-BOOT = 120 * SECOND
-PATIENCE = 60 * SECOND
+BOOT_TIME = 120 * SECOND
+MAX_MANUAL_WAIT = 60 * SECOND
 """The longest delay of a shutdown that someone who follows a ticket waits for."""
 
 _REMEDY = "wait for the node first, for example with 'Restart-Computer -Wait'"
@@ -31,7 +31,7 @@ class _Due(Struct, frozen=True):
 
     after: int
     node: str
-    enter: Enter | None
+    enter: Execute | None
     leaves: bool = False
 
 
@@ -41,9 +41,9 @@ class Restarts(Struct, frozen=True):
     by_hand: bool = False
     due: tuple[_Due, ...] = ()
 
-    def rewrite(self, asked: Ask, line: int) -> tuple[Restarts, tuple[Ask | Answer, ...]]:
+    def rewrite(self, asked: ShellRequest, line: int) -> tuple[Restarts, tuple[ShellRequest | Answer, ...]]:
         """Return the next state and the replacement for a request (see `failsim.shells.rewriting`)."""
-        if isinstance(asked, Enter) and asked.command.shutdown is not None:
+        if isinstance(asked, Execute) and asked.command.shutdown is not None:
             return self._begin(replace(asked, location=asked.location or Location(line)))
         if not self.due:
             return self, (asked,)
@@ -52,27 +52,29 @@ class Restarts(Struct, frozen=True):
                 return self._sleep(length)
             case End():
                 return replace(self, due=()), (*self._finish(), asked)
-            case Look(node=str(node)) if self._is_away(node):
+            case Query(node=str(node)) if self._is_away(node):
                 error = Win32.RPC_S_SERVER_UNAVAILABLE
                 return self, (Answer(1, error.title, error.text),)
-            case Enter(command=command, location=location) if not only_reads(command):
+            case Execute(command=command, location=location) if not is_read_only(command):
                 why = f"it may run before or after {self.due[0].node} shuts down, because the script does not wait"
-                return self, (PassOver(line, command.text, why, location, _REMEDY), asked)
+                return self, (Skipped(line, command.text, why, location, _REMEDY), asked)
         return self, (asked,)
 
-    def _begin(self, asked: Enter) -> tuple[Restarts, tuple[Ask | Answer, ...]]:
+    def _begin(self, asked: Execute) -> tuple[Restarts, tuple[ShellRequest | Answer, ...]]:
         command, request, shutdown = asked.command, asked.command.request, asked.command.shutdown
         assert shutdown is not None
         assert asked.location is not None
         assert isinstance(request, OnNode)
         assert request.node is not None
         start = replace(command, text=f"{request.node} starts again", request=replace(request, verb=NodeVerb.START))
-        back = _Due(shutdown.delay + BOOT, request.node, replace(asked, command=start) if shutdown.restarts else None)
+        back = _Due(
+            shutdown.delay + BOOT_TIME, request.node, replace(asked, command=start) if shutdown.restarts else None
+        )
         due = (*self.due, _Due(shutdown.delay, request.node, asked, leaves=True), back)
         begun = replace(self, due=tuple(sorted(due, key=lambda each: each.after)))
         why = f"{request.node} is back up after 2 minutes, before any later manual step"
         notes = (Note(Entry(Status.ASSUMED, asked.location, command.text, why)),) if shutdown.restarts else ()
-        if shutdown.waits or (self.by_hand and shutdown.delay <= PATIENCE):
+        if shutdown.waits or (self.by_hand and shutdown.delay <= MAX_MANUAL_WAIT):
             return replace(self, due=()), (*notes, *begun._finish())
         return begun, (*notes, Answer())
 
@@ -80,20 +82,20 @@ class Restarts(Struct, frozen=True):
         mine = [each for each in self.due if each.node == node]
         return bool(mine) and not mine[0].leaves
 
-    def _sleep(self, length: int) -> tuple[Restarts, tuple[Ask | Answer, ...]]:
+    def _sleep(self, length: int) -> tuple[Restarts, tuple[ShellRequest | Answer, ...]]:
         """A sleep, split by the commands that come due in it."""
         asks, slept = _entered([each for each in self.due if each.after <= length], 0)
         later = tuple(replace(each, after=each.after - length) for each in self.due if each.after > length)
         return replace(self, due=later), (*asks, Pause(length - slept) if length > slept else Answer())
 
-    def _finish(self) -> list[Ask]:
+    def _finish(self) -> list[ShellRequest]:
         """Return all remaining requests. The delay before the first node leaves is idle, so it is skipped."""
         return _entered(list(self.due), self.due[0].after if self.due[0].leaves else 0)[0]
 
 
-def _entered(due: list[_Due], now: int) -> tuple[list[Ask], int]:
+def _entered(due: list[_Due], now: int) -> tuple[list[ShellRequest], int]:
     """The commands with the pauses between them, and the time of the last."""
-    asks: list[Ask] = []
+    asks: list[ShellRequest] = []
     for each in due:
         if each.enter is not None:
             asks += [Pause(each.after - now), each.enter] if each.after > now else [each.enter]

@@ -5,31 +5,31 @@ A rule replaces one request with a sequence. The script gets the answer to its l
 
 from __future__ import annotations
 
-from failsim.commands.arguments import Names
+from failsim.commands.arguments import ClusterNames
 from failsim.shells.addressing import Addressing
-from failsim.shells.protocol import Answer, Ask, Machine
+from failsim.shells.protocol import Answer, ScriptMachine, ShellRequest
 from failsim.shells.restarts import Restarts
 
 
-class Rewritten:
+class RewritingMachine:
     """A wrapper that applies the rules to a script's requests. `pending`: the rest of the current sequence."""
 
     __slots__ = ("addressing", "disks", "machine", "names", "pending", "restarts")
 
-    def __init__(self, machine: Machine, names: Names, *, by_hand: bool = False) -> None:
+    def __init__(self, machine: ScriptMachine, names: ClusterNames, *, by_hand: bool = False) -> None:
         """`by_hand`: a person types the commands, one after the other."""
         self.machine = machine
         self.names = names
         self.disks = machine.disks
         self.addressing = Addressing()
         self.restarts = Restarts(by_hand)
-        self.pending: tuple[Ask | Answer, ...] = ()
+        self.pending: tuple[ShellRequest | Answer, ...] = ()
 
     @property
     def reached(self) -> int:
         return self.machine.reached
 
-    def resume(self, answer: Answer | None) -> Ask:
+    def resume(self, answer: Answer | None) -> ShellRequest:
         """Continue until the script or a rule asks for something."""
         while True:
             if not self.pending:
@@ -42,7 +42,7 @@ class Rewritten:
                 return first
             answer = first
 
-    def _rewritten(self, asked: Ask) -> tuple[Ask | Answer, ...]:
+    def _rewritten(self, asked: ShellRequest) -> tuple[ShellRequest | Answer, ...]:
         line = self.machine.reached
         self.addressing, (*before, last) = self.addressing.rewrite(asked, line, self.names)
         if isinstance(last, Answer):
@@ -50,11 +50,11 @@ class Rewritten:
         self.restarts, after = self.restarts.rewrite(last, line)
         return (*before, *after)
 
-    def follow(self, before: Machine) -> None:
-        self.machine.follow(before.machine if isinstance(before, Rewritten) else before)
+    def follow(self, before: ScriptMachine) -> None:
+        self.machine.follow(before.machine if isinstance(before, RewritingMachine) else before)
 
-    def copy(self) -> Rewritten:
-        other = Rewritten(self.machine.copy(), self.names)
+    def copy(self) -> RewritingMachine:
+        other = RewritingMachine(self.machine.copy(), self.names)
         other.disks, other.pending = self.disks, self.pending
         other.addressing, other.restarts = self.addressing, self.restarts
         return other

@@ -13,9 +13,9 @@ from functools import lru_cache
 from re import _compiler, _parser  # type: ignore[attr-defined]  # the only access to the syntax tree of a pattern
 from typing import Any
 
-MOST_STEPS, STEPS_PER_CHARACTER = 100_000, 5
+MAX_STEPS, STEPS_PER_CHARACTER = 100_000, 5
 """The limit for one pattern and one text. A step is one attempt to match one part of the pattern."""
-LONGEST, DEEPEST = 20_000, 50
+MAX_PATTERN_LENGTH, MAX_GROUP_DEPTH = 20_000, 50
 """The limits for the characters of a pattern and for the nesting of its groups."""
 
 _SCANNED = 64
@@ -52,18 +52,18 @@ def simple_wildcard(pattern: str) -> str:
 
 def check_length(pattern: str, error: _Error = PatternLimitError) -> None:
     """Raises `error` for a pattern that is too long to translate or compile."""
-    if len(pattern) > LONGEST:
-        raise error(f"a pattern of more than {LONGEST:,} characters")
+    if len(pattern) > MAX_PATTERN_LENGTH:
+        raise error(f"a pattern of more than {MAX_PATTERN_LENGTH:,} characters")
 
 
 @lru_cache(512)
-def compiled(pattern: str, flags: int = 0, error: _Error = PatternLimitError) -> Pattern:
+def compile_bounded(pattern: str, flags: int = 0, error: _Error = PatternLimitError) -> Pattern:
     """Like `re.compile`. `error` makes the exception that is raised at a limit, here or by the pattern's methods."""
     check_length(pattern, error)
     try:
         return Pattern(pattern, flags, error)
     except RecursionError:  # from `_parts`, or from the parser of `re` far beyond that depth
-        raise error(f"a pattern with groups nested more than {DEEPEST} deep") from None
+        raise error(f"a pattern with groups nested more than {MAX_GROUP_DEPTH} deep") from None
 
 
 class Pattern:
@@ -117,7 +117,7 @@ def _real(items: Iterable[Any], flags: int) -> Any:
 
 def _parts(items: Iterable[Any], flags: int, then: _Part, depth: int) -> _Part:
     """The first part of a sequence in the syntax tree. The chain is built backward from `then`, which follows it."""
-    if depth > DEEPEST:
+    if depth > MAX_GROUP_DEPTH:
         raise RecursionError
 
     def inner(body: Iterable[Any], after: _Part = (), within: int = flags) -> _Part:
@@ -164,7 +164,7 @@ class _Search:
 
     def __init__(self, pattern: Pattern, text: str) -> None:
         self.pattern, self.text = pattern, text
-        self.limit = MOST_STEPS + STEPS_PER_CHARACTER * len(text)
+        self.limit = MAX_STEPS + STEPS_PER_CHARACTER * len(text)
         self.steps = 0
 
     def count(self, scanned: int = 0) -> None:

@@ -12,23 +12,23 @@ from importlib import import_module
 from msgspec.structs import replace
 
 from failsim.commands.requests import RegistryRequest, SetValue
-from failsim.commands.side_effects import only_reads
+from failsim.commands.side_effects import is_read_only
 from failsim.history.account import Entry, Location, Status
 from failsim.history.events import CHANGED_NOTHING
-from failsim.shells.accounting import UNACCOUNTED, settled
-from failsim.shells.environment import Surroundings
-from failsim.shells.launch import SHELLS, start
-from failsim.shells.protocol import Answer, Ask, End, Enter, Machine, Note, PassOver, Say
+from failsim.shells.accounting import UNACCOUNTED, apply_markers_and_remedy
+from failsim.shells.environment import ScriptEnvironment
+from failsim.shells.launch import SHELLS, start_script
+from failsim.shells.protocol import Answer, End, Execute, Note, Print, ScriptMachine, ShellRequest, Skipped
 from failsim.shells.reasons import needs_edit
-from failsim.shells.rewriting import Rewritten
+from failsim.shells.rewriting import RewritingMachine
 
-_OF_STATES = re.compile(
+_STATE_COMMAND = re.compile(
     r"(?:\w+-(?:Cluster\w*|Service|Computer)|function|filter|net1?|sc|cluster|shutdown)\b", re.IGNORECASE
 )
 """Commands that set a state which may already hold, such as `Start-Service`, so skipping them is normal."""
 
 
-class Watched:
+class CheckedMachine:
     """A wrapper that runs the checks on a script. `idle`: nothing has been changed or skipped yet.
 
     `beside`: changes made by jobs that were not awaited. `held`: the request to send after reporting a race.
@@ -36,7 +36,9 @@ class Watched:
 
     __slots__ = ("beside", "disks", "held", "idle", "left", "machine", "surroundings", "text")
 
-    def __init__(self, machine: Machine, left: tuple[int, str] | None, text: str, surroundings: Surroundings) -> None:
+    def __init__(
+        self, machine: ScriptMachine, left: tuple[int, str] | None, text: str, surroundings: ScriptEnvironment
+    ) -> None:
         """`left`: the number and text of the first line that would change a registry. `text`: the script."""
         self.text = text
         self.surroundings = surroundings
@@ -44,25 +46,25 @@ class Watched:
         self.disks = machine.disks
         self.left = left
         self.idle = left is not None
-        self.beside: tuple[Enter, ...] = ()
-        self.held: Ask | None = None
+        self.beside: tuple[Execute, ...] = ()
+        self.held: ShellRequest | None = None
 
     @property
     def reached(self) -> int:
         return self.machine.reached
 
-    def resume(self, answer: Answer | None) -> Ask:
-        return settled(self._next(answer), self.text, self.surroundings)
+    def resume(self, answer: Answer | None) -> ShellRequest:
+        return apply_markers_and_remedy(self._next(answer), self.text, self.surroundings)
 
-    def _next(self, answer: Answer | None) -> Ask:
+    def _next(self, answer: Answer | None) -> ShellRequest:
         held, self.held = self.held, None
         if held is not None:
             return held
         self.machine.disks = self.disks
         asked = self.machine.resume(answer)
         self.disks = self.machine.disks
-        fails = isinstance(asked, Say) and bool(asked.status)
-        if fails or isinstance(asked, PassOver) or (isinstance(asked, Enter) and not only_reads(asked.command)):
+        fails = isinstance(asked, Print) and bool(asked.status)
+        if fails or isinstance(asked, Skipped) or (isinstance(asked, Execute) and not is_read_only(asked.command)):
             self.idle = False
         if isinstance(asked, End) and not asked.accounted:
             self.held = asked
@@ -78,9 +80,9 @@ class Watched:
         if isinstance(asked, End) and self.idle and self.left is not None and not asked.why:
             line, text = self.left
             return replace(asked, why=f"{CHANGED_NOTHING}: line {line} did not run: {text}")
-        return self._raced(asked) if isinstance(asked, Enter) and not only_reads(asked.command) else asked
+        return self._raced(asked) if isinstance(asked, Execute) and not is_read_only(asked.command) else asked
 
-    def _raced(self, asked: Enter) -> Ask:
+    def _raced(self, asked: Execute) -> ShellRequest:
         """Return the request, or first a report that it races with a background job."""
         beside = tuple(each for each in self.beside if each.job not in asked.awaited)
         other = next((each for each in beside if each.job != asked.job and _order_matters(each, asked)), None)
@@ -89,17 +91,17 @@ class Watched:
             return asked
         self.beside, self.held = (), asked
         why = f"it may run before or after {other.label}, which runs in the background"
-        return PassOver(
+        return Skipped(
             self.reached,
             asked.command.text,
             needs_edit(why, "wait for that command with Wait-Job, -Wait or 'start /wait'"),
         )
 
-    def follow(self, before: Machine) -> None:
-        self.machine.follow(before.machine if isinstance(before, Watched) else before)
+    def follow(self, before: ScriptMachine) -> None:
+        self.machine.follow(before.machine if isinstance(before, CheckedMachine) else before)
 
-    def copy(self) -> Watched:
-        other = Watched(self.machine.copy(), self.left, self.text, self.surroundings)
+    def copy(self) -> CheckedMachine:
+        other = CheckedMachine(self.machine.copy(), self.left, self.text, self.surroundings)
         other.disks, other.idle, other.beside, other.held = self.disks, self.idle, self.beside, self.held
         return other
 
@@ -107,7 +109,7 @@ class Watched:
         return self.idle, self.beside, self.held, self.machine.key()
 
 
-def _order_matters(one: Enter, other: Enter) -> bool:
+def _order_matters(one: Execute, other: Execute) -> bool:
     """Return whether the order of two commands can affect the result."""
     first, second = one.command.request, other.command.request
     if isinstance(first, SetValue) and isinstance(second, SetValue):
@@ -116,11 +118,11 @@ def _order_matters(one: Enter, other: Enter) -> bool:
     return not (apart and isinstance(first, RegistryRequest) and isinstance(second, RegistryRequest))
 
 
-def watched(shell: str, text: str, surroundings: Surroundings) -> Machine:
+def start_checked(shell: str, text: str, surroundings: ScriptEnvironment) -> ScriptMachine:
     """Start a script with request rewriting and the whole-script checks. Raises ParseError."""
-    machine = Rewritten(start(shell, text, surroundings), surroundings.names, by_hand=shell == "prose")
+    machine = RewritingMachine(start_script(shell, text, surroundings), surroundings.names, by_hand=shell == "prose")
     changes = getattr(import_module(SHELLS[shell]), "changes", None)
     if changes is None:
-        return Watched(machine, None, text, surroundings)  # prose accounts for its lines one by one
-    found = (each for each in changes(text, surroundings) if _OF_STATES.match(each[1]) is None)
-    return Watched(machine, next(found, None), text, surroundings)
+        return CheckedMachine(machine, None, text, surroundings)  # prose accounts for its lines one by one
+    found = (each for each in changes(text, surroundings) if _STATE_COMMAND.match(each[1]) is None)
+    return CheckedMachine(machine, next(found, None), text, surroundings)

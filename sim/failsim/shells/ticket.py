@@ -10,7 +10,7 @@ from typing import Any
 from msgspec import Struct
 from msgspec.structs import replace
 
-from failsim.commands.arguments import Names, find
+from failsim.commands.arguments import ClusterNames, find_name
 from failsim.commands.requests import (
     AddCheckpoints,
     Command,
@@ -26,28 +26,47 @@ from failsim.commands.requests import (
     SetParameters,
 )
 from failsim.commands.requests import Shell as Tool
-from failsim.commands.side_effects import only_reads
-from failsim.commands.transcript import LEAVES, SESSION, as_in_a_file
+from failsim.commands.side_effects import is_read_only
+from failsim.commands.transcript import EXIT_COMMANDS, SESSION, to_batch_syntax
 from failsim.history.account import Entry, Location, Status
 from failsim.registry import EMPTY
-from failsim.shells.environment import Surroundings
-from failsim.shells.exposure import exposure, next_look
-from failsim.shells.filesystem import Disks
-from failsim.shells.launch import start
-from failsim.shells.protocol import Answer, Ask, End, Enter, Look, Machine, Note, PassOver, Pause, Say
+from failsim.shells.environment import ScriptEnvironment
+from failsim.shells.exposure import explain_exposure, next_exposure_query
+from failsim.shells.filesystem import FileSystem
+from failsim.shells.launch import start_script
+from failsim.shells.protocol import (
+    Answer,
+    End,
+    Execute,
+    Note,
+    Pause,
+    Print,
+    Query,
+    ScriptMachine,
+    ShellRequest,
+    Skipped,
+)
 from failsim.shells.reasons import CORRECT_NAME, Reason
-from failsim.tickets.ambiguity import doubted
-from failsim.tickets.attachments import attached
-from failsim.tickets.entities import Thing
-from failsim.tickets.items import Claim, Guess, Instruction, Left, Said, changing, is_powershell
-from failsim.tickets.layout import RESTARTS, page_of
+from failsim.tickets.ambiguity import check_ambiguity
+from failsim.tickets.attachments import extract_reg_files
+from failsim.tickets.entities import Entity
+from failsim.tickets.items import (
+    ClassifierGuess,
+    Instruction,
+    Precondition,
+    Unclassified,
+    Unparsed,
+    find_changes,
+    is_powershell,
+)
+from failsim.tickets.layout import RESTARTS, layout_of
 from failsim.tickets.missed_changes import SETTLE_SENTENCE
 from failsim.tickets.node_mentions import OWNER
-from failsim.tickets.reader import read
-from failsim.tickets.terminal_output import session
+from failsim.tickets.reader import parse_ticket
+from failsim.tickets.terminal_output import normalize_session
 
 
-class Part(Struct, frozen=True):
+class ShellSegment(Struct, frozen=True):
     """Consecutive commands for one shell; all other lines of `text` are blank. `node` None: the default node.
 
     `suffix`: appended to its write labels. `guesses`: the ignored sentences between its commands, each with the
@@ -58,19 +77,19 @@ class Part(Struct, frozen=True):
     powershell: bool
     node: str | None = None
     suffix: str = ""
-    guesses: tuple[tuple[int, Guess, int], ...] = ()
+    guesses: tuple[tuple[int, ClassifierGuess, int], ...] = ()
 
-    def due(self, last: int, line: int | None) -> Iterator[Guess]:
+    def due(self, last: int, line: int | None) -> Iterator[ClassifierGuess]:
         """The guesses between a command on line `last` and the next one, on `line`; None: there is no other."""
         for before, guess, after in self.guesses:
             if last <= before and (last < after if line is None else after <= line and not last < before == line):
                 yield guess
 
 
-class Given(Struct, frozen=True):
+class ConditionGuard(Struct, frozen=True):
     """A condition: the next `pieces` items run only if `claim` is true."""
 
-    claim: Claim
+    claim: Precondition
     pieces: int
 
 
@@ -88,19 +107,19 @@ class Ticket(Struct, frozen=True):
 
 NO_TICKET = Ticket()
 
-Step = Instruction | Left | Guess
-Piece = Part | PassOver | Claim | Given | Note | Guess
+TicketStep = Instruction | Unparsed | ClassifierGuess
+TicketItem = ShellSegment | Skipped | Precondition | ConditionGuard | Note | ClassifierGuess
 
 _EDITS = RegistryRequest | SetParameters | AddCheckpoints | RemoveCheckpoints
 _UNSURE = "failsim did not understand this sentence, and a registry change at this point would be lost"
 _NO_CHANGE = "failsim found no registry change that it understands in this ticket"
 _WRITE_COMMAND = "write the change as a command, or as 'set VALUE to 5 in KEY'"
 
-WAITS, AT_MOST = 10_000_000, 60
+POLL_INTERVAL, MAX_POLLS = 10_000_000, 60
 """A precondition is polled every ten seconds, for up to ten minutes."""
 
 
-class Sequence:
+class TicketRunner:
     """A running ticket. `group`: the role that OWNER refers to. `looked`: the polls so far for a precondition.
 
     `ended`: open shell sessions by (node, is PowerShell), which later segments reuse.
@@ -114,21 +133,25 @@ class Sequence:
     )
 
     def __init__(
-        self, parts: tuple[Piece, ...], surroundings: Surroundings, group: str | None, ticket: Ticket = NO_TICKET
+        self,
+        parts: tuple[TicketItem, ...],
+        surroundings: ScriptEnvironment,
+        group: str | None,
+        ticket: Ticket = NO_TICKET,
     ) -> None:
         self.parts = parts
         self.surroundings = surroundings
         self.group = group
         self.ticket = ticket
         self.at = 0
-        self.inner: Machine | None = None
+        self.inner: ScriptMachine | None = None
         self.asked = False
         self.looked = 0
         self.node: str | None = None
         self.status = 0
-        self.disks = Disks(surroundings.names.nodes)
-        self.ended: dict[tuple[str, bool], Machine] = {}
-        self.queue: tuple[Guess | Ask, ...] = ()
+        self.disks = FileSystem(surroundings.names.nodes)
+        self.ended: dict[tuple[str, bool], ScriptMachine] = {}
+        self.queue: tuple[ClassifierGuess | ShellRequest, ...] = ()
         self.answers: tuple[Answer, ...] = ()
         self.last = 0
         self.accounted = True
@@ -139,12 +162,14 @@ class Sequence:
         """The line of the current command or precondition."""
         if self.inner is not None:
             return self.inner.reached
-        later = (part for part in self.parts[self.at :] or self.parts[::-1] if not isinstance(part, Guess | Note))
+        later = (
+            part for part in self.parts[self.at :] or self.parts[::-1] if not isinstance(part, ClassifierGuess | Note)
+        )
         part = next(later, None)
-        return part.line if isinstance(part, PassOver | Claim) else 1
+        return part.line if isinstance(part, Skipped | Precondition) else 1
 
-    def copy(self) -> Sequence:
-        other = Sequence(self.parts, self.surroundings, self.group, self.ticket)
+    def copy(self) -> TicketRunner:
+        other = TicketRunner(self.parts, self.surroundings, self.group, self.ticket)
         other.at, other.asked, other.looked = self.at, self.asked, self.looked
         other.node, other.status, other.disks, other.ended = self.node, self.status, self.disks, self.ended
         other.queue, other.answers, other.last = self.queue, self.answers, self.last
@@ -152,9 +177,9 @@ class Sequence:
         other.inner = None if self.inner is None else self.inner.copy()
         return other
 
-    def follow(self, before: Machine) -> None:
+    def follow(self, before: ScriptMachine) -> None:
         """Inherit the open shell sessions of a finished ticket."""
-        self.ended = before.ended if isinstance(before, Sequence) else {}
+        self.ended = before.ended if isinstance(before, TicketRunner) else {}
 
     def key(self) -> object:
         """Return the state key. `queue` and `answers` are empty whenever simulated time passes."""
@@ -171,7 +196,7 @@ class Sequence:
             tuple((where, machine.key()) for where, machine in sorted(self.ended.items())),
         )
 
-    def resume(self, answer: Answer | None) -> Ask:
+    def resume(self, answer: Answer | None) -> ShellRequest:
         while True:
             if not self.queue:
                 self.queue, self.answers, answer = self._next(answer), (), None
@@ -181,44 +206,46 @@ class Sequence:
                 self.understood = self.understood or self._settles(ask)
                 return ask
 
-    def _dequeued(self, answer: Answer | None) -> Ask | None:
+    def _dequeued(self, answer: Answer | None) -> ShellRequest | None:
         """Return the next queued request. A guess queries the cluster, then gives a note, or None if harmless."""
         head = self.queue[0]
-        if not isinstance(head, Guess):
+        if not isinstance(head, ClassifierGuess):
             self.queue = self.queue[1:]
             return head
         nodes = self.surroundings.names.nodes
-        if answer is not None and next_look(self.answers, nodes) is not None:
+        if answer is not None and next_exposure_query(self.answers, nodes) is not None:
             self.answers += (answer,)
-        look = next_look(self.answers, nodes)
+        look = next_exposure_query(self.answers, nodes)
         if look is not None:
             return look
         self.queue = self.queue[1:]
-        why = exposure(head, self.answers, self.ticket.words)
+        why = explain_exposure(head, self.answers, self.ticket.words)
         return _unresolved(head.line, head.text, f"{_UNSURE} because {why}", SETTLE_SENTENCE) if why else None
 
-    def _settles(self, ask: Ask) -> bool:
+    def _settles(self, ask: ShellRequest) -> bool:
         """Return whether a request shows that the change was found, or makes the result inconclusive."""
-        if isinstance(ask, Enter):
+        if isinstance(ask, Execute):
             edits = isinstance(ask.command.request, _EDITS)
-            return not only_reads(ask.command) and (edits or not self.ticket.guessed)
-        return isinstance(ask, PassOver) or (isinstance(ask, Note) and ask.entry.status is not Status.ASSUMED)
+            return not is_read_only(ask.command) and (edits or not self.ticket.guessed)
+        return isinstance(ask, Skipped) or (isinstance(ask, Note) and ask.entry.status is not Status.ASSUMED)
 
-    def _next(self, answer: Answer | None) -> tuple[Guess | Ask, ...]:
+    def _next(self, answer: Answer | None) -> tuple[ClassifierGuess | ShellRequest, ...]:
         """Return the next requests, after the guesses that are due."""
         while self.at < len(self.parts):
             part = self.parts[self.at]
-            if isinstance(part, PassOver | Note | Guess):
+            if isinstance(part, Skipped | Note | ClassifierGuess):
                 self.at += 1
                 return (part,)
-            if isinstance(part, Given):
+            if isinstance(part, ConditionGuard):
                 self.asked = not self.asked
                 if self.asked:
-                    return (Look(_status(part.claim.thing)),)
-                instead, first = _instead(part.claim, answer), self.at + 1
+                    return (Query(_status(part.claim.thing)),)
+                instead, first = _claim_mismatch(part.claim, answer), self.at + 1
                 self.at = first + (part.pieces if instead else 0)
-                found: tuple[Guess | Ask, ...] = tuple(_not_reached(self.parts[first : self.at], instead))
-            elif isinstance(part, Claim):
+                found: tuple[ClassifierGuess | ShellRequest, ...] = tuple(
+                    _not_reached(self.parts[first : self.at], instead)
+                )
+            elif isinstance(part, Precondition):
                 ask = self._held(part, answer)
                 found = () if ask is None else (ask,)
             else:
@@ -230,22 +257,22 @@ class Sequence:
             return (_unresolved(self.ticket.line, self.ticket.first, _NO_CHANGE, _WRITE_COMMAND),)
         return (End(self.status, accounted=self.accounted),)
 
-    def _typed(self, part: Part, answer: Answer | None) -> tuple[Guess | Ask, ...]:
+    def _typed(self, part: ShellSegment, answer: Answer | None) -> tuple[ClassifierGuess | ShellRequest, ...]:
         """Return the next request of a segment's shell, after the guesses that are due."""
         if self.inner is None:
             node = self._place(part, answer)
             hosted = self._hosted(part)
             if node is None and hosted is not None:
-                return (Look(_status(hosted)),)
+                return (Query(_status(hosted)),)
             node = node or self.surroundings.node
-            self.inner, answer = started(part, self._around(node)), None
+            self.inner, answer = start_segment(part, self._around(node)), None
             if (node, part.powershell) in self.ended:
                 self.inner.follow(self.ended[node, part.powershell])
             self.node, self.last = node, 0
         self.inner.disks = self.disks
         ask = self.inner.resume(answer)
         self.disks = self.inner.disks
-        if isinstance(ask, Enter):
+        if isinstance(ask, Execute):
             last, self.last = self.last, self.inner.reached
             return (*part.due(last, self.last), self._named(ask, part))
         if not isinstance(ask, End):
@@ -255,30 +282,30 @@ class Sequence:
         self.accounted = self.accounted and ask.accounted
         self.at += 1
         last, self.last = self.last, 0
-        return (*part.due(last, None), *([Say("", ask.why, "")] if ask.why else []))
+        return (*part.due(last, None), *([Print("", ask.why, "")] if ask.why else []))
 
-    def _around(self, node: str) -> Surroundings:
+    def _around(self, node: str) -> ScriptEnvironment:
         """Return a segment's environment. `--call` runs once, after the last PowerShell segment."""
         inputs = self.surroundings.inputs
-        if inputs.call and any(isinstance(each, Part) and each.powershell for each in self.parts[self.at + 1 :]):
+        if inputs.call and any(
+            isinstance(each, ShellSegment) and each.powershell for each in self.parts[self.at + 1 :]
+        ):
             inputs = replace(inputs, call="")
         return replace(self.surroundings, node=node, several=True, inputs=inputs)
 
-    def _held(self, claim: Claim, answer: Answer | None) -> Ask | None:
+    def _held(self, claim: Precondition, answer: Answer | None) -> ShellRequest | None:
         """Poll a precondition. Return None once it is true."""
         self.asked = not self.asked
         if self.asked:
-            return Look(_status(claim.thing))
+            return Query(_status(claim.thing))
         self.looked += 1
-        found = _instead(claim, answer)
-        if found and self.looked < AT_MOST:
-            return Pause(WAITS)
+        found = _claim_mismatch(claim, answer)
+        if found and self.looked < MAX_POLLS:
+            return Pause(POLL_INTERVAL)
         self.at, self.looked = self.at + 1, 0
-        return (
-            PassOver(claim.line, claim.text, f"this does not match the simulated cluster: {found}") if found else None
-        )
+        return Skipped(claim.line, claim.text, f"this does not match the simulated cluster: {found}") if found else None
 
-    def _place(self, part: Part, answer: Answer | None) -> str | None:
+    def _place(self, part: ShellSegment, answer: Answer | None) -> str | None:
         """Return a segment's node, or None if the role's owner must be queried first."""
         names = self.surroundings.names
         if part.node in names.nodes:
@@ -295,21 +322,21 @@ class Sequence:
         number = re.match(r"<other (\d+)>", str(part.node))
         return others[(int(number[1]) - 1 if number else 0) % len(others)]
 
-    def _hosted(self, part: Part) -> Thing | None:
+    def _hosted(self, part: ShellSegment) -> Entity | None:
         """Return the role or resource whose ownership determines the segment's node, if any."""
         found = re.match(r"<(?:owner|other[ \d]*)>(?: of (.+))?", part.node or "")
         if found is None or (not found[1] and self.group is None):
             return None
         name = found[1] or self.group or ""
-        return Thing("Group" if name in self.surroundings.names.groups else "Resource", name)
+        return Entity("Group" if name in self.surroundings.names.groups else "Resource", name)
 
-    def _named(self, ask: Any, part: Part) -> Ask:
+    def _named(self, ask: Any, part: ShellSegment) -> ShellRequest:
         """Add the segment's node and label suffix to a request."""
-        if isinstance(ask, Enter):
+        if isinstance(ask, Execute):
             return replace(ask, label=f"{ask.label}{part.suffix}", node=ask.node or self.node)
-        if isinstance(ask, Look):
+        if isinstance(ask, Query):
             return replace(ask, node=ask.node or self.node)
-        found: Ask = ask
+        found: ShellRequest = ask
         return found
 
 
@@ -317,16 +344,16 @@ def _unresolved(line: int, text: str, why: str, remedy: str) -> Note:
     return Note(Entry(Status.UNRESOLVED, Location(line), text, why, remedy))
 
 
-def _not_reached(skipped: Iterable[Piece], instead: str) -> Iterator[Note]:
+def _not_reached(skipped: Iterable[TicketItem], instead: str) -> Iterator[Note]:
     """Notes for the changing commands that a false condition skips."""
     for part in skipped:
-        for number, line in enumerate(part.text.split("\n") if isinstance(part, Part) else (), 1):
-            if changing(line):
+        for number, line in enumerate(part.text.split("\n") if isinstance(part, ShellSegment) else (), 1):
+            if find_changes(line):
                 why = f"its condition is false: {instead}"
                 yield Note(Entry(Status.NOT_REACHED, Location(number), line.strip(), why))
 
 
-def _instead(claim: Claim, answer: Answer | None) -> str:
+def _claim_mismatch(claim: Precondition, answer: Answer | None) -> str:
     """Describe how the actual state differs from the claim; empty if it matches."""
     thing = answer.things[0] if answer is not None and answer.things else None
     return (
@@ -336,7 +363,7 @@ def _instead(claim: Claim, answer: Answer | None) -> str:
     )
 
 
-def _status(thing: Thing) -> Command:
+def _status(thing: Entity) -> Command:
     """The command that asks for the state of a role, a resource or a node."""
     request: Request = OnNode(NodeVerb.STATUS, thing.name)
     if thing.kind != "Node":
@@ -351,88 +378,88 @@ def _owner(answer: Answer | None) -> str | None:
     return name if isinstance(name, str) else None
 
 
-def started(part: Part, surroundings: Surroundings) -> Machine:
+def start_segment(part: ShellSegment, surroundings: ScriptEnvironment) -> ScriptMachine:
     """Start the shell for a segment. Raises ParseError."""
     return (
-        start("powershell", part.text, surroundings)
+        start_script("powershell", part.text, surroundings)
         if part.powershell
-        else start("cmd", as_in_a_file(part.text), surroundings)
+        else start_script("cmd", to_batch_syntax(part.text), surroundings)
     )
 
 
-def script(text: str, surroundings: Surroundings) -> Sequence:
+def script(text: str, surroundings: ScriptEnvironment) -> TicketRunner:
     """Return a ticket, ready to run its first command. Raises ParseError."""
-    return prose(text, surroundings) or Sequence((), surroundings, None)
+    return prose(text, surroundings) or TicketRunner((), surroundings, None)
 
 
-def prose(text: str, surroundings: Surroundings) -> Sequence | None:
+def prose(text: str, surroundings: ScriptEnvironment) -> TicketRunner | None:
     """Parse a ticket; return None if the text has no prose. Raises ParseError."""
     whole = text
-    text, files, lines = attached(whole)
+    text, files, lines = extract_reg_files(whole)
     surroundings = replace(surroundings, files={**surroundings.files, **files})
-    found = read(text, surroundings.names, surroundings.registry or EMPTY, lines)
+    found = parse_ticket(text, surroundings.names, surroundings.registry or EMPTY, lines)
     if found is None:
         return None
-    ordered: list[Step] = list(found.steps)
+    ordered: list[TicketStep] = list(found.steps)
     for place, guess in reversed(found.guesses):
         ordered.insert(place, guess)
     ordered = list(_in_sessions(ordered, text, surroundings.names))
-    steps, page = [each for each in ordered if not isinstance(each, Guess)], page_of(text)
-    doubts = doubted(found._replace(steps=steps), page, surroundings.names, surroundings.node)[len(steps) :]
+    steps, page = [each for each in ordered if not isinstance(each, ClassifierGuess)], layout_of(text)
+    doubts = check_ambiguity(found._replace(steps=steps), page, surroundings.names, surroundings.node)[len(steps) :]
     parts = (*_parts([*ordered, *doubts]), *(_unresolved(*each) for each in found.overlooked))
     for part in parts:
-        if isinstance(part, Part):
-            started(part, surroundings)
+        if isinstance(part, ShellSegment):
+            start_segment(part, surroundings)
     at = next(filter(page.at, range(len(page))), 0)
     words = "\n".join((whole, *(each.text for each in steps))).lower()
-    return Sequence(
+    return TicketRunner(
         parts, surroundings, _role(text, surroundings.names), Ticket(at + 1, page.at(at), words, found.guessed)
     )
 
 
-def _role(text: str, names: Names) -> str | None:
+def _role(text: str, names: ClusterNames) -> str | None:
     """Return the first group that the text names, or else the cluster's first group."""
     named = [(text.lower().find(name.lower()), name) for name in names.groups if name.lower() in text.lower()]
     return min(named)[1] if named else next(iter(names.groups), None)
 
 
-_LEFT = re.compile(r"^[\s>*|`\d.)-]*(?:exit|Exit-PSSession)[\s|`.]*$", re.IGNORECASE | re.MULTILINE)
+_SESSION_EXIT = re.compile(r"^[\s>*|`\d.)-]*(?:exit|Exit-PSSession)[\s|`.]*$", re.IGNORECASE | re.MULTILINE)
 """A line that leaves a session, with any list or quote markup: `3. exit`."""
 
 
-def _in_sessions(found: Iterable[Step], text: str, names: Names) -> Iterator[Step]:
+def _in_sessions(found: Iterable[TicketStep], text: str, names: ClusterNames) -> Iterator[TicketStep]:
     """Assign NODE2 to the instructions between `Enter-PSSession NODE2` and `exit` that name no node."""
-    exits = [text.count("\n", 0, left.end()) + 1 for left in _LEFT.finditer(text)]
+    exits = [text.count("\n", 0, left.end()) + 1 for left in _SESSION_EXIT.finditer(text)]
     there: tuple[str, ...] = ()
     until, outside = 0, there
     for each in found:
         typed = each.text.strip() if isinstance(each, Instruction) else ""
-        opens = SESSION.fullmatch(session(typed))
+        opens = SESSION.fullmatch(normalize_session(typed))
         if opens is not None and isinstance(each, Instruction):
             outside = each.nodes
-            node = find(opens["nodes"].partition(".")[0], names.nodes)
+            node = find_name(opens["nodes"].partition(".")[0], names.nodes)
             there = (node or opens["nodes"],)
             if node is None:
                 why = Reason("failsim cannot determine which node this session connects to", CORRECT_NAME)
-                yield Left(each.line, typed, why)
+                yield Unparsed(each.line, typed, why)
             until = next((line for line in exits if line > each.line), text.count("\n") + 2)
-        elif isinstance(each, Guess):
+        elif isinstance(each, ClassifierGuess):
             yield replace(each, places=(there, *each.places)) if there and each.line < until else each
-        elif not there or typed.lower() not in LEAVES:
+        elif not there or typed.lower() not in EXIT_COMMANDS:
             inside = there and each.line < until and isinstance(each, Instruction) and each.nodes in ((), outside)
             yield replace(each, nodes=there) if inside else each
 
 
-_GOES_ON = (" `", "^", "|", "{", "(", ",")
+_CONTINUATIONS = (" `", "^", "|", "{", "(", ",")
 """Line endings that continue a statement on the next line."""
 
 
-def _parts(steps: Iterable[Step]) -> Iterator[Piece]:
+def _parts(steps: Iterable[TicketStep]) -> Iterator[TicketItem]:
     """Group consecutive instructions for the same shell and node into segments."""
-    found: list[Instruction | Left] = []
-    guesses: dict[int, list[Guess]] = {}  # by the place of the step that follows them
+    found: list[Instruction | Unparsed] = []
+    guesses: dict[int, list[ClassifierGuess]] = {}  # by the place of the step that follows them
     for step in steps:
-        if isinstance(step, Guess):
+        if isinstance(step, ClassifierGuess):
             guesses.setdefault(len(found), []).append(step)
         else:
             found.append(step)
@@ -449,13 +476,13 @@ def _parts(steps: Iterable[Step]) -> Iterator[Piece]:
     shells: list[bool] = []
     for place, each in enumerate(found):
         above = found[place - 1] if place else None
-        goes_on = isinstance(above, Instruction) and above.text.rstrip().endswith(_GOES_ON)
+        goes_on = isinstance(above, Instruction) and above.text.rstrip().endswith(_CONTINUATIONS)
         shell = isinstance(each, Instruction) and is_powershell(each, variables=variables)
         shells.append(shells[-1] if goes_on else shell)
 
-    def together(pair: tuple[int, Instruction | Left]) -> Any:
+    def together(pair: tuple[int, Instruction | Unparsed]) -> Any:
         place, each = pair
-        if isinstance(each, Left):
+        if isinstance(each, Unparsed):
             return place, each, each.given, (), False
         return -numbers[place], None, each.given, each.nodes, shells[place]
 
@@ -463,12 +490,14 @@ def _parts(steps: Iterable[Step]) -> Iterator[Piece]:
         places = [place for place, _ in group]
         yield from guesses.get(places[0], ())
         pieces = len(nodes) or 1
-        yield from (Given(claim, pieces + len(given) - place) for place, claim in enumerate(given, 1))
-        if isinstance(left, Claim):
+        yield from (ConditionGuard(claim, pieces + len(given) - place) for place, claim in enumerate(given, 1))
+        if isinstance(left, Precondition):
             yield left
             continue
         if left is not None:
-            yield PassOver(left.line, left.text, left.why, remedy=SETTLE_SENTENCE if isinstance(left, Said) else "")
+            yield Skipped(
+                left.line, left.text, left.why, remedy=SETTLE_SENTENCE if isinstance(left, Unclassified) else ""
+            )
             continue
         lines: dict[int, str] = {}
         for each in (found[place] for place in places):
@@ -482,5 +511,5 @@ def _parts(steps: Iterable[Step]) -> Iterator[Piece]:
             for guess in guesses.get(place, ())
         )
         for node in nodes or (None,):
-            yield Part(text, powershell, node, f" on {node}" if len(nodes) > 1 else "", between)
+            yield ShellSegment(text, powershell, node, f" on {node}" if len(nodes) > 1 else "", between)
     yield from guesses.get(len(found), ())

@@ -12,10 +12,10 @@ from contextvars import ContextVar
 
 from msgspec import Struct
 
-from failsim.shells.protocol import Answer, Ask, Machine
+from failsim.shells.protocol import Answer, ScriptMachine, ShellRequest
 
 
-class Ran(Struct, frozen=True):
+class TracedCall(Struct, frozen=True):
     """A shell starts a cmdlet, program or method, modelled or not. `arguments` have their variables expanded."""
 
     name: str
@@ -23,10 +23,10 @@ class Ran(Struct, frozen=True):
     node: str | None
 
 
-class Record(Struct):
+class TraceRecord(Struct):
     """One action. `step` counts from 0, `node` is where the script runs, and `at` is the time in microseconds."""
 
-    action: Ask | Ran
+    action: ShellRequest | TracedCall
     step: int
     line: int
     node: str
@@ -37,21 +37,21 @@ class Record(Struct):
 class _Recorder(Struct):
     """`running`: the script that runs now, with its step, node and time. `asked`: each step's last request."""
 
-    records: list[Record] = []
-    running: tuple[Machine, int, str, int] | None = None
-    asked: dict[int, Record] = {}
+    records: list[TraceRecord] = []
+    running: tuple[ScriptMachine, int, str, int] | None = None
+    asked: dict[int, TraceRecord] = {}
 
-    def add(self, action: Ask | Ran) -> None:
+    def add(self, action: ShellRequest | TracedCall) -> None:
         if self.running is not None:
             machine, step, node, now = self.running
-            self.records.append(Record(action, step, machine.reached, node, now))
+            self.records.append(TraceRecord(action, step, machine.reached, node, now))
 
 
 _RECORDER: ContextVar[_Recorder | None] = ContextVar("recorder", default=None)
 
 
 @contextmanager
-def recording() -> Iterator[list[Record]]:
+def recording() -> Iterator[list[TraceRecord]]:
     """Record the scripts of the one run that is made in the block."""
     recorder = _Recorder()
     token = _RECORDER.set(recorder)
@@ -61,7 +61,7 @@ def recording() -> Iterator[list[Record]]:
         _RECORDER.reset(token)
 
 
-def resume(machine: Machine, answer: Answer | None, step: int, node: str, now: int) -> Ask:
+def resume(machine: ScriptMachine, answer: Answer | None, step: int, node: str, now: int) -> ShellRequest:
     """Resume a script, and record what it does and asks for."""
     recorder = _RECORDER.get()
     if recorder is None:
@@ -75,8 +75,8 @@ def resume(machine: Machine, answer: Answer | None, step: int, node: str, now: i
     return asked
 
 
-def ran(name: str, node: str | None, arguments: Callable[[], Iterable[str]]) -> None:
+def record_invocation(name: str, node: str | None, arguments: Callable[[], Iterable[str]]) -> None:
     """A shell reports a command. Its arguments are only computed during a recording."""
     recorder = _RECORDER.get()
     if recorder is not None:
-        recorder.add(Ran(name.lower(), tuple(arguments()), node))
+        recorder.add(TracedCall(name.lower(), tuple(arguments()), node))

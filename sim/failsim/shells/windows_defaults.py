@@ -17,7 +17,7 @@ from failsim.shells.reasons import needs_edit
 
 # --- the registry -------------------------------------------------------------------------------------------
 
-_OF_MANY = re.compile(
+_SHARED_PARENT = re.compile(
     r"""
     (?: SOFTWARE (?: \\WOW6432NODE )? (?: \\POLICIES )?
         (?: \\MICROSOFT (?: \\WINDOWS (?: \ NT )? (?: \\CURRENTVERSION )? )? )?
@@ -30,7 +30,7 @@ _OF_MANY = re.compile(
 )
 """Keys that every server has, below which each program has its own."""
 
-_OF_WINDOWS = re.compile(
+_WINDOWS_MANAGED = re.compile(
     r"SYSTEM\\CONTROLSET001\\(?:SERVICES\\[^\\]+$|CONTROL\\)"
     r"|SOFTWARE\\MICROSOFT\\WINDOWS(?: NT)?\\|HARDWARE\\|SAM\\|SECURITY\\|CLUSTER(?:\\|$)"
 )
@@ -40,19 +40,19 @@ _OF_WINDOWS = re.compile(
 def has_key(key: KeyPath, listed: KeyTree, services: Iterable[str]) -> bool | None:
     """Return whether a real server has a key that is not in `listed`; None if unknown."""
     names = key.folded
-    if _OF_MANY.fullmatch("\\".join(names)):
+    if _SHARED_PARENT.fullmatch("\\".join(names)):
         return True
     if names[:3] == ("SYSTEM", "CONTROLSET001", "SERVICES") and len(names) == 4:
         return True if names[3] in {"CLUSSVC", *(service.upper() for service in services)} else None
-    depth = next(depth for depth in range(1, len(names) + 1) if not _OF_MANY.fullmatch("\\".join(names[:depth])))
+    depth = next(depth for depth in range(1, len(names) + 1) if not _SHARED_PARENT.fullmatch("\\".join(names[:depth])))
     own = KeyPath(key.names[:depth])
-    return None if listed.at(own) is None or _OF_WINDOWS.match("\\".join(names)) else False
+    return None if listed.at(own) is None or _WINDOWS_MANAGED.match("\\".join(names)) else False
 
 
-def has_more(key: KeyPath) -> bool:
+def may_have_more(key: KeyPath) -> bool:
     """Whether a key may have values and keys that no scenario lists."""
     path = "\\".join(key.folded)
-    return _OF_MANY.fullmatch(path) is not None or _OF_WINDOWS.match(path) is not None
+    return _SHARED_PARENT.fullmatch(path) is not None or _WINDOWS_MANAGED.match(path) is not None
 
 
 _OWN = re.compile(
@@ -60,7 +60,7 @@ _OWN = re.compile(
 )
 
 
-def is_own(key: KeyPath) -> bool:
+def is_windows_key(key: KeyPath) -> bool:
     """Whether a key lies where Windows and its components keep their settings."""
     return _OWN.match("\\".join(key.folded)) is not None
 
@@ -78,13 +78,13 @@ def has_users_key(path: str) -> bool | None:
     return _OF_USERS.fullmatch(path.rstrip("\\")) is not None or None
 
 
-BITS_32 = needs_edit(
+UNSUPPORTED_32_BIT = needs_edit(
     "32-bit shells, which redirect SOFTWARE to SOFTWARE\\WOW6432Node, are not supported",
     "use a 64-bit shell and 'reg ... /reg:32'",
 )
 
 
-def not_listed(key: KeyPath, name: str = "") -> str:
+def not_listed_reason(key: KeyPath, name: str = "") -> str:
     """Return the reason for a command that depends on an unlisted key or value."""
     return (
         f"depends on {f'the value {name} in ' if name else ''}{as_typed(key)}, which is not listed in the cluster file"
@@ -93,7 +93,7 @@ def not_listed(key: KeyPath, name: str = "") -> str:
 
 # --- files --------------------------------------------------------------------------------------------------
 
-FOLDER = "C:\\Change"
+SCRIPT_FOLDER = "C:\\Change"
 """The assumed value of `$PSScriptRoot` and `%~dp0`."""
 TEMP = "C:\\Users\\Administrator\\AppData\\Local\\Temp"
 TEMP_FILE = f"{TEMP}\\tmp1.tmp"
@@ -101,7 +101,7 @@ TEMP_FILE = f"{TEMP}\\tmp1.tmp"
 
 _FOLDERS = frozenset(
     [
-        *("", "c:", FOLDER.lower(), TEMP.lower(), "c:\\temp", "c:\\program files", "c:\\program files (x86)"),
+        *("", "c:", SCRIPT_FOLDER.lower(), TEMP.lower(), "c:\\temp", "c:\\program files", "c:\\program files (x86)"),
         *("c:\\programdata", "c:\\users", "c:\\users\\administrator", "c:\\windows"),
         *(f"c:\\windows\\{name}" for name in ("cluster", "fonts", "inf", "logs", "system32", "syswow64", "temp")),
         *(f"c:\\windows\\system32\\{name}" for name in ("config", "drivers", "drivers\\etc", "wbem", "winevt\\logs")),
@@ -126,7 +126,7 @@ _FILES = frozenset(
         "c:\\windows\\system32\\drivers\\etc\\hosts",
         "c:\\windows\\system32\\kernel32.dll",
         "c:\\windows\\system32\\windowspowershell\\v1.0\\powershell.exe",
-        *(f"{FOLDER.lower()}\\change{end}" for end in (".cmd", ".bat", ".ps1")),  # the script itself
+        *(f"{SCRIPT_FOLDER.lower()}\\change{end}" for end in (".cmd", ".bat", ".ps1")),  # the script itself
     ]
 )
 
@@ -172,7 +172,7 @@ ENVIRONMENT = {
 UNSET = frozenset(["processor_architew6432", "clientname"])
 """Variables that only a 32-bit process or a remote session has."""
 
-OTHERWISE = {
+SERVER_SPECIFIC = {
     "appdata": "C:\\Users\\Administrator\\AppData\\Roaming",
     "localappdata": "C:\\Users\\Administrator\\AppData\\Local",
     "logonserver": "\\\\DC1",
@@ -188,6 +188,6 @@ OTHERWISE = {
 """Variables whose values differ between servers. The values here are only stand-ins."""
 
 
-def otherwise(name: str) -> str:
+def server_specific_reason(name: str) -> str:
     """Return the reason for a command that depends on a server-specific variable."""
     return f"depends on the value of %{name.upper()}% on the server, which is unknown"

@@ -13,23 +13,23 @@ from collections.abc import Callable
 
 import simpy
 
-from failsim.driver.core.flights import Flight
+from failsim.driver.core.pending_effects import PendingEffect
 
 
-class Round:
+class BeatTimer:
     """The queue of effects that wait for beats of one interval. `land` is called for a beat that matters."""
 
     __slots__ = ("_beats", "_env", "_interval", "_land", "_rings", "_timer")
 
-    def __init__(self, env: simpy.Environment, interval: int, land: Callable[[Flight], None]) -> None:
+    def __init__(self, env: simpy.Environment, interval: int, land: Callable[[PendingEffect], None]) -> None:
         self._env = env
         self._interval = interval
         self._land = land
-        self._beats: deque[tuple[int, Flight]] = deque()
+        self._beats: deque[tuple[int, PendingEffect]] = deque()
         self._timer: simpy.Event | None = None
         self._rings: list[Callable[[simpy.Event], None]] = [self._ring]
 
-    def join(self, flight: Flight, now: int) -> None:
+    def join(self, flight: PendingEffect, now: int) -> None:
         """Queue an effect whose beat has just passed for the next beat."""
         flight.due = due = now + self._interval
         flight.timer = beat = due, flight

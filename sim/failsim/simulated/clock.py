@@ -14,12 +14,12 @@ from typing import Any
 
 import simpy
 
-from failsim.driver.core.flights import Flight, Flights, Running
+from failsim.driver.core.pending_effects import PendingEffect, PendingEffects, RunningOperation
 from failsim.driver.run import RunError
 from failsim.scenario.times import format_time
-from failsim.simulated.beat_timer import Round
+from failsim.simulated.beat_timer import BeatTimer
 
-AT_ONCE = 20_000
+MAX_EVENTS_PER_INSTANT = 20_000
 """More effects than this at one instant indicate an endless loop that takes no time."""
 
 
@@ -32,17 +32,17 @@ class Clock:
         self.now = now
         self.env = simpy.Environment(initial_time=now)
         self.disk = simpy.Resource(self.env, capacity=1)
-        self.flights = Flights()
-        self.ready: list[Flight] = []
+        self.flights = PendingEffects()
+        self.ready: list[PendingEffect] = []
         self._order = 0
         self._at_once = 0
-        self._rounds: dict[int, Round] = {}
+        self._rounds: dict[int, BeatTimer] = {}
 
     def next_order(self) -> int:
         self._order += 1
         return self._order
 
-    def copy(self, running: dict[int, Running]) -> Clock:
+    def copy(self, running: dict[int, RunningOperation]) -> Clock:
         """Return a copy whose timers are re-created in the same order."""
         other = Clock(self.now)
         other._order = self._order
@@ -54,18 +54,18 @@ class Clock:
         other.drain()
         return other
 
-    def launch(self, flight: Flight) -> None:
+    def launch(self, flight: PendingEffect) -> None:
         flight.order = self.next_order()
         self._start(flight, flight.length)
 
-    def _start(self, flight: Flight, length: int) -> None:
+    def _start(self, flight: PendingEffect, length: int) -> None:
         self.flights.add(flight)
         if flight.on_disk:
             flight.timer = self.env.process(self._transfer(flight))
         elif not flight.parked:
             self._time(flight, length)
 
-    def _time(self, flight: Flight, length: int) -> None:
+    def _time(self, flight: PendingEffect, length: int) -> None:
         flight.due = self.now + length
         flight.timer = timer = simpy.Timeout(self.env, length, flight)
         timer.callbacks.append(self._ring)
@@ -81,13 +81,13 @@ class Clock:
         else:
             self._round_of(flight.again).join(flight, self.now)
 
-    def _round_of(self, interval: int) -> Round:
+    def _round_of(self, interval: int) -> BeatTimer:
         found = self._rounds.get(interval)
         if found is None:
-            found = self._rounds[interval] = Round(self.env, interval, self.land)
+            found = self._rounds[interval] = BeatTimer(self.env, interval, self.land)
         return found
 
-    def _transfer(self, flight: Flight) -> Generator[simpy.Event, Any, None]:
+    def _transfer(self, flight: PendingEffect) -> Generator[simpy.Event, Any, None]:
         try:
             with self.disk.request() as slot:
                 yield slot
@@ -98,21 +98,21 @@ class Clock:
             return
         self.land(flight)
 
-    def land(self, flight: Flight) -> None:
+    def land(self, flight: PendingEffect) -> None:
         flight.timer = None
         self.flights.remove(flight.running.number)
         self.ready.append(flight)
 
-    def wake(self, flight: Flight, answer: Any) -> None:
+    def wake(self, flight: PendingEffect, answer: Any) -> None:
         flight.order, flight.answer = self.next_order(), answer
         self.land(flight)
 
-    def reschedule(self, flight: Flight, length: int | None, order: int) -> None:
+    def reschedule(self, flight: PendingEffect, length: int | None, order: int) -> None:
         flight.timer, flight.order, flight.parked = None, order, length is None
         if length is not None:
             self._time(flight, length)
 
-    def abort(self, flight: Flight) -> None:
+    def abort(self, flight: PendingEffect) -> None:
         flight.timer.interrupt()
         self.wake(flight, None)
 
@@ -139,7 +139,7 @@ class Clock:
             self.now = instant
             step()
         self._at_once = self._at_once + 1 if self.now == before else 0
-        if self._at_once > AT_ONCE:
+        if self._at_once > MAX_EVENTS_PER_INSTANT:
             raise RunError(
                 f"the simulation is stuck at {format_time(before)} in a loop of events that take no time; "
                 "set the timers and RestartDelay to more than 0"

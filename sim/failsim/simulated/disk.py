@@ -40,22 +40,22 @@ from failsim.driver.core.quorum_disk import QuorumStore
 from failsim.registry import KeyTree, Win32
 
 
-class Damaged(msgspec.Struct, frozen=True):
+class DamagedFile(msgspec.Struct, frozen=True):
     """A file that is unreadable because of a flipped bit."""
 
     held: Contents
 
 
-Files = dict[str, dict[str, Contents | Damaged]]
+Files = dict[str, dict[str, Contents | DamagedFile]]
 
 
-class Done(msgspec.Struct):
+class CachedResult(msgspec.Struct):
     """A store operation's result and resulting files. `then`: the cache for those files; None if it only read."""
 
     arguments: tuple[Any, ...]  # kept alive, because the cache key contains their ids
     answer: Any
     files: Files
-    then: dict[object, Done] | None
+    then: dict[object, CachedResult] | None
 
 
 class QuorumDisk(QuorumStore):
@@ -69,7 +69,7 @@ class QuorumDisk(QuorumStore):
     def __init__(self, plan: ClusterPlan) -> None:
         super().__init__(plan)
         self.files: Files = {"": {}}
-        self._done: dict[object, Done] | None = None
+        self._done: dict[object, CachedResult] | None = None
 
     def copy(self) -> QuorumDisk:
         other = QuorumDisk(self._plan)
@@ -109,16 +109,16 @@ class QuorumDisk(QuorumStore):
         files = self.files[slot.folder]
         for name, contents in files.items():
             if isinstance(contents, ImageFile) and (contents.number, contents.version) == (slot.number, before.version):
-                files[name] = Damaged(contents)
+                files[name] = DamagedFile(contents)
         after = self._looked_up(checkpoint)
         return before.version, after.version if isinstance(after, Image) else None
 
     def damage_database(self, name: str) -> bool:
         found = self.files[""].get(name)
-        if found is None or isinstance(found, Damaged):
+        if found is None or isinstance(found, DamagedFile):
             return False
         self._set_apart()
-        self.files[""][name] = Damaged(found)
+        self.files[""][name] = DamagedFile(found)
         return True
 
     def images(self) -> dict[str, bytes]:
@@ -127,7 +127,7 @@ class QuorumDisk(QuorumStore):
         for folder, files in sorted(self.files.items()):
             for name, contents in sorted(files.items()):
                 path = f"{folder}/{name}" if folder else name
-                found[path] = _damaged(encode(contents.held)) if isinstance(contents, Damaged) else encode(contents)
+                found[path] = _damaged(encode(contents.held)) if isinstance(contents, DamagedFile) else encode(contents)
         return found
 
     # --- the file system ----------------------------------------------------------------------------------
@@ -141,7 +141,7 @@ class QuorumDisk(QuorumStore):
         which = operation, self.offline, self.refuses, *same
         if which not in known:
             answer = carry_out(operation(*arguments), self._perform)
-            known[which] = Done(arguments, answer, self.files, {} if self._done is None else None)
+            known[which] = CachedResult(arguments, answer, self.files, {} if self._done is None else None)
         done = known[which]
         self.files, self._done = done.files, known if done.then is None else done.then
         return done.answer
@@ -171,7 +171,7 @@ class QuorumDisk(QuorumStore):
     def _read(self, effect: ReadFile) -> Contents | Unreadable | None:
         folder, _, name = effect.path.rpartition("/")
         found = self.files.get(folder, {}).get(name)
-        return UNREADABLE if isinstance(found, Damaged) else found
+        return UNREADABLE if isinstance(found, DamagedFile) else found
 
     def _make(self, effect: MakeFolder) -> None:
         self.files.setdefault(effect.folder, {})

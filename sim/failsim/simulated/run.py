@@ -7,23 +7,23 @@ from functools import lru_cache
 
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.plan import ClusterPlan
-from failsim.driver.core.choices import Source
+from failsim.driver.core.choices import ChoiceSource
 from failsim.driver.run import Run
 from failsim.history.events import AnyEvent, Begin
 from failsim.history.ledger import Ledger
 from failsim.registry import KeyTree
 from failsim.scenario.model import Scenario
+from failsim.simulated.backend import SimulatedBackend
 from failsim.simulated.disk import QuorumDisk
-from failsim.simulated.ground import SimulatedGround
 
 
-def begun(
+def start_run(
     scenario: Scenario,
     *,
     seed: int | None = None,
     policy: Policy | None = None,
     until: int | None = None,
-    source: Source | None = None,
+    source: ChoiceSource | None = None,
     naive: bool = False,
     ledger: Callable[[Begin], Ledger] = Ledger,
 ) -> Run:
@@ -34,14 +34,14 @@ def begun(
         policy=policy,
         until=until,
         source=source,
-        drawn_until=lambda: quiet_end(scenario, policy, until),
-        ground=SimulatedGround,
+        drawn_until=lambda: default_end_time(scenario, policy, until),
+        ground=SimulatedBackend,
         naive=naive,
         ledger=ledger,
     )
 
 
-class _Same:
+class _IdentityKey:
     """A cache key that compares scenarios by identity."""
 
     __slots__ = ("scenario",)
@@ -50,21 +50,21 @@ class _Same:
         self.scenario = scenario
 
     def __eq__(self, other: object) -> bool:
-        return isinstance(other, _Same) and self.scenario is other.scenario
+        return isinstance(other, _IdentityKey) and self.scenario is other.scenario
 
     def __hash__(self) -> int:
         return id(self.scenario)
 
 
-def quiet_end(scenario: Scenario, policy: Policy | None = None, until: int | None = None) -> int:
+def default_end_time(scenario: Scenario, policy: Policy | None = None, until: int | None = None) -> int:
     """Return the end time of the unseeded run, which bounds the times drawn for `may:` faults."""
     stated = scenario.until if until is None else until
-    return _quiet_end(_Same(scenario), policy) if stated is None else stated
+    return _quiet_end(_IdentityKey(scenario), policy) if stated is None else stated
 
 
 @lru_cache(maxsize=32)
-def _quiet_end(same: _Same, policy: Policy | None) -> int:
-    return Run(same.scenario, policy=policy, ground=SimulatedGround).finish()[-1].at
+def _quiet_end(same: _IdentityKey, policy: Policy | None) -> int:
+    return Run(same.scenario, policy=policy, ground=SimulatedBackend).finish()[-1].at
 
 
 def run(
@@ -73,11 +73,11 @@ def run(
     seed: int | None = None,
     policy: Policy | None = None,
     until: int | None = None,
-    source: Source | None = None,
+    source: ChoiceSource | None = None,
     naive: bool = False,
 ) -> tuple[tuple[AnyEvent, ...], dict[str, int]]:
     """Run a scenario. Return its history and its non-default choices, which are enough to replay it."""
-    running = begun(scenario, seed=seed, policy=policy, until=until, source=source, naive=naive)
+    running = start_run(scenario, seed=seed, policy=policy, until=until, source=source, naive=naive)
     return running.finish(), running.world.choices.taken
 
 
@@ -87,8 +87,8 @@ def images_at_end(
     """Run a scenario and return the final bytes of each file in the quorum disk's store."""
     disks: list[QuorumDisk] = []
 
-    def ground(plan: ClusterPlan, registries: dict[str, KeyTree]) -> SimulatedGround:
-        made = SimulatedGround(plan, registries)
+    def ground(plan: ClusterPlan, registries: dict[str, KeyTree]) -> SimulatedBackend:
+        made = SimulatedBackend(plan, registries)
         disks.append(made.disk)
         return made
 

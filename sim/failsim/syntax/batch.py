@@ -18,7 +18,7 @@ from msgspec.structs import replace
 _MAY_BE_EMPTY = "if a variable can be empty, put both sides in quotes"
 
 
-class UnexpectedError(ValueError):
+class BatchSyntaxError(ValueError):
     """A syntax error, which makes cmd.exe end the batch file."""
 
 
@@ -31,7 +31,7 @@ class Redirect(Struct, frozen=True):
     adds: bool = False
 
 
-class Plain(Struct, frozen=True):
+class SimpleCommand(Struct, frozen=True):
     """The text of one command. `line` is 1-based, and `order` counts the commands before it on that line."""
 
     text: str
@@ -40,21 +40,21 @@ class Plain(Struct, frozen=True):
     order: int = 0
 
 
-class Block(Struct, frozen=True):
+class CommandBlock(Struct, frozen=True):
     """Commands in parentheses."""
 
     commands: tuple[Node, ...]
     redirects: tuple[Redirect, ...] = ()
 
 
-class Joined(Struct, frozen=True):
+class CommandChain(Struct, frozen=True):
     """Commands joined by one operator: `&`, `&&`, `||` or `|`."""
 
     by: str
     commands: tuple[Node, ...]
 
 
-class Test(Struct, frozen=True):
+class IfCondition(Struct, frozen=True):
     """The condition of an `if`. `what` is `exist`, `defined`, `errorlevel` or a comparison operator."""
 
     what: str
@@ -67,7 +67,7 @@ class Test(Struct, frozen=True):
 class If(Struct, frozen=True):
     """An `if` statement with an optional `else`."""
 
-    test: Test
+    test: IfCondition
     then: Node
     otherwise: Node | None
     line: int
@@ -91,10 +91,10 @@ class For(Struct, frozen=True):
         return over[1:].removesuffix(quote) if self.kind == "f" and over.startswith(quote) else ""
 
 
-Node = Plain | Block | Joined | If | For
+Node = SimpleCommand | CommandBlock | CommandChain | If | For
 
-NOTHING = Block(())
-DEEPEST = 60
+NOTHING = CommandBlock(())
+MAX_DEPTH = 60
 BLANK = " \t,;=\v\f\u00a0"
 DRIVE = re.compile(r"[A-Za-z]:\s*")
 COMPARISONS = ("equ", "neq", "lss", "leq", "gtr", "geq")
@@ -104,22 +104,24 @@ _SIGN = re.compile(r"&&?|\|\|?")
 _ORDINARY = re.compile(r'[^\n"^&|)<>]+')
 
 
-def read(lines: Sequence[str], at: int, expand: Callable[[str], str], line: int | None = None) -> tuple[Node, int]:
+def parse_command(
+    lines: Sequence[str], at: int, expand: Callable[[str], str], line: int | None = None
+) -> tuple[Node, int]:
     """Parse the command at line index `at`. Return it and the next line's index. Raises BatchSyntaxError.
 
     `expand` substitutes variables. `line`: for text embedded in another file, the line number to give every command.
     """
-    reader = _Reader(lines, at, expand, line)
+    reader = _Parser(lines, at, expand, line)
     node = reader.joined(False)
     return node, reader.next
 
 
-def commands_in(node: Node | None) -> list[Plain | For]:
+def commands_in(node: Node | None) -> list[SimpleCommand | For]:
     """Return the commands in a statement, in source order, including `for /f` loops that run a command."""
     match node:
-        case Plain():
+        case SimpleCommand():
             return [node]
-        case Block(commands=inner) | Joined(commands=inner):
+        case CommandBlock(commands=inner) | CommandChain(commands=inner):
             return [command for each in inner for command in commands_in(each)]
         case If(then=then, otherwise=otherwise):
             return commands_in(then) + commands_in(otherwise)
@@ -133,7 +135,7 @@ def label_of(text: str) -> str:
     return re.split(r"[\s:+,;=&|<>()]", text.strip().lstrip(":").strip(), maxsplit=1)[0].lower()
 
 
-class _Reader:
+class _Parser:
     def __init__(self, lines: Sequence[str], at: int, expand: Callable[[str], str], whole: int | None) -> None:
         self.lines, self.expand, self.whole = lines, expand, whole
         self.next = at
@@ -191,10 +193,10 @@ class _Reader:
             self.skip(" \t")
             if self.peek() in ("", "\n") or (self.peek() == ")" and inside):
                 if sign != "&":
-                    raise UnexpectedError(f"expected a command after '{sign}'")
+                    raise BatchSyntaxError(f"expected a command after '{sign}'")
                 break
             nodes.append(self.joined(inside, level + 1))
-        return nodes[0] if len(nodes) == 1 else Joined(sign, tuple(nodes))
+        return nodes[0] if len(nodes) == 1 else CommandChain(sign, tuple(nodes))
 
     def sign(self) -> str:
         self.skip(" \t")
@@ -205,8 +207,8 @@ class _Reader:
 
     def command(self, inside: bool) -> Node:
         self.depth += 1
-        if self.depth > DEEPEST:
-            raise UnexpectedError(f"commands are nested more than {DEEPEST} levels deep")
+        if self.depth > MAX_DEPTH:
+            raise BatchSyntaxError(f"commands are nested more than {MAX_DEPTH} levels deep")
         node = self.one(inside)
         self.depth -= 1
         return node
@@ -240,7 +242,7 @@ class _Reader:
             self.skip(f"{BLANK}\n")
             if not self.peek():
                 if not self.more("\n"):
-                    raise UnexpectedError(f"missing ')' for the '(' on line {begun}")
+                    raise BatchSyntaxError(f"missing ')' for the '(' on line {begun}")
                 continue
             if self.peek() == ")":
                 self.at += 1
@@ -248,7 +250,7 @@ class _Reader:
             before = self.at
             commands.append(self.joined(True))
             if self.at == before:
-                raise UnexpectedError(f"expected a command, found '{self.peek()}'")
+                raise BatchSyntaxError(f"expected a command, found '{self.peek()}'")
         redirects = []
         self.skip(" \t")
         while found := _REDIRECTS.match(self.text, self.at):
@@ -257,10 +259,10 @@ class _Reader:
             self.skip(" \t")
         rest = self.text[self.at :].partition("\n")[0].strip(BLANK)
         if rest[:1] not in "&|)" and self.word() not in ("else", "rem"):
-            raise UnexpectedError(
+            raise BatchSyntaxError(
                 f"unexpected '{rest}' after the ')' that closes the block from line {begun}; write ^) for a literal ')'"
             )
-        return Block(tuple(commands), tuple(redirects))
+        return CommandBlock(tuple(commands), tuple(redirects))
 
     def plain(self, inside: bool) -> Node:
         line, built, redirects = self.line, "", list[Redirect]()
@@ -288,7 +290,7 @@ class _Reader:
                     continue
             built += char
             self.at += 1
-        return Plain(built, line, tuple(redirects), self.order(line))
+        return SimpleCommand(built, line, tuple(redirects), self.order(line))
 
     def redirect(self, handle: str, inside: bool) -> Redirect:
         into = self.peek() == ">"
@@ -303,7 +305,7 @@ class _Reader:
         self.skip(" \t")
         target = self.operand("&|<>" + (")" if inside else ""))
         if not target:
-            raise UnexpectedError(f"expected a file name after '{'>' if into else '<'}'")
+            raise BatchSyntaxError(f"expected a file name after '{'>' if into else '<'}'")
         return Redirect(number, target.strip('"'), adds=adds)
 
     def operand(self, ends: str = "") -> str:
@@ -339,12 +341,12 @@ class _Reader:
             what = self.word()
             self.at += len(what)
             self.skip()
-            test = Test(what, self.operand(), negated=negated)
+            test = IfCondition(what, self.operand(), negated=negated)
         else:
             test = self.comparison(negated, folded)
         self.skip(" \t")
         if self.peek() in ("", "\n"):
-            raise UnexpectedError("expected a command after the 'if' condition")
+            raise BatchSyntaxError("expected a command after the 'if' condition")
         if self.peek() != "(":
             return If(test, self.joined(inside), None, line)
         then = self.block(inside)
@@ -354,7 +356,7 @@ class _Reader:
         self.at += 4
         return If(test, then, self.joined(inside), line)
 
-    def comparison(self, negated: bool, folded: bool) -> Test:
+    def comparison(self, negated: bool, folded: bool) -> IfCondition:
         left = self.operand()
         self.skip(" \t")
         if self.text.startswith("==", self.at):
@@ -363,15 +365,15 @@ class _Reader:
         else:
             what = self.word()
             if not left or what not in COMPARISONS:
-                raise UnexpectedError(
+                raise BatchSyntaxError(
                     f"incomplete 'if' comparison before {self.operand() or 'the end of the line'}; {_MAY_BE_EMPTY}"
                 )
             self.at += 3
         self.skip()
         right = self.operand()
         if not left or not right:
-            raise UnexpectedError(f"one side of the 'if' comparison is missing; {_MAY_BE_EMPTY}")
-        return Test(what, left, right, negated, folded)
+            raise BatchSyntaxError(f"one side of the 'if' comparison is missing; {_MAY_BE_EMPTY}")
+        return IfCondition(what, left, right, negated, folded)
 
     def loop(self, inside: bool) -> Node:
         line = self.line
@@ -387,24 +389,24 @@ class _Reader:
                 self.skip()
         letter = self.text[self.at + 1 : self.at + 2]
         if self.peek() != "%" or not letter.strip():
-            raise UnexpectedError("missing loop variable after 'for'; write %%a in a batch file, or %a at a prompt")
+            raise BatchSyntaxError("missing loop variable after 'for'; write %%a in a batch file, or %a at a prompt")
         self.at += 2
         self.skip()
         if self.word() != "in":
-            raise UnexpectedError("expected 'in (...)' after the 'for' variable")
+            raise BatchSyntaxError("expected 'in (...)' after the 'for' variable")
         self.at += 2
         self.skip()
         if self.peek() != "(":
-            raise UnexpectedError("expected '(' after 'for ... in'")
+            raise BatchSyntaxError("expected '(' after 'for ... in'")
         self.at += 1
         over = self.listed(line)
         self.skip()
         if self.word() != "do":
-            raise UnexpectedError("expected 'do' after 'for ... in (...)'")
+            raise BatchSyntaxError("expected 'do' after 'for ... in (...)'")
         self.at += 2
         self.skip(" \t")
         if self.peek() in ("", "\n"):
-            raise UnexpectedError("expected a command after 'do'")
+            raise BatchSyntaxError("expected a command after 'do'")
         loop = For(kind, options, letter, over, NOTHING, line)
         return replace(loop, order=self.order(line) if loop.command else 0, body=self.joined(inside))
 
@@ -414,7 +416,7 @@ class _Reader:
         while True:
             char = self.peek()
             if not char and not self.more("\n"):
-                raise UnexpectedError(f"missing ')' after the 'for' list on line {line}")
+                raise BatchSyntaxError(f"missing ')' after the 'for' list on line {line}")
             if char == '"':
                 quoted = not quoted
             elif char == "\n":

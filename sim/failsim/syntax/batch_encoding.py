@@ -12,7 +12,7 @@ import re
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from failsim.text import UTF_8, Text, TextError, ansi, bytes_in, is_code_page, read_text
+from failsim.text import UTF_8, DecodedText, TextError, decode_ansi, encode_text, is_code_page, read_text
 
 BATCH_SUFFIXES = (".cmd", ".bat")
 
@@ -29,31 +29,31 @@ _CHCP = re.compile(
 )
 
 
-class Batch(NamedTuple):
+class DecodedBatch(NamedTuple):
     """A decoded batch file.
 
     `console`: the code page before any `chcp`, or None for a Unicode file. `remark`: a warning as `LINE: text`.
     """
 
-    text: Text
+    text: DecodedText
     console: int | None
     remark: str
 
 
-def read_batch(data: bytes, code_page: int, console: int | None = None) -> Batch:
+def read_batch(data: bytes, code_page: int, console: int | None = None) -> DecodedBatch:
     """Decode a batch file. `code_page` is the system's; `console` is set by a caller's `chcp`. Raises TextError."""
     first = console or _OEM.get(code_page, code_page)
     lines = data.removesuffix(b"\x1a").split(b"\n")
     pages = code_pages([line.decode("latin-1") for line in lines], first)
     if data.isascii() or b"\0" in data or data.startswith(b"\xef\xbb\xbf"):
         found = read_text(data, first)
-        return Batch(found, first if data.isascii() and found.encoding == "utf-8" else None, "")
+        return DecodedBatch(found, first if data.isascii() and found.encoding == "utf-8" else None, "")
     is_utf8 = data.decode("utf-8", "ignore").encode() == data
     as_utf8 = is_utf8 and console is None and not any(pages)
     texts, remark = [], ""
     for number, (line, page) in enumerate(zip(lines, pages, strict=True), 1):
         try:
-            texts.append(text := ansi(line, UTF_8 if as_utf8 else page or first))
+            texts.append(text := decode_ansi(line, UTF_8 if as_utf8 else page or first))
         except TextError as error:
             problem = f"the line is not valid in code page {page or first}; change the file's encoding or its 'chcp'"
             raise TextError(number, error.column, problem) from None
@@ -65,8 +65,8 @@ def read_batch(data: bytes, code_page: int, console: int | None = None) -> Batch
             remark = f"{number}: {word} is {how} in code page {page or first}; put 'chcp 65001' above it"
         elif page is None and console is None:
             remark = f"{number}: read as {word} in OEM code page {first}; if that is wrong, put 'chcp NUMBER' above it"
-    found = Text("\n".join(texts), "utf-8" if as_utf8 else f"cp{first}")
-    return Batch(found, None if as_utf8 else first, remark)
+    found = DecodedText("\n".join(texts), "utf-8" if as_utf8 else f"cp{first}")
+    return DecodedBatch(found, None if as_utf8 else first, remark)
 
 
 def console_text(data: bytes, name: str, code_page: int, above: Sequence[str] = ()) -> str:
@@ -91,7 +91,7 @@ def batch_bytes(text: str, console: int) -> bytes:
     """The bytes that cmd.exe reads as this text. Raises UnicodeEncodeError."""
     lines = text.split("\n")
     pages = code_pages(lines, console)
-    return b"\n".join(bytes_in(line, f"cp{page or console}") for line, page in zip(lines, pages, strict=True))
+    return b"\n".join(encode_text(line, f"cp{page or console}") for line, page in zip(lines, pages, strict=True))
 
 
 def code_pages(lines: list[str], first: int) -> list[int | None]:

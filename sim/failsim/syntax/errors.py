@@ -1,7 +1,7 @@
 """The error that the PowerShell and batch parsers raise."""
 
 
-class SyntaxProblem(ValueError):  # noqa: N818 - an error in the script, not in failsim
+class ParseError(ValueError):
     """A syntax error, with its message and character offset."""
 
     def __init__(self, problem: str, offset: int) -> None:

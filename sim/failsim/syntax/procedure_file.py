@@ -15,7 +15,7 @@ from failsim.syntax.batch_encoding import BATCH_SUFFIXES, batch_bytes, check_end
 from failsim.syntax.mail import MailError, is_encoded_mail, mail_text
 from failsim.syntax.unsupported_formats import binary_problem, text_problem
 from failsim.syntax.yaml_document import ScenarioError
-from failsim.text import WESTERN, Text, TextError, bytes_in, read_text
+from failsim.text import WESTERN_CODE_PAGE, DecodedText, TextError, encode_text, read_text
 
 _POWERSHELL_END = re.compile(r"(\r\n|\n|\r)")
 """PowerShell ends a line at CR, LF or CR LF (language specification, 2.2.2), so CR CR LF is two line endings."""
@@ -23,7 +23,7 @@ _END = re.compile(r"((?<!\r)\r++\n|\n|\r)")
 _BATCH_START = re.compile(rb"\s*@(?:echo\s+off|chcp)\b", re.IGNORECASE)
 
 
-class Saved(Struct, frozen=True):
+class ProcedureFile(Struct, frozen=True):
     """`text` has LF line endings; `endings` are the file's own, one for each line that has one.
 
     `encoding` is a codec's name; `marked`: the file has a byte order mark. `console`: for a batch file that is read as
@@ -56,10 +56,10 @@ class Saved(Struct, frozen=True):
     def encode(self, text: str) -> bytes:
         """A changed text with this file's encoding, byte order mark and line endings. Raises UnicodeEncodeError."""
         text = "\ufeff" * (self.marked or self.needs_mark(text)) + self.with_endings(text)
-        return bytes_in(text, self.encoding) if self.console is None else batch_bytes(text, self.console)
+        return encode_text(text, self.encoding) if self.console is None else batch_bytes(text, self.console)
 
 
-def read_saved(data: bytes | str, file: str, code_page: int = WESTERN) -> Saved:
+def read_procedure_file(data: bytes | str, file: str, code_page: int = WESTERN_CODE_PAGE) -> ProcedureFile:
     """Read a procedure. A `str` is already decoded, so no code page applies to it. Raises ScenarioError."""
     decoded = isinstance(data, str)
     data = data.encode("utf-8", "surrogatepass") if isinstance(data, str) else data
@@ -80,7 +80,7 @@ def read_saved(data: bytes | str, file: str, code_page: int = WESTERN) -> Saved:
         is_mail = not (is_batch or is_powershell) and is_encoded_mail(found.text, unknown_encoding=found.assumed)
         if is_mail:
             source = data if found.assumed else found.text.encode("utf-8", "surrogatepass")
-            found = Text(mail_text(source, code_page), "utf-8")
+            found = DecodedText(mail_text(source, code_page), "utf-8")
             remarks.append(f"{file}: decoded from MIME; line numbers refer to the subject and the decoded text")
     except TextError as error:
         raise ScenarioError(file, error.line, error.column, error.problem) from None
@@ -90,4 +90,4 @@ def read_saved(data: bytes | str, file: str, code_page: int = WESTERN) -> Saved:
         raise ScenarioError(file, 1, 1, problem)
     parts = (_POWERSHELL_END if is_powershell else _END).split(found.text)
     text, endings = "\n".join(parts[::2]), tuple(parts[1::2])
-    return Saved(text, endings, found.encoding, found.marked, console, is_powershell, is_mail, tuple(remarks))
+    return ProcedureFile(text, endings, found.encoding, found.marked, console, is_powershell, is_mail, tuple(remarks))

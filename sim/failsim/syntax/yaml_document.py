@@ -18,7 +18,7 @@ from typing import Any, NamedTuple
 import yaml
 
 from failsim.overwrite_guard import protect
-from failsim.syntax.yaml_errors import mistake
+from failsim.syntax.yaml_errors import explain_yaml_error
 
 SIZE_LIMIT = 4 << 20
 """The maximum file size in bytes. Scenarios are written by hand."""
@@ -51,7 +51,7 @@ class ScenarioError(ValueError):
         return f"{one_line(self.file)}:{self.line}:{self.column}: {self.problem}"
 
 
-class Item:
+class YamlNode:
     """A YAML value with its 1-based line and column.
 
     `value` is a scalar, a list of nodes, or a dict from string to node. `keys` has the positions of a dict's keys.
@@ -67,7 +67,7 @@ class Item:
         self.column = column
         self.plain = plain
         self.padded = ""
-        self.keys: dict[str, Item] = {}
+        self.keys: dict[str, YamlNode] = {}
 
     def place(self, offset: int) -> tuple[int, int]:
         """Return the line and column of the character at `offset`. Exact only if the file has the text verbatim."""
@@ -75,12 +75,12 @@ class Item:
             return self.line, self.column
         return self.line, self.column + offset + (0 if self.plain else 1)
 
-    def get(self, key: str) -> Item | None:
+    def get(self, key: str) -> YamlNode | None:
         assert isinstance(self.value, dict), f"{self.value!r} is not a mapping"
-        found: Item | None = self.value.get(key)
+        found: YamlNode | None = self.value.get(key)
         return found
 
-    def items(self) -> Iterable[tuple[str, Item]]:
+    def items(self) -> Iterable[tuple[str, YamlNode]]:
         assert isinstance(self.value, dict), f"{self.value!r} is not a mapping"
         return self.value.items()
 
@@ -93,26 +93,26 @@ class Item:
         return self.value
 
 
-def item_of(data: Any) -> Item:
+def to_yaml_node(data: Any) -> YamlNode:
     """Wrap plain data in nodes that have no position."""
     if isinstance(data, dict):
-        item = Item({key: item_of(each) for key, each in data.items()}, 0, 0)
-        item.keys = {key: Item(key, 0, 0) for key in data}
+        item = YamlNode({key: to_yaml_node(each) for key, each in data.items()}, 0, 0)
+        item.keys = {key: YamlNode(key, 0, 0) for key in data}
         return item
-    return Item([item_of(each) for each in data] if isinstance(data, list) else data, 0, 0)
+    return YamlNode([to_yaml_node(each) for each in data] if isinstance(data, list) else data, 0, 0)
 
 
-class Kind(NamedTuple):
+class FileKind(NamedTuple):
     """A kind of input file: a sentence that describes it, and its usual extensions."""
 
     words: str
     suffixes: tuple[str, ...]
 
 
-SCENARIO_FILE = Kind("a scenario is a YAML file", SCENARIO_SUFFIXES)
+SCENARIO_FILE = FileKind("a scenario is a YAML file", SCENARIO_SUFFIXES)
 
 
-def read_bytes(path: Path, file: str, kind: Kind = SCENARIO_FILE) -> bytes:
+def read_bytes(path: Path, file: str, kind: FileKind = SCENARIO_FILE) -> bytes:
     """Read an input file or a pipe. Raises ScenarioError if it is unreadable or too large."""
     if not file:
         raise ScenarioError("''", 1, 1, f"the file name is empty; {kind.words}")
@@ -125,7 +125,7 @@ def read_bytes(path: Path, file: str, kind: Kind = SCENARIO_FILE) -> bytes:
         with path.open("rb") as opened:
             data = opened.read(SIZE_LIMIT + 1)  # bounded: a device has no size and may never end
     except FileNotFoundError:
-        raise ScenarioError(file, 1, 1, f"file not found{_there(path, kind.suffixes)}") from None
+        raise ScenarioError(file, 1, 1, f"file not found{_missing_file_hint(path, kind.suffixes)}") from None
     except (OSError, ValueError) as error:  # ValueError: the name contains a NUL
         reason = getattr(error, "strerror", None) or error
         raise ScenarioError(file, 1, 1, f"cannot read the file ({reason}); check the path and permissions") from None
@@ -134,7 +134,7 @@ def read_bytes(path: Path, file: str, kind: Kind = SCENARIO_FILE) -> bytes:
     return data
 
 
-def _there(path: Path, suffixes: tuple[str, ...]) -> str:
+def _missing_file_hint(path: Path, suffixes: tuple[str, ...]) -> str:
     if set("*?[") & set(path.name):
         return "; no file matches the pattern"
     try:
@@ -145,13 +145,13 @@ def _there(path: Path, suffixes: tuple[str, ...]) -> str:
     return f"; did you mean '{names[close[0]]}'?" if close else "; check the path"
 
 
-def compose(data: bytes, file: str) -> Item:
+def compose(data: bytes, file: str) -> YamlNode:
     """Parse a YAML document and return its root node. Raises ScenarioError."""
     if data.startswith((b"\xff\xfe", b"\xfe\xff")) or b"\0" in data[:2]:
         raise ScenarioError(
             file, 1, 1, "the file is UTF-16 (the default for '>' in Windows PowerShell); save it as UTF-8"
         )
-    text = utf8(data, file)
+    text = decode_utf8(data, file)
     if not text.strip():
         raise ScenarioError(file, 1, 1, "the file is empty; it needs at least a 'cluster:' section")
     loader: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
@@ -159,7 +159,7 @@ def compose(data: bytes, file: str) -> Item:
         _refuse(text, file, loader)
         node = yaml.compose(text, Loader=loader)
     except yaml.MarkedYAMLError as error:
-        line, column, said = mistake(error, text)
+        line, column, said = explain_yaml_error(error, text)
         raise ScenarioError(file, line, column, f"invalid YAML: {said}") from None
     except yaml.YAMLError as error:
         offset = getattr(error, "position", 0)
@@ -171,7 +171,7 @@ def compose(data: bytes, file: str) -> Item:
     return _item(node, file)
 
 
-def utf8(data: bytes, file: str) -> str:
+def decode_utf8(data: bytes, file: str) -> str:
     """The text of a file, without its byte order mark. Raises ScenarioError where it is not UTF-8."""
     try:
         return data.decode("utf-8-sig")
@@ -213,19 +213,19 @@ def _refuse(text: str, file: str, loader: Any) -> None:
             depth -= 1
 
 
-def _item(node: yaml.Node, file: str) -> Item:
+def _item(node: yaml.Node, file: str) -> YamlNode:
     line, column = node.start_mark.line + 1, node.start_mark.column + 1
     if isinstance(node, yaml.ScalarNode):
         plain = not node.style  # libyaml says "" where pure Python says None
-        scalar = Item(_scalar(node.value) if plain else node.value, line, column, plain=plain)
+        scalar = YamlNode(_scalar(node.value) if plain else node.value, line, column, plain=plain)
         if plain and _PADDED.match(node.value):
             scalar.padded = node.value
         return scalar
     if isinstance(node, yaml.SequenceNode):
-        return Item([_item(child, file) for child in node.value], line, column)
+        return YamlNode([_item(child, file) for child in node.value], line, column)
     assert isinstance(node, yaml.MappingNode)
-    entries: dict[str, Item] = {}
-    item = Item(entries, line, column)
+    entries: dict[str, YamlNode] = {}
+    item = YamlNode(entries, line, column)
     for key_node, value_node in node.value:
         key = _item(key_node, file)
         if isinstance(key_node, yaml.ScalarNode):
@@ -272,7 +272,7 @@ def one_of(words: Iterable[object]) -> str:
     return f"{', '.join(others)} or {last}" if others else last
 
 
-def nearest(word: str, known: Iterable[str]) -> str:
+def did_you_mean(word: str, known: Iterable[str]) -> str:
     """Return `; did you mean 'X'?`, or a list of the known words if none is close."""
     names = list(dict.fromkeys(known))
     folded = {name.lower(): name for name in names}

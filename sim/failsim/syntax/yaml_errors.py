@@ -19,7 +19,7 @@ NO_BREAK = "\u00a0\u202f\u2007"
 _BREAK = re.compile("\r\n|[\r\n\x85\u2028\u2029]")
 
 
-def mistake(error: yaml.MarkedYAMLError, text: str) -> tuple[int, int, str]:
+def explain_yaml_error(error: yaml.MarkedYAMLError, text: str) -> tuple[int, int, str]:
     """Return the line, column and message for a parser error."""
     at, begun = error.problem_mark or error.context_mark, error.context_mark
     if at is None:
@@ -30,7 +30,7 @@ def mistake(error: yaml.MarkedYAMLError, text: str) -> tuple[int, int, str]:
         if mark is not None and found is not None:
             column, said = found
             return mark.line + 1, column, said
-    place, said = _said(error, at, begun, lines[at.line])
+    place, said = _diagnose(error, at, begun, lines[at.line])
     return place.line + 1, place.column + 1, said
 
 
@@ -45,7 +45,7 @@ def _wrong_blank(line: str) -> tuple[int, str] | None:
     return None
 
 
-def _said(error: yaml.MarkedYAMLError, at: yaml.Mark, begun: yaml.Mark | None, line: str) -> tuple[yaml.Mark, str]:
+def _diagnose(error: yaml.MarkedYAMLError, at: yaml.Mark, begun: yaml.Mark | None, line: str) -> tuple[yaml.Mark, str]:
     problem, context = str(error.problem), str(error.context)
     before, char = line[: at.column], line[at.column : at.column + 1]
     opened = at if begun is None else begun

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from typing import Any
 
 WIDTH = 120
-OPEN = {
+BLOCK_STYLE = {
     ("cluster",),
     ("cluster", "groups"),
     ("cluster", "groups", "*"),
@@ -51,7 +51,7 @@ def _map(entries: dict[str, Any], path: Path) -> Iterator[str]:
             yield from _folded(value)
             continue
         below = _open(path, key)
-        if isinstance(value, str) and _stands_in_lines(value):
+        if isinstance(value, str) and _fits_block_scalar(value):
             yield f"{head} |2{'-' if not value.endswith(chr(10)) else '+' if value.endswith(chr(10) * 2) else ''}"
             yield from (f"{pad}  {each}" if each else "" for each in value.removesuffix("\n").split("\n"))
             continue
@@ -59,27 +59,27 @@ def _map(entries: dict[str, Any], path: Path) -> Iterator[str]:
             yield f"{head} {_scalar(value)}"
         elif not value:
             yield f"{head} {_flow(value)}"
-        elif below not in OPEN and len(line := f"{head} {_flow(value)}") <= WIDTH:
+        elif below not in BLOCK_STYLE and len(line := f"{head} {_flow(value)}") <= WIDTH:
             yield line
         else:
             yield head
             yield from _map(value, below) if isinstance(value, dict) else _list(value, below)
 
 
-def _stands_in_lines(text: str) -> bool:
+def _fits_block_scalar(text: str) -> bool:
     """Return whether a multi-line string can be written as a literal block scalar."""
     return text.strip("\n") != "" and "\n" in text and text.replace("\n", "").replace("\t", "").isprintable()
 
 
 def _open(path: Path, key: str) -> Path:
     """Return the child path, with the key itself if BLOCK_STYLE lists it and `*` otherwise."""
-    return (*path, key) if (*path, key) in OPEN else (*path, "*")
+    return (*path, key) if (*path, key) in BLOCK_STYLE else (*path, "*")
 
 
 def _list(entries: list[Any], path: Path) -> Iterator[str]:
     pad = "  " * len(path)
     for each in entries:
-        if isinstance(each, dict) and each and ((*path, "*") in OPEN or len(f"{pad}- {_flow(each)}") > WIDTH):
+        if isinstance(each, dict) and each and ((*path, "*") in BLOCK_STYLE or len(f"{pad}- {_flow(each)}") > WIDTH):
             first, *others = _map(each, (*path, "*"))
             yield f"{pad}- {first.lstrip()}"
             yield from others

@@ -16,13 +16,13 @@ from collections.abc import Collection, Iterator
 from functools import partial
 from itertools import pairwise
 
-from failsim.commands.arguments import Names
-from failsim.commands.transcript import REMARK
-from failsim.tickets.cluster_actions import done
-from failsim.tickets.context import EDITS, Reading
-from failsim.tickets.items import Claim, Instruction, Left
-from failsim.tickets.layout import Page
-from failsim.tickets.node_mentions import OWNER, by_role, nodes_of
+from failsim.commands.arguments import ClusterNames
+from failsim.commands.transcript import COMMENT
+from failsim.tickets.cluster_actions import has_cluster_action
+from failsim.tickets.context import REGISTRY_EDIT, ParsedTicket
+from failsim.tickets.items import Instruction, Precondition, Unparsed
+from failsim.tickets.layout import TicketLayout
+from failsim.tickets.node_mentions import OWNER, names_node_by_role, nodes_of
 
 _MACHINE = r"(?:node|server|machine|host|member|box|side|half)"
 _ANOTHER = re.compile(
@@ -78,25 +78,29 @@ _BACKWARDS = re.compile(
 )
 
 
-def doubted(reading: Reading, page: Page, names: Names, node: str) -> list[Instruction | Left]:
+def check_ambiguity(
+    reading: ParsedTicket, page: TicketLayout, names: ClusterNames, node: str
+) -> list[Instruction | Unparsed]:
     """Return the parsed steps, followed by the ambiguities. `node` is the default node for commands."""
-    doubts = _Doubts(reading, page, names)
+    doubts = _AmbiguityChecker(reading, page, names)
     return [*reading.steps, *doubts.of_nodes(node), *doubts.of_order(), *doubts.of_labels()]
 
 
-class _Doubts:
+class _AmbiguityChecker:
     """Checker for one ticket. `said`: the prose of each line (1-based). `typed`: the commands, in order.
 
     Line numbers: `lines` have a command, `edits` an edit, `acts` a stop, start or move; `told` are already reported.
     """
 
-    def __init__(self, reading: Reading, page: Page, names: Names) -> None:
+    def __init__(self, reading: ParsedTicket, page: TicketLayout, names: ClusterNames) -> None:
         self.page, self.names = page, names
         found, self.apart, self.talk = reading.steps, reading.apart, {each.line for each in reading.talk}
-        self.typed = [each for each in found if isinstance(each, Instruction) and not REMARK.match(each.text)]
-        self.told = {each.line for each in found if not isinstance(each, Instruction | Claim)}
+        self.typed = [each for each in found if isinstance(each, Instruction) and not COMMENT.match(each.text)]
+        self.told = {each.line for each in found if not isinstance(each, Instruction | Precondition)}
         # `Passive node: DB2` may be a heading for commands on DB2, so it explains nothing.
-        self.claims = [each for each in found if isinstance(each, Claim) and not (each.denied and ":" in each.text)]
+        self.claims = [
+            each for each in found if isinstance(each, Precondition) and not (each.denied and ":" in each.text)
+        ]
         self.claims += [claim for each in found for claim in each.given]
         self.said = {line: "" if line in self.apart else text for line, text in enumerate(page.lines, 1)}
         self.by_line: dict[int, list[Instruction]] = {}
@@ -104,12 +108,12 @@ class _Doubts:
             self.by_line.setdefault(each.line, []).append(each)
             self.said[each.line] = self.said[each.line].replace(_BEHIND.sub("", each.text).strip(), " ")
         self.lines = sorted(self.by_line)
-        self.edits = sorted({each.line for each in self.typed if EDITS.match(each.text)})
-        self.acts = sorted({each.line for each in self.typed if done(each.text)} - set(self.edits))
+        self.edits = sorted({each.line for each in self.typed if REGISTRY_EDIT.match(each.text)})
+        self.acts = sorted({each.line for each in self.typed if has_cluster_action(each.text)} - set(self.edits))
 
-    def of_nodes(self, node: str) -> Iterator[Left]:
+    def of_nodes(self, node: str) -> Iterator[Unparsed]:
         """Yield the edits that may run on another node. `node` is the default node."""
-        edits = [each for each in self.typed if EDITS.match(each.text) and each.line not in self.told]
+        edits = [each for each in self.typed if REGISTRY_EDIT.match(each.text) and each.line not in self.told]
         places: dict[int, set[str]] = {}
         for each in edits:
             places.setdefault(each.line, set()).update(each.nodes or (node,))
@@ -122,7 +126,7 @@ class _Doubts:
                 here = there if there in self.names.nodes else "the active node"
                 cure = f"put // before line {line}" if edit.nodes else f"write 'On {here}:' before it"
                 why = f"it is unclear whether this runs on {here}, because line {line} says '{others[there][line]}'"
-                yield Left(edit.line, edit.text.strip(), f"{why}; if it does, {cure}")
+                yield Unparsed(edit.line, edit.text.strip(), f"{why}; if it does, {cure}")
 
     def _near(self, edit: Instruction, there: str) -> Collection[int]:
         """Return the lines that may override an edit's node: from where it is named to the next command.
@@ -131,7 +135,7 @@ class _Doubts:
         """
         if any(each.node == there for each in edit.given):
             return ()  # `if the role is on DB1, run this there`
-        says_it = partial(_named, there) if there in self.names.nodes else by_role
+        says_it = partial(_named, there) if there in self.names.nodes else names_node_by_role
         placed = next((line for line in range(edit.line, 0, -1) if says_it(self.said[line])), edit.line)
         later = [each for each in self.typed if each.line > edit.line]
         near = set(range(placed + 1, later[0].line if later else 0))
@@ -174,7 +178,7 @@ class _Doubts:
     def _heads(self, line: int) -> bool:
         """Return whether a line is the caption of the next command."""
         text = self.said[line]
-        return text.rstrip("* ").endswith(":") or REMARK.match(text) is not None or self.page.is_heading(line - 1)
+        return text.rstrip("* ").endswith(":") or COMMENT.match(text) is not None or self.page.is_heading(line - 1)
 
     def _own(self, line: int) -> list[str]:
         """Return the commands that a line contains or announces."""
@@ -191,14 +195,16 @@ class _Doubts:
 
     def _leads_away(self, line: int, there: str) -> bool:
         """Return whether a line's commands run on a node other than `there`, or start, stop or move something."""
-        return any(set(each.nodes) - {there} for each in self._next(line)) or any(map(done, self._own(line)))
+        return any(set(each.nodes) - {there} for each in self._next(line)) or any(
+            map(has_cluster_action, self._own(line))
+        )
 
-    def of_order(self) -> Iterator[Left]:
+    def of_order(self) -> Iterator[Unparsed]:
         """Yield the lines whose wording may reorder an edit and a stop, start or move."""
         for line, text in self.said.items() if self.edits else ():
             own = self._own(line)
-            acts = line > self.edits[0] and (any(map(done, own)) or _INTERRUPTS.search(text))
-            about_an_edit = any(map(EDITS.match, own)) or line - 1 in self.edits or line + 1 in self.edits
+            acts = line > self.edits[0] and (any(map(has_cluster_action, own)) or _INTERRUPTS.search(text))
+            about_an_edit = any(map(REGISTRY_EDIT.match, own)) or line - 1 in self.edits or line + 1 in self.edits
             edits = about_an_edit and self.acts and line > self.acts[0]
             word = _BACKWARDS.search(text) if self.acts else None
             if acts or edits:
@@ -206,7 +212,7 @@ class _Doubts:
             if word is not None and line not in self.told:
                 yield self._turned(line, word[0])
 
-    def of_labels(self) -> Iterator[Left]:
+    def of_labels(self) -> Iterator[Unparsed]:
         """Yield the commands whose day, time or step number is earlier than the previous command's."""
         lines = sorted({*self.edits, *self.acts} - self.told) if self.edits and self.acts else []
         for one, other in pairwise(lines):
@@ -226,9 +232,9 @@ class _Doubts:
         between = (_NUMBER.match(self.said[line]) for line in range(one + 1, other + 1))
         return None if any(each and each.groups() == ("1", "") for each in between) else now[1] + now[2]
 
-    def _turned(self, line: int, word: str) -> Left:
+    def _turned(self, line: int, word: str) -> Unparsed:
         why = f"'{word.strip()}' suggests that the steps run in a different order; list them in the order they run"
-        return Left(line, self.page.step(line - 1), why)
+        return Unparsed(line, self.page.step(line - 1), why)
 
 
 def _sooner(text: str, than: str) -> str | None:

@@ -11,11 +11,11 @@ _BEGINS = re.compile(
 _GOES_ON = re.compile(
     r"\s*(?:\[-?HKEY_[^\]]+\]|\"[^\"]+\"\s*=.*|@\s*=.*|;.*|(?:[0-9a-f]{2},)*[0-9a-f]{2},?\\?)?\s*\Z", re.IGNORECASE
 )
-FILE = re.compile(r"(?<![^\s`\"'(<>|])[^\s`\"'(<>|]+\.reg\b", re.IGNORECASE)
+REG_FILE_NAME = re.compile(r"(?<![^\s`\"'(<>|])[^\s`\"'(<>|]+\.reg\b", re.IGNORECASE)
 UNNAMED = "attached.reg"
 
 
-def attached(text: str) -> tuple[str, dict[str, bytes], dict[str, int]]:
+def extract_reg_files(text: str) -> tuple[str, dict[str, bytes], dict[str, int]]:
     """Return the text with inline files blanked out, and each file's content and first line by name."""
     lines = text.split("\n")
     files: dict[str, bytes] = {}
@@ -23,7 +23,7 @@ def attached(text: str) -> tuple[str, dict[str, bytes], dict[str, int]]:
     name = UNNAMED
     at = 0
     while at < len(lines):
-        named = FILE.findall(lines[at])
+        named = REG_FILE_NAME.findall(lines[at])
         name = PureWindowsPath(named[-1].lower()).name if named else name
         end = at
         if _BEGINS.match(lines[at]):

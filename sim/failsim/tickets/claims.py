@@ -8,10 +8,10 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from failsim.commands.arguments import Names, find
+from failsim.commands.arguments import ClusterNames, find_name
 from failsim.history.events import NO_COMMAND
-from failsim.tickets.entities import Thing, Token, tokens
-from failsim.tickets.items import Claim
+from failsim.tickets.entities import Entity, Token, tokenize
+from failsim.tickets.items import Precondition
 from failsim.tickets.lexicon import words_of
 
 _LEADS = words_of("""
@@ -77,17 +77,19 @@ _PASSIVE = words_of("passive standby inactive secondary")
 _FIELD = re.compile(r"\W*(?:current\s+)?(?P<of>\w+)(?:\s+(?:node|server))?\W*:\W*(?P<node>\w[\w-]*)\W*", re.IGNORECASE)
 
 
-def of_form(line: int, text: str, names: Names) -> Claim | None:
+def parse_node_field(line: int, text: str, names: ClusterNames) -> Precondition | None:
     """Parse a form field such as `Passive node: DB2`, if the cluster has exactly one role."""
     found = _FIELD.fullmatch(text)
-    node = None if found is None else find(found["node"], names.nodes)
+    node = None if found is None else find_name(found["node"], names.nodes)
     if found is None or node is None or len(names.groups) != 1 or found["of"].lower() not in _ACTIVE | _PASSIVE:
         return None
     denied = found["of"].lower() in _PASSIVE
-    return Claim(line, text, NO_COMMAND, thing=Thing("Group", names.groups[0]), node=node, denied=denied)
+    return Precondition(line, text, NO_COMMAND, thing=Entity("Group", names.groups[0]), node=node, denied=denied)
 
 
-def of_node(line: int, whole: str, text: str, names: Names, about: Sequence[Thing]) -> tuple[list[Claim], str]:
+def parse_node_role(
+    line: int, whole: str, text: str, names: ClusterNames, about: Sequence[Entity]
+) -> tuple[list[Precondition], str]:
     """Parse `DB1 is the active node` or `on DB1, the active node, ...`. Also return the remaining text."""
     found = _ROLE_OF_NODE.fullmatch(text)
     if found is None:
@@ -96,35 +98,37 @@ def of_node(line: int, whole: str, text: str, names: Names, about: Sequence[Thin
     node = next((name for name in names.nodes if name.lower() in (said, of)), None)
     other = of if node is not None and node.lower() == said else said
     named = [
-        each for each in (*tokens(found["role"], names), *about) if isinstance(each, Thing) and each.kind != "Node"
+        each for each in (*tokenize(found["role"], names), *about) if isinstance(each, Entity) and each.kind != "Node"
     ]
-    roles = named[:1] or [Thing("Group", name) for name in names.groups[:1]]
+    roles = named[:1] or [Entity("Group", name) for name in names.groups[:1]]
     if node is None or other not in _ACTIVE | _PASSIVE or not (found["states"] or named or len(names.groups) == 1):
         return [], text
     denied = other in _PASSIVE
     rest = re.sub(r"\Aand\s+", "it ", found["rest"])
-    return [Claim(line, whole, NO_COMMAND, thing=each, node=node, denied=denied) for each in roles], rest
+    return [Precondition(line, whole, NO_COMMAND, thing=each, node=node, denied=denied) for each in roles], rest
 
 
-def claimed(line: int, whole: str, text: str, names: Names, about: Sequence[Thing] = ()) -> list[Claim]:
+def parse_preconditions(
+    line: int, whole: str, text: str, names: ClusterNames, about: Sequence[Entity] = ()
+) -> list[Precondition]:
     """Return the preconditions in a clause that says nothing else. `whole` is the full line, for messages."""
-    found = tokens(_ASIDE.sub(" ", text), names, about)
-    words = [each for each in found if isinstance(each, Thing) or re.search(r"\w", each)]
+    found = tokenize(_ASIDE.sub(" ", text), names, about)
+    words = [each for each in found if isinstance(each, Entity) or re.search(r"\w", each)]
     while words and words[0] in _LEADS:
         del words[0]
-    if len(words) > 1 and words[0] == "owner" and words[-1] in [Thing("Node", name) for name in names.nodes]:
+    if len(words) > 1 and words[0] == "owner" and words[-1] in [Entity("Node", name) for name in names.nodes]:
         between = [each for each in words[1:-1] if each not in _FILLS]
-        roles = [each for each in about if each.kind != "Node"] or [Thing("Group", name) for name in names.groups[:1]]
+        roles = [each for each in about if each.kind != "Node"] or [Entity("Group", name) for name in names.groups[:1]]
         if not between and (len(names.groups) == 1 or about):  # `owner node is DB2`
-            return [Claim(line, whole, NO_COMMAND, thing=each, node=words[-1].name) for each in roles]
+            return [Precondition(line, whole, NO_COMMAND, thing=each, node=words[-1].name) for each in roles]
     owned = _owned(words)
     if owned:
-        return [Claim(line, whole, NO_COMMAND, thing=each, node=owned[0].name) for each in owned[1:]]
+        return [Precondition(line, whole, NO_COMMAND, thing=each, node=owned[0].name) for each in owned[1:]]
     node, words = _place(words)
     waits = re.search(r"\b(?:wait|until)\b", text, re.IGNORECASE) is not None
-    things = [each for each in words if isinstance(each, Thing)] or [each for each in about if waits]
+    things = [each for each in words if isinstance(each, Entity)] or [each for each in about if waits]
     if waits and not things and len(names.groups) == 1:
-        things = [Thing("Group", names.groups[0])]
+        things = [Entity("Group", names.groups[0])]
     said = [each for each in words if isinstance(each, str) and each not in _FILLS and each != "and"]
     negated = said[:1] in (["not"], ["no"])
     states = {_STATES.get(each, "") for each in said[negated:]}
@@ -138,15 +142,17 @@ def claimed(line: int, whole: str, text: str, names: Names, about: Sequence[Thin
     state = next(iter(states), "")
     if negated and not node and state in _OPPOSITE:
         state, negated = _OPPOSITE[state], False
-    return [Claim(line, whole, NO_COMMAND, thing=each, state=state, node=node, denied=negated) for each in things]
+    return [
+        Precondition(line, whole, NO_COMMAND, thing=each, state=state, node=node, denied=negated) for each in things
+    ]
 
 
-def _owned(words: Sequence[Token]) -> list[Thing]:
+def _owned(words: Sequence[Token]) -> list[Entity]:
     """Parse `DB1 hosts the instance` into the node, followed by the entities that it hosts."""
-    rest = [each for each in words if isinstance(each, Thing) or each in _OWNS or each not in _FILLS]
-    if len(rest) < 3 or not (isinstance(rest[0], Thing) and rest[0].kind == "Node" and rest[1] in _OWNS):
+    rest = [each for each in words if isinstance(each, Entity) or each in _OWNS or each not in _FILLS]
+    if len(rest) < 3 or not (isinstance(rest[0], Entity) and rest[0].kind == "Node" and rest[1] in _OWNS):
         return []
-    things = [each for each in rest[2:] if isinstance(each, Thing) and each.kind != "Node"]
+    things = [each for each in rest[2:] if isinstance(each, Entity) and each.kind != "Node"]
     return [rest[0], *things] if len(things) == len(rest) - 2 else []
 
 
@@ -155,7 +161,7 @@ def _place(words: list[Token]) -> tuple[str, list[Token]]:
     for place, token in enumerate(words):
         if token in _WHERE:
             behind = [each for each in words[place + 1 :] if each not in _FILLS]
-            if behind and isinstance(behind[0], Thing) and behind[0].kind == "Node":
+            if behind and isinstance(behind[0], Entity) and behind[0].kind == "Node":
                 rest = [each for each in words[:place] if each not in _MOVED]
                 return behind[0].name, [*rest, *behind[1:]]
     return "", words

@@ -19,9 +19,9 @@ from itertools import pairwise
 import msgspec
 from msgspec import Struct
 
-from failsim.commands.arguments import Names
-from failsim.tickets.command_text import does
-from failsim.tickets.entities import parts_of
+from failsim.commands.arguments import ClusterNames
+from failsim.tickets.command_text import is_performed_by
+from failsim.tickets.entities import name_fragments
 from failsim.tickets.lexicon import words_of
 
 NODE, ROLE, RESOURCE, PART = "<node>", "<role>", "<resource>", "<part>"
@@ -38,7 +38,7 @@ _SETTING = re.compile(r"(?:/v\s+|-Name\s+|\s)[\"']?([A-Za-z]\w+)[\"']?(?=\s+(?:/
 _WORD = re.compile(r"<[a-z]+>|[a-z][a-z'-]*[a-z]|[a-z]|[?!.:;,]")
 
 
-class Commands(Struct, frozen=True):
+class CommandContext(Struct, frozen=True):
     """The commands around a sentence. `led_to`: those it introduces. `every`: all. `heads`: it is a title."""
 
     led_to: str = ""
@@ -46,29 +46,31 @@ class Commands(Struct, frozen=True):
     heads: bool = False
 
 
-class Learnt(Struct, frozen=True):
+class ClassifierModel(Struct, frozen=True):
     """Trained model. `groups`: each word's clusters, largest first. `weights`: positive means not commentary."""
 
     groups: dict[str, str]
     weights: dict[str, int]
 
 
-def is_talk(text: str, names: Names, commands: Commands, margin: int = 0) -> bool:
+def is_talk(text: str, names: ClusterNames, commands: CommandContext, margin: int = 0) -> bool:
     """Return whether the classifier takes a sentence, or a part of one, for commentary, by at least this margin."""
-    return speaks_for_talk(words(_STEP.sub("", text), names, commands), learnt(), TITLE * commands.heads - margin)
+    return predict_talk(
+        normalize_words(_STEP.sub("", text), names, commands), load_model(), TITLE_BONUS * commands.heads - margin
+    )
 
 
-def repeats_commands(text: str, names: Names, commands: Commands) -> bool:
+def repeats_commands(text: str, names: ClusterNames, commands: CommandContext) -> bool:
     """Return whether a sentence only says what the commands below it do."""
-    said = words(_STEP.sub("", text), names, commands)
+    said = normalize_words(_STEP.sub("", text), names, commands)
     return DONE in said and _CAPTIONS.issuperset(said)
 
 
 def has_unseen_word(text: str, said: Sequence[str]) -> bool:
     """Return whether a sentence starts with a rare word or has one without a weight. `said`: its words."""
     plain = {word.lower() for word in re.findall(r"(?:\A[A-Z]|(?<=\s)[a-z])[a-z]{3,}(?![\w\\'-]|\.\w)", text)}
-    rare = [word for word in said if word in plain and word not in learnt().groups]
-    return any(word == said[0] or word not in learnt().weights for word in rare)
+    rare = [word for word in said if word in plain and word not in load_model().groups]
+    return any(word == said[0] or word not in load_model().weights for word in rare)
 
 
 def is_english(text: str) -> bool:
@@ -77,7 +79,7 @@ def is_english(text: str) -> bool:
     if all(word[0].isupper() and word.isascii() for word in found):
         return True
     plain = [word.lower() for at, word in enumerate(found) if not (at and word[0].isupper() and word.isascii())]
-    return 2 * sum(word in learnt().groups for word in plain) > len(plain)
+    return 2 * sum(word in load_model().groups for word in plain) > len(plain)
 
 
 def settings_of(commands: str) -> set[str]:
@@ -94,47 +96,47 @@ _CAPTIONS = words_of("""
 """The vocabulary of sentences that only restate their commands: `Then restart the role:`."""
 
 
-TITLE = 60
+TITLE_BONUS = 60
 """Bias toward commentary for a title, because the steps below it state the actions."""
 
 
-def speaks_for_talk(said: Sequence[str], by: Learnt, least: int = 0) -> bool:
+def predict_talk(said: Sequence[str], by: ClassifierModel, least: int = 0) -> bool:
     """Return whether the sum of the feature weights is below the threshold `least`."""
     return by.weights[""] + sum(by.weights.get(each, 0) for each in set(features(said, by.groups))) < least
 
 
 @lru_cache(1)
-def learnt() -> Learnt:
-    return msgspec.json.decode(files(__package__).joinpath("classifier.json").read_bytes(), type=Learnt)
+def load_model() -> ClassifierModel:
+    return msgspec.json.decode(files(__package__).joinpath("classifier.json").read_bytes(), type=ClassifierModel)
 
 
-def words(text: str, names: Names, commands: Commands) -> list[str]:
+def normalize_words(text: str, names: ClusterNames, commands: CommandContext) -> list[str]:
     """Return a sentence's words in lowercase, with placeholders for ticket-specific names and numbers."""
     for sign, of in ((ROLE, names.groups), (RESOURCE, names.resources), (NODE, names.nodes)):
         for name in sorted(of, key=len, reverse=True):
             text = re.sub(rf"(?<![\w-]){re.escape(name)}(?![\w-])", f" {sign} ", text, flags=re.IGNORECASE)
-    for part in parts_of(names):
+    for part in name_fragments(names):
         text = re.sub(rf"(?<![\w<-]){re.escape(part)}(?![\w>-])", f" {PART} ", text, flags=re.IGNORECASE)
     text = _CLOCK.sub(f" {CLOCK} ", text.lower().replace("\u2019", "'"))
     numbers = set(re.findall(r"(?<![\w.])\d+(?![\w.])", commands.every))
     text = re.sub(r"\b\d+\b", lambda found: f" {VALUE if found[0] in numbers else NUMBER} ", text)
     settings = settings_of(commands.every)
     found = [SETTING if word in settings else word for word in _WORD.findall(text)]
-    return [DONE if does(word, commands.led_to) else word for word in found]
+    return [DONE if is_performed_by(word, commands.led_to) else word for word in found]
 
 
 def features(said: Sequence[str], groups: Mapping[str, str]) -> Iterator[str]:
     """Yield 1- to 3-grams of the words and of their clusters."""
     row = ["^", *said, "$"]
-    yield from _on_end(row)
+    yield from _ngrams(row)
     for grouped in zip(*(groups[word].split() if word in groups else [word] * SIZES for word in row), strict=True):
-        yield from _on_end(grouped)
+        yield from _ngrams(grouped)
         for (word, group), (next_word, next_group) in pairwise(zip(row, grouped, strict=True)):
             yield f"{group} {next_word}"
             yield f"{word} {next_group}"
 
 
-def _on_end(row: Sequence[str]) -> Iterable[str]:
+def _ngrams(row: Sequence[str]) -> Iterable[str]:
     for place, word in enumerate(row):
         yield word
         yield " ".join(row[place : place + 2])

@@ -6,21 +6,21 @@ import re
 
 from msgspec.structs import replace
 
-from failsim.commands.arguments import find
+from failsim.commands.arguments import find_name
 from failsim.history.events import NO_COMMAND
-from failsim.tickets.attachments import FILE
-from failsim.tickets.claims import of_node
-from failsim.tickets.clauses import clauses
-from failsim.tickets.cluster_actions import acted, checkpointed, done, waited
-from failsim.tickets.context import Notes
-from failsim.tickets.current_node import Placing
-from failsim.tickets.entities import Thing, named
-from failsim.tickets.file_copies import carried
-from failsim.tickets.items import Claim, Said
+from failsim.tickets.attachments import REG_FILE_NAME
+from failsim.tickets.claims import parse_node_role
+from failsim.tickets.clauses import split_clauses
+from failsim.tickets.cluster_actions import has_cluster_action, parse_actions, parse_checkpoint_change, parse_wait
+from failsim.tickets.context import TicketContext
+from failsim.tickets.current_node import NodeTracker
+from failsim.tickets.entities import Entity, find_entities
+from failsim.tickets.file_copies import parse_file_copies
+from failsim.tickets.items import Precondition, Unclassified
 from failsim.tickets.layout import CODE
 from failsim.tickets.node_mentions import nodes_of
-from failsim.tickets.registry_edits import LEAVES, imported, named_key, without_key
-from failsim.tickets.verbs import instructed
+from failsim.tickets.registry_edits import LEAVES, find_key_mention, parse_import, without_key
+from failsim.tickets.verbs import to_imperative
 
 _BELOW = re.compile(r"(?<![\\\w])((?:SOFTWARE|SYSTEM)\\)", re.IGNORECASE)
 NEVER = re.compile(r"\b(?:do not|don't|never|instead of|rather than|was|used to|has been|no longer)\b", re.IGNORECASE)
@@ -51,46 +51,52 @@ _LEFT_SO = re.compile(r"\A\W*(?:leave|keep)\s", re.IGNORECASE)
 _TYPE_IT = re.compile(r"\W*(?:(?:only|then|now|next|please|just|finally)\W+)*(?:run|type|execute|enter)\W*", re.I)
 
 
-class Steps:
+class ClauseHandler:
     """Handler for clauses. Remembers the last `role`, `.reg` `file` and checkpointed key (`replicated`)."""
 
-    def __init__(self, notes: Notes, placing: Placing, file: str) -> None:
+    def __init__(self, notes: TicketContext, placing: NodeTracker, file: str) -> None:
         self.notes, self.page, self.names = notes, notes.page, notes.names
         self.placing = placing
-        self.role: tuple[Thing, ...] = ()
+        self.role: tuple[Entity, ...] = ()
         self.file = file
         self.replicated = ""
 
     def window(self, at: int, text: str) -> None:
         """Convert a prose or GUI instruction to commands, or record it as unclassified."""
-        before, parts = len(self.notes.out), clauses(text)
+        before, parts = len(self.notes.out), split_clauses(text)
         for part in parts:
             if not self.placing.place(CODE.sub("", part)):
                 self.clause(at, part)
         said = self.notes.out[before:]
-        if len(said) == len(parts) > 1 and isinstance(said[0], Said) and all(isinstance(each, Said) for each in said):
+        if (
+            len(said) == len(parts) > 1
+            and isinstance(said[0], Unclassified)
+            and all(isinstance(each, Unclassified) for each in said)
+        ):
             self.notes.out[before:] = [replace(said[0], clause=text)]  # no clause matched: classify the whole sentence
 
     def clause(self, at: int, text: str) -> None:
         """Handle one action or statement."""
         told = text
-        text = instructed(text, (*self.names.groups, *self.names.resources, *self.names.nodes))
+        text = to_imperative(text, (*self.names.groups, *self.names.resources, *self.names.nodes))
         told = "" if text == told else told
         text = self.state(at, text)
-        there = named_key(text) is not None
+        there = find_key_mention(text) is not None
         self.notes.editing = there or (self.notes.editing and not LEAVES.search(text))
-        mentioned = FILE.search(text)
+        mentioned = REG_FILE_NAME.search(text)
         self.file = self.file if mentioned is None else mentioned[0]
-        file = imported(text, self.file)
+        file = parse_import(text, self.file)
         edits = [file] if file is not None else self.checkpoint(text) or self.notes.editor.edit(text)
         acts = None
         if not edits:  # only roles move, even if something else was named since
             what, _, how = text.partition(": ")
             said = what if ">" in how or "click" in how else text
-            acts = acted(said, self.names, self.notes.about) or acted(text, self.names, self.notes.about)
-            acts = acts or acted(text, self.names, self.role)
+            acts = parse_actions(said, self.names, self.notes.about) or parse_actions(
+                text, self.names, self.notes.about
+            )
+            acts = acts or parse_actions(text, self.names, self.role)
         head, comma, rest = text.partition(", ")
-        if acts is None and comma and (acts := acted(head, self.names, self.notes.about)) is not None:
+        if acts is None and comma and (acts := parse_actions(head, self.names, self.notes.about)) is not None:
             self.notes.doubt(at, rest, self.page.behind(at))  # `move it to DB2, DB1 is too slow`
         if edits:
             self.notes.where = nodes_of(f"On {text}", self.names) or self.notes.where  # regardless of the first word
@@ -98,30 +104,32 @@ class Steps:
                 self.notes.take_edit(at, edit)
         elif self.notes.editor.went:
             self.placing.place(CODE.sub("", text))
-        elif acts is not None and not done(self.page.behind(at)):  # otherwise the commands below perform it
+        elif acts is not None and not has_cluster_action(
+            self.page.behind(at)
+        ):  # otherwise the commands below perform it
             for act in acts:
                 if act.at is not None:
                     self.notes.out.append(
-                        Claim(at + 1, self.page.step(at), NO_COMMAND, thing=act.at[0], node=act.at[1])
+                        Precondition(at + 1, self.page.step(at), NO_COMMAND, thing=act.at[0], node=act.at[1])
                     )
                 self.notes.take(at, act.text, self.notes.where if act.here else (), powershell=act.powershell)
             self.notes.editing = False
-        elif copies := carried(text, self.names.nodes):
+        elif copies := parse_file_copies(text, self.names.nodes):
             for copy in copies:
                 self.notes.take(at, copy, ())
-        elif (wait := waited(text)) is not None:
+        elif (wait := parse_wait(text)) is not None:
             self.notes.take(at, wait[0])
             self.notes.doubt(at, wait[1], self.page.behind(at))
         elif not self.claim(at, text):
             self.notes.doubt(at, told or without_key(text), self.page.behind(at))
-        self.notes.about = named(text, self.names) or self.notes.about
+        self.notes.about = find_entities(text, self.names) or self.notes.about
         self.role = tuple(each for each in self.notes.about if each.kind == "Group") or self.role
 
     def checkpoint(self, text: str) -> list[str]:
         """Return the commands for a checkpoint change. `Add it again` refers to the last key named."""
-        named = named_key(_BELOW.sub(r"HKLM\\\1", text), self.notes.editor.tree)
+        named = find_key_mention(_BELOW.sub(r"HKLM\\\1", text), self.notes.editor.tree)
         key = self.replicated if named is None else named.key
-        done = checkpointed(without_key(_BELOW.sub(r"HKLM\\\1", text)), self.names, self.notes.about, key)
+        done = parse_checkpoint_change(without_key(_BELOW.sub(r"HKLM\\\1", text)), self.names, self.notes.about, key)
         if done is None:
             return []
         self.replicated = key
@@ -129,9 +137,9 @@ class Steps:
 
     def claim(self, at: int, text: str) -> bool:
         """Record the preconditions in a sentence, and return whether it has any."""
-        if text.rstrip().endswith(":") and done(self.page.behind(at)):
+        if text.rstrip().endswith(":") and has_cluster_action(self.page.behind(at)):
             return bool(self.notes.claims(at, text))  # the commands below establish this state
-        of_nodes, rest = of_node(at + 1, self.page.step(at), text, self.names, self.notes.about)
+        of_nodes, rest = parse_node_role(at + 1, self.page.step(at), text, self.names, self.notes.about)
         if of_nodes:
             self.notes.out += of_nodes
             self.notes.doubt(at, rest, self.page.behind(at))
@@ -148,7 +156,7 @@ class Steps:
     def state(self, at: int, text: str) -> str:
         """Record a precondition such as `once Spooler is offline, ...`, and return the remaining text."""
         there = _WHERE_IT_RUNS.search(text)
-        node = "" if there is None else find(there["node"], self.names.nodes)
+        node = "" if there is None else find_name(there["node"], self.names.nodes)
         if there is not None and node and (claims := self.notes.claims(at, f"{there['what']} runs on {node}")):
             self.notes.out += claims
             return f"{text[: there.end('node')]}{text[there.end() :]}"
@@ -157,10 +165,12 @@ class Steps:
             if found is None or NEVER.search(found["rest"]):
                 continue
             claims = self.notes.claims(
-                at, found["state"], named(found["rest"], self.names) if pattern is _WHICH else ()
+                at, found["state"], find_entities(found["rest"], self.names) if pattern is _WHICH else ()
             )
             if claims:  # after a colon, the commands below establish this state
-                self.notes.out += [] if text.rstrip().endswith(":") and done(self.page.behind(at)) else claims
+                self.notes.out += (
+                    [] if text.rstrip().endswith(":") and has_cluster_action(self.page.behind(at)) else claims
+                )
                 return found["rest"]
         return text
 

@@ -14,7 +14,7 @@ _DOTS = re.compile(r"\s?\.{3,}:?\s+(?=\w)")
 """A dot leader between a field and its value: `Place ..... DB1`."""
 
 
-def whole(text: str) -> str:
+def strip_inner_periods(text: str) -> str:
     """Remove the periods that do not end a sentence."""
     text = _DOTS.sub(": ", text)
     return _COUNTED.sub(r"\1", _INITIAL.sub(r"\1", _ABBREVIATED.sub(r"\1", text)))
@@ -26,7 +26,7 @@ _UNFINISHED = re.compile(r"\b(?:if|unless|not|never|don't)\b", re.IGNORECASE)
 _ALSO_BEGIN = words_of("wait right-click repeat do check verify make log rdp sign")
 
 
-def clauses(text: str) -> list[str]:
+def split_clauses(text: str) -> list[str]:
     """Split a line into clauses: `drain NODE1`, `reboot it`. A conditional sentence stays in one piece."""
     found: list[str] = []
     for sentence in re.split(r"(?<=[.!;])\s+|(?<=\?)\s+(?=\w+\s+\w)", text):

@@ -11,14 +11,14 @@ from collections.abc import Iterable, Sequence
 from msgspec import Struct
 from msgspec.structs import replace
 
-from failsim.commands.arguments import Names
+from failsim.commands.arguments import ClusterNames
 from failsim.syntax.quoting import quote_powershell
-from failsim.tickets.entities import Thing, Token, tokens
+from failsim.tickets.entities import Entity, Token, tokenize
 from failsim.tickets.lexicon import words_of
 from failsim.tickets.verbs import verbs_of
 
 
-class Act(Struct, frozen=True):
+class ClusterAction(Struct, frozen=True):
     """A command for an action. `at`: an entity and the node that the sentence says it is on.
 
     `here`: the command targets the operator's current machine, not the cluster.
@@ -26,11 +26,11 @@ class Act(Struct, frozen=True):
 
     text: str
     powershell: bool
-    at: tuple[Thing, str] | None = None
+    at: tuple[Entity, str] | None = None
     here: bool = False
 
 
-BEFORE = (
+LEAD_IN = (
     r"\W*(?:(?:then|now|next|first|finally|please|afterwards|after that|and|could you|we|i|will"
     r"|you (?:must|should|need to|have to)|in\s+[^,]{3,40},)\W+)*"
 )
@@ -64,37 +64,37 @@ _MENU = {
 }  # fmt: skip
 
 
-def acted(text: str, names: Names, about: Sequence[Thing] = ()) -> list[Act] | None:
+def parse_actions(text: str, names: ClusterNames, about: Sequence[Entity] = ()) -> list[ClusterAction] | None:
     """Return the commands for a sentence, or None if it is not understood."""
     left = re.search(
         rf"\bfrom\s+(?:node\s+)?({'|'.join(map(re.escape, names.nodes))})\s+(?=(?:over\s+)?to\b)", text, re.I
     )
     if left is not None:
-        acts = acted(f"{text[: left.start()]}{text[left.end() :]}", names, about)
+        acts = parse_actions(f"{text[: left.start()]}{text[left.end() :]}", names, about)
         source = next(name for name in names.nodes if name.lower() == left[1].lower())
-        roles = [each for each in tokens(text, names, about) if isinstance(each, Thing) and each.kind == "Group"]
+        roles = [each for each in tokenize(text, names, about) if isinstance(each, Entity) and each.kind == "Group"]
         return acts and [replace(each, at=(roles[0], source)) if roles else each for each in acts]
-    found = tokens(_without_asides(_DRAINS.sub(" drain", _chosen(text, names)), names), names, about)
+    found = tokenize(_without_asides(_DRAINS.sub(" drain", _chosen(text, names)), names), names, about)
     if (service_act := _of_windows(text, names)) is not None:
         return service_act
     service = "service" in found or "services" in found
-    words = [each for each in found if isinstance(each, Thing) or (each not in _FILLS and re.search(r"\w", each))]
+    words = [each for each in found if isinstance(each, Entity) or (each not in _FILLS and re.search(r"\w", each))]
     words = [each for each in words if each not in ("service", "services")]
     if words in (["online"], ["offline"]):
         return (
             _states("Start" if words == ["online"] else "Stop", [each for each in about if each.kind != "Node"]) or None
         )
-    if not words or isinstance(words[0], Thing):
+    if not words or isinstance(words[0], Entity):
         return None
     verb = words[0]
-    things = list(dict.fromkeys(each for each in words[1:] if isinstance(each, Thing)))
+    things = list(dict.fromkeys(each for each in words[1:] if isinstance(each, Entity)))
     verb, said = _in_short(verb, " ".join(each for each in words[1:] if isinstance(each, str)))
     if verb in _TAKE and said in ("offline", "online"):
         things = things or [each for each in about if each.kind != "Node"]
     only_nodes = {each.kind for each in things} == {"Node"}
     if only_nodes and (verb == "resume" or (verb == "right-click" and "resume" in said)):
         return _resumed(text, things)
-    if not things or not plain(words):
+    if not things or not is_unconditional(words):
         return None
     if verb == "right-click" and only_nodes:
         menu = _CLICKS.sub(" ", said).split()
@@ -108,7 +108,9 @@ def acted(text: str, names: Names, about: Sequence[Thing] = ()) -> list[Act] | N
     verb, said = _in_other_words(verb, said)
     comes = (verb in _TAKE and said == "online on") or (verb == "start" and said == "on")
     if comes and len(goals) == 1 and all(each.kind == "Group" for each in things):
-        moves = [Act(f"Move-ClusterGroup -Name {quoted(each.name)} -Node {goals[0].name}", True) for each in things]
+        moves = [
+            ClusterAction(f"Move-ClusterGroup -Name {quoted(each.name)} -Node {goals[0].name}", True) for each in things
+        ]
         return [*moves, *(_states("Start", things) or ())]
     stops = (verb in _TAKE and said in ("offline", "offline on")) or (
         verb == "stop" and said in ("", "on") and not service
@@ -119,7 +121,9 @@ def acted(text: str, names: Names, about: Sequence[Thing] = ()) -> list[Act] | N
         return _states("Start", things)
     if verb in _RESTART and said in ("", "on") and len(goals) == (said == "on"):
         return [
-            Act(f"{does}-Cluster{each.kind} -Name {quoted(each.name)}", True, (each, goals[0].name) if goals else None)
+            ClusterAction(
+                f"{does}-Cluster{each.kind} -Name {quoted(each.name)}", True, (each, goals[0].name) if goals else None
+            )
             for each in things
             for does in ("Stop", "Start")
         ]
@@ -128,7 +132,7 @@ def acted(text: str, names: Names, about: Sequence[Thing] = ()) -> list[Act] | N
         if "back" in found and not goals and len(names.nodes) > _PAIR:
             return None  # the previous owner is unknown
         if len(goals) == ("to" in said.split()) and (goals or said or verb != "switch"):
-            return [Act(f"Move-ClusterGroup -Name {quoted(each.name)}{goal}", True) for each in things]
+            return [ClusterAction(f"Move-ClusterGroup -Name {quoted(each.name)}{goal}", True) for each in things]
     return None
 
 
@@ -158,35 +162,35 @@ def _in_other_words(verb: str, said: str) -> tuple[str, str]:
     return ("stop" if verb == "halt" else verb), said
 
 
-def _without_asides(text: str, names: Names) -> str:
+def _without_asides(text: str, names: ClusterNames) -> str:
     """Remove asides and parentheses, except those in a name such as `SQL Server (CRM)`."""
     bracketed = [re.escape(name) for name in (*names.groups, *names.resources) if "(" in name]
     either = re.compile("|".join([*bracketed, rf"(?P<aside>{_ASIDE.pattern})"]), re.IGNORECASE)
     return either.sub(lambda found: " " if found["aside"] else found[0], text)
 
 
-def _of_windows(text: str, names: Names) -> list[Act] | None:
+def _of_windows(text: str, names: ClusterNames) -> list[ClusterAction] | None:
     """Parse an action on a service given by its Windows name, which bypasses the cluster."""
     words = [word.lower() for word in re.findall(r"[\w$.-]*[\w$]", text)]
     service = next((each for each in names.services if each.lower() in words and each not in names.resources), None)
     does = [verb.base for place, verb in verbs_of(words) if verb.form == "base"]
-    if service is None or len(does) != 1 or does[0] not in ("stop", "start", "restart") or not plain(words):
+    if service is None or len(does) != 1 or does[0] not in ("stop", "start", "restart") or not is_unconditional(words):
         return None
-    return [Act(f"{does[0].title()}-Service -Name {quoted(service)}", True, here=True)]
+    return [ClusterAction(f"{does[0].title()}-Service -Name {quoted(service)}", True, here=True)]
 
 
-def _chosen(text: str, names: Names) -> str:
+def _chosen(text: str, names: ClusterNames) -> str:
     """Rewrite a menu path (`Roles > Print Group > Stop Role`) as a right-click on its last role or resource."""
     parts = re.split(r"\s*(?:>|\u2192|->|\u00bb)\s*", text)
     if "right-click" in text.lower():
         return ", ".join(parts)
     for place in range(len(parts) - 2, -1, -1):
-        if any(isinstance(each, Thing) and each.kind != "Node" for each in tokens(parts[place], names)):
+        if any(isinstance(each, Entity) and each.kind != "Node" for each in tokenize(parts[place], names)):
             return f"right-click {', '.join(parts[place:])}"
     return text
 
 
-def _clicked(said: str, things: Sequence[Thing]) -> list[Act] | None:
+def _clicked(said: str, things: Sequence[Entity]) -> list[ClusterAction] | None:
     """Return the commands for a context menu item of a role or resource."""
     menu = " ".join(_CLICKS.sub(" ", said).split())
     nodes = [each.name for each in things if each.kind == "Node"]
@@ -195,11 +199,11 @@ def _clicked(said: str, things: Sequence[Thing]) -> list[Act] | None:
         return _states(_MENU[menu], things)
     if menu in ("move", "move best possible") and len(nodes) < 2 and all(each.kind == "Group" for each in things):
         goal = f" -Node {nodes[0]}" if nodes else ""
-        return [Act(f"Move-ClusterGroup -Name {quoted(each.name)}{goal}", True) for each in things]
+        return [ClusterAction(f"Move-ClusterGroup -Name {quoted(each.name)}{goal}", True) for each in things]
     return None
 
 
-def plain(words: Iterable[Token]) -> bool:
+def is_unconditional(words: Iterable[Token]) -> bool:
     """Return whether the words contain no condition, other time or negation."""
     return _NOT_NOW.isdisjoint(words)
 
@@ -210,52 +214,54 @@ _NOT_NOW = words_of("""
 """)
 
 
-def _states(does: str, things: Iterable[Thing], on: Sequence[Thing] = ()) -> list[Act] | None:
+def _states(does: str, things: Iterable[Entity], on: Sequence[Entity] = ()) -> list[ClusterAction] | None:
     """Return commands that start or stop entities. `on`: their owner node, if the sentence states it."""
     things = list(things)
     if any(each.kind == "Node" for each in things):
         return None
     return [
-        Act(f"{does}-Cluster{each.kind} -Name {quoted(each.name)}", True, (each, on[0].name) if on else None)
+        ClusterAction(f"{does}-Cluster{each.kind} -Name {quoted(each.name)}", True, (each, on[0].name) if on else None)
         for each in things
     ]
 
 
-def _resumed(text: str, nodes: Sequence[Thing]) -> list[Act]:
+def _resumed(text: str, nodes: Sequence[Entity]) -> list[ClusterAction]:
     """Return commands that resume nodes, with failback if the sentence asks for it."""
     back = re.search(r"(\bnot\b.*|\bwithout\b.*)?\bfail(?:ing)?\s*(?:\w+\s+){0,2}back\b", text, re.IGNORECASE)
     how = "" if back is None else " -Failback NoFailback" if back[1] else " -Failback Immediate"
-    return [Act(f"Resume-ClusterNode -Name {each.name}{how}", True) for each in nodes]
+    return [ClusterAction(f"Resume-ClusterNode -Name {each.name}{how}", True) for each in nodes]
 
 
-def _nodes(verb: str, things: Sequence[Thing], said: str, words: Sequence[Token], names: Names) -> list[Act] | None:
+def _nodes(
+    verb: str, things: Sequence[Entity], said: str, words: Sequence[Token], names: ClusterNames
+) -> list[ClusterAction] | None:
     """Parse an action on nodes. `Fail over to DB2` moves the only role."""
     nodes = [each.name for each in things]
     if verb in _MOVE and said in ("to", "over to") and len(nodes) == 1 and len(names.groups) == 1:
-        return [Act(f"Move-ClusterGroup -Name {quoted(names.groups[0])} -Node {nodes[0]}", True)]
+        return [ClusterAction(f"Move-ClusterGroup -Name {quoted(names.groups[0])} -Node {nodes[0]}", True)]
     if (verb, said) in (("drain", ""), ("pause", "drain"), ("pause", ", drain")):
-        return [Act(f"Suspend-ClusterNode -Name {each} -Drain", True) for each in nodes]
+        return [ClusterAction(f"Suspend-ClusterNode -Name {each} -Drain", True) for each in nodes]
     if verb in _RESTART and not said:
-        return [Act(f"shutdown /r /m \\\\{each}", False) for each in nodes]
+        return [ClusterAction(f"shutdown /r /m \\\\{each}", False) for each in nodes]
     if (verb, said) in (("shut", "down"), ("shutdown", ""), ("power", "off")):
-        return [Act(f"shutdown /s /t 0 /m \\\\{each}", False) for each in nodes]
+        return [ClusterAction(f"shutdown /s /t 0 /m \\\\{each}", False) for each in nodes]
     if (verb, said) in (("start", ""), ("boot", ""), ("power", "on"), ("turn", "on")):
-        return [Act(f"Start-ClusterNode -Name {each}", True) for each in nodes]
+        return [ClusterAction(f"Start-ClusterNode -Name {each}", True) for each in nodes]
     return None
 
 
-def checkpointed(text: str, names: Names, about: Sequence[Thing], key: str) -> str | None:
+def parse_checkpoint_change(text: str, names: ClusterNames, about: Sequence[Entity], key: str) -> str | None:
     """Return the command that adds or removes a resource's checkpoint for `key`, or None."""
-    words = tokens(text, names, about)
+    words = tokenize(text, names, about)
     if _CHECKPOINTS.isdisjoint(words) and not (
         {"it", "them"} & set(re.findall(r"\w+", text.lower())) and key and "again" in words
     ):
         return None
     resource = next(
-        (each.name for each in (*words, *about) if isinstance(each, Thing) and each.kind == "Resource"), None
+        (each.name for each in (*words, *about) if isinstance(each, Entity) and each.kind == "Resource"), None
     )
     does = {verb.base for place, verb in verbs_of(words) if verb.form == "base"}
-    if resource is None or not plain(words) or len(does) != 1:
+    if resource is None or not is_unconditional(words) or len(does) != 1:
         return None
     if does <= _REGISTERS and key:
         return f"Add-ClusterCheckpoint -ResourceName {quoted(resource)} -RegistryCheckpoint {quoted(key)}"
@@ -276,12 +282,12 @@ _ACTS = re.compile(
 )
 
 
-def done(commands: str) -> bool:
+def has_cluster_action(commands: str) -> bool:
     """Return whether commands start, stop or move something."""
     return _ACTS.search(commands) is not None
 
 
-def repeated(acts: Sequence[Act], below: str) -> bool:
+def is_repeated_below(acts: Sequence[ClusterAction], below: str) -> bool:
     """Return whether the text `below` also performs all of these actions."""
     return all(re.search(_SAYS.get(act.text.partition("-")[0], r"\Z"), below, re.IGNORECASE) for act in acts)
 
@@ -289,7 +295,7 @@ def repeated(acts: Sequence[Act], below: str) -> bool:
 _SAYS = {"Stop": r"\bstop|/off|\boffline\b", "Start": r"\bstart|/on|\bonline\b", "Move": r"\bmove|/move|\bfail"}
 
 
-def waited(text: str) -> tuple[str, str] | None:
+def parse_wait(text: str) -> tuple[str, str] | None:
     """Parse a wait into a `timeout` command and the remaining text."""
     found = _WAITS.match(text)
     if found is None:
@@ -301,7 +307,7 @@ def waited(text: str) -> tuple[str, str] | None:
 _SECONDS = {"s": 1, "m": 60, "h": 3600}
 _COUNTS = {"a": 1, "an": 1, "one": 1, "two": 2, "three": 3, "four": 4, "five": 5, "ten": 10, "twenty": 20, "thirty": 30}
 _WAITS = re.compile(
-    rf"{BEFORE}(?:wait|give\s+it)\s+(?:for\s+)?(?:about\s+)?(\d+|(?:{'|'.join(_COUNTS)})\b)\s*"
+    rf"{LEAD_IN}(?:wait|give\s+it)\s+(?:for\s+)?(?:about\s+)?(\d+|(?:{'|'.join(_COUNTS)})\b)\s*"
     r"(s|m|h)(?:ec(?:ond)?|in(?:ute)?|(?:ou)?r)?s?\b",
     re.IGNORECASE | re.ASCII,
 )

@@ -32,6 +32,6 @@ _BY = {
 }
 
 
-def does(word: str, commands: str) -> bool:
+def is_performed_by(word: str, commands: str) -> bool:
     """Return whether the commands perform the action that `word` names."""
     return word in _BY and _BY[word].search(commands) is not None

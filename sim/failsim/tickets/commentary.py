@@ -10,14 +10,14 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from failsim.commands.arguments import Names
+from failsim.commands.arguments import ClusterNames
 from failsim.commands.side_effects import is_harmless
 from failsim.tickets import classifier
-from failsim.tickets.clauses import clauses, whole
-from failsim.tickets.command_text import does
-from failsim.tickets.items import Instruction, Said, changing
-from failsim.tickets.layout import Page
-from failsim.tickets.lexicon import CHANGES, words_of
+from failsim.tickets.clauses import split_clauses, strip_inner_periods
+from failsim.tickets.command_text import is_performed_by
+from failsim.tickets.items import Instruction, Unclassified, find_changes
+from failsim.tickets.layout import TicketLayout
+from failsim.tickets.lexicon import CHANGE_VERBS, words_of
 from failsim.tickets.markup import FENCE
 
 _SETTING_UP = re.compile(
@@ -75,10 +75,10 @@ _MARGIN = 100
 """A step that mentions one of these is ignored only if the classifier is this much surer (100 times log odds)."""
 
 
-def is_commentary(said: Said, names: Names, every: str, *, step: bool) -> bool:
+def is_commentary(said: Unclassified, names: ClusterNames, every: str, *, step: bool) -> bool:
     """Return whether a clause may be ignored. `every`: the ticket's commands. `step`: it is in a step without one."""
     commands = said.commands(every)
-    words = classifier.words(said.clause, names, commands)
+    words = classifier.normalize_words(said.clause, names, commands)
     if classifier.repeats_commands(said.clause, names, commands) or (
         said.title and _names_a_setting(said.clause, every)
     ):
@@ -89,11 +89,15 @@ def is_commentary(said: Said, names: Names, every: str, *, step: bool) -> bool:
     rest = _AS_IT_IS.sub(" ", _SETTING_UP.sub(" ", said.clause))
     if not said.title and _is_action(said, rest, words, every):
         return False
-    explained = changing(said.behind) or _LOOKS.match(said.clause) or rest != said.clause
+    explained = find_changes(said.behind) or _LOOKS.match(said.clause) or rest != said.clause
     doubtful = step and not explained and not _OF_THE_CLUSTER.isdisjoint(words)
     if classifier.is_talk(said.clause, names, commands, _MARGIN if doubtful else 0):
         return True
-    others = [part for part in clauses(rest) if not _FILLERS.issuperset(classifier.words(part, names, commands))]
+    others = [
+        part
+        for part in split_clauses(rest)
+        if not _FILLERS.issuperset(classifier.normalize_words(part, names, commands))
+    ]
     return rest != said.clause and all(classifier.is_talk(part, names, commands) for part in others)
 
 
@@ -103,7 +107,7 @@ def _names_a_setting(title: str, every: str) -> bool:
     return len(first) > 1 and "".join(first) in classifier.settings_of(every)
 
 
-def _is_action(said: Said, text: str, words: list[str], every: str) -> bool:
+def _is_action(said: Unclassified, text: str, words: list[str], every: str) -> bool:
     """Return whether a rule says that a clause may change something, whatever the classifier says."""
     assigned = _ASSIGNMENT.fullmatch(text)
     tool = _TOOL.search(text)
@@ -113,18 +117,18 @@ def _is_action(said: Said, text: str, words: list[str], every: str) -> bool:
         return True
     if _GESTURE.search(text) and "regedit" not in text.lower():
         return True
-    if changing(said.behind):
+    if find_changes(said.behind):
         return False
     verb = next((word for word in re.findall(r"[a-z]+", text.lower()) if word not in _POLITE), "")
-    if verb in CHANGES - _OPENS and not does(verb, every):
+    if verb in CHANGE_VERBS - _OPENS and not is_performed_by(verb, every):
         return True
     return not _OF_THE_CLUSTER.isdisjoint(words) and classifier.has_unseen_word(said.clause, words)
 
 
-def is_formal(said: Said, page: Page, names: Names, every: str) -> bool:
+def is_formal(said: Unclassified, page: TicketLayout, names: ClusterNames, every: str) -> bool:
     """Return whether a clause is commentary by its form: a greeting, a duration, or a lead-in to commands."""
     commands = said.commands(every)
-    rest = classifier.words(_SETTING_UP.sub(" ", said.clause), names, commands)
+    rest = classifier.normalize_words(_SETTING_UP.sub(" ", said.clause), names, commands)
     return (
         is_courtesy(page, said.line - 1)
         or _DURATION.fullmatch(said.clause) is not None
@@ -133,13 +137,13 @@ def is_formal(said: Said, page: Page, names: Names, every: str) -> bool:
     )
 
 
-def is_courtesy(page: Page, at: int) -> bool:
+def is_courtesy(page: TicketLayout, at: int) -> bool:
     """Return whether a line is a greeting, or the name below a closing one."""
     above = next((page.at(line) for line in reversed(range(at)) if page.at(line)), "")
     return bool(_COURTESY.fullmatch(page.at(at)) or (_COURTESY.fullmatch(above) and _NAME.fullmatch(page.at(at))))
 
 
-def is_caption(said: Said, page: Page, following: Sequence[Instruction]) -> bool:
+def is_caption(said: Unclassified, page: TicketLayout, following: Sequence[Instruction]) -> bool:
     """Return whether a clause only introduces these commands.
 
     It must be one sentence directly above them or beside them, and name no change that they do not make.
@@ -151,11 +155,12 @@ def is_caption(said: Said, page: Page, following: Sequence[Instruction]) -> bool
     if said.line not in lines and (below is None or below + 1 not in lines):
         return False
     words = re.findall(r"[a-z]+", said.clause.lower())
-    if re.search(r"[.!?;]\s+\w", whole(said.clause)) or any(
-        word in CHANGES - _OPENS and not does("set" if word == "apply" else word, commands) for word in words
+    if re.search(r"[.!?;]\s+\w", strip_inner_periods(said.clause)) or any(
+        word in CHANGE_VERBS - _OPENS and not is_performed_by("set" if word == "apply" else word, commands)
+        for word in words
     ):
         return False
     own_step = below is not None and page.is_marked(at) and not page.is_marked(below)
     introduces = said.clause.rstrip("* ").endswith(":") or page.is_marked_heading(at) or own_step
     beside = said.line in lines and bool(said.behind)
-    return introduces or beside or any(does(word, commands) for word in words)
+    return introduces or beside or any(is_performed_by(word, commands) for word in words)

@@ -9,25 +9,25 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from failsim.commands.arguments import Names
+from failsim.commands.arguments import ClusterNames
 from failsim.history.events import NO_COMMAND
 from failsim.registry import KeyTree
-from failsim.tickets.claims import claimed
-from failsim.tickets.cluster_actions import done
-from failsim.tickets.command_text import does
+from failsim.tickets.claims import parse_preconditions
+from failsim.tickets.cluster_actions import has_cluster_action
+from failsim.tickets.command_text import is_performed_by
 from failsim.tickets.commentary import is_caption, is_commentary, is_formal
-from failsim.tickets.entities import Thing
+from failsim.tickets.entities import Entity
 from failsim.tickets.failed_output import is_success
-from failsim.tickets.items import Claim, Guess, Instruction, Left, Said, changing
-from failsim.tickets.layout import Page
-from failsim.tickets.missed_changes import Overlooked, leftovers
-from failsim.tickets.node_mentions import ANY, OUTSIDE, OWNER, by_role, nodes_of, only_says_where
-from failsim.tickets.registry_edits import Editor
+from failsim.tickets.items import ClassifierGuess, Instruction, Precondition, Unclassified, Unparsed, find_changes
+from failsim.tickets.layout import TicketLayout
+from failsim.tickets.missed_changes import MissedLine, find_missed_lines
+from failsim.tickets.node_mentions import ANY, OUTSIDE, OWNER, names_node_by_role, nodes_of, only_says_where
+from failsim.tickets.registry_edits import RegeditState
 
 _SHOWS = re.compile(r"(?<=\S)\s+(?:->|=>|<--|\u2192)\s[^\"']*\Z")
 """An expected result after a command: `reg query ... -> 104`."""
 
-EDITS = re.compile(
+REGISTRY_EDIT = re.compile(
     r"(?!\s*(?:#|::|@?(?:rem|echo)\b))(?:(?!\b(?:Invoke-Command|icm|psexec|winrs|ssh|wmic)\b).)*?(?<![\w-])"
     r"(?:reg(?:\.exe)?\"?\s+(?:add|delete|import|restore|copy)\s++(?![\"']?\\\\)|regedit(?:\.exe)?\s+[-/]s\s"
     r"|(?:Set|New|Remove|Rename|Clear)-Item|(?:sp|rp|ni|ri)\s.*HKLM:|Registry\]::SetValue)",
@@ -54,13 +54,13 @@ _NUMBER = re.compile(
 
 _HEXADECIMAL = re.compile(r"(?<!=)\b(?:hex|hexadecimal|base[ -]16)\b", re.IGNORECASE)
 
-OTHER_CASE = "[contingency step: skipped]"
+CONTINGENCY_TAG = "[contingency step: skipped]"
 """Suffix for the heading, condition and commands of a contingency plan."""
 
 UNSURE = "it is unclear whether this command is meant to be run"
 
 
-class Reading(NamedTuple):
+class ParsedTicket(NamedTuple):
     """The parser's result: commands and reported lines in order (`steps`), and commentary (`talk`).
 
     `apart`: the lines (1-based) of terminal output and contingency plans.
@@ -68,15 +68,15 @@ class Reading(NamedTuple):
     `guessed`: the classifier ignores anything, captions included. `overlooked`: other unresolved lines.
     """
 
-    steps: list[Instruction | Left]
-    talk: list[Said]
+    steps: list[Instruction | Unparsed]
+    talk: list[Unclassified]
     apart: frozenset[int]
-    guesses: tuple[tuple[int, Guess], ...] = ()
+    guesses: tuple[tuple[int, ClassifierGuess], ...] = ()
     guessed: bool = False
-    overlooked: tuple[Overlooked, ...] = ()
+    overlooked: tuple[MissedLine, ...] = ()
 
 
-class Notes:
+class TicketContext:
     """Mutable state that the line handlers share.
 
     `where`: the nodes named last. `about`: the entities named last. `editor`, `editing`: regedit's state, and if open.
@@ -85,18 +85,18 @@ class Notes:
     `apart`, `spared`: the lines (1-based) of terminal output, and of contingency plans.
     """
 
-    def __init__(self, page: Page, names: Names, tree: KeyTree) -> None:
+    def __init__(self, page: TicketLayout, names: ClusterNames, tree: KeyTree) -> None:
         self.page = page
         self.names = names
         self.at = 0
         self.where: tuple[str, ...] = ()
-        self.editor = Editor(tree)
+        self.editor = RegeditState(tree)
         self.editing = False
-        self.about: tuple[Thing, ...] = ()
+        self.about: tuple[Entity, ...] = ()
         self.not_run: str | None = None
-        self.given: tuple[Claim, ...] = ()
-        self.out: list[Instruction | Left] = []
-        self.talk: list[Said] = []
+        self.given: tuple[Precondition, ...] = ()
+        self.out: list[Instruction | Unparsed] = []
+        self.talk: list[Unclassified] = []
         self.apart: set[int] = set()
         self.spared: set[int] = set()
         self.plan = range(0)
@@ -107,14 +107,14 @@ class Notes:
 
         Every line passes through here, so no parsing rule can silently drop a command that changes something.
         """
-        told = any(type(each) is Left and each.line == self.at + 1 for each in self.out[first:])
+        told = any(type(each) is Unparsed and each.line == self.at + 1 for each in self.out[first:])
         for at in () if told else range(self.at, after):
-            there = Counter(changing(self.page.at(at)))
+            there = Counter(find_changes(self.page.at(at)))
             if there - self.heard:
                 if self.not_run is not None and at in self.plan:
-                    self.aside(at, f"{self.page.step(at)} {OTHER_CASE}")
+                    self.aside(at, f"{self.page.step(at)} {CONTINGENCY_TAG}")
                 else:
-                    self.out.append(Left(at + 1, self.page.step(at), UNSURE))
+                    self.out.append(Unparsed(at + 1, self.page.step(at), UNSURE))
             self.heard -= there
         self.heard.clear()
         if self.not_run is not None:
@@ -122,12 +122,12 @@ class Notes:
 
     def hear(self, text: str) -> None:
         """Mark the commands in a text as handled."""
-        self.heard.update(changing(text))
+        self.heard.update(find_changes(text))
 
     def spare(self, at: int, text: str) -> None:
         """Record a contingency step as skipped."""
         self.hear(text)
-        self.aside(at, f"{text} {OTHER_CASE}")
+        self.aside(at, f"{text} {CONTINGENCY_TAG}")
 
     def take(self, at: int, text: str, nodes: tuple[str, ...] | None = None, *, powershell: bool | None = None) -> None:
         """Record a command, unless it is in a contingency plan."""
@@ -137,7 +137,7 @@ class Notes:
             self.hear(text)
         if self.not_run is None and blank is not None:
             self.out.append(
-                Left(
+                Unparsed(
                     at + 1,
                     text.strip(),
                     f"the placeholder {blank[0]} has no value; replace it with the real value",
@@ -146,11 +146,11 @@ class Notes:
             )
         elif self.not_run is None and text.strip():
             where = self.where if nodes is None else nodes
-            if where in ((ANY,), (OUTSIDE,)) and EDITS.match(text):
+            if where in ((ANY,), (OUTSIDE,)) and REGISTRY_EDIT.match(text):
                 self.leave(at, _WHERE[where[0]])
                 if where == (OUTSIDE,):
                     return
-            elif EDITS.match(text) and not set(where) <= set(self.names.nodes) and self.has_moved(at):
+            elif REGISTRY_EDIT.match(text) and not set(where) <= set(self.names.nodes) and self.has_moved(at):
                 self.leave(
                     at,
                     "it is unclear which node this runs on, because the role moved after the ticket named the "
@@ -168,16 +168,16 @@ class Notes:
 
     def has_moved(self, at: int) -> bool:
         """Return whether a role has moved since a node was last called the active or the passive one."""
-        moves = [each.line for each in self.out if isinstance(each, Instruction) and does("move", each.text)]
-        return moves != [] and not any(map(by_role, self.page.lines[moves[-1] - 1 : at + 1]))
+        moves = [each.line for each in self.out if isinstance(each, Instruction) and is_performed_by("move", each.text)]
+        return moves != [] and not any(map(names_node_by_role, self.page.lines[moves[-1] - 1 : at + 1]))
 
     def leave(self, at: int, why: str) -> None:
         """Report a line as not analyzed."""
-        self.out.append(Left(at + 1, self.page.step(at), why, self.given))
+        self.out.append(Unparsed(at + 1, self.page.step(at), why, self.given))
 
     def aside(self, at: int, text: str) -> None:
         """Record text that is commentary because of its position."""
-        self.talk.append(Said(at + 1, self.page.step(at), NO_COMMAND, clause=text))
+        self.talk.append(Unclassified(at + 1, self.page.step(at), NO_COMMAND, clause=text))
 
     def doubt(self, at: int, text: str, behind: str) -> None:
         """Record an unparsed clause, which may be commentary."""
@@ -185,7 +185,7 @@ class Notes:
             self.leave(at, "it is unclear whether this line sets the value or only describes it")
         elif re.search(r"\w", text) and not only_says_where(text, self.names):
             self.out.append(
-                Said(
+                Unclassified(
                     at + 1,
                     self.page.step(at),
                     NO_COMMAND,
@@ -211,20 +211,20 @@ class Notes:
         named = () if self.page.is_first(self.at) else nodes_of(f"On {text}", self.names)
         return tuple(each for each in (here, () if named == (ANY,) else named) if each not in ((), (OUTSIDE,)))
 
-    def claims(self, at: int, text: str, about: tuple[Thing, ...] = ()) -> list[Claim]:
+    def claims(self, at: int, text: str, about: tuple[Entity, ...] = ()) -> list[Precondition]:
         """Return the preconditions that a text states."""
-        return claimed(at + 1, self.page.step(at), text, self.names, about or self.about)
+        return parse_preconditions(at + 1, self.page.step(at), text, self.names, about or self.about)
 
-    def settled(self) -> Reading:
+    def settled(self) -> ParsedTicket:
         """Classify the remaining clauses and return the result. Each line is reported at most once."""
-        told = {each.line for each in self.out if type(each) is Left}
+        told = {each.line for each in self.out if type(each) is Unparsed}
         every, talk = self.every, list(self.talk)
-        steps: list[Instruction | Left] = []
-        guesses: list[tuple[int, Guess]] = []
+        steps: list[Instruction | Unparsed] = []
+        guesses: list[tuple[int, ClassifierGuess]] = []
         guessed = False
         typed = {each.line for each in self.out if isinstance(each, Instruction)}
         for place, each in enumerate(self.out):
-            if not isinstance(each, Said):
+            if not isinstance(each, Unclassified):
                 steps.append(each)
             elif is_commentary(
                 each, self.names, every, step=each.line not in typed and self.page.is_marked(each.line - 1)
@@ -233,31 +233,33 @@ class Notes:
                 if not (is_success(self.page.at(each.line - 1)) or is_formal(each, self.page, self.names, every)):
                     guessed = True
                     if not is_caption(each, self.page, self.commands_of(each, place)):
-                        guesses.append((len(steps), Guess(each.line, each.text, each.places)))
+                        guesses.append((len(steps), ClassifierGuess(each.line, each.text, each.places)))
             elif each.line not in told:
                 told.add(each.line)
                 said = each.clause.strip()
                 of = "" if each.text.strip(" .") == said.strip(" .") else f"'{said}': "
                 steps.append(replace(each, why=f"{of}{each.why}"))
-        if not changing(every):  # there is nothing to back out of
-            spared = [each for each in talk if each.clause.endswith(OTHER_CASE) and changing(each.clause)]
-            steps += [Left(each.line, each.text, UNSURE) for each in spared]
+        if not find_changes(every):  # there is nothing to back out of
+            spared = [each for each in talk if each.clause.endswith(CONTINGENCY_TAG) and find_changes(each.clause)]
+            steps += [Unparsed(each.line, each.text, UNSURE) for each in spared]
             talk = [each for each in talk if each not in spared]
-        overlooked = leftovers(self.page, self.names, steps, talk, self.spared)
+        overlooked = find_missed_lines(self.page, self.names, steps, talk, self.spared)
         told |= {each.line for each in overlooked}
         talk = sorted(
             (each for each in talk if each.line not in {one.line for one in overlooked}), key=lambda each: each.line
         )
         guesses = [(place, each) for place, each in guesses if each.line not in told | self.spared]
-        return Reading(steps, talk, frozenset(self.apart | self.spared), tuple(guesses), guessed, tuple(overlooked))
+        return ParsedTicket(
+            steps, talk, frozenset(self.apart | self.spared), tuple(guesses), guessed, tuple(overlooked)
+        )
 
-    def commands_of(self, said: Said, place: int) -> list[Instruction]:
+    def commands_of(self, said: Unclassified, place: int) -> list[Instruction]:
         """Return the commands that the clause at `out[place]` may caption: the one beside it, or the next."""
         last = next((each for each in reversed(self.out[:place]) if isinstance(each, Instruction)), None)
         if last is not None and last.line == said.line and last.text in said.behind:
             return [last]
         later = dropwhile(lambda each: not isinstance(each, Instruction), islice(self.out, place + 1, None))
-        run = takewhile(lambda each: not isinstance(each, Said), later)
+        run = takewhile(lambda each: not isinstance(each, Unclassified), later)
         return [each for each in run if isinstance(each, Instruction)]
 
     @property
@@ -266,7 +268,7 @@ class Notes:
         return "\n".join(each.text for each in self.out if isinstance(each, Instruction))
 
 
-def _may_be_hexadecimal(number: str, page: Page, at: int) -> bool:
+def _may_be_hexadecimal(number: str, page: TicketLayout, at: int) -> bool:
     """Return whether the ticket mentions hexadecimal and this line does not mark the number as decimal."""
     line = page.at(at)
     if not number.isdecimal():
@@ -276,6 +278,6 @@ def _may_be_hexadecimal(number: str, page: Page, at: int) -> bool:
     return _HEXADECIMAL.search(page.text) is not None and not (beside or only or f"({number})" in line)
 
 
-def changes(command: str) -> bool:
+def makes_change(command: str) -> bool:
     """Return whether a command changes a registry or the cluster."""
-    return done(command) or EDITS.match(command) is not None
+    return has_cluster_action(command) or REGISTRY_EDIT.match(command) is not None

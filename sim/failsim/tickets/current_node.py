@@ -6,9 +6,9 @@ import re
 
 from msgspec.structs import replace
 
-from failsim.tickets.cluster_actions import plain
-from failsim.tickets.context import Notes
-from failsim.tickets.entities import tokens
+from failsim.tickets.cluster_actions import is_unconditional
+from failsim.tickets.context import TicketContext
+from failsim.tickets.entities import tokenize
 from failsim.tickets.items import Instruction
 from failsim.tickets.node_mentions import ANY, OTHER, nodes_of, only_says_where
 
@@ -43,10 +43,10 @@ _AGAIN = re.compile(
 _REMAINING = re.compile(r"\b(?:other|remaining)\b", re.IGNORECASE)
 
 
-class Placing:
+class NodeTracker:
     """Tracker of the current node. `meant`: the nodes mentioned last, to which `that node` refers."""
 
-    def __init__(self, notes: Notes) -> None:
+    def __init__(self, notes: TicketContext) -> None:
         self.notes, self.page, self.names = notes, notes.page, notes.names
         self.meant: tuple[str, ...] = ()
 
@@ -81,7 +81,7 @@ class Placing:
                 "write out the steps for that node",
             )
             return True
-        if nodes and repeats and plain(tokens(sentence, self.names)):
+        if nodes and repeats and is_unconditional(tokenize(sentence, self.names)):
             self.again(sentence, nodes)
         elif nodes and repeats:
             self.notes.leave(

@@ -8,19 +8,19 @@ from functools import lru_cache
 
 from msgspec import Struct
 
-from failsim.commands.arguments import Names
+from failsim.commands.arguments import ClusterNames
 from failsim.tickets.lexicon import words_of
 from failsim.tickets.verbs import VERBS
 
 
-class Thing(Struct, frozen=True):
+class Entity(Struct, frozen=True):
     """A cluster object. `kind` is `Node`, `Group` or `Resource`."""
 
     kind: str
     name: str
 
 
-Token = Thing | str
+Token = Entity | str
 """An entity or a lowercase word."""
 
 _KINDS = {
@@ -36,7 +36,7 @@ _DENIED = re.compile(r"n['\u2019]t\b", re.IGNORECASE)
 _PARTS = re.compile(r"[\w$.-]*\w|[^\w\s]")
 
 
-def tokens(text: str, names: Names, about: Sequence[Thing] = ()) -> list[Token]:
+def tokenize(text: str, names: ClusterNames, about: Sequence[Entity] = ()) -> list[Token]:
     """Split a sentence into tokens. `about`: the entities to which `it`, `they` and `the role` refer."""
     text = _DENIED.sub(" not", text)
     known = _known(names)
@@ -53,25 +53,25 @@ def tokens(text: str, names: Names, about: Sequence[Thing] = ()) -> list[Token]:
     return list(_referred(found, names, about))
 
 
-def named(text: str, names: Names) -> tuple[Thing, ...]:
+def find_entities(text: str, names: ClusterNames) -> tuple[Entity, ...]:
     """Return the roles and resources in a sentence, or else its nodes."""
-    things = tuple(each for each in tokens(text, names) if isinstance(each, Thing))
+    things = tuple(each for each in tokenize(text, names) if isinstance(each, Entity))
     return tuple(each for each in things if each.kind != "Node") or things
 
 
 @lru_cache(16)
-def _any_name(names: Names) -> re.Pattern[str]:
+def _any_name(names: ClusterNames) -> re.Pattern[str]:
     pattern = "|".join(re.escape(name) for name in sorted(_known(names), key=len, reverse=True))
     return re.compile(rf"(?<![\w\\.-])(?:{pattern or '(?!)'})(?![\w\\-])", re.IGNORECASE)
 
 
 @lru_cache(16)
-def _known(names: Names) -> dict[str, list[Thing]]:
+def _known(names: ClusterNames) -> dict[str, list[Entity]]:
     """Map each name to its entities, roles first. `CRM` means `SQL Server (CRM)` if it is unambiguous."""
-    every = [Thing("Group", name) for name in names.groups]
-    every += [Thing("Resource", name) for name in names.resources]
-    every += [Thing("Node", name) for name in names.nodes]
-    known: dict[str, list[Thing]] = {}
+    every = [Entity("Group", name) for name in names.groups]
+    every += [Entity("Resource", name) for name in names.resources]
+    every += [Entity("Node", name) for name in names.nodes]
+    known: dict[str, list[Entity]] = {}
     for each in every:
         known.setdefault(each.name.lower(), []).append(each)
     for kind in ("Group", "Resource"):
@@ -91,7 +91,7 @@ def _words(name: str) -> list[str]:
     return [part.strip() for part in re.split(r"[()]", name.lower()) if part.strip()]
 
 
-def _alone(found: list[Token], names: Names) -> list[Token]:
+def _alone(found: list[Token], names: ClusterNames) -> list[Token]:
     """Shorten `the SQL role` to `the role` if there is only one role."""
     if len(names.groups) != 1:
         return found
@@ -107,7 +107,7 @@ def _alone(found: list[Token], names: Names) -> list[Token]:
     ]
 
 
-def _referred(found: list[Token], names: Names, about: Sequence[Thing]) -> Iterator[Token]:
+def _referred(found: list[Token], names: ClusterNames, about: Sequence[Entity]) -> Iterator[Token]:
     """Resolve references such as `it`, `the role` and `both nodes`."""
     of_kind = {"Group": names.groups, "Resource": names.resources, "Node": names.nodes}
     found = _alone(found, names)
@@ -117,18 +117,18 @@ def _referred(found: list[Token], names: Names, about: Sequence[Thing]) -> Itera
             yield from about
         elif token == "everything" or (before in _ALL and token in _EVERYTHING):
             kind = _EVERYTHING[str(token)]
-            yield from (Thing(kind, name) for name in of_kind[kind])
+            yield from (Entity(kind, name) for name in of_kind[kind])
         elif isinstance(token, str) and token in _KINDS and (before in ("the", "cluster", "this") or before in VERBS):
             kind = _KINDS[token]
             alone = of_kind[kind] if len(of_kind[kind]) == 1 else ()
-            yield from [each for each in about if each.kind == kind] or [Thing(kind, name) for name in alone]
+            yield from [each for each in about if each.kind == kind] or [Entity(kind, name) for name in alone]
             yield token
         else:
             yield token
 
 
 @lru_cache(16)
-def parts_of(names: Names) -> tuple[str, ...]:
+def name_fragments(names: ClusterNames) -> tuple[str, ...]:
     """Return the distinctive words in role and resource names: `pacs` for PACS Role."""
     words = re.findall(r"[a-z][a-z0-9]{2,}", " ".join((*names.groups, *names.resources)).lower())
     return tuple(sorted(set(words) - _COMMON))

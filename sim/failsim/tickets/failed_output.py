@@ -13,8 +13,8 @@ from collections.abc import Iterator, Sequence
 from failsim.commands.hints import PROMPT
 from failsim.tickets import terminal_output
 from failsim.tickets.classifier import is_english
-from failsim.tickets.items import begins, changing, typed
-from failsim.tickets.markup import FENCE, MARK, level
+from failsim.tickets.items import find_changes, is_shell_line, starts_with_command
+from failsim.tickets.markup import FENCE, STEP_MARKER, heading_level
 
 _SUCCESS = re.compile(
     r"""\W* | The\ (?:operation|command)\ completed\ successfully\.? | \[SC\]\ \w+\ SUCCESS
@@ -44,7 +44,7 @@ def is_success(line: str) -> bool:
     return _SUCCESS.fullmatch(line.strip()) is not None
 
 
-def unrecognized(lines: Sequence[str], *, transcript: bool) -> Iterator[int]:
+def find_unrecognized_output(lines: Sequence[str], *, transcript: bool) -> Iterator[int]:
     """Yield for each changing command, the lines (from 0) of its pasted output that are not recognized.
 
     In a `transcript`, everything between two prompts is output. In a ticket, output is what directly follows a prompt
@@ -53,21 +53,30 @@ def unrecognized(lines: Sequence[str], *, transcript: bool) -> Iterator[int]:
     changed = attached = fenced = first = False
     skip = 0
     for at, whole in enumerate(lines):
-        mark = None if fenced or transcript else MARK.match(whole)
+        mark = None if fenced or transcript else STEP_MARKER.match(whole)
         line = whole[mark.end() if mark else 0 :].strip()
         prompt = PROMPT.match(line)
         if FENCE.match(whole):
             fenced, attached, skip = not fenced, False, 0
             changed = changed and (first or not fenced)
         elif _CONTINUED.match(line) or (at and lines[at - 1].rstrip().endswith(("^", " `"))):
-            changed = changed or bool(changing(line))
-        elif prompt is not None or begins(line) or (changing(line) and not terminal_output.echoes(line)):
-            changed, attached, first, skip = bool(changing(line)), bool(prompt or _NAMED_PROMPT.match(line)), True, 0
+            changed = changed or bool(find_changes(line))
+        elif (
+            prompt is not None
+            or starts_with_command(line)
+            or (find_changes(line) and not terminal_output.is_error_output(line))
+        ):
+            changed, attached, first, skip = (
+                bool(find_changes(line)),
+                bool(prompt or _NAMED_PROMPT.match(line)),
+                True,
+                0,
+            )
         elif not line:
             attached = False
-        elif mark is not None or not (fenced or transcript or attached or level(lines, at) == 0):
+        elif mark is not None or not (fenced or transcript or attached or heading_level(lines, at) == 0):
             changed = False
-        elif changed and at >= skip and not is_success(line) and not (typed(line) and line[0] != "["):
+        elif changed and at >= skip and not is_success(line) and not (is_shell_line(line) and line[0] != "["):
             skip = _end_of_data(lines, at)
             if skip == at and (transcript or fenced or attached or (first and _is_error(line))):
                 yield at
@@ -75,7 +84,7 @@ def unrecognized(lines: Sequence[str], *, transcript: bool) -> Iterator[int]:
 
 
 def _is_error(line: str) -> bool:
-    return terminal_output.refused(line) or _FAILURE.match(line) is not None or not is_english(line)
+    return terminal_output.is_error_message(line) or _FAILURE.match(line) is not None or not is_english(line)
 
 
 def _end_of_data(lines: Sequence[str], at: int) -> int:

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import re
 
-from failsim.tickets.cluster_actions import BEFORE
+from failsim.tickets.cluster_actions import LEAD_IN
 
 _CARRIES = re.compile(
-    rf"{BEFORE}(?P<verb>copy|transfer|distribute|place|put|send|upload|push|drop)\s+(?P<what>.+?)"
+    rf"{LEAD_IN}(?P<verb>copy|transfer|distribute|place|put|send|upload|push|drop)\s+(?P<what>.+?)"
     r"\s+(?:over\s+)?(?:to|on|onto)\s+(?P<where>.+)",
     re.IGNORECASE | re.DOTALL,
 )
@@ -26,7 +26,7 @@ _OTHERS = re.compile(
 _PATH = re.compile(r"(?:[A-Z]:|\\\\)[^\s\"`,;]+", re.IGNORECASE)
 
 
-def carried(text: str, nodes: tuple[str, ...]) -> list[str]:
+def parse_file_copies(text: str, nodes: tuple[str, ...]) -> list[str]:
     """Return commands that copy the other nodes' files to the destination; empty if this is not a copy."""
     found = _CARRIES.fullmatch(text.strip(" .;`"))
     if found is None or (_FILE.search(found["what"]) is None and not _IT.match(f"{found['verb']} {found['what']}")):

@@ -6,23 +6,23 @@ import re
 
 from msgspec import Struct
 
-from failsim.tickets.classifier import Commands
-from failsim.tickets.entities import Thing
+from failsim.tickets.classifier import CommandContext
+from failsim.tickets.entities import Entity
 
 
-class Left(Struct, frozen=True):
+class Unparsed(Struct, frozen=True):
     """An instruction that is not understood and could change something. `given`: its conditions."""
 
     line: int
     text: str
     why: str
-    given: tuple[Claim, ...] = ()
+    given: tuple[Precondition, ...] = ()
 
 
-class Claim(Left, frozen=True, kw_only=True):
+class Precondition(Unparsed, frozen=True, kw_only=True):
     """A state that the ticket expects at this line. `state` and `node` are empty if unstated; `denied` negates it."""
 
-    thing: Thing
+    thing: Entity
     state: str = ""
     node: str = ""
     denied: bool = False
@@ -34,7 +34,7 @@ class Claim(Left, frozen=True, kw_only=True):
         return "" if so is not self.denied else f"{self.thing.name} is {state}" + (f" on {owner}" if owner else "")
 
 
-class Said(Left, frozen=True, kw_only=True):
+class Unclassified(Unparsed, frozen=True, kw_only=True):
     """A clause to classify once all of the ticket's commands are known.
 
     `clause`: part of the line `text`. `behind`: the commands that it introduces. `title`: it is a title.
@@ -47,12 +47,12 @@ class Said(Left, frozen=True, kw_only=True):
     places: tuple[tuple[str, ...], ...] = ()
     value: bool = False
 
-    def commands(self, every: str) -> Commands:
+    def commands(self, every: str) -> CommandContext:
         """Return the classifier's context for this clause. `every`: all of the ticket's commands."""
-        return Commands(every if self.title else self.behind, f"{every}\n{self.behind}", self.title)
+        return CommandContext(every if self.title else self.behind, f"{every}\n{self.behind}", self.title)
 
 
-class Guess(Struct, frozen=True):
+class ClassifierGuess(Struct, frozen=True):
     """A clause that only the classifier considers commentary. `places`: as in `Unclassified`."""
 
     line: int
@@ -70,7 +70,7 @@ class Instruction(Struct, frozen=True):
     text: str
     nodes: tuple[str, ...] = ()
     powershell: bool | None = None
-    given: tuple[Claim, ...] = ()
+    given: tuple[Precondition, ...] = ()
 
 
 _VERBS = (
@@ -138,18 +138,18 @@ _POWERSHELL = re.compile(rf"(?:{_VERBS})-[A-Z]\w+|\$\w+|\[[\w.]+\]::|^\s*foreach
 _OF_CMD = re.compile(r"%\w+%|>\s*nul\b|\bset\s+\"?\w+=|\berrorlevel\b", re.IGNORECASE)
 
 
-def begins(text: str) -> bool:
+def starts_with_command(text: str) -> bool:
     return COMMAND.match(text.strip().removeprefix("@")) is not None
 
 
-def changing(text: str) -> list[str]:
+def find_changes(text: str) -> list[str]:
     """Return the names of the state-changing commands anywhere in a text."""
     return [" ".join(name.lower().split()) for name in _CHANGING.findall(text)]
 
 
-def typed(line: str) -> bool:
+def is_shell_line(line: str) -> bool:
     """Return whether a line is a command, a comment or other shell syntax."""
-    return begins(line) or _OF_SHELLS.match(line) is not None
+    return starts_with_command(line) or _OF_SHELLS.match(line) is not None
 
 
 def is_powershell(instruction: Instruction, *, variables: bool) -> bool:

@@ -7,14 +7,14 @@ from collections.abc import Iterator, Sequence
 from functools import cached_property, lru_cache
 
 from failsim.commands.hints import PROMPT
-from failsim.tickets.failed_output import unrecognized
-from failsim.tickets.items import COMMAND, begins, changing, typed
-from failsim.tickets.markup import FENCE, MARK, cells_of, level, lines_of, overlong
-from failsim.tickets.misspelled_commands import resemblance
-from failsim.tickets.outline import Block, outline, within
-from failsim.tickets.registry_edits import Editor
-from failsim.tickets.terminal_output import echoes, tells
-from failsim.tickets.verbs import instructed
+from failsim.tickets.failed_output import find_unrecognized_output
+from failsim.tickets.items import COMMAND, find_changes, is_shell_line, starts_with_command
+from failsim.tickets.markup import FENCE, STEP_MARKER, cells_of, heading_level, overlong, strip_markup
+from failsim.tickets.misspelled_commands import find_lookalike
+from failsim.tickets.outline import OutlineBlock, enclosing_items, outline
+from failsim.tickets.registry_edits import RegeditState
+from failsim.tickets.terminal_output import is_error_output, needs_ticket_reader
+from failsim.tickets.verbs import to_imperative
 
 CODE = re.compile(r"`([^`\n]+)`")
 RESTARTS = re.compile(r"\s*(?:shutdown(?:\.exe)?\s+[-/]|(?:Restart|Stop)-Computer\b)", re.IGNORECASE)
@@ -41,12 +41,12 @@ _PLACE = 4
 """Maximum words in a location: `FIN01, FIN02`, `the active node`."""
 
 
-class Page:
+class TicketLayout:
     """A ticket's lines, with queries about their layout. Line numbers are 0-based."""
 
     def __init__(self, text: str) -> None:
         self.text = text
-        self.lines = lines_of(text)
+        self.lines = strip_markup(text)
         self.overlong = overlong(text)
         self._led_to: dict[int, str] = {}
 
@@ -64,18 +64,18 @@ class Page:
     def unrecognized(self) -> list[int]:
         """The lines of pasted output after a changing command that are not known to mean success."""
         pasted = any(map(PROMPT.match, self.lines))
-        return list(unrecognized(self.lines, transcript=pasted and not self._has_sentences))
+        return list(find_unrecognized_output(self.lines, transcript=pasted and not self._has_sentences))
 
     @cached_property
     def _has_sentences(self) -> bool:
         """Whether there is prose around commands, steps or fences. Terminal output does not count."""
         lines = self.lines
-        pasted, has_command = any(map(PROMPT.match, lines)), any(map(begins, lines))
+        pasted, has_command = any(map(PROMPT.match, lines)), any(map(starts_with_command, lines))
         if (pasted and _THERE.search(self.text)) or any(map(RESTARTS.match, lines)):
             return True
         if (not has_command and _edits(lines)) or (pasted and _speaks_first(lines)):
             return True
-        if pasted and (any(map(_TELLS.fullmatch, lines)) or tells(lines)):
+        if pasted and (any(map(_TELLS.fullmatch, lines)) or needs_ticket_reader(lines)):
             return True
         return any(_is_said(line, pasted=pasted, has_command=has_command) for line in lines)
 
@@ -85,11 +85,11 @@ class Page:
 
     def step(self, at: int) -> str:
         """A line without its number."""
-        mark = MARK.match(self.lines[at])
+        mark = STEP_MARKER.match(self.lines[at])
         return self.lines[at][mark.end() if mark is not None else 0 :].strip()
 
     def is_marked(self, at: int) -> bool:
-        return MARK.match(self.lines[at]) is not None
+        return STEP_MARKER.match(self.lines[at]) is not None
 
     def is_code(self, at: int) -> bool:
         """Return whether a line is a command, or the fence around some."""
@@ -115,7 +115,7 @@ class Page:
 
     def is_marked_heading(self, at: int) -> bool:
         """Return whether markup makes a line a heading: `## ...`, or an underline."""
-        return level(self.lines, at) > 0
+        return heading_level(self.lines, at) > 0
 
     def is_heading(self, at: int) -> bool:
         """Return whether a line starts a section, with or without markup."""
@@ -134,7 +134,7 @@ class Page:
 
     def begins_a_part(self, at: int) -> bool:
         """Return whether markup makes a line a step or a heading."""
-        return self.is_marked(at) or level(self.lines, at) > 0
+        return self.is_marked(at) or heading_level(self.lines, at) > 0
 
     def fence_end(self, at: int, sign: str) -> int:
         """Return the line that closes a code block, or the line count if none does."""
@@ -156,19 +156,19 @@ class Page:
     def _goes_on(self, at: int) -> bool:
         """Return whether a line begins in the middle of a sentence."""
         line, above = self.lines[at], self.lines[at - 1]
-        if not line.strip() or self.is_marked(at) or typed(line):
+        if not line.strip() or self.is_marked(at) or is_shell_line(line):
             return False
         return _OPEN.fullmatch(above) is not None or (
             _WRAPS.fullmatch(above) is not None and _GOES_ON.match(line) is not None
         )
 
     @cached_property
-    def outline(self) -> Block:
+    def outline(self) -> OutlineBlock:
         return outline(self.lines, prose=True)
 
     def end_of(self, at: int) -> int:
         """Return the line after the section, step or introduced block that starts at `at`."""
-        parts = within(self.outline, at)
+        parts = enclosing_items(self.outline, at)
         return next((part.after for part in parts if part.first == at), parts[-1].after if parts else at + 1)
 
     def introduces(self, first: int, at: int) -> bool:
@@ -188,7 +188,7 @@ class Page:
         found = [len(self)] * (len(self) + 2)
         for at in reversed(range(len(self))):
             line = self.lines[at]
-            is_step = self.is_marked(at) and bool(line.strip()) and not FENCE.match(line) and not typed(line)
+            is_step = self.is_marked(at) and bool(line.strip()) and not FENCE.match(line) and not is_shell_line(line)
             found[at] = at if is_step or _typed_at(line) is not None else found[at + 1]
         return found
 
@@ -198,24 +198,24 @@ class Page:
             command = _typed_at(line)
             if command is not None:
                 yield command
-            elif line.strip() and not FENCE.match(line) and not typed(line):
+            elif line.strip() and not FENCE.match(line) and not is_shell_line(line):
                 return
 
 
 @lru_cache(16)
-def page_of(text: str) -> Page:
+def layout_of(text: str) -> TicketLayout:
     """Return the cached layout, so that the parser and the fixer share it."""
-    return Page(text)
+    return TicketLayout(text)
 
 
 def _typed_at(line: str) -> str | None:
     """Return the command that a line is, without its prompt."""
     prompt = PROMPT.match(line)
     command = line[prompt.end() :] if prompt is not None else line
-    return command if begins(command) else None
+    return command if starts_with_command(command) else None
 
 
-def spoken(text: str) -> list[str]:
+def find_inline_commands(text: str) -> list[str]:
     """Return the command embedded in a sentence: `Type: reg add ...`, `run "net stop x"`."""
     for found in COMMAND.finditer(text):
         before = text[: found.start()]
@@ -271,15 +271,25 @@ _TELLS = re.compile(
 
 def _is_said(line: str, *, pasted: bool, has_command: bool) -> bool:
     """Return whether a line is prose. `pasted`: the text has prompts. `has_command`: it has bare commands."""
-    mark, bare, words = MARK.match(line), not pasted and not typed(line), line.split()
+    mark, bare, words = STEP_MARKER.match(line), not pasted and not is_shell_line(line), line.split()
     least = 3 if has_command else 6  # text without commands is either a letter or a misspelled command
     return bool(
         (has_command and not pasted and _HEADS.fullmatch(line))
-        or (pasted and not (begins(line) or PROMPT.match(line) or echoes(line) or _MORE.match(line)) and _hides(line))
+        or (
+            pasted
+            and not (starts_with_command(line) or PROMPT.match(line) or is_error_output(line) or _MORE.match(line))
+            and _hides(line)
+        )
         or (FENCE.match(line) or _NAMED.match(line) or re.match(r"##+\s", line))
-        or any(begins(cell) or spoken(cell) for cell in cells_of(line))
-        or (not (typed(line) or PROMPT.match(line)) and (spoken(line) or any(map(begins, CODE.findall(line)))))
-        or (mark is not None and (has_command or begins(line[mark.end() :]) or len(line[mark.end() :].split()) > 2))
+        or any(starts_with_command(cell) or find_inline_commands(cell) for cell in cells_of(line))
+        or (
+            not (is_shell_line(line) or PROMPT.match(line))
+            and (find_inline_commands(line) or any(map(starts_with_command, CODE.findall(line))))
+        )
+        or (
+            mark is not None
+            and (has_command or starts_with_command(line[mark.end() :]) or len(line[mark.end() :].split()) > 2)
+        )
         or (has_command and ((bare and _SHORT.fullmatch(line)) or _IN_BRACKETS.fullmatch(line)))
         or (bare and ((len(words) >= least and _SENTENCE.fullmatch("".join(words))) or _SPEAKS.match(line)))
     )
@@ -287,16 +297,18 @@ def _is_said(line: str, *, pasted: bool, has_command: bool) -> bool:
 
 def _hides(line: str) -> bool:
     """Return whether a line without a prompt has a changing command, or something like one."""
-    return bool(changing(line) or (not typed(line) and resemblance(line)))
+    return bool(find_changes(line) or (not is_shell_line(line) and find_lookalike(line)))
 
 
 def _speaks_first(lines: Sequence[str]) -> bool:
     """Return whether there is prose before the first prompt, apart from a shell's banner."""
     first = next(place for place, line in enumerate(lines) if PROMPT.match(line))
-    return any(re.search(r"[A-Za-z]{2}", line) and not (_BANNER.match(line) or typed(line)) for line in lines[:first])
+    return any(
+        re.search(r"[A-Za-z]{2}", line) and not (_BANNER.match(line) or is_shell_line(line)) for line in lines[:first]
+    )
 
 
 def _edits(lines: Sequence[str]) -> bool:
     """Return whether the lines describe a registry edit in prose."""
-    editor = Editor()
-    return any(editor.edit(instructed(line)) for line in lines)
+    editor = RegeditState()
+    return any(editor.edit(to_imperative(line)) for line in lines)

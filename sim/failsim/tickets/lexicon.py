@@ -10,13 +10,13 @@ def words_of(text: str) -> frozenset[str]:
     return frozenset(text.split())
 
 
-RUNS = words_of("""
+STATE_VERBS = words_of("""
     boot bounce bring cycle disconnect drain evict fail failover flip halt join kill move pause power reboot recycle
     relocate restart resume shift shut shutdown start stop suspend swap switch take terminate transfer turn unplug
 """)
 """Verbs that start, stop or move something."""
 
-CHANGES = words_of("""
+CHANGE_VERBS = words_of("""
     adapt add adjust alter amend apply bump change clear configure convert copy correct create decrease delete
     deploy disable edit enable execute fix import increase install load lower merge migrate modify overwrite patch
     put raise rebuild reconfigure recreate reduce register reinstall remove rename repair replace reset restore

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from html import unescape
 from itertools import pairwise
 
-from failsim.tickets.items import begins
+from failsim.tickets.items import starts_with_command
 from failsim.tickets.limits import LONGEST_LINE, without_padding
 
 _BREAK = re.compile(r"\r\n|\r|\n")
@@ -22,7 +22,7 @@ _WIKI = re.compile(r"'''|^h[1-6]\.\s|\{\{[^{}\n]+\}\}|^\s*\{(?:code|noformat)\b"
 FENCE = re.compile(r"\s*(?:>\s*)?(```+|~~~+)\s*([\w+-]*)")
 """A line that opens or closes a code block, and its language tag."""
 
-MARK = re.compile(
+STEP_MARKER = re.compile(
     r"""\s*(?:>\s+)*(?:
         (?:step\s+)?\d{1,3}(?:\.\d{1,2}){0,3}[.):]?\s+(?=\S)
         | (?!(?-i:[A-Z]\.\s[A-Z][a-z]+(?:,|\s*\Z)))[a-z][.)]\s+
@@ -48,7 +48,7 @@ _REMARK = re.compile(rf"{_ITEM}(?://(?!\S*/)|rem\b|<!--.*-->\s*\Z|#(?=[A-Za-z]))
 _HASH = re.compile(rf"{_ITEM}#\s+(?P<rest>\S.*)")
 
 
-PLACED = re.compile(
+NODE_COMMENT = re.compile(
     rf"{_ITEM}(?://|::|rem\b|<!--|[#=]+)\s*(?:(?:now|then|please|run|type|execute|do|this|these|the|following|commands?"
     r"|log|connect|rdp|on|at|to|node|server|host)\W+)*"
     r"(?P<node>[A-Za-z][\w-]*\d[\w-]*|(?<=\bon the )(?:passive|standby|active)\s+(?:node|server))"
@@ -63,7 +63,7 @@ def overlong(text: str) -> dict[int, str]:
     return {at: f"{line.strip()[:60]} ..." for at, line in enumerate(_BREAK.split(text)) if len(line) > LONGEST_LINE}
 
 
-def lines_of(text: str) -> list[str]:
+def strip_markup(text: str) -> list[str]:
     """Return the lines without mail quoting, and with wiki markup converted to Markdown.
 
     Comments and `overlong` lines become empty lines.
@@ -86,7 +86,7 @@ def _without_remarks(lines: list[str]) -> list[str]:
     for line in lines:
         fence = FENCE.match(line) is not None
         remark = _REMARK.match(line) or (hashes and _HASH.match(line))
-        placed = PLACED.fullmatch(line)
+        placed = NODE_COMMENT.fullmatch(line)
         found.append(line if inside else f"On {placed['node']}:" if placed else "" if remark else line)
         inside = inside is not fence
     return found
@@ -98,7 +98,7 @@ def _hashes_remark(lines: list[str]) -> bool:
     hashes = [_HASH.match(line) for line in said]
     steps = any(one and other for one, other in pairwise(hashes))
     headings = said[:1] != [] and (hashes[0] is not None or any(re.match(r"\s*##+\s", line) for line in said))
-    return not (steps or headings or any(each is not None and begins(each["rest"]) for each in hashes))
+    return not (steps or headings or any(each is not None and starts_with_command(each["rest"]) for each in hashes))
 
 
 _COLUMNS = 3
@@ -110,7 +110,7 @@ def _listed(lines: list[str]) -> list[str]:
     rows = [next(csv.reader([line], delimiter=";"), []) for line in lines if line.strip()]
     if len(rows) < 2 or len(rows[0]) < _COLUMNS or {len(row) for row in rows} != {len(rows[0])}:
         return lines
-    if any(map(begins, rows[0])) or any(cell.startswith(" ") for cell in rows[0]):
+    if any(map(starts_with_command, rows[0])) or any(cell.startswith(" ") for cell in rows[0]):
         return lines
     cells = (next(csv.reader([line], delimiter=";"), []) for line in lines)
     return [f"| {' | '.join(map(str.strip, row))} |" if row else "" for row in cells]
@@ -136,7 +136,7 @@ def _wiki(line: str) -> str:
     return re.sub(r"\{\{(.+?)\}\}", r"`\1`", line).replace("'''", "**").replace("''", "")
 
 
-def level(lines: Sequence[str], at: int) -> int:
+def heading_level(lines: Sequence[str], at: int) -> int:
     """Return a line's heading level, or 0. Bold and all-caps headings rank lowest."""
     underline = _UNDERLINE.match(lines[at + 1]) if at + 1 < len(lines) and re.match(r"\s*\w", lines[at]) else None
     if underline is not None:
@@ -154,7 +154,7 @@ def cells_of(line: str) -> list[str]:
     if (line.startswith("|") and line.endswith("|") and len(line) > 2) or line.count("\t") > 1:
         return [_bare(cell.strip()) for cell in re.split(r"\s*\|\s*|\t+", line.strip("|"))]
     columns = re.split(r"\s{2,}", line)
-    return columns if len(columns) > 1 and begins(columns[-1]) and not begins(line) else []
+    return columns if len(columns) > 1 and starts_with_command(columns[-1]) and not starts_with_command(line) else []
 
 
 def _bare(cell: str) -> str:

@@ -6,15 +6,15 @@ import re
 from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple
 
-from failsim.commands.arguments import Names
+from failsim.commands.arguments import ClusterNames
 from failsim.commands.hints import PROMPT
-from failsim.commands.transcript import REMARK
+from failsim.commands.transcript import COMMENT
 from failsim.tickets.commentary import is_courtesy
-from failsim.tickets.items import Claim, Instruction, Left, Said, begins, changing
-from failsim.tickets.layout import Page
-from failsim.tickets.misspelled_commands import resemblance
+from failsim.tickets.items import Instruction, Precondition, Unclassified, Unparsed, find_changes, starts_with_command
+from failsim.tickets.layout import TicketLayout
+from failsim.tickets.misspelled_commands import find_lookalike
 from failsim.tickets.node_mentions import only_says_where
-from failsim.tickets.terminal_output import echoes
+from failsim.tickets.terminal_output import is_error_output
 
 SETTLE_SENTENCE = (
     "if it changes nothing, put // before it; otherwise write it as a command, or as 'stop ROLE', 'move ROLE to NODE',"
@@ -37,7 +37,7 @@ _SHORT = 5
 """A line of up to this many words may be a heading without any markup."""
 
 
-class Overlooked(NamedTuple):
+class MissedLine(NamedTuple):
     """An unresolved line, from 1."""
 
     line: int
@@ -46,21 +46,27 @@ class Overlooked(NamedTuple):
     remedy: str
 
 
-def leftovers(
-    page: Page, names: Names, steps: Sequence[Instruction | Left], talk: Sequence[Said], spared: Collection[int]
-) -> list[Overlooked]:
+def find_missed_lines(
+    page: TicketLayout,
+    names: ClusterNames,
+    steps: Sequence[Instruction | Unparsed],
+    talk: Sequence[Unclassified],
+    spared: Collection[int],
+) -> list[MissedLine]:
     """Return the unresolved lines that are not among the `steps`. `spared`: the lines of rollback plans, from 1."""
-    told = {each.line for each in steps if not isinstance(each, Instruction | Claim)} | set(spared)
+    told = {each.line for each in steps if not isinstance(each, Instruction | Precondition)} | set(spared)
     typed = [each for each in steps if isinstance(each, Instruction)]
     found = {
         **dict.fromkeys(_rollbacks(page, typed, talk, spared), (_ROLLBACK, _HEAD_IT)),
         **{line: (f"'{like}' {_RESEMBLES}", _RETYPE) for line, like in _resemblances(page, typed, talk)},
         **dict.fromkeys(_output(page, names, {each.line for each in steps}, told), (_OUTPUT, _DELETE)),
     }
-    return [Overlooked(line, page.step(line - 1), *found[line]) for line in sorted(found) if line not in told]
+    return [MissedLine(line, page.step(line - 1), *found[line]) for line in sorted(found) if line not in told]
 
 
-def _output(page: Page, names: Names, understood: Collection[int], told: Collection[int]) -> Iterator[int]:
+def _output(
+    page: TicketLayout, names: ClusterNames, understood: Collection[int], told: Collection[int]
+) -> Iterator[int]:
     """Yield the first line of unrecognized output of each command, unless the command is unresolved already."""
     done = set(told)
     for at in page.unrecognized:
@@ -73,27 +79,29 @@ def _output(page: Page, names: Names, understood: Collection[int], told: Collect
             yield at + 1
 
 
-def _resemblances(page: Page, typed: Sequence[Instruction], talk: Sequence[Said]) -> Iterator[tuple[int, str]]:
+def _resemblances(
+    page: TicketLayout, typed: Sequence[Instruction], talk: Sequence[Unclassified]
+) -> Iterator[tuple[int, str]]:
     """Yield the lines that resemble a changing command but are not run. `account` handles exact commands."""
     every, ignored = "\n".join(each.text for each in typed), {each.line for each in talk}
     for at, line in enumerate(map(str.strip, page.lines)):
         prompt = PROMPT.match(line)
         line = line if prompt is None or line[prompt.end() :] not in every else ""
-        if not line or line in every or echoes(line) or (REMARK.match(line) and at + 1 not in ignored):
+        if not line or line in every or is_error_output(line) or (COMMENT.match(line) and at + 1 not in ignored):
             continue
         for each in typed:
             line = line.replace(each.text.strip(), " ") if each.line == at + 1 else line
-        like = "" if changing(line) else resemblance(line)
-        only_named = begins(like) and line.isascii() and not re.search(r"\s-\w|\bHK", line)
+        like = "" if find_changes(line) else find_lookalike(line)
+        only_named = starts_with_command(like) and line.isascii() and not re.search(r"\s-\w|\bHK", line)
         if like and not (only_named and (page.is_title(at) or like in page.behind(at))):
             yield at + 1, like
 
 
 def _rollbacks(
-    page: Page, typed: Sequence[Instruction], talk: Sequence[Said], spared: Collection[int]
+    page: TicketLayout, typed: Sequence[Instruction], talk: Sequence[Unclassified], spared: Collection[int]
 ) -> Iterator[int]:
     """Yield the ignored lines that speak of undoing, after a change and above commands that are run."""
-    changes = [each.line for each in typed if changing(each.text)]
+    changes = [each.line for each in typed if find_changes(each.text)]
     for said in talk:
         below = next((line for line in changes if line > said.line), None)
         if below is None or said.line < changes[0] or not _UNDOES.search(said.clause):

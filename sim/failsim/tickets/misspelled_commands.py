@@ -8,7 +8,7 @@ from difflib import get_close_matches
 from functools import lru_cache
 
 from failsim.commands.hints import TYPOGRAPHIC
-from failsim.tickets.items import changing
+from failsim.tickets.items import find_changes
 
 _CMDLETS = tuple(
     f"{verb}{noun}"
@@ -46,12 +46,12 @@ _SIMILAR = 0.82
 _AS_TYPED = str.maketrans(dict(TYPOGRAPHIC))
 
 
-def resemblance(text: str) -> str:
+def find_lookalike(text: str) -> str:
     """Return the part of a text that resembles a registry, service or cluster change, or ""."""
     if not text.isascii():
         visible = "".join(char for char in text.replace("\xad", "-") if unicodedata.category(char) != "Cf")
         text = unicodedata.normalize("NFKC", visible).translate(_AS_TYPED)
-    if exact := changing(text):
+    if exact := find_changes(text):
         return exact[0]
     for found in _CMDLET.finditer(text):
         if not _INNOCENT.match(found[0]) and not _is_english(found[0]) and _near(found[0], _CMDLETS):

@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 from itertools import pairwise
 
-from failsim.commands.arguments import Names, find
-from failsim.tickets.entities import Thing, parts_of, tokens
+from failsim.commands.arguments import ClusterNames, find_name
+from failsim.tickets.entities import Entity, name_fragments, tokenize
 from failsim.tickets.form_fields import is_label
 from failsim.tickets.lexicon import words_of
 from failsim.tickets.verbs import VERBS
@@ -121,7 +121,7 @@ def is_place(word: str) -> bool:
     return word.lower() in _WHERE.split("|")
 
 
-def nodes_of(sentence: str, names: Names) -> tuple[str, ...]:
+def nodes_of(sentence: str, names: ClusterNames) -> tuple[str, ...]:
     """Return the nodes on which this sentence and the following steps run; empty if it names none."""
     first = _FIRST.match(sentence)
     if first is not None:
@@ -163,12 +163,12 @@ def nodes_of(sentence: str, names: Names) -> tuple[str, ...]:
     if _OWN.search(sentence) or _is_stranger(sentence, names):
         return (OUTSIDE,)
     called = _CALLED.match(sentence)
-    if called is not None and (called["name"] or "").lower() not in parts_of(names):
+    if called is not None and (called["name"] or "").lower() not in name_fragments(names):
         return (ANY,)
     return (ANY,) if _GOES.match(sentence) and _SOME.search(sentence) else ()
 
 
-def by_role(text: str) -> bool:
+def names_node_by_role(text: str) -> bool:
     """Return whether a text identifies a node as the owner or as a passive node."""
     return bool(_OWNER.search(text) or _OTHER.search(text))
 
@@ -182,46 +182,48 @@ def _are_listed(text: str, nodes: tuple[str, ...]) -> bool:
     return re.search(r"\bor\b", text) is None and all(re.fullmatch(joined, gap) for gap in gaps)
 
 
-def _is_stranger(sentence: str, names: Names) -> bool:
+def _is_stranger(sentence: str, names: ClusterNames) -> bool:
     """Return whether a sentence has a name that only resembles a node's: `on DB3`, given DB1 and DB2."""
     stems = {node.lower().rstrip("0123456789") for node in names.nodes}
     alike = re.findall(r"\b(?:on|to|at)\s+(([\w-]+?)(?<!\d)\d+)\b", sentence.lower())
-    return any(stem in stems and find(name, names.nodes) is None for name, stem in alike)
+    return any(stem in stems and find_name(name, names.nodes) is None for name, stem in alike)
 
 
-def _others(sentence: str, names: Names, count: int) -> tuple[str, ...]:
+def _others(sentence: str, names: ClusterNames, count: int) -> tuple[str, ...]:
     """Return placeholders for `count` nodes that do not own the sentence's role or resource."""
     numbers = ("", *(f" {place}" for place in range(2, count + 1)))
     return tuple(f"{OTHER[:-1]}{number}>{_whose(sentence, names)}" for number in numbers[:count])
 
 
-def _lists(brackets: str, names: Names) -> bool:
+def _lists(brackets: str, names: ClusterNames) -> bool:
     """Return whether brackets hold names of nodes and nothing else: `on both nodes (DB1, DB2)`."""
     words = re.findall(r"[\w-]+", brackets)
-    return words != [] and all(find(word, names.nodes) or word.lower() in ("and", "node", "nodes") for word in words)
+    return words != [] and all(
+        find_name(word, names.nodes) or word.lower() in ("and", "node", "nodes") for word in words
+    )
 
 
-def _mentioned(text: str, names: Names) -> tuple[str, ...]:
+def _mentioned(text: str, names: ClusterNames) -> tuple[str, ...]:
     return tuple(
         node for node in names.nodes if re.search(rf"(?<![\w\\-]){re.escape(node)}(?![\w-])", text, re.IGNORECASE)
     )
 
 
-def _whose(sentence: str, names: Names) -> str:
+def _whose(sentence: str, names: ClusterNames) -> str:
     """Return ` of NAME` for the role or resource that identifies a node, or ""."""
-    things = (word.name for word in tokens(sentence, names) if isinstance(word, Thing) and word.kind != "Node")
+    things = (word.name for word in tokenize(sentence, names) if isinstance(word, Entity) and word.kind != "Node")
     name = next(things, "")
     return f" of {name}" if name else ""
 
 
-def labelled(text: str, names: Names) -> tuple[tuple[str, ...], str] | None:
+def split_node_label(text: str, names: ClusterNames) -> tuple[tuple[str, ...], str] | None:
     """Split `Server DB2: run ...` or `Ines (DB1): ...` into the nodes and the text after the colon."""
     found = _LABEL.match(text)
     if found is None or not found["rest"]:
         return None
-    words = tokens(found["label"], names)
-    nodes = tuple(word.name for word in words if isinstance(word, Thing) and word.kind == "Node")
-    others = [word for word in words if not isinstance(word, Thing)]
+    words = tokenize(found["label"], names)
+    nodes = tuple(word.name for word in words if isinstance(word, Entity) and word.kind == "Node")
+    others = [word for word in words if not isinstance(word, Entity)]
     if not nodes or len(nodes) + len(others) < len(words) or any(word in VERBS for word in others):
         return None
     if any(is_label(word) and word not in _BESIDE for word in map(str, others)):
@@ -232,13 +234,13 @@ def labelled(text: str, names: Names) -> tuple[tuple[str, ...], str] | None:
 _BESIDE = words_of("node server host machine where place location please now it is the on at")
 
 
-def only_says_where(text: str, names: Names) -> bool:
+def only_says_where(text: str, names: ClusterNames) -> bool:
     """Return whether a clause only names a location: `Then, on DB2`."""
-    words = [word for word in tokens(text, names) if re.search(r"\w", str(word))]
-    things = [word for word in words if isinstance(word, Thing)]
+    words = [word for word in tokenize(text, names) if re.search(r"\w", str(word))]
+    things = [word for word in words if isinstance(word, Entity)]
     hosting = _HOSTING if _OWNER.search(text) else frozenset()
     going = all(
-        word in _BESIDE | _GOING | hosting or str(word).isdecimal() for word in words if not isinstance(word, Thing)
+        word in _BESIDE | _GOING | hosting or str(word).isdecimal() for word in words if not isinstance(word, Entity)
     )
     named = things or nodes_of(f"On {text}", names)
     return bool(named) and all(hosting or thing.kind == "Node" for thing in things) and going
@@ -255,10 +257,10 @@ _GOING = words_of("""
 """)
 
 
-def _alone(sentence: str, names: Names) -> tuple[str, ...]:
+def _alone(sentence: str, names: ClusterNames) -> tuple[str, ...]:
     """Return the node of a line that only gives its name: `FIN02`, `Place: FIN02.`, `FIN02 it is.`"""
-    words = [word for word in tokens(re.sub(r"\([^)]*\)", " ", sentence), names) if re.search(r"\w", str(word))]
-    things = [word for word in words if isinstance(word, Thing)]
+    words = [word for word in tokenize(re.sub(r"\([^)]*\)", " ", sentence), names) if re.search(r"\w", str(word))]
+    things = [word for word in words if isinstance(word, Entity)]
     alone = (
         len(things) == 1 and things[0].kind == "Node" and all(word in _BESIDE for word in words if word != things[0])
     )

@@ -14,7 +14,7 @@ from collections.abc import Collection, Sequence
 from msgspec import Struct
 
 from failsim.commands.hints import PROMPT
-from failsim.tickets.markup import FENCE, MARK, UNDERLINED, level
+from failsim.tickets.markup import FENCE, STEP_MARKER, UNDERLINED, heading_level
 
 NUMBER = re.compile(
     r"(\s*(?:>\s*)*(?:#{1,6}\s+)?(?:\*\*|__)?(?:\|\s*)?(?:[-*]\s+)?(?:step\s+)?)"
@@ -63,10 +63,10 @@ _DURING = re.compile(r"(?:then\s+|and\s+)*(?:while|as\s+long\s+as|during)\b", re
 _REFERS = {"waits": _WAITS, "same": _SAME, "stays": _DURING}
 """Openings of a step that depends on the previous one."""
 
-Block = tuple["Part", ...]
+OutlineBlock = tuple["OutlineItem", ...]
 
 
-class Part(Struct, frozen=True):
+class OutlineItem(Struct, frozen=True):
     """The lines from `first` up to `after` (0-based, exclusive), and their nested blocks.
 
     `waits`: it waits for the previous item. `same`: it repeats that item elsewhere, and is meaningless without it.
@@ -75,7 +75,7 @@ class Part(Struct, frozen=True):
 
     first: int
     after: int
-    blocks: tuple[Block, ...] = ()
+    blocks: tuple[OutlineBlock, ...] = ()
     waits: bool = False
     same: bool = False
     stays: bool = False
@@ -85,33 +85,33 @@ class Part(Struct, frozen=True):
         return self.first <= line < self.after
 
 
-def outline(lines: Sequence[str], *, prose: bool) -> Block:
+def outline(lines: Sequence[str], *, prose: bool) -> OutlineBlock:
     """Return the top-level items of a script, or of a text with prose."""
     return (_prose if prose else _code)(lines, 0, len(lines))
 
 
-def around(block: Block, numbers: Collection[int]) -> Block:
+def enclosing_block(block: OutlineBlock, numbers: Collection[int]) -> OutlineBlock:
     """Return the smallest block that contains all of these lines."""
     for part in block:
         for inner in part.blocks:
             if all(any(each.has(number) for each in inner) for number in numbers):
-                return around(inner, numbers)
+                return enclosing_block(inner, numbers)
     return block
 
 
-def within(block: Block, line: int) -> list[Part]:
+def enclosing_items(block: OutlineBlock, line: int) -> list[OutlineItem]:
     """Return the items that contain a line, outermost first."""
     for part in block:
         if part.has(line):
-            return [part, *(deeper for inner in part.blocks for deeper in within(inner, line))]
+            return [part, *(deeper for inner in part.blocks for deeper in enclosing_items(inner, line))]
     return []
 
 
 # --- scripts ----------------------------------------------------------------------------------------------------
 
 
-def _code(lines: Sequence[str], first: int, after: int) -> Block:
-    parts: list[Part] = []
+def _code(lines: Sequence[str], first: int, after: int) -> OutlineBlock:
+    parts: list[OutlineItem] = []
     remarked, at = [], first
     while at < after:
         begun = at
@@ -119,19 +119,19 @@ def _code(lines: Sequence[str], first: int, after: int) -> Block:
             at += 1
         if at == after or not lines[at].strip():
             if at > begun:
-                parts.append(Part(begun, at))
+                parts.append(OutlineItem(begun, at))
             at += 1
             continue
         end, blocks = _statement(lines, at, after)
         if at > begun:
             remarked.append(len(parts))
-        parts.append(Part(begun, end, blocks))
+        parts.append(OutlineItem(begun, end, blocks))
         at = end
     if len(remarked) == 1 and (remarked == [0] or PRINTS.match(_bare(lines[parts[remarked[0]].first]))):
         place = remarked[0]  # the comment covers everything that follows
         head = parts[place]
         at = next(at for at in range(head.first, head.after) if not _REMARK.match(_bare(lines[at])))
-        parts[place : place + 1] = [Part(head.first, at), Part(at, head.after, head.blocks)]
+        parts[place : place + 1] = [OutlineItem(head.first, at), OutlineItem(at, head.after, head.blocks)]
     return tuple(parts)
 
 
@@ -141,10 +141,10 @@ def _bare(line: str) -> str:
     return line if prompt is None else line[prompt.end() :]
 
 
-def _statement(lines: Sequence[str], first: int, limit: int) -> tuple[int, tuple[Block, ...]]:
+def _statement(lines: Sequence[str], first: int, limit: int) -> tuple[int, tuple[OutlineBlock, ...]]:
     """Return the line after a statement, and its nested blocks."""
     depth, at, opened = 0, first, -1
-    blocks: list[Block] = []
+    blocks: list[OutlineBlock] = []
     while at < limit:
         lowest, depth = _depths(lines[at], depth)
         if opened >= 0 and lowest <= 0:
@@ -189,8 +189,8 @@ def _depths(line: str, depth: int) -> tuple[int, int]:
 # --- sentences --------------------------------------------------------------------------------------------------
 
 
-def _prose(lines: Sequence[str], first: int, after: int) -> Block:
-    parts: list[Part] = []
+def _prose(lines: Sequence[str], first: int, after: int) -> OutlineBlock:
+    parts: list[OutlineItem] = []
     at = first
     while at < after:
         if not lines[at].strip():
@@ -199,41 +199,41 @@ def _prose(lines: Sequence[str], first: int, after: int) -> Block:
         part = _passage(lines, at, after)
         said = re.sub(r"\A[\s\d.):|>*#\[\]x-]+", "", lines[at]).lstrip("(")
         kinds = {kind: bool(parts and pattern.match(said)) for kind, pattern in _REFERS.items()}
-        parts.append(Part(part.first, part.after, part.blocks, **kinds))
+        parts.append(OutlineItem(part.first, part.after, part.blocks, **kinds))
         at = part.after
     return tuple(parts)
 
 
-def _passage(lines: Sequence[str], at: int, limit: int) -> Part:
+def _passage(lines: Sequence[str], at: int, limit: int) -> OutlineItem:
     """Return the item that starts at line `at`."""
     line = lines[at]
-    deep = level(lines, at)
+    deep = heading_level(lines, at)
     if deep:
         below = at + 1 + (deep in UNDERLINED.values())
         end = _section_end(lines, below, limit, deep)
-        return Part(at, end, (_prose(lines, below, end),))
+        return OutlineItem(at, end, (_prose(lines, below, end),))
     if FENCE.match(line):
         return _fenced(lines, at, at, limit)
     if _RULE.match(line):
-        return Part(at, at + 1)
+        return OutlineItem(at, at + 1)
     if _ROW.match(line):
-        return Part(at, _row_end(lines, at, limit))
+        return OutlineItem(at, _row_end(lines, at, limit))
     if is_marked(line):
         end = _step_end(lines, at, limit)
-        return Part(at, end, (_prose(lines, at + 1, end),))
+        return OutlineItem(at, end, (_prose(lines, at + 1, end),))
     led = _led(lines, at, limit)
     if led is not None:
         return led
     if PROMPT.match(line) or _CODE.match(line):
         end, blocks = _statement(lines, at, limit)
-        return Part(at, end, blocks)
+        return OutlineItem(at, end, blocks)
     end = at + 1
     while end < limit and lines[end].strip() and len(lines[end - 1]) > 60 and not _ENDS.search(lines[end - 1]):
         end += 1  # the sentence continues
-    return Part(at, end)
+    return OutlineItem(at, end)
 
 
-def _led(lines: Sequence[str], at: int, limit: int) -> Part | None:
+def _led(lines: Sequence[str], at: int, limit: int) -> OutlineItem | None:
     """Return a line that ends in a colon, together with the code block, indented text or lines after it.
 
     An unfinished sentence before a command counts too: `then on NODE1`.
@@ -256,19 +256,19 @@ def _led(lines: Sequence[str], at: int, limit: int) -> Part | None:
     else:
         return None
     end = _trimmed(lines, following, end)
-    return Part(at, end, (_prose(lines, following, end),))
+    return OutlineItem(at, end, (_prose(lines, following, end),))
 
 
 def is_marked(line: str) -> bool:
     """Return whether a line begins a step of a list or a plan."""
-    return NUMBER.match(line) is not None or MARK.match(line) is not None
+    return NUMBER.match(line) is not None or STEP_MARKER.match(line) is not None
 
 
-def _fenced(lines: Sequence[str], first: int, fence: int, limit: int) -> Part:
+def _fenced(lines: Sequence[str], first: int, fence: int, limit: int) -> OutlineItem:
     found = FENCE.match(lines[fence])
     assert found is not None
     end = next((number for number in range(fence + 1, limit) if lines[number].strip() == found[1]), limit - 1)
-    return Part(first, end + 1, (_code(lines, fence + 1, end),))
+    return OutlineItem(first, end + 1, (_code(lines, fence + 1, end),))
 
 
 def _row_end(lines: Sequence[str], at: int, limit: int) -> int:
@@ -290,7 +290,7 @@ def _step_end(lines: Sequence[str], at: int, limit: int) -> int:
             fenced = not fenced
         elif not fenced and line.strip():
             alone = not lines[end - 1].strip() and _indent(line) <= here and not _FILE.match(line)
-            if alone or level(lines, end) or _RULE.match(line) or (is_marked(line) and _indent(line) <= here):
+            if alone or heading_level(lines, end) or _RULE.match(line) or (is_marked(line) and _indent(line) <= here):
                 break
         end += 1
     return _trimmed(lines, at + 1, end)
@@ -302,7 +302,7 @@ def _section_end(lines: Sequence[str], first: int, limit: int, deep: int) -> int
     for number in range(first, limit):
         if FENCE.match(lines[number]):
             fenced = not fenced
-        elif not fenced and 0 < level(lines, number) <= deep:
+        elif not fenced and 0 < heading_level(lines, number) <= deep:
             return _trimmed(lines, first, number)
     return _trimmed(lines, first, limit)
 

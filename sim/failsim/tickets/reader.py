@@ -19,27 +19,27 @@ from types import MappingProxyType
 
 from msgspec.structs import replace
 
-from failsim.commands.arguments import Names, find
+from failsim.commands.arguments import ClusterNames, find_name
 from failsim.commands.hints import PROMPT
-from failsim.commands.transcript import REMARK
+from failsim.commands.transcript import COMMENT
 from failsim.registry import EMPTY, KeyTree
-from failsim.tickets.attachments import attached
-from failsim.tickets.claims import of_form
-from failsim.tickets.classifier import Commands
-from failsim.tickets.clause_handlers import Steps
-from failsim.tickets.context import Notes, Reading
-from failsim.tickets.current_node import Placing
-from failsim.tickets.entities import parts_of, tokens
+from failsim.tickets.attachments import extract_reg_files
+from failsim.tickets.claims import parse_node_field
+from failsim.tickets.classifier import CommandContext
+from failsim.tickets.clause_handlers import ClauseHandler
+from failsim.tickets.context import ParsedTicket, TicketContext
+from failsim.tickets.current_node import NodeTracker
+from failsim.tickets.entities import name_fragments, tokenize
 from failsim.tickets.form_fields import is_label
-from failsim.tickets.items import LIKE_A_COMMAND, Instruction, Left, Said, begins
-from failsim.tickets.layout import Page, page_of
+from failsim.tickets.items import LIKE_A_COMMAND, Instruction, Unclassified, Unparsed, starts_with_command
+from failsim.tickets.layout import TicketLayout, layout_of
 from failsim.tickets.limits import LINE_TOO_LONG, too_long
-from failsim.tickets.markup import FENCE, MARK, PLACED, cells_of
-from failsim.tickets.node_mentions import is_place, labelled, nodes_of, only_says_where
-from failsim.tickets.pasted_sessions import Pasted
-from failsim.tickets.sentences import Sentences
-from failsim.tickets.tables import Tables
-from failsim.tickets.terminal_output import echoes
+from failsim.tickets.markup import FENCE, NODE_COMMENT, STEP_MARKER, cells_of
+from failsim.tickets.node_mentions import is_place, nodes_of, only_says_where, split_node_label
+from failsim.tickets.pasted_sessions import SessionHandler
+from failsim.tickets.sentences import SentenceHandler
+from failsim.tickets.tables import TableHandler
+from failsim.tickets.terminal_output import is_error_output
 
 _POWERSHELL, _CMD = ("powershell", "ps1", "posh", "ps", "pwsh"), ("cmd", "bat", "batch", "dos", "dosbatch")
 _DATA = ("json", "xml", "yaml", "ini", "output")
@@ -61,33 +61,35 @@ _HALF_A_DAY = 12 * 60
 """A step whose time is earlier by more than this belongs to the next day."""
 
 
-def read(
-    text: str, names: Names, tree: KeyTree = EMPTY, files: Mapping[str, int] = MappingProxyType({})
-) -> Reading | None:
+def parse_ticket(
+    text: str, names: ClusterNames, tree: KeyTree = EMPTY, files: Mapping[str, int] = MappingProxyType({})
+) -> ParsedTicket | None:
     """Parse a ticket. Return None if it has no prose and can run as it is.
 
     `tree`: the current HKEY_LOCAL_MACHINE, whose names sentences may use. `files`: the first line of each inline file.
     """
-    return _read(text, names, tree, tuple(files.items())) if files or page_of(text).is_prose else None
+    return _read(text, names, tree, tuple(files.items())) if files or layout_of(text).is_prose else None
 
 
-def talk_in(text: str, names: Names, tree: KeyTree) -> dict[int, str]:
+def find_commentary(text: str, names: ClusterNames, tree: KeyTree) -> dict[int, str]:
     """Return the text that is ignored as commentary, by its first line."""
-    text, _, files = attached(text)
+    text, _, files = extract_reg_files(text)
     lines = groupby(_read(text, names, tree, tuple(files.items())).talk, lambda each: each.line)
     return {line: " ... ".join(" ".join(each.clause.split()) for each in parts) for line, parts in lines}
 
 
 @lru_cache(16)
-def _read(text: str, names: Names, tree: KeyTree, files: tuple[tuple[str, int], ...]) -> Reading:
-    return _Reader(page_of(text), names, tree, dict(files)).found()
+def _read(text: str, names: ClusterNames, tree: KeyTree, files: tuple[tuple[str, int], ...]) -> ParsedTicket:
+    return _Reader(layout_of(text), names, tree, dict(files)).found()
 
 
-def said(text: str, names: Names) -> Iterator[tuple[str, Commands]]:
+def unclassified_clauses(text: str, names: ClusterNames) -> Iterator[tuple[str, CommandContext]]:
     """Yield each clause that no rule parses, with its command context."""
-    reader = _Reader(page_of(text), names, EMPTY, {})
+    reader = _Reader(layout_of(text), names, EMPTY, {})
     reader.found()
-    return ((each.clause, each.commands(reader.notes.every)) for each in reader.notes.out if isinstance(each, Said))
+    return (
+        (each.clause, each.commands(reader.notes.every)) for each in reader.notes.out if isinstance(each, Unclassified)
+    )
 
 
 class _Reader:
@@ -96,18 +98,18 @@ class _Reader:
     `clock`: the last time of day seen in a step. `numbers`: the step numbers so far, by prefix.
     """
 
-    def __init__(self, page: Page, names: Names, tree: KeyTree, files: Mapping[str, int]) -> None:
+    def __init__(self, page: TicketLayout, names: ClusterNames, tree: KeyTree, files: Mapping[str, int]) -> None:
         self.page, self.names, self.files = page, names, files
-        self.notes = Notes(page, names, tree)
-        placing = Placing(self.notes)
-        steps = Steps(self.notes, placing, next(iter(files), ""))
-        self.sentences = Sentences(self.notes, placing, steps)
-        self.tables = Tables(self.notes, steps, self.sentences)
-        self.pasted = Pasted(self.notes)
+        self.notes = TicketContext(page, names, tree)
+        placing = NodeTracker(self.notes)
+        steps = ClauseHandler(self.notes, placing, next(iter(files), ""))
+        self.sentences = SentenceHandler(self.notes, placing, steps)
+        self.tables = TableHandler(self.notes, steps, self.sentences)
+        self.pasted = SessionHandler(self.notes)
         self.clock: int | None = None
         self.numbers: dict[str, list[int]] = {}
 
-    def found(self) -> Reading:
+    def found(self) -> ParsedTicket:
         """Parse all lines."""
         at = 0
         while at < len(self.page):
@@ -115,11 +117,13 @@ class _Reader:
             fence = FENCE.match(self.page.lines[at])
             at = self.fence(at, fence) if fence is not None else self.one(at)
             self.notes.account(at, first)
-        self.notes.out += (Left(at + 1, text, LINE_TOO_LONG) for at, text in self.page.overlong.items())
+        self.notes.out += (Unparsed(at + 1, text, LINE_TOO_LONG) for at, text in self.page.overlong.items())
         for file, line in self.files.items():
             if not any(file in each.text.lower() for each in self.notes.out if isinstance(each, Instruction)):
                 self.notes.out.append(
-                    Left(line, file, "the ticket mentions this file but does not say whether or where it is imported")
+                    Unparsed(
+                        line, file, "the ticket mentions this file but does not say whether or where it is imported"
+                    )
                 )
         return self.notes.settled()
 
@@ -130,20 +134,26 @@ class _Reader:
         language = opens[2].lower()
         prompts = any(PROMPT.match(line) for line in inner)
         powershell = True if language in _POWERSHELL else False if language in _CMD else None
-        typed = any(begins(line) or LIKE_A_COMMAND.match(line.strip(" &")) for line in inner)
+        typed = any(starts_with_command(line) or LIKE_A_COMMAND.match(line.strip(" &")) for line in inner)
         if language in _DATA or not (prompts or typed or powershell is not None):
             if self.notes.not_run is None and any(map(str.strip, inner)):
                 self.notes.aside(at + 1, " ".join(inner))
             return end + 1
         for number, line in enumerate(inner, at + 1):
-            placed = PLACED.fullmatch(line)
-            if placed is not None and self.notes.not_run is None and (node := find(placed["node"], self.names.nodes)):
+            placed = NODE_COMMENT.fullmatch(line)
+            if (
+                placed is not None
+                and self.notes.not_run is None
+                and (node := find_name(placed["node"], self.names.nodes))
+            ):
                 self.notes.where = (node,)
             elif PROMPT.match(line) is not None:
                 self.pasted.prompt(number, line)
-            elif not prompts or (begins(line) and line.split()[1:2] != [":"]):  # with a colon, it is an error message
+            elif not prompts or (
+                starts_with_command(line) and line.split()[1:2] != [":"]
+            ):  # with a colon, it is an error message
                 self.notes.take(number, line, powershell=powershell)
-            elif echoes(line) or REMARK.match(line):
+            elif is_error_output(line) or COMMENT.match(line):
                 self.notes.hear(line)
         return end + 1
 
@@ -153,7 +163,7 @@ class _Reader:
         if self.pasted.shown and (after := self.pasted.output(at)) > at:
             self.notes.apart.update(range(at + 1 + self.page.is_answer(at), after + 1))  # `whoami` may name the node
             return after
-        mark = MARK.match(line)
+        mark = STEP_MARKER.match(line)
         rest = line[mark.end() :] if mark is not None else line.strip()
         if self.notes.given and not self.page.introduces(self.sentences.introduces, at):
             self.notes.given = ()
@@ -163,7 +173,7 @@ class _Reader:
             self.notes.given = ()
             self.notes.not_run = None if self.notes.not_run == "step" else self.notes.not_run
             self.order(at)
-        field = of_form(at + 1, rest, self.names)
+        field = parse_node_field(at + 1, rest, self.names)
         if field is not None and not self.notes.not_run and not self.notes.every:  # after commands, it is a heading
             self.notes.out.append(field)
             self.notes.where = self.notes.where if field.denied else (field.node,)
@@ -174,19 +184,19 @@ class _Reader:
             rest = line[chat.end() :]
         elif speaker is not None and self.is_somebody(speaker[1]):
             rest = rest[speaker.end() :]
-        there = None if self.notes.not_run else labelled(rest, self.names)
+        there = None if self.notes.not_run else split_node_label(rest, self.names)
         if there is not None:
             self.notes.where, rest = there
         cells = cells_of(line)
         if cells:
             self.order(at)
-            if not any(self.is_too_long(at, cell) for cell in cells if not begins(cell)):
+            if not any(self.is_too_long(at, cell) for cell in cells if not starts_with_command(cell)):
                 self.tables.row(at, cells)
         elif (shown := self.pasted.named_prompt(rest)) is not None:
-            self.notes.take(at, rest[shown.end() :], (str(find(shown[1], self.names.nodes)),))
+            self.notes.take(at, rest[shown.end() :], (str(find_name(shown[1], self.names.nodes)),))
         elif PROMPT.match(rest) is not None and not rest.startswith("$ "):
             self.pasted.prompt(at, rest)
-        elif begins(rest):
+        elif starts_with_command(rest):
             return self.command(at, rest)
         else:
             return self.paragraph(at, rest, marked=mark is not None)
@@ -222,7 +232,7 @@ class _Reader:
     def is_too_long(self, at: int, text: str) -> bool:
         """Return whether a paragraph or a cell exceeds a limit. If so, it is reported."""
         if why := too_long(text):
-            self.notes.out.append(Left(at + 1, f"{text.strip()[:60]} ...", why))
+            self.notes.out.append(Unparsed(at + 1, f"{text.strip()[:60]} ...", why))
         return bool(why)
 
     def trails(self, at: int, text: str) -> bool:
@@ -239,14 +249,14 @@ class _Reader:
         """Return whether a line's first word is a person's name, because it names nothing else."""
         if is_place(name):
             return False
-        return not (is_label(name) or self.notes.editor.knows(name) or name.lower() in parts_of(self.names)) and tokens(
-            name, self.names
-        ) == [name.lower()]
+        return not (
+            is_label(name) or self.notes.editor.knows(name) or name.lower() in name_fragments(self.names)
+        ) and tokenize(name, self.names) == [name.lower()]
 
     def command(self, at: int, text: str) -> int:
         """Record a command and its continuation lines (open braces, mail wrapping). Return the next line."""
         there = _BEHIND.search(text)
-        node = find("" if there is None else there[1], self.names.nodes)
+        node = find_name("" if there is None else there[1], self.names.nodes)
         if there is not None and node is not None:
             self.notes.take(at, text[: there.start()], (node,))
             return at + 1

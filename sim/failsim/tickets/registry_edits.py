@@ -13,7 +13,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from msgspec import Struct
 
 from failsim.registry import EMPTY, KeyTree
-from failsim.tickets.attachments import FILE
+from failsim.tickets.attachments import REG_FILE_NAME
 from failsim.tickets.cluster_actions import quoted
 from failsim.tickets.lexicon import words_of
 from failsim.tickets.verbs import VERBS
@@ -38,7 +38,7 @@ _PART = re.compile(
 )
 
 
-class Part(Struct, frozen=True):
+class EditToken(Struct, frozen=True):
     """A word or punctuation mark. Quoted text is always a name or data."""
 
     text: str
@@ -143,7 +143,7 @@ def columns_of(cells: Sequence[str]) -> list[str]:
     return [of_value if each == "value" else each for each in found]
 
 
-class Named(Struct, frozen=True):
+class KeyMention(Struct, frozen=True):
     """A key in a sentence, relative to HKEY_LOCAL_MACHINE, with the text before and after it."""
 
     key: str
@@ -169,7 +169,7 @@ def _joined(text: str, tree: KeyTree) -> str:
     return f"{text[: found.start()]}{path}{rest}"
 
 
-def named_key(text: str, tree: KeyTree = EMPTY) -> Named | None:
+def find_key_mention(text: str, tree: KeyTree = EMPTY) -> KeyMention | None:
     """Return the first key in a text. `tree`: the registry as far as it is known."""
     found = _ROOT.search(_joined(text, tree))
     if found is None:
@@ -186,12 +186,12 @@ def named_key(text: str, tree: KeyTree = EMPTY) -> Named | None:
         if length and behind[length : length + 1] != "\\":
             end = length
         key, rest = behind[:end], behind[end:]
-    return Named(key.strip().rstrip("\\. "), text[: found.start()], rest)
+    return KeyMention(key.strip().rstrip("\\. "), text[: found.start()], rest)
 
 
 def without_key(text: str) -> str:
     """Return a sentence without its key and the node that follows the key."""
-    named = named_key(text)
+    named = find_key_mention(text)
     return text if named is None else f"{_LEADS_TO.sub(' ', f' {named.before}')} {_PLACE.sub('', named.behind)}"
 
 
@@ -211,10 +211,10 @@ def _known(text: str, tree: KeyTree) -> int:
         at += 1
 
 
-def imported(text: str, file: str = "") -> str | None:
+def parse_import(text: str, file: str = "") -> str | None:
     """Parse a `.reg` import such as `double-click port.reg and confirm`. `file`: the file that `it` means."""
     said = [each.said for each in _parts(text)]
-    named = FILE.search(text)
+    named = REG_FILE_NAME.search(text)
     verb = next((place for place, word in enumerate(said) if word in _IMPORTS), None)
     if (
         verb is None
@@ -225,7 +225,7 @@ def imported(text: str, file: str = "") -> str | None:
     return f'reg import "{file if named is None else named[0]}"'
 
 
-class Editor:
+class RegeditState:
     """The state of regedit: the open `key`, and the `chosen` value or subkey.
 
     `makes`: the type of the value being created, `Key`, or "". `renames`: the next input is a new name.
@@ -248,7 +248,7 @@ class Editor:
     def edit(self, text: str) -> list[str]:
         """Return the commands for a sentence; empty if it is not understood or changes nothing."""
         self.went = False
-        named = named_key(text, self.tree)
+        named = find_key_mention(text, self.tree)
         if named is not None:
             text = self._gone(named)
         if not self.key:
@@ -271,7 +271,7 @@ class Editor:
 
     def row(self, cells: dict[str, str]) -> str | None:
         """Return the command for a table row, given its cells by column meaning; None if it is incomplete."""
-        named = named_key(cells.get("key", ""), self.tree)
+        named = find_key_mention(cells.get("key", ""), self.tree)
         if named is not None:
             self.go(named.key)
         if not self.key or not cells.get("name") or "new" not in cells:
@@ -279,7 +279,7 @@ class Editor:
         kind = _TYPES.get(cells.get("type", "").lower())
         return self._set(cells["name"], cells["new"]) + (f" -Type {kind}" if kind else "")
 
-    def _gone(self, named: Named) -> str:
+    def _gone(self, named: KeyMention) -> str:
         """Open the key that a sentence names, and return the remaining text."""
         behind, before = _PLACE.sub("", named.behind), _LEADS_TO.sub(" ", named.before)
         path, _, name = named.key.rpartition("\\")
@@ -298,7 +298,7 @@ class Editor:
         goes_on = _GOES_ON.match(behind) or (spoken and spoken[-1].said in _VERBS)
         return f"{before} {behind}" if goes_on else f"{before} ; {behind}"
 
-    def _piece(self, piece: Sequence[Part], verb: str) -> list[str] | None:
+    def _piece(self, piece: Sequence[EditToken], verb: str) -> list[str] | None:
         """Return the commands for one phrase; None if it is not understood and could change something.
 
         `verb` may come from the previous phrase: `change Port to 1 and Mode to 2`.
@@ -341,7 +341,7 @@ class Editor:
             return None
         return [self._set(names[0], right[0])]
 
-    def _make(self, piece: Sequence[Part], left: list[str], right: list[str], verb: str) -> list[str] | None:
+    def _make(self, piece: Sequence[EditToken], left: list[str], right: list[str], verb: str) -> list[str] | None:
         """A new value or key, whose name and data may come later."""
         said = {each.said for each in piece}
         kind = next((_TYPES[each.said] for each in piece if each.said in _TYPES), "")
@@ -378,7 +378,7 @@ class Editor:
             return [f"Rename-Item -LiteralPath {path} -NewName {quoted(new)}"]
         return [f"Rename-ItemProperty -LiteralPath {self._path()} -Name {quoted(old)} -NewName {quoted(new)}"]
 
-    def _delete(self, names: Sequence[str], piece: Sequence[Part]) -> list[str] | None:
+    def _delete(self, names: Sequence[str], piece: Sequence[EditToken]) -> list[str] | None:
         name = names[0] if names else self.chosen
         if len(names) > 1 or (not name and not _KEYS & {each.said for each in piece}):
             return None
@@ -410,17 +410,17 @@ class Editor:
         return f"Set-ItemProperty -LiteralPath {self._path()} -Name {quoted(name)} -Value {quoted(data)}"
 
 
-def _parts(text: str) -> list[Part]:
+def _parts(text: str) -> list[EditToken]:
     return [
-        Part(found["quoted"] or "", True) if found["quoted"] is not None else Part(found[0])
+        EditToken(found["quoted"] or "", True) if found["quoted"] is not None else EditToken(found[0])
         for found in _PART.finditer(text)
     ]
 
 
-def _pieces(parts: Sequence[Part]) -> Iterator[Sequence[Part]]:
+def _pieces(parts: Sequence[EditToken]) -> Iterator[Sequence[EditToken]]:
     """Split a sentence into phrases at commas and `and`."""
     begin = 0
-    for place, part in enumerate((*parts, Part(","))):
+    for place, part in enumerate((*parts, EditToken(","))):
         behind = parts[place + 1].said if place + 1 < len(parts) else ""
         apart = part.said in _ARROWS and (place == begin or behind in _ARROWS | _BETWEEN | _VERBS)
         if part.said in _BETWEEN or apart:
@@ -429,7 +429,7 @@ def _pieces(parts: Sequence[Part]) -> Iterator[Sequence[Part]]:
             begin = place + 1
 
 
-def _pivot(piece: Sequence[Part], verb: str, known: Collection[str]) -> int:
+def _pivot(piece: Sequence[EditToken], verb: str, known: Collection[str]) -> int:
     """Return the index of the token before the new data (or the name, in `enter 8080 for Port`), else the length."""
     arrows = [place for place, each in enumerate(piece) if each.said in _ARROWS]
     if arrows:
@@ -442,7 +442,7 @@ def _pivot(piece: Sequence[Part], verb: str, known: Collection[str]) -> int:
     return len(piece)
 
 
-def _names(parts: Iterable[Part], known: Collection[str] = ()) -> list[str]:
+def _names(parts: Iterable[EditToken], known: Collection[str] = ()) -> list[str]:
     """Return the names and data: quoted text and non-keywords, up to `from`."""
     found: list[str] = []
     for each in parts:

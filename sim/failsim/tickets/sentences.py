@@ -7,15 +7,15 @@ from itertools import pairwise
 
 from msgspec.structs import replace
 
-from failsim.tickets.clause_handlers import NEVER, Steps
-from failsim.tickets.clauses import clauses, whole
-from failsim.tickets.cluster_actions import acted, done, repeated
-from failsim.tickets.command_text import does
-from failsim.tickets.context import OTHER_CASE, UNSURE, Notes
-from failsim.tickets.current_node import Placing
-from failsim.tickets.entities import Thing, tokens
-from failsim.tickets.items import LIKE_A_COMMAND, Claim, Left, begins, changing
-from failsim.tickets.layout import CODE, spoken
+from failsim.tickets.clause_handlers import NEVER, ClauseHandler
+from failsim.tickets.clauses import split_clauses, strip_inner_periods
+from failsim.tickets.cluster_actions import has_cluster_action, is_repeated_below, parse_actions
+from failsim.tickets.command_text import is_performed_by
+from failsim.tickets.context import CONTINGENCY_TAG, UNSURE, TicketContext
+from failsim.tickets.current_node import NodeTracker
+from failsim.tickets.entities import Entity, tokenize
+from failsim.tickets.items import LIKE_A_COMMAND, Precondition, Unparsed, find_changes, starts_with_command
+from failsim.tickets.layout import CODE, find_inline_commands
 from failsim.tickets.lexicon import words_of
 from failsim.tickets.node_mentions import nodes_of
 
@@ -124,29 +124,31 @@ _OPTION = re.compile(r"\W*(?:option|alternative|variant|possibility)\s+(?:[A-Z]|
 
 
 def _commands_in(text: str) -> list[str]:
-    return [code.strip() for code in CODE.findall(text) if begins(code)] or spoken(_EMPHASIS.sub("", text))
+    return [code.strip() for code in CODE.findall(text) if starts_with_command(code)] or find_inline_commands(
+        _EMPHASIS.sub("", text)
+    )
 
 
-class Sentences:
+class SentenceHandler:
     """Handler for sentences. `plan_end`: the line after the contingency plan. `told`: the section is descriptive.
 
     `introduces`: the line of the last sentence. `condition_before`: its condition, which `otherwise` negates.
     """
 
-    def __init__(self, notes: Notes, placing: Placing, steps: Steps) -> None:
+    def __init__(self, notes: TicketContext, placing: NodeTracker, steps: ClauseHandler) -> None:
         self.notes, self.page, self.names = notes, notes.page, notes.names
         self.placing, self.steps = placing, steps
         self.plan_end = self.introduces = 0
         self.told = False
-        self.condition_before: tuple[Claim, ...] = ()
+        self.condition_before: tuple[Precondition, ...] = ()
 
     def sentence(self, at: int, text: str, *, marked: bool) -> None:
         """Handle a line of prose. A condition applies to its sentence and the commands that it introduces."""
-        parts = re.split(r"(?<=[.!?;])\s+(?=[A-Z])", whole(text))
+        parts = re.split(r"(?<=[.!?;])\s+(?=[A-Z])", strip_inner_periods(text))
         ifs = [found for each in _IF for part in parts if (found := each.fullmatch(part)) is not None]
         if not any(self.conditions(at, found) for found in ifs):
             case = next((place for place, part in enumerate(parts) if _IN_CASE.match(part)), 0)
-            parts = [whole(text)] if case == 0 else [" ".join(parts[:case]), " ".join(parts[case:])]
+            parts = [strip_inner_periods(text)] if case == 0 else [" ".join(parts[:case]), " ".join(parts[case:])]
         for part in parts:
             self.say(at, part, marked=marked)
             self.condition_before = self.notes.given
@@ -188,26 +190,28 @@ class Sentences:
             self.notes.aside(at, plain)
         elif LIKE_A_COMMAND.match(plain):
             self.notes.take(at, plain)
-        elif changing(plain):
-            self.notes.out.append(Left(at + 1, plain.strip(), UNSURE, self.notes.given))
+        elif find_changes(plain):
+            self.notes.out.append(Unparsed(at + 1, plain.strip(), UNSURE, self.notes.given))
         else:
             self.steps.window(at, plain)
 
     def unsure(self, at: int, text: str) -> str:
         """Return why a sentence's commands, or those it introduces, may not run in order; otherwise ""."""
         below = self.page.behind(at) if text.rstrip("* ").endswith(":") else ""
-        if (_PERHAPS.match(text) and changing(f"{text}\n{below}")) or (changing(below) and _FORBIDS.search(text)):
+        if (_PERHAPS.match(text) and find_changes(f"{text}\n{below}")) or (
+            find_changes(below) and _FORBIDS.search(text)
+        ):
             return UNSURE
-        if _EXAMPLE.match(text) and any(map(done, (below, *CODE.findall(text)))):
+        if _EXAMPLE.match(text) and any(map(has_cluster_action, (below, *CODE.findall(text)))):
             return UNSURE
-        codes = (code for code in CODE.finditer(text) if changing(code[1]))
+        codes = (code for code in CODE.finditer(text) if find_changes(code[1]))
         turned = any(_SOONER.fullmatch(text, one.end(), other.start()) for one, other in pairwise(codes))
         return "the order of the commands in this sentence is unclear" if turned else ""
 
     def heading(self, at: int, text: str) -> None:
         """Report a section that is meant to run before the sections above it."""
-        late = _BEFOREHAND.match(text) and changing(self.notes.every)
-        if late and any(map(changing, self.page.lines[at : self.page.end_of(at)])):
+        late = _BEFOREHAND.match(text) and find_changes(self.notes.every)
+        if late and any(map(find_changes, self.page.lines[at : self.page.end_of(at)])):
             self.notes.leave(
                 at,
                 "this heading suggests that its steps run before the steps above it; "
@@ -242,12 +246,12 @@ class Sentences:
         page = self.page
         step = next(filter(page.is_marked, range(at + 1, len(page))), len(page))
         counted_on = page.number(step + 1) == page.number(at) + 1 > 1
-        return step if counted_on and any(map(changing, page.lines[at:step])) else len(page)
+        return step if counted_on and any(map(find_changes, page.lines[at:step])) else len(page)
 
     def in_case(self, at: int, text: str) -> None:
         """Skip a sentence that applies only after a failure, and any commands that it introduces."""
         case, *others = re.split(r"(?<=[.!;])\s+", text)
-        self.notes.aside(at, f"{case} {OTHER_CASE}")
+        self.notes.aside(at, f"{case} {CONTINGENCY_TAG}")
         fails = _FAILURE.match(case) is not None
         self.notes.plan = range(at + 1, len(self.page) if fails else at)
         if fails:
@@ -255,18 +259,18 @@ class Sentences:
         for part in others:
             self.notes.doubt(at, part, "")
         words = re.findall(r"[a-z]+", text.split(",", 1)[-1].lower())
-        leads = any(word in _LEADS or does(word, self.page.behind(at)) for word in words)
+        leads = any(word in _LEADS or is_performed_by(word, self.page.behind(at)) for word in words)
         self.notes.not_run = "step" if leads or not text.rstrip().endswith((".", "!")) else None
 
     def up_to_the_last(self, text: str) -> tuple[str, str]:
         """Split off the instructions after the last command: `..., then log on to DB1`."""
-        last = max((code.end() for code in CODE.finditer(text) if begins(code[1])), default=len(text))
+        last = max((code.end() for code in CODE.finditer(text) if starts_with_command(code[1])), default=len(text))
         later = _LATER.search(text, last)
         return (text, "") if later is None else (text[: later.start()], text[later.end() :])
 
     def by_nodes(self, text: str) -> list[str]:
         """Split a text after each command if it names several locations."""
-        codes = [code for code in CODE.finditer(text) if begins(code[1])]
+        codes = [code for code in CODE.finditer(text) if starts_with_command(code[1])]
         ends = (_ENDS.search(text, one.end(), other.start()) for one, other in pairwise(codes))
         parts = [text[first:after] for first, after in pairwise((0, *(end.end() for end in ends if end), len(text)))]
         places = {nodes_of(CODE.sub("", part), self.names) for part in parts} - {()}
@@ -281,7 +285,7 @@ class Sentences:
         """Record the commands embedded in sentences, unless the text forbids them."""
         plain, codes, before = _EMPHASIS.sub("", text), _commands_in(text), self.notes.where
         self.place(plain)
-        around = clauses(CODE.sub("", plain).partition(codes[0])[0])
+        around = split_clauses(CODE.sub("", plain).partition(codes[0])[0])
         if not NEVER.search(plain):
             for part in around:
                 self.steps.beside(at, part, "\n".join(codes))
@@ -297,7 +301,7 @@ class Sentences:
             self.notes.hear("\n".join(codes))
             self.notes.aside(at, plain)
         else:
-            self.notes.out.append(Left(at + 1, plain.strip(), UNSURE))
+            self.notes.out.append(Unparsed(at + 1, plain.strip(), UNSURE))
 
     def condition(self, at: int, text: str) -> str:
         """Record a condition such as `if the role is on DB1, ...`, and return the remaining text."""
@@ -318,13 +322,13 @@ class Sentences:
             self.notes.where = there[:1]
         return found["rest"] or ""
 
-    def conditions(self, at: int, found: re.Match[str]) -> tuple[Claim, ...]:
+    def conditions(self, at: int, found: re.Match[str]) -> tuple[Precondition, ...]:
         """Parse a condition. `There` means the node that the rest of the sentence names."""
-        things = tokens(found["rest"] or "", self.names)
-        node = next((each.name for each in things if isinstance(each, Thing) and each.kind == "Node"), None)
+        things = tokenize(found["rest"] or "", self.names)
+        node = next((each.name for each in things if isinstance(each, Entity) and each.kind == "Node"), None)
         state = _EMPHASIS.sub("", found["state"])
         state = state if node is None else re.sub(r"\bthere\b", f"on {node}", state, flags=re.IGNORECASE)
-        about = tuple(each for each in things if isinstance(each, Thing) and each.kind != "Node")
+        about = tuple(each for each in things if isinstance(each, Entity) and each.kind != "Node")
         return tuple(self.notes.claims(at, state, about))
 
     def is_headline(self, at: int, text: str) -> bool:
@@ -333,9 +337,9 @@ class Sentences:
             return False
         below = self.page.lines[at + 1 :]
         steps = any(map(self.page.begins_a_part, range(at + 1, len(self.page))))
-        roles = [Thing("Group", name) for name in self.names.groups[:1]]
-        acts = acted(text, self.names, roles)
+        roles = [Entity("Group", name) for name in self.names.groups[:1]]
+        acts = parse_actions(text, self.names, roles)
         if acts is None:
             where = re.search(r"\bsteps\b", text, re.IGNORECASE) is not None and nodes_of(text, self.names) != ()
             return steps and (where or self.page.is_title(at) or not text.rstrip().endswith("."))
-        return steps and repeated(acts, "\n".join(below))
+        return steps and is_repeated_below(acts, "\n".join(below))

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import re
 
-from failsim.tickets.clause_handlers import Steps
-from failsim.tickets.context import Notes
-from failsim.tickets.items import Left, Said, begins, changing
-from failsim.tickets.layout import spoken
+from failsim.tickets.clause_handlers import ClauseHandler
+from failsim.tickets.context import TicketContext
+from failsim.tickets.items import Unclassified, Unparsed, find_changes, starts_with_command
+from failsim.tickets.layout import find_inline_commands
 from failsim.tickets.node_mentions import nodes_of, only_says_where
-from failsim.tickets.registry_edits import columns_of, named_key, without_key
-from failsim.tickets.sentences import Sentences
+from failsim.tickets.registry_edits import columns_of, find_key_mention, without_key
+from failsim.tickets.sentences import SentenceHandler
 
 _FIELD = 2
 """The number of cells in a form row: label and value."""
@@ -22,10 +22,10 @@ _BACK_OUT = re.compile(r"(?:roll|back|fall)[- ]?(?:back|out)|undo|revert", re.IG
 _DITTO = re.compile(r"(?:same|ditto|as above)\b.*|\"|", re.IGNORECASE)
 
 
-class Tables:
+class TableHandler:
     """Handler for rows. `heads`: the headers. `columns`: their meanings. `above`: the last nodes in each column."""
 
-    def __init__(self, notes: Notes, steps: Steps, sentences: Sentences) -> None:
+    def __init__(self, notes: TicketContext, steps: ClauseHandler, sentences: SentenceHandler) -> None:
         self.notes, self.page, self.names = notes, notes.page, notes.names
         self.steps, self.sentences = steps, sentences
         self.columns: list[str] = []
@@ -34,7 +34,7 @@ class Tables:
 
     def place(self, cell: str) -> tuple[str, ...]:
         """Return the nodes that a location cell names."""
-        short = len(cell.split()) <= _PLACE and not begins(cell)
+        short = len(cell.split()) <= _PLACE and not starts_with_command(cell)
         return nodes_of(f"On {cell}", self.names) if short or only_says_where(cell, self.names) else ()
 
     def nodes(self, cells: list[str]) -> tuple[str, ...]:
@@ -56,39 +56,43 @@ class Tables:
             self.heads, self.above = [], {}
         heads = self.heads if len(self.heads) == len(cells) else [""] * len(cells)
         before, self.notes.where = self.notes.where, self.nodes(cells) or self.notes.where
-        edit = None if any(map(begins, cells)) else self.notes.editor.row(dict(zip(self.columns, cells, strict=False)))
+        edit = (
+            None
+            if any(map(starts_with_command, cells))
+            else self.notes.editor.row(dict(zip(self.columns, cells, strict=False)))
+        )
         if edit is not None:
             last = self.notes.out[-1] if self.notes.out else None
-            if isinstance(last, Said) and last.clause.rstrip().endswith(":"):
+            if isinstance(last, Unclassified) and last.clause.rstrip().endswith(":"):
                 self.notes.out.pop()  # `Change these values:`
             self.notes.take_edit(at, edit)
             self.notes.where = before
             return
         if (
             len(cells) > 1
-            and not any(map(begins, cells))
-            and any(named_key(cell) and not without_key(cell).strip() for cell in cells)
+            and not any(map(starts_with_command, cells))
+            and any(find_key_mention(cell) and not without_key(cell).strip() for cell in cells)
         ):
             self.notes.out.append(
-                Left(
+                Unparsed(
                     at + 1,
                     self.page.step(at),
                     "it is unclear which table cell is the value name and which is the new data",
                     self.notes.given,
                 )
             )
-        if len(cells) == _FIELD and not any(map(begins, cells)) and len(cells[0].split()) < _PLACE:
+        if len(cells) == _FIELD and not any(map(starts_with_command, cells)) and len(cells[0].split()) < _PLACE:
             self.steps.window(at, f"{cells[0]}: {cells[1]}")
             self.notes.where = before
             return
         for head, cell in zip(heads, cells, strict=True):
-            if _BACK_OUT.match(head) and changing(cell):
+            if _BACK_OUT.match(head) and find_changes(cell):
                 self.notes.spare(at, cell)
-            elif begins(cell):
+            elif starts_with_command(cell):
                 self.notes.take(at, cell, self.place(head) or None)
-            elif spoken(cell):
+            elif find_inline_commands(cell):
                 self.sentences.say(at, cell, marked=True)
-            elif not self.place(cell) and any(map(begins, cells)):
+            elif not self.place(cell) and any(map(starts_with_command, cells)):
                 self.steps.beside(at, cell, "\n".join(cells))
             elif not self.place(cell) and (
                 len(cells) == 1 or len(cell.split()) > 1

@@ -10,13 +10,13 @@ import re
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
 
-from failsim.commands.arguments import Names, find
+from failsim.commands.arguments import ClusterNames, find_name
 from failsim.commands.hints import PROMPT
-from failsim.commands.transcript import Typed, begins_a_command
-from failsim.tickets.entities import Thing
+from failsim.commands.transcript import SourceLine, begins_a_command
+from failsim.tickets.entities import Entity
 from failsim.tickets.lexicon import words_of
 
-ASKS_WHERE = re.compile(
+HOSTNAME_QUERY = re.compile(
     r"(?:hostname(?:\.exe)?|(?:echo\s+)?(?:%computername%|\$env:computername)"
     r"|\[(?:System\.)?Environment\]::MachineName)\s*",
     re.IGNORECASE,
@@ -68,43 +68,43 @@ _THINGS = {"group": "Group", "resource": "Resource", "node": "Node"}
 _SAID = {"up": "Online", "online": "Online", "down": "Offline", "offline": "Offline", "paused": "Paused"}
 
 
-def tells(lines: Sequence[str]) -> bool:
+def needs_ticket_reader(lines: Sequence[str]) -> bool:
     """Return whether a session has information beyond known commands, such as a host name, table or error."""
     for above, line in pairwise(["", *lines]):
         prompt = PROMPT.match(above)
         typed = "" if prompt is None else above[prompt.end() :].strip()
-        if typed and not begins_a_command(Typed(typed, [(0, 1, 1)])) and _PROGRAM.match(typed):
+        if typed and not begins_a_command(SourceLine(typed, [(0, 1, 1)])) and _PROGRAM.match(typed):
             return True
-        if _PROFILE.match(line) or ASKS_WHERE.fullmatch(typed) or SHELL.fullmatch(typed):
+        if _PROFILE.match(line) or HOSTNAME_QUERY.fullmatch(typed) or SHELL.fullmatch(typed):
             return True
-        if _RULE.fullmatch(line) or echoes(line):
+        if _RULE.fullmatch(line) or is_error_output(line):
             return True
     return False
 
 
-def placed(prompt: re.Match[str], names: Names) -> str | None:
+def prompt_node(prompt: re.Match[str], names: ClusterNames) -> str | None:
     """Return the node that a prompt names."""
     profile = _PROFILE.match(prompt[0])
-    return find(prompt["node"] or (profile["node"] if profile is not None else ""), names.nodes)
+    return find_name(prompt["node"] or (profile["node"] if profile is not None else ""), names.nodes)
 
 
-def session(typed: str) -> str:
+def normalize_session(typed: str) -> str:
     """Rewrite a remote shell command as `Enter-PSSession`. Return other commands unchanged."""
     found = SHELL.fullmatch(typed)
     return typed if found is None else f"Enter-PSSession {next(filter(None, found.groups()))}"
 
 
-def refused(line: str) -> bool:
+def is_error_message(line: str) -> bool:
     """Return whether a line says that a command has failed."""
     return _REFUSED.match(line) is not None or _TROUBLE.fullmatch(line) is not None
 
 
-def echoes(line: str) -> bool:
+def is_error_output(line: str) -> bool:
     """Return whether a line is part of an error, which may show the command again."""
-    return refused(line) or _IN_TROUBLE.match(line) is not None
+    return is_error_message(line) or _IN_TROUBLE.match(line) is not None
 
 
-def behind(lines: Sequence[str], at: int) -> int:
+def end_of_output(lines: Sequence[str], at: int) -> int:
     """Return the line after the output that starts at `at`, or `at` if that line is not output."""
     if _PRINTED.fullmatch(lines[at]):
         return at + 1
@@ -118,21 +118,21 @@ def behind(lines: Sequence[str], at: int) -> int:
     return ends if tabled or any(map(_IN_TROUBLE.match, lines[at:ends])) else at
 
 
-def states(lines: Sequence[str], at: int, names: Names) -> Iterator[tuple[int, Thing, str, str]]:
+def parse_status_table(lines: Sequence[str], at: int, names: ClusterNames) -> Iterator[tuple[int, Entity, str, str]]:
     """Yield (line, entity, state, owner) for each row of a cluster status table. Unknown fields are empty."""
     if at + 1 >= len(lines) or not _RULE.fullmatch(lines[at + 1]):
         return
     starts = [found.start() for found in re.finditer(r"-{2,}", lines[at + 1])]
     heads = [head.lower() for head in _cells(lines[at], starts)]
     of = {"Group": names.groups, "Resource": names.resources, "Node": names.nodes}
-    for line in range(at + 2, behind(lines, at)):
+    for line in range(at + 2, end_of_output(lines, at)):
         cells = _cells(lines[line], starts)
         kinds = [_THINGS[heads[0]]] if heads[0] in _THINGS else list(of)
-        named = ((kind, find(cells[0], of[kind])) for kind in kinds)
-        thing = next((Thing(kind, name) for kind, name in named if name is not None), None)
+        named = ((kind, find_name(cells[0], of[kind])) for kind in kinds)
+        thing = next((Entity(kind, name) for kind, name in named if name is not None), None)
         said = dict(zip(heads[1:], cells[1:], strict=False))
         state = next((_SAID.get(text.lower(), "") for head, text in said.items() if head in _STATES), "")
-        owner = next((find(text, names.nodes) for head, text in said.items() if head in _OWNERS), None)
+        owner = next((find_name(text, names.nodes) for head, text in said.items() if head in _OWNERS), None)
         if thing is not None and (state or owner):
             yield line, thing, state, owner or ""
 

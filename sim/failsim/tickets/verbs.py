@@ -8,10 +8,10 @@ from enum import Enum, auto
 
 from msgspec import Struct
 
-from failsim.tickets.lexicon import CHANGES, DOUBLED, IRREGULAR, RUNS, words_of
+from failsim.tickets.lexicon import CHANGE_VERBS, DOUBLED, IRREGULAR, STATE_VERBS, words_of
 
 
-class Does(Enum):
+class VerbKind(Enum):
     """The effect of a verb: it starts, stops or moves something (RUNS), or changes configuration (CHANGES)."""
 
     RUNS = auto()
@@ -23,10 +23,10 @@ class Verb(Struct, frozen=True):
 
     base: str
     form: str
-    does: Does
+    does: VerbKind
 
 
-def conjugated(base: str) -> Iterator[tuple[str, str]]:
+def conjugate(base: str) -> Iterator[tuple[str, str]]:
     yield base, "base"
     sibilant, vowel = base.endswith(("sh", "ch", "x", "s", "o")), base.endswith("y") and base[-2] not in "aeiou"
     yield (f"{base[:-1]}ies" if vowel else f"{base}es" if sibilant else f"{base}s"), "s"
@@ -38,14 +38,14 @@ def conjugated(base: str) -> Iterator[tuple[str, str]]:
 
 def forms_of(base: str) -> frozenset[str]:
     """Return all inflected forms of a verb."""
-    return frozenset(form for form, _ in conjugated(base))
+    return frozenset(form for form, _ in conjugate(base))
 
 
 VERBS = {
     form: Verb(base, kind, does)
-    for does, bases in ((Does.CHANGES, CHANGES), (Does.RUNS, RUNS))
+    for does, bases in ((VerbKind.CHANGES, CHANGE_VERBS), (VerbKind.RUNS, STATE_VERBS))
     for base in sorted(bases)
-    for form, kind in reversed(list(conjugated(base)))
+    for form, kind in reversed(list(conjugate(base)))
 }
 """The verbs, by inflected form."""
 
@@ -126,7 +126,7 @@ def _passive(text: str) -> str:
     return f"{verb.base} {found['what'].strip()}{re.sub(r' by (?:the )?[a-z]+(?= *[.]?$)', '', found['rest'])}"
 
 
-def instructed(text: str, things: Iterable[str] = ()) -> str:
+def to_imperative(text: str, things: Iterable[str] = ()) -> str:
     """Convert a statement such as `Operations takes X offline` or `Tom stopped X` to an imperative.
 
     `things`: the names of cluster objects, which are never the actor.

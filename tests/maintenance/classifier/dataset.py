@@ -14,7 +14,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
-from failsim.commands.arguments import Names
+from failsim.commands.arguments import ClusterNames
 
 FILES = {file.stem: file for file in sorted(Path(__file__).parent.glob("*.tsv"))}
 HELD_OUT = {kind: [name for name in FILES if name.startswith(f"{kind}-")] for kind in ("exam", "sure")}
@@ -26,7 +26,7 @@ class Row(NamedTuple):
 
     text: str
     counts: bool
-    names: Names
+    names: ClusterNames
     commands: str
 
 
@@ -34,7 +34,7 @@ def rows(name: str) -> Iterator[Row]:
     """The sentences of a file."""
     head, *lines = FILES[name].read_text(encoding="utf-8").splitlines()
     of = json.loads(head.removeprefix("# "))
-    names = Names(tuple(of["nodes"]), tuple(of["groups"]), tuple(of["resources"]))
+    names = ClusterNames(tuple(of["nodes"]), tuple(of["groups"]), tuple(of["resources"]))
     for line in lines:
         label, text, *commands = line.split("\t")
         yield Row(text, label == "counts", names, "\n".join(commands) or of["command"])

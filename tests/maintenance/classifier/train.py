@@ -22,7 +22,7 @@ from typing import Any, NamedTuple
 import msgspec
 
 from failsim.tickets import classifier
-from failsim.tickets.reader import read
+from failsim.tickets.reader import parse_ticket
 from tests.maintenance.classifier import dataset
 from tests.maintenance.classifier.dataset import HELD_OUT, TRAINING, rows
 
@@ -44,7 +44,7 @@ Row = tuple[list[str], bool]
 
 def words_of(row: dataset.Row) -> list[str]:
     """The words of a sentence, as the classifier gets them."""
-    return classifier.words(row.text, row.names, classifier.Commands(row.commands, row.commands))
+    return classifier.normalize_words(row.text, row.names, classifier.CommandContext(row.commands, row.commands))
 
 
 def grouped(seen: list[str]) -> dict[str, str]:
@@ -63,7 +63,7 @@ def grouped(seen: list[str]) -> dict[str, str]:
     }
 
 
-def learnt(rows: list[Row], groups: Any) -> classifier.Learnt:
+def learnt(rows: list[Row], groups: Any) -> classifier.ClassifierModel:
     """The weight of each feature, by logistic regression."""
     from sklearn.feature_extraction import DictVectorizer
     from sklearn.linear_model import LogisticRegression
@@ -78,7 +78,7 @@ def learnt(rows: list[Row], groups: Any) -> classifier.Learnt:
     for feature, weight in zip(vectors.get_feature_names_out(), model.coef_[0], strict=True):
         if abs(weight) >= LEAST:
             weights[feature] = round(SCALE * weight)
-    return classifier.Learnt(dict(sorted(groups.items())), dict(sorted(weights.items())))
+    return classifier.ClassifierModel(dict(sorted(groups.items())), dict(sorted(weights.items())))
 
 
 class Errors(NamedTuple):
@@ -92,7 +92,7 @@ class Errors(NamedTuple):
 
 def errors(names: Iterable[str]) -> Errors:
     """The errors of the classifier alone on held-out files."""
-    return _errors(names, lambda row: classifier.speaks_for_talk(words_of(row), classifier.learnt()))
+    return _errors(names, lambda row: classifier.predict_talk(words_of(row), classifier.load_model()))
 
 
 def errors_in_tickets(names: Iterable[str]) -> Errors:
@@ -102,7 +102,7 @@ def errors_in_tickets(names: Iterable[str]) -> Errors:
 
 def steps_of(row: dataset.Row) -> list[object]:
     """What the reader runs, checks or lists of a sentence as the first step of a ticket."""
-    reading = read(f"CHG-77\n\n1. {row.text}\n2. {row.commands}\n", row.names)
+    reading = parse_ticket(f"CHG-77\n\n1. {row.text}\n2. {row.commands}\n", row.names)
     return [each for each in (*reading.steps, *reading.overlooked) if each.line == _FIRST_STEP]
 
 
@@ -128,9 +128,9 @@ def main() -> None:
     if not given.exam:
         learn = [(words_of(row), row.counts) for name in TRAINING for row in rows(name)]
         seen = {word for words, _ in learn for word in words}
-        found = learnt(learn, grouped(sorted(seen)) if given.groups else classifier.learnt().groups)
+        found = learnt(learn, grouped(sorted(seen)) if given.groups else classifier.load_model().groups)
         LEARNT.write_bytes(msgspec.json.format(msgspec.json.encode(found), indent=0) + b"\n")
-        classifier.learnt.cache_clear()
+        classifier.load_model.cache_clear()
         print(f"{len(learn):,} sentences, {len(found.weights):,} weights")
     for kind, names in HELD_OUT.items():
         for how, measure in (("classifier alone", errors), ("with the rules", errors_in_tickets)):

@@ -4,7 +4,7 @@ import pytest
 
 import failsim
 from failsim.cli import main
-from failsim.judge.wording import clock
+from failsim.judge.wording import format_clock
 from failsim.report.page import comparison, page
 from failsim.report.page.registries import registries
 from tests.library import scenario
@@ -55,9 +55,9 @@ def test_arrow_keys_go_from_change_to_change_in_both_runs(opened):
     times = {run.history[event].at for run in runs for event in registries(run.reading)["deltas"][0]}
     for at in sorted(times):
         there.keyboard.press("ArrowRight")
-        while clock(at) not in (shown := " ".join(clocks.all_inner_texts())):  # several changes at one instant
+        while format_clock(at) not in (shown := " ".join(clocks.all_inner_texts())):  # several changes at one instant
             there.keyboard.press("ArrowRight")
-            assert shown != " ".join(clocks.all_inner_texts()), f"the change at {clock(at)} is passed over"
+            assert shown != " ".join(clocks.all_inner_texts()), f"the change at {format_clock(at)} is passed over"
     for _ in range(20):
         there.keyboard.press("ArrowLeft")
     assert clocks.all_inner_texts() == ["at 0 s", "at 0 s"]

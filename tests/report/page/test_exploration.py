@@ -12,7 +12,7 @@ import failsim
 from failsim.explore.sweep import sweep
 from failsim.history.fates import Fate
 from failsim.report.page import exploration
-from failsim.report.page.exploration import explored
+from failsim.report.page.exploration import exploration_data
 from tests.library import scenario
 from tests.report.page.conftest import Opened
 
@@ -229,7 +229,7 @@ def test_nothing_of_a_check_runs(opened: Opened) -> None:
 
 def test_regions_are_cut_by_how_far_the_windows_are_apart() -> None:
     """The outline of a region is its box, cut along the diagonals: here by hand."""
-    drawn = explored(checked(), MAP, [])["map"]["regions"]
+    drawn = exploration_data(checked(), MAP, [])["map"]["regions"]
     assert drawn[0]["outline"] == [(16, 20), (20, 20), (40, 40), (40, 44)]
     assert drawn[1]["outline"] == [(10, 20), (16, 20), (40, 44), (40, 50), (10, 50)]
     assert drawn[2]["outline"] == [(20, 20), (30, 20), (20, 30)]

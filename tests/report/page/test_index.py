@@ -10,9 +10,9 @@ from playwright.sync_api import Browser, expect
 
 import failsim
 from failsim.judge.verdict import Verdict
-from failsim.report.folder import Form, files, write
+from failsim.report.folder import ReportFormat, render_reports, write_reports
 from failsim.report.page import index
-from failsim.report.page.escaping import legible
+from failsim.report.page.escaping import escape_invisible
 from tests.library import ROOT, scenario
 from tests.report.page.conftest import Opened
 from tests.report.page.test_strangers import hostile
@@ -52,7 +52,7 @@ def test_nothing_of_a_scenario_runs(opened: Opened) -> None:
     there = opened(lines())
     assert there.locator("img").count() == 0
     assert there.locator("script").count() == 1
-    assert there.locator("tbody a").last.inner_text() == legible(hostile().begin.scenario)
+    assert there.locator("tbody a").last.inner_text() == escape_invisible(hostile().begin.scenario)
 
 
 def test_links_lead_to_the_files(browser: Browser, tmp_path: Path) -> None:
@@ -60,7 +60,7 @@ def test_links_lead_to_the_files(browser: Browser, tmp_path: Path) -> None:
     named = [
         Verdict(failing().history, file=f"{name}.yaml") for name in ("50% & more#1", "\u00e9t\u00e9 +x;y=z", "plain")
     ]
-    write(tmp_path, files(named, {Form.PAGE, Form.MARKDOWN}))
+    write_reports(tmp_path, render_reports(named, {ReportFormat.PAGE, ReportFormat.MARKDOWN}))
     context = browser.new_context()
     there = context.new_page()
     for at in range(len(named)):

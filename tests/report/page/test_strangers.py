@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 import failsim
 from failsim.judge.verdict import Verdict
 from failsim.report.page import comparison, page
-from failsim.report.page.escaping import legible
+from failsim.report.page.escaping import escape_invisible
 from tests.report.page.conftest import Opened
 
 SCRIPT = "</script><script>alert(1)</script><!--<script>"
@@ -65,15 +65,15 @@ def test_nothing_of_a_scenario_runs(opened: Opened) -> None:
     there.locator("[data-part=canvas]").hover(position={"x": 300, "y": 60})
     assert there.locator("script").count() == 2
     assert there.locator("img").count() == 0
-    assert there.title().startswith(legible(SCRIPT))
-    assert there.locator("h1").inner_text() == legible(SCRIPT + QUOTES + TURNED)
+    assert there.title().startswith(escape_invisible(SCRIPT))
+    assert there.locator("h1").inner_text() == escape_invisible(SCRIPT + QUOTES + TURNED)
 
 
 def test_it_looks_right(opened: Opened) -> None:
     """Names and data stand there as text, what cannot be seen is spelled out, and no text turns its neighbours."""
     there = opened(page(hostile()), at="#at=11")
     names = there.locator(".value-name bdi").all_inner_texts()
-    assert legible(SCRIPT) in names
+    assert escape_invisible(SCRIPT) in names
     there.locator("[data-part=all-values]").check()
     texts = there.locator("table.values").inner_text()
     assert "a[U+0001]b[U+007F]c[U+0085]d[U+2028]e[U+200B]f" in texts
@@ -94,6 +94,6 @@ def test_the_data_end_no_element() -> None:
 @given(st.text(st.characters(categories=["Cc", "Cf", "Cs", "L", "N", "P", "S", "Zs", "Zl", "Zp"])))
 def test_every_character_can_be_seen(text: str) -> None:
     """What is legible holds no control, no format character, no lone surrogate; printable text stays as it is."""
-    shown = legible(text)
+    shown = escape_invisible(text)
     assert all(category(char) not in ("Cc", "Cf", "Cs", "Zl", "Zp") for char in shown)
-    assert legible(shown) == shown
+    assert escape_invisible(shown) == shown

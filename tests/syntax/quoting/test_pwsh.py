@@ -12,10 +12,10 @@ from typing import Any
 
 from failsim.cluster.profile import Profile
 from failsim.commands import reg_exe
-from failsim.commands.arguments import Word, split
+from failsim.commands.arguments import Word, split_arguments
 from failsim.explore.owners import _guard
 from failsim.history import events
-from failsim.judge.cluster_commands import Tool
+from failsim.judge.cluster_commands import CommandWriter
 from failsim.registry import Value, as_typed, type_name
 from failsim.registry.values import Type
 from failsim.syntax.quoting import quote_powershell
@@ -24,8 +24,8 @@ from tests.differential.pwsh import PWSH, require_pwsh
 from tests.syntax.quoting import cases
 
 Calls = list[list[Any]]
-CMDLETS, CLUSTER_EXE = Tool("wsfc"), Tool("nt4", powershell=True)
-BATCH = Tool("wsfc", batch=True, expanded=("!", "%i"))
+CMDLETS, CLUSTER_EXE = CommandWriter("wsfc"), CommandWriter("nt4", powershell=True)
+BATCH = CommandWriter("wsfc", batch=True, expanded=("!", "%i"))
 KINDS = {0: "None", 1: "String", 2: "ExpandString", 3: "Binary", 4: "DWord", 7: "MultiString", 11: "QWord"}
 
 
@@ -54,7 +54,7 @@ def code_in(batch_line: str) -> str:
     """What `powershell -Command` gets from a batch file. tests/wine checks this step with the real cmd."""
     assert "!" not in batch_line
     assert "%i" not in batch_line
-    _, _, code = split(batch_line.replace("%%", "%"), carets=True)
+    _, _, code = split_arguments(batch_line.replace("%%", "%"), carets=True)
     return code.text
 
 
@@ -64,7 +64,7 @@ def expected_of_edit(event: events.Write, node: str, calls: Calls) -> Calls:
     key, value = as_typed(event.key), event.data
     if calls and calls[0][0] == "reg":
         given = calls[0][7:-1]
-        assert reg_exe.data(value.type, Word(given[1], 0) if given else None) == value
+        assert reg_exe.parse_data(value.type, Word(given[1], 0) if given else None) == value
         words = ["/v", event.value, "/t", type_name(value.type), *(["/d", given[1]] if given else []), "/f"]
         return [["reg", "add", f"\\\\{node}\\{key}", *words]]
     path, data = "HKLM:" + key[4:], value.plain()

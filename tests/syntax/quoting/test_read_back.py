@@ -8,7 +8,7 @@ import pytest
 
 import failsim
 from failsim.history import events
-from failsim.judge.cluster_commands import Tool
+from failsim.judge.cluster_commands import CommandWriter
 from failsim.registry import Value
 from failsim.registry.values import Type
 from tests import sizes
@@ -24,11 +24,11 @@ registry: {all: {'HKLM\SOFTWARE\Contoso': {Site: Bonn}}}
 """
 LOOP = "setlocal enabledelayedexpansion\nfor %%i in (1) do (\n{}\n)"
 READERS = {
-    "PowerShell script": ("a.ps1", "{}", Tool("wsfc")),
-    "batch file": ("a.cmd", "{}", Tool("wsfc", batch=True)),
-    "loop with delayed expansion": ("a.cmd", LOOP, Tool.of(LOOP, "wsfc", batch=True)),
-    "PowerShell prompt": (None, "{}", Tool("wsfc")),
-    "cmd prompt": (None, "{}", Tool("nt4")),
+    "PowerShell script": ("a.ps1", "{}", CommandWriter("wsfc")),
+    "batch file": ("a.cmd", "{}", CommandWriter("wsfc", batch=True)),
+    "loop with delayed expansion": ("a.cmd", LOOP, CommandWriter.of(LOOP, "wsfc", batch=True)),
+    "PowerShell prompt": (None, "{}", CommandWriter("wsfc")),
+    "cmd prompt": (None, "{}", CommandWriter("nt4")),
 }
 
 
@@ -59,18 +59,22 @@ def test_big_endian_numbers_keep_their_bytes() -> None:
 @pytest.mark.parametrize(
     ("tool", "data", "ending"),
     [
-        (Tool("wsfc"), "two words", '/d "two words" /f'),
-        (Tool("wsfc"), "MSSQL$CRM", "/d 'MSSQL$CRM' /f"),
-        (Tool("wsfc"), r"%SystemRoot%\x", r"/d '%SystemRoot%\x' /f"),
-        (Tool("wsfc"), "C:\\Logs\\", r"/d 'C:\Logs\' /f"),
-        (Tool("wsfc"), "C:\\My Logs\\", r'-Type String -Value "C:\My Logs\" }'),  # 5.1 would give reg.exe a quote
-        (Tool("nt4"), "C:\\My Logs\\", r'/d "C:\My Logs\\" /f'),
-        (Tool("nt4"), r"%A%\Logs\%B%", r'/d "%"A"%\\"Logs"\%"B"%" /f'),
-        (Tool("nt4"), r'"C:\a b.exe" -k', r'/d "\"C:\a b.exe\" -k" /f'),
-        (Tool("nt4", batch=True), r"%A%\x!", r'/d "%%A%%\x!" /f'),
+        (CommandWriter("wsfc"), "two words", '/d "two words" /f'),
+        (CommandWriter("wsfc"), "MSSQL$CRM", "/d 'MSSQL$CRM' /f"),
+        (CommandWriter("wsfc"), r"%SystemRoot%\x", r"/d '%SystemRoot%\x' /f"),
+        (CommandWriter("wsfc"), "C:\\Logs\\", r"/d 'C:\Logs\' /f"),
+        (
+            CommandWriter("wsfc"),
+            "C:\\My Logs\\",
+            r'-Type String -Value "C:\My Logs\" }',
+        ),  # 5.1 would give reg.exe a quote
+        (CommandWriter("nt4"), "C:\\My Logs\\", r'/d "C:\My Logs\\" /f'),
+        (CommandWriter("nt4"), r"%A%\Logs\%B%", r'/d "%"A"%\\"Logs"\%"B"%" /f'),
+        (CommandWriter("nt4"), r'"C:\a b.exe" -k', r'/d "\"C:\a b.exe\" -k" /f'),
+        (CommandWriter("nt4", batch=True), r"%A%\x!", r'/d "%%A%%\x!" /f'),
     ],
 )
-def test_common_data(tool: Tool, data: str, ending: str) -> None:
+def test_common_data(tool: CommandWriter, data: str, ending: str) -> None:
     assert str(tool.edit(cases.write(cases.HOME, "a", Value.sz(data)), "N1")).endswith(ending)
 
 
@@ -91,7 +95,7 @@ def test_no_command_for_masked_data_or_bytes_that_it_would_change(value: Value) 
 
 def test_a_repeated_command_is_written_for_the_shell_of_its_block() -> None:
     restore = r"reg restore HKLM\SOFTWARE\MSSQL$CRM 100%.hiv"
-    assert Tool("nt4").repeat(restore) == restore
-    assert Tool("wsfc").repeat(restore) == r"& reg restore 'HKLM\SOFTWARE\MSSQL$CRM' 100%.hiv"
-    assert Tool("nt4", batch=True).repeat(restore) == r'reg restore HKLM\SOFTWARE\MSSQL$CRM "100%%.hiv"'
-    assert Tool("nt4").repeat(r"Clear-Item HKLM:\A") == r'powershell -Command "Clear-Item HKLM:\A"'
+    assert CommandWriter("nt4").repeat(restore) == restore
+    assert CommandWriter("wsfc").repeat(restore) == r"& reg restore 'HKLM\SOFTWARE\MSSQL$CRM' 100%.hiv"
+    assert CommandWriter("nt4", batch=True).repeat(restore) == r'reg restore HKLM\SOFTWARE\MSSQL$CRM "100%%.hiv"'
+    assert CommandWriter("nt4").repeat(r"Clear-Item HKLM:\A") == r'powershell -Command "Clear-Item HKLM:\A"'

@@ -13,14 +13,14 @@ from __future__ import annotations
 from msgspec import Struct
 
 from failsim.cluster.state import Cluster
-from failsim.driver.core.flights import Flight
-from failsim.driver.core.ground import Clock
+from failsim.driver.core.backend import Clock
+from failsim.driver.core.pending_effects import PendingEffect
 
-FIRST = -(2**40)
+BEAT_ORDER_BASE = -(2**40)
 """Base of the tie-break order of beats, low enough that they precede everything else due at the same instant."""
 
 
-class Series(Struct, frozen=True):
+class BeatSeries(Struct, frozen=True):
     """Beats at `since + n * interval`; `rank` orders those of one instant."""
 
     since: int
@@ -38,7 +38,7 @@ class Beats:
 
     def __init__(self, clock: Clock, *, naive: bool) -> None:
         self._clock = clock
-        self._series: dict[tuple[str, str], Series] = {}
+        self._series: dict[tuple[str, str], BeatSeries] = {}
         self._ranked = 0
         self.naive = naive
 
@@ -50,7 +50,7 @@ class Beats:
     def begin(self, name: tuple[str, str], interval: int) -> None:
         """Start or restart the named series now."""
         self._ranked += 1
-        self._series[name] = Series(self._clock.now, interval, FIRST + self._ranked)
+        self._series[name] = BeatSeries(self._clock.now, interval, BEAT_ORDER_BASE + self._ranked)
         for flight in self._clock.flights.under(name):
             if not flight.parked:
                 self._await_next(flight, flight.counting)
@@ -59,7 +59,7 @@ class Beats:
         """Return the time of the next beat of the named series."""
         return self._series[name].next_after(self._clock.now)
 
-    def launch(self, flight: Flight, cluster: Cluster) -> None:
+    def launch(self, flight: PendingEffect, cluster: Cluster) -> None:
         """Make an effect wait for a beat at which its condition holds. `flight.matters` says if it holds now."""
         assert flight.condition is not None
         flight.parked = True
@@ -67,7 +67,7 @@ class Beats:
         if flight.matters or self.naive:
             self._await_next(flight, flight.condition.only_count(cluster))
 
-    def passed(self, flight: Flight, before: Cluster, cluster: Cluster) -> int:
+    def passed(self, flight: PendingEffect, before: Cluster, cluster: Cluster) -> int:
         """Return the number of batched beats that have elapsed, or 0 if the change does not affect the counting."""
         assert flight.condition is not None
         counts, only_count = flight.condition.counts, flight.condition.only_count
@@ -77,7 +77,7 @@ class Beats:
             return 0
         return self.passed_by_now(flight)
 
-    def passed_by_now(self, flight: Flight) -> int:
+    def passed_by_now(self, flight: PendingEffect) -> int:
         """Return the number of batched beats that have elapsed."""
         assert flight.series is not None
         if flight.parked:
@@ -87,7 +87,7 @@ class Beats:
             number += 1
         return number
 
-    def find(self, flight: Flight, cluster: Cluster, because: tuple[int, ...]) -> None:
+    def find(self, flight: PendingEffect, cluster: Cluster, because: tuple[int, ...]) -> None:
         """Reschedule a wait after the cluster has changed. None of its counted beats may have elapsed."""
         assert flight.condition is not None
         holds = flight.condition.holds(cluster)
@@ -104,7 +104,7 @@ class Beats:
             flight.counting = 0
             self._clock.reschedule(flight, None, 0)
 
-    def _await_next(self, flight: Flight, counting: int) -> None:
+    def _await_next(self, flight: PendingEffect, counting: int) -> None:
         """Schedule the effect for the next beat, after skipping a batch of `counting` beats."""
         assert flight.series is not None
         series = self._series[flight.series]

@@ -17,16 +17,16 @@ from typing import Any
 
 from failsim.scenario.times import format_time
 
-Source = Callable[[str, int, int], int]
+ChoiceSource = Callable[[str, int, int], int]
 """A function (name, low, high) -> value that decides a choice. `low` is the default."""
 
 
-def quiet(name: str, low: int, high: int) -> int:
+def default_choice(name: str, low: int, high: int) -> int:
     """Pick the first option, as an unseeded run does."""
     return low
 
 
-class Seeded:
+class SeededSource:
     """A source that picks uniformly, by hashing the seed and the name."""
 
     __slots__ = ("seed",)
@@ -39,12 +39,12 @@ class Seeded:
         return low + int.from_bytes(digest, "big") % (high - low + 1)
 
 
-class Pinned:
+class PinnedSource:
     """A source that looks names up in a map, and falls back to another source."""
 
     __slots__ = ("choices", "others")
 
-    def __init__(self, choices: Mapping[str, int], others: Source = quiet) -> None:
+    def __init__(self, choices: Mapping[str, int], others: ChoiceSource = default_choice) -> None:
         self.choices = choices
         self.others = others
 
@@ -58,7 +58,7 @@ class Choices:
 
     __slots__ = ("_counts", "refused", "source", "taken")
 
-    def __init__(self, source: Source = quiet) -> None:
+    def __init__(self, source: ChoiceSource = default_choice) -> None:
         self.source = source
         self.taken: dict[str, int] = {}
         self.refused: dict[str, str] = {}

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from failsim.checkpoint.effects import EnterList, LeaveList
 from failsim.checkpoint.files import LogRecord
 from failsim.cluster import database
-from failsim.cluster.global_update import Copy
+from failsim.cluster.global_update import DatabaseCopy
 from failsim.cluster.plan import ClusterPlan, ResourcePlan
 from failsim.cluster.reconfiguration import Change
 from failsim.commands.requests import SetParameters, Shell
@@ -21,7 +21,7 @@ from failsim.driver.core.outcomes import Edit
 from failsim.registry import EMPTY, KeyPath, KeyTree, Registry, Value
 
 
-class Purpose(Struct, frozen=True):
+class UpdatePurpose(Struct, frozen=True):
     """The reason for a global update: a command's writes, a reconfiguration, or a checkpoint list entry."""
 
     command: int = 0
@@ -31,13 +31,13 @@ class Purpose(Struct, frozen=True):
     because: tuple[int, ...] = ()
 
 
-class Underway(Struct, frozen=True):
+class ActiveUpdate(Struct, frozen=True):
     """The update that holds the lock. `before` has the previous copy of each node that has applied it."""
 
     ticket: int
     sender: str
     update: LogRecord
-    before: tuple[tuple[str, Copy], ...] = ()
+    before: tuple[tuple[str, DatabaseCopy], ...] = ()
     logged: bool = False
 
     @property
@@ -45,7 +45,7 @@ class Underway(Struct, frozen=True):
         """The nodes that have applied the update."""
         return frozenset(node for node, _ in self.before)
 
-    def forgotten_by(self, node: str) -> Underway:
+    def forgotten_by(self, node: str) -> ActiveUpdate:
         """Return this update as if `node` had not applied it."""
         return replace(self, before=tuple(each for each in self.before if each[0] != node))
 
@@ -89,14 +89,14 @@ class Databases:
     )
 
     def __init__(self, plan: ClusterPlan, tree: KeyTree) -> None:
-        self.setup = Copy(0, EMPTY.with_key(database.ROOT, tree))
+        self.setup = DatabaseCopy(0, EMPTY.with_key(database.ROOT, tree))
         self.root = self.setup.root
         self.copies = dict.fromkeys(plan.nodes, self.setup)
         self.disk: KeyTree | None = None
         self.locker = plan.nodes[0]
         self.known: dict[str, ResourcePlan] = dict(plan.resources)
-        self.underway: Underway | None = None
-        self.purposes: dict[int, Purpose] = {}
+        self.underway: ActiveUpdate | None = None
+        self.purposes: dict[int, UpdatePurpose] = {}
         self.caused: dict[int, int] = {}
         self.tickets = 0
         self.owed: str | None = None
@@ -109,18 +109,18 @@ class Databases:
         other.tickets, other.owed = self.tickets, self.owed
         return other
 
-    def sent(self, purpose: Purpose) -> int:
+    def sent(self, purpose: UpdatePurpose) -> int:
         """Register an update and return its ticket."""
         self.tickets += 1
         self.purposes[self.tickets] = purpose
         return self.tickets
 
-    def hive(self, node: str) -> Hive:
+    def hive(self, node: str) -> NodeDatabase:
         """Return the node's local copy, as reg.exe accesses it."""
-        return Hive(self, node)
+        return NodeDatabase(self, node)
 
 
-class Hive:
+class NodeDatabase:
     """A registry interface to one node's copy of the database. Changes are not replicated."""
 
     __slots__ = ("_databases", "_node")

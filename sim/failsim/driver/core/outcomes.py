@@ -14,7 +14,7 @@ from failsim.commands.requests import Shell
 from failsim.history.account import Status
 from failsim.history.events import Change
 from failsim.registry import KeyPath, KeyTree, Value, Win32
-from failsim.shells.filesystem import RunFile
+from failsim.shells.filesystem import SavedKeyFile
 
 SUCCESS = "The operation completed successfully."
 NOT_FOUND = "ERROR: The system was unable to find the specified registry key or value."
@@ -33,7 +33,7 @@ class Edit(msgspec.Struct, frozen=True):
     gone: KeyPath | None = None
 
 
-class Outcome(msgspec.Struct, frozen=True):
+class RegistryOutcome(msgspec.Struct, frozen=True):
     """The writes of a registry command or, if it failed, its intended writes and the error.
 
     `restored`: the key and tree of the single RegRestoreKey call that makes the writes. No watch sees it.
@@ -46,32 +46,32 @@ class Outcome(msgspec.Struct, frozen=True):
     status: int = 0
     output: str = ""
     restored: tuple[KeyPath, KeyTree] | None = None
-    file: RunFile | None = None
+    file: SavedKeyFile | None = None
     doubt: tuple[Status, str, str] | None = None
 
 
-def calls(edits: Iterable[Edit]) -> Iterator[tuple[Edit, ...]]:
+def group_by_call(edits: Iterable[Edit]) -> Iterator[tuple[Edit, ...]]:
     """Group the edits by the API call that makes them."""
     for gone, together in groupby(edits, key=lambda edit: edit.gone):
         found = tuple(together)
         yield from ((each,) for each in found) if gone is None else (found,)
 
 
-def done(shell: Shell, edits: tuple[Edit, ...]) -> Outcome:
-    return Outcome(edits, output="" if shell is Shell.POWERSHELL else SUCCESS)
+def success(shell: Shell, edits: tuple[Edit, ...]) -> RegistryOutcome:
+    return RegistryOutcome(edits, output="" if shell is Shell.POWERSHELL else SUCCESS)
 
 
-def failed(shell: Shell, edits: tuple[Edit, ...], error: Win32, text: str | None = None) -> Outcome:
+def failure(shell: Shell, edits: tuple[Edit, ...], error: Win32, text: str | None = None) -> RegistryOutcome:
     """Return a failed outcome. `text` defaults to the tool's usual message for the error."""
     if text is None:
         text = error.text if shell is Shell.POWERSHELL else NOT_FOUND
         if shell is not Shell.POWERSHELL and error is not Win32.FILE_NOT_FOUND:
             text = f"ERROR: {error.text}"
-    return Outcome(edits, error, 1, text)
+    return RegistryOutcome(edits, error, 1, text)
 
 
-def done_if(shell: Shell, edits: tuple[Edit, ...], found: bool) -> Outcome:
-    return done(shell, edits) if found else failed(shell, edits, Win32.FILE_NOT_FOUND)
+def success_if_found(shell: Shell, edits: tuple[Edit, ...], found: bool) -> RegistryOutcome:
+    return success(shell, edits) if found else failure(shell, edits, Win32.FILE_NOT_FOUND)
 
 
 def value_deletions(key: KeyPath, tree: KeyTree, gone: KeyPath | None = None) -> Iterator[Edit]:
@@ -79,7 +79,7 @@ def value_deletions(key: KeyPath, tree: KeyTree, gone: KeyPath | None = None) ->
     return (Edit(Change.DELETE, key, name, gone=gone) for name, _ in tree.values.items())
 
 
-def vanishing(key: KeyPath, tree: KeyTree) -> Iterator[Edit]:
+def tree_deletions(key: KeyPath, tree: KeyTree) -> Iterator[Edit]:
     """Yield an edit that deletes each value and key in the tree at `key`, deepest first."""
     for names, below in reversed(list(tree.walk())):
         path = KeyPath((*key.names, *names))

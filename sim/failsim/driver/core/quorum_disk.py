@@ -20,13 +20,13 @@ from failsim.checkpoint.effects import Checkpoint, Image, Op
 from failsim.checkpoint.files import ImageFile, LogFile, LogRecord
 from failsim.checkpoint.store import Contested, Found, Slot, Tenure
 from failsim.cluster import quorum_log
-from failsim.cluster.global_update import Copy
+from failsim.cluster.global_update import DatabaseCopy
 from failsim.cluster.plan import ClusterPlan, guid
 from failsim.cluster.quorum_log import Recovered
 from failsim.registry import KeyTree, RegFile, Win32
 
 
-class Report(msgspec.Struct, frozen=True):
+class DiskReport(msgspec.Struct, frozen=True):
     """A problem that the store found on `node`: a description of damage, or a rival claim that the node lost to."""
 
     node: str
@@ -49,7 +49,7 @@ class QuorumStore(ABC):
         self.slower = 0
         self.owner = ""
         self.tenure = Tenure(0, "", {})
-        self.reports: list[Report] = []
+        self.reports: list[DiskReport] = []
         self.log: LogFile | None = None
 
     @abstractmethod
@@ -84,7 +84,7 @@ class QuorumStore(ABC):
 
     def _hold(self, found: Found) -> Tenure:
         known = {each.what for each in self.reports}
-        self.reports += [Report(self.owner, damage) for damage in found.damage if damage not in known]
+        self.reports += [DiskReport(self.owner, damage) for damage in found.damage if damage not in known]
         return found.tenure
 
     def _refusal(self, answer: Contested | Win32, host: str) -> Win32:
@@ -92,7 +92,7 @@ class QuorumStore(ABC):
         if isinstance(answer, Win32):
             return answer
         assert isinstance(answer, Contested), f"the store refuses with {answer!r}"
-        self.reports.append(Report(self.owner or host, answer))
+        self.reports.append(DiskReport(self.owner or host, answer))
         self.owner = ""
         self.tenure = self.look_up(store.as_left).tenure
         return Win32.QUORUM_OWNER_ALIVE
@@ -104,7 +104,7 @@ class QuorumStore(ABC):
         found: Recovered = self.ask(host, quorum_log.recover)
         return found
 
-    def checkpoint(self, copy: Copy, host: str) -> Win32 | None:
+    def checkpoint(self, copy: DatabaseCopy, host: str) -> Win32 | None:
         """Checkpoint the cluster database and start a new log. Return an error or None."""
         error = self._writable()
         if error is not None:
@@ -146,7 +146,7 @@ class QuorumStore(ABC):
         image = self.ask(host, store.save, self.tenure, self._slot(checkpoint), tree)
         if not isinstance(image, ImageFile):
             return self._refusal(image, host)
-        self.reports += [Report(host, damage) for damage in self.ask(host, store.tidy, self.tenure, image)]
+        self.reports += [DiskReport(host, damage) for damage in self.ask(host, store.tidy, self.tenure, image)]
         return None
 
     def save_late(self, checkpoint: Checkpoint, tree: KeyTree, host: str, tenure: Tenure) -> Win32:

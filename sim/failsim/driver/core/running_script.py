@@ -3,30 +3,30 @@
 from __future__ import annotations
 
 from failsim.registry import Win32
-from failsim.shells.protocol import Answer, Ask, Enter, Machine, Say
+from failsim.shells.protocol import Answer, Execute, Print, ScriptMachine, ShellRequest
 
 
-class Playing:
+class RunningScript:
     """A step's script on `node`, between two requests. `ask` is None before it starts. `gone`: its node crashed."""
 
     __slots__ = ("answer", "ask", "gone", "machine", "node")
 
-    def __init__(self, machine: Machine, node: str) -> None:
+    def __init__(self, machine: ScriptMachine, node: str) -> None:
         self.machine = machine
         self.node = node
-        self.ask: Ask | None = None
+        self.ask: ShellRequest | None = None
         self.answer: Answer | None = None
         self.gone = False
 
-    def copy(self) -> Playing:
-        other = Playing(self.machine.copy(), self.node)
+    def copy(self) -> RunningScript:
+        other = RunningScript(self.machine.copy(), self.node)
         other.ask, other.answer, other.gone = self.ask, self.answer, self.gone
         return other
 
     @property
     def label(self) -> str | None:
         """The label for the writes of the current request."""
-        return self.ask.label if isinstance(self.ask, Enter | Say) else None
+        return self.ask.label if isinstance(self.ask, Execute | Print) else None
 
     def told(self, status: int, error: Win32 | None, output: str) -> None:
         """Record the result of the current command, appending to its earlier output."""

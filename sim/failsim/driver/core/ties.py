@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from failsim.driver.core.world import World
 
 
-def tied(world: World, due: Sequence[Operation]) -> tuple[list[int], str]:
+def find_ties(world: World, due: Sequence[Operation]) -> tuple[list[int], str]:
     """Return the indexes of the operations that may run next (always including 0), and the name of the choice."""
     touched = [world.touches(each) for each in due]
     found = tied_with_first(touched)

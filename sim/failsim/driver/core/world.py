@@ -27,18 +27,18 @@ from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import GENERATIONS, Span, Window
 from failsim.cluster.state import Cluster, NodeState
 from failsim.driver.core import ties
+from failsim.driver.core.backend import Backend, Clock, Disk, Machine, UnreachableError
 from failsim.driver.core.beats import Beats
 from failsim.driver.core.choices import Choices
 from failsim.driver.core.databases import AwaitListing, AwaitUpdate, Databases
-from failsim.driver.core.flights import ANY_CHANGE, IN_FLIGHT, Flight, Running, in_order
-from failsim.driver.core.ground import Clock, Disk, Ground, Machine, UnreachableError
+from failsim.driver.core.pending_effects import ANY_CHANGE, IN_FLIGHT, PendingEffect, RunningOperation, due_order
 from failsim.driver.core.recorder import Recorder
-from failsim.driver.core.running_script import Playing
+from failsim.driver.core.running_script import RunningScript
 from failsim.history import events
 from failsim.history.ledger import Ledger
 from failsim.registry import KeyPath, KeyTree, Win32
 from failsim.scenario.model import Step
-from failsim.shells.filesystem import Content, Place
+from failsim.shells.filesystem import FileContent, FileLocation
 
 
 class Reply(Struct, frozen=True):
@@ -54,7 +54,7 @@ class AwaitReply(Struct, frozen=True):
     command: int
 
 
-class Save(Struct, frozen=True):
+class PendingSave(Struct, frozen=True):
     """A save in progress, with the id and fields of the event that started it."""
 
     event: int
@@ -64,13 +64,13 @@ class Save(Struct, frozen=True):
     trigger: events.Trigger
 
 
-class Ended(Struct, frozen=True):
+class OperationEnded(Struct, frozen=True):
     """Notification that an operation has finished."""
 
     operation: Operation
 
 
-class Killed(Struct, frozen=True):
+class OperationKilled(Struct, frozen=True):
     """Notification that the operation with this number was killed."""
 
     number: int
@@ -82,13 +82,13 @@ class DiskReported(Struct, frozen=True):
     because: tuple[int, ...]
 
 
-Performers = dict[type, Callable[["World", Running, Any], Any]]
+EffectHandlers = dict[type, Callable[["World", RunningOperation, Any], Any]]
 """Handlers by effect type. Each returns the effect's answer, or IN_FLIGHT."""
 
-Landings = dict[type, Callable[["World", Running, Flight], Any]]
+CompletionHandlers = dict[type, Callable[["World", RunningOperation, PendingEffect], Any]]
 """Handlers that answer a pending effect when it is due. Types without one get `PendingEffect.answer`."""
 
-Notices = dict[type, Callable[["World", Any], None]]
+Listeners = dict[type, Callable[["World", Any], None]]
 """Listeners by notification type: an operation ended or was killed, a node is gone, or the disk has reports."""
 
 
@@ -96,9 +96,9 @@ Notices = dict[type, Callable[["World", Any], None]]
 class Interpreter:
     """The handler tables of a world, assembled in `failsim.driver.interpreter`."""
 
-    performers: Performers
-    landings: Landings
-    notices: Notices
+    performers: EffectHandlers
+    landings: CompletionHandlers
+    notices: Listeners
 
 
 LOG_ENTRIES = 1000
@@ -121,14 +121,14 @@ class World:
         begin: events.Begin,
         steps: tuple[Step, ...],
         choices: Choices,
-        ground: Ground,
+        ground: Backend,
         interpreter: Interpreter,
         *,
         naive: bool = False,
         ledger: Callable[[events.Begin], Ledger] = Ledger,
     ) -> None:
         self.steps = steps
-        self.cluster = state.at_start(plan)
+        self.cluster = state.initial_cluster(plan)
         self.choices = choices
         self._stand_on(ground)
         self.beats = Beats(ground.clock, naive=naive)
@@ -136,18 +136,18 @@ class World:
         self.recorder = Recorder(begin, ledger)
         self.database = Databases(plan, begin.database)
         self.disk.take_over(plan.nodes[0])
-        self.running: dict[int, Running] = {}
+        self.running: dict[int, RunningOperation] = {}
         self.by_operation: dict[Operation, int] = {}
         self._by_subject: dict[str, tuple[int, ...]] = {}
         self.claims: dict[tuple[str, int], KeyPath] = {}
-        self.saves: dict[int, Save] = {}
-        self.files: dict[Place, Content] = {}
+        self.saves: dict[int, PendingSave] = {}
+        self.files: dict[FileLocation, FileContent] = {}
         self.done: dict[int, int] = {}
-        self.scripts: dict[int, Playing] = {}
+        self.scripts: dict[int, RunningScript] = {}
         self.replies: dict[int, Win32 | None] = {}
         self.by_hand: frozenset[tuple[str, str]] = frozenset()
         self.repeats: frozenset[tuple[str, Checkpoint]] = frozenset()
-        self.held: list[tuple[Running, Flight | None, Any]] = []
+        self.held: list[tuple[RunningOperation, PendingEffect | None, Any]] = []
         self.event_log: dict[str, tuple[events.EventLog, ...]] = dict.fromkeys(plan.nodes, ())
         self.late: dict[str, tuple[Tenure, list[tuple[Checkpoint, KeyTree]]]] = {}
         self.polled = True
@@ -191,7 +191,7 @@ class World:
         """The current cluster configuration."""
         return self.cluster.plan
 
-    def _stand_on(self, ground: Ground) -> None:
+    def _stand_on(self, ground: Backend) -> None:
         self.ground = ground
         self.clock: Clock = ground.clock
         self.disk: Disk = ground.disk
@@ -218,14 +218,14 @@ class World:
             self._nobody_answers(operation)
             return
         self._started += 1
-        running = Running(self._started, operation, because, generator)
+        running = RunningOperation(self._started, operation, because, generator)
         self.running[running.number] = running
         self.by_operation[operation] = running.number
         subject = operation.subject
         self._by_subject[subject] = (*self._by_subject.get(subject, ()), running.number)
         self.proceed(running, None)
 
-    def _is_held(self, running: Running, flight: Flight | None, answer: Any) -> bool:
+    def _is_held(self, running: RunningOperation, flight: PendingEffect | None, answer: Any) -> bool:
         """If the operation's node is frozen, defer the operation until it thaws and return True."""
         host = running.operation.host
         if host is None or not self.cluster.nodes[host].frozen:
@@ -244,7 +244,7 @@ class World:
         self.clock.drain()
         return True
 
-    def land(self, flight: Flight) -> None:
+    def land(self, flight: PendingEffect) -> None:
         """Complete a due effect and resume its operation."""
         running = flight.running
         lander = self._interpreter.landings.get(type(flight.effect))
@@ -252,10 +252,10 @@ class World:
         if answer is not IN_FLIGHT and running.number in self.running:
             self.proceed(running, answer)
 
-    def _next(self) -> Flight:
+    def _next(self) -> PendingEffect:
         """Pick the next due effect: in scheduling order, unless a choice overrides that."""
-        ready = sorted(self.clock.ready, key=in_order)
-        tied, subject = ties.tied(self, [flight.running.operation for flight in ready])
+        ready = sorted(self.clock.ready, key=due_order)
+        tied, subject = ties.find_ties(self, [flight.running.operation for flight in ready])
         if len(tied) == 1:
             return ready[0]
         return ready[tied[self.choices.first(subject, [ready[each] for each in tied], self)]]
@@ -278,7 +278,7 @@ class World:
         """Return the footprint of the cluster, all resources and all registries."""
         return frozenset().union(*(self.everything_at(node) for node in self.plan.nodes))
 
-    def proceed(self, running: Running, answer: Any) -> None:
+    def proceed(self, running: RunningOperation, answer: Any) -> None:
         """Send an operation its answer, and handle its effects until one has to wait."""
         if self._is_held(running, None, answer):
             return
@@ -301,7 +301,9 @@ class World:
             if answer is IN_FLIGHT or running.number not in self.running:
                 return
 
-    def _surviving(self, running: Running, act: Callable[[World, Running, Any], Any], effect: Any) -> Any:
+    def _surviving(
+        self, running: RunningOperation, act: Callable[[World, RunningOperation, Any], Any], effect: Any
+    ) -> Any:
         """Call a handler. If it finds a node dead, process the crash and retry, unless the operation died."""
         while True:
             try:
@@ -315,16 +317,16 @@ class World:
             self._notice(DiskReported(running.because))
         return answer
 
-    def end(self, running: Running) -> None:
+    def end(self, running: RunningOperation) -> None:
         """Remove a finished operation and notify the listeners."""
         self._forget(running)
-        self._notice(Ended(running.operation))
+        self._notice(OperationEnded(running.operation))
 
-    def about(self, subject: str) -> tuple[Running, ...]:
+    def about(self, subject: str) -> tuple[RunningOperation, ...]:
         """Return the operations on this subject, in start order."""
         return tuple(map(self.running.__getitem__, self._by_subject.get(subject, ())))
 
-    def _forget(self, running: Running) -> None:
+    def _forget(self, running: RunningOperation) -> None:
         del self.running[running.number]
         del self.by_operation[running.operation]
         subject = running.operation.subject
@@ -340,7 +342,7 @@ class World:
                 self._forget(running)
                 running.close()
                 self._nobody_answers(running.operation)
-                self._notice(Killed(running.number))
+                self._notice(OperationKilled(running.number))
 
     def is_news(self, gone: UnreachableError) -> bool:
         """Return whether the loss of the node or its service has not been processed yet."""
@@ -370,7 +372,7 @@ class World:
         """Record an event at this instant and return its id."""
         return self.recorder.emit(kind, self.clock.now, node, because, fields)
 
-    def report(self, running: Running, kind: type[events.AnyEvent], node: str | None, **fields: Any) -> int:
+    def report(self, running: RunningOperation, kind: type[events.AnyEvent], node: str | None, **fields: Any) -> int:
         """Record an event caused by an operation, and make it the cause of the operation's next event."""
         event = self.recorder.emit(kind, self.clock.now, node, running.because, fields)
         running.because = (event,)
@@ -396,7 +398,7 @@ class World:
             cluster = self.with_lots_drawn(cluster)
         before, self.cluster = self.cluster, cluster
         flights = self.clock.flights
-        for flight in flights.under_any(_changed(before, cluster)):
+        for flight in flights.under_any(_changed_parts(before, cluster)):
             assert flight.condition is not None
             if flight.series is None:
                 if flight.condition.holds(cluster):
@@ -413,11 +415,11 @@ class World:
         drawn = self.choices.without_vote(lots, cluster, self) if lots else 0
         return state.without_vote(cluster, lots[drawn]) if drawn else cluster
 
-    def _pass(self, flight: Flight, cluster: Cluster, beats: int) -> None:
+    def _pass(self, flight: PendingEffect, cluster: Cluster, beats: int) -> None:
         """Deliver a batch of beats that elapsed in state `cluster`, before the counted state changes."""
         if beats:
             self.clock.cancel(flight.running.number)
-            self.proceed(flight.running, effects.Passed(cluster, beats, due=False))
+            self.proceed(flight.running, effects.ElapsedBeats(cluster, beats, due=False))
 
     # --- times --------------------------------------------------------------------------------------------
 
@@ -436,22 +438,22 @@ class World:
             self._pass(flight, self.cluster, self.beats.passed_by_now(flight))
         self.beats.begin((timer, subject), self.counted(node, interval))
 
-    def fly(self, running: Running, effect: Any, length: int) -> object:
+    def fly(self, running: RunningOperation, effect: Any, length: int) -> object:
         """Schedule an effect to complete after `length`."""
-        flight = Flight(running, effect)
+        flight = PendingEffect(running, effect)
         flight.length = length
         self.clock.launch(flight)
         return IN_FLIGHT
 
-    def park(self, running: Running, effect: Any, condition: conditions.Condition | None = None) -> object:
+    def park(self, running: RunningOperation, effect: Any, condition: conditions.Condition | None = None) -> object:
         """Suspend an effect until it is woken."""
-        flight = Flight(running, effect)
+        flight = PendingEffect(running, effect)
         flight.parked, flight.condition = True, condition
         self.clock.launch(flight)
         return IN_FLIGHT
 
 
-def _changed(before: Cluster, after: Cluster) -> list[object]:
+def _changed_parts(before: Cluster, after: Cluster) -> list[object]:
     """Return the parts of the cluster state that may have changed, named as in `Condition.reads`."""
     parts = [ANY_CHANGE]
     same = before.nodes is after.nodes and before.plan is after.plan
@@ -465,27 +467,27 @@ def _changed(before: Cluster, after: Cluster) -> list[object]:
     return parts
 
 
-def _spawn(world: World, running: Running, effect: effects.Spawn) -> None:
+def _spawn(world: World, running: RunningOperation, effect: effects.Spawn) -> None:
     world.start(effect.operation, running.because)
 
 
-def _hand_over(world: World, running: Running, effect: effects.HandOver) -> None:
+def _hand_over(world: World, running: RunningOperation, effect: effects.HandOver) -> None:
     world.end(running)
     running.close()
     world.start(effect.operation, running.because)
 
 
-def _reply(world: World, _: Running, effect: Reply) -> None:
+def _reply(world: World, _: RunningOperation, effect: Reply) -> None:
     world.reply(effect.command, effect.error)
 
 
-def _await_reply(world: World, running: Running, effect: AwaitReply) -> object:
+def _await_reply(world: World, running: RunningOperation, effect: AwaitReply) -> object:
     if effect.command in world.replies:
         return world.replies[effect.command]
     return world.park(running, effect)
 
 
-PERFORMERS: Performers = {
+PERFORMERS: EffectHandlers = {
     effects.Spawn: _spawn,
     effects.HandOver: _hand_over,
     Reply: _reply,

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from failsim.checkpoint.effects import Op
 from failsim.checkpoint.engine import add_checkpoint, remove_checkpoint
 from failsim.cluster import database, quarantine, reconfiguration, state
-from failsim.cluster.conditions import AllHosted, Condition, Hosted, NodeIs, Settled, Started
+from failsim.cluster.conditions import AllHosted, Condition, Hosted, NodeIs, NodeStarted, Settled
 from failsim.cluster.effects import Operation, look
 from failsim.cluster.group import FailBack, MoveGroup
 from failsim.cluster.node import LeaveCluster
@@ -38,24 +38,24 @@ from failsim.commands.requests import (
     ServiceVerb,
     Shell,
 )
-from failsim.driver.core.databases import Purpose
+from failsim.driver.core.databases import UpdatePurpose
 from failsim.driver.core.outcomes import Edit
 from failsim.driver.core.world import Reply, World
 from failsim.driver.execution import listings
 from failsim.driver.execution.results import (
     CLUSTER_SERVICE,
-    Asked,
-    complaint,
-    net_word,
-    no_cluster,
+    IssuedCommand,
+    connection_error,
+    error_output,
+    exit_code_for,
+    net_message,
     record_command,
-    status_of,
 )
 from failsim.driver.handlers import processes, updates
 from failsim.driver.handlers.cluster import pick_owner
-from failsim.driver.handlers.cluster_changes import intended
+from failsim.driver.handlers.cluster_changes import intended_edits
 from failsim.driver.handlers.faults import start_service
-from failsim.driver.handlers.membership import may_go_on_without
+from failsim.driver.handlers.membership import has_quorum_after_leave
 from failsim.history import events
 from failsim.registry import KeyPath, Win32, physical
 
@@ -83,7 +83,7 @@ class ChangeList(Operation, frozen=True):
         yield Reply(self.command, error)
 
 
-class Answer(Struct):
+class ClusterResponse(Struct):
     """The cluster's response to a request: an error, or the output and the condition to wait for.
 
     `node`: the node to pause or resume, and its new state.
@@ -102,25 +102,25 @@ class Answer(Struct):
     wanted: State | None = None
 
 
-def ask(world: World, index: int, command: Command, node: str) -> Asked:
+def run_cluster_command(world: World, index: int, command: Command, node: str) -> IssuedCommand:
     """Record a cluster command and its response, and start the operations that it requests."""
     request = command.request
-    answer = answer_to(world, node, command)
+    answer = cluster_response(world, node, command)
     number = record_command(
         world,
         index,
         command,
         node,
-        status=0 if answer.error is None else status_of(command.shell, answer.error),
+        status=0 if answer.error is None else exit_code_for(command.shell, answer.error),
         error=answer.error,
-        output=_said(command, answer) if answer.error is None else complaint(command.shell, answer.error),
+        output=_said(command, answer) if answer.error is None else error_output(command.shell, answer.error),
         edits=answer.edits,
     )
     if answer.error is not None:
-        return Asked(number, node)
+        return IssuedCommand(number, node)
     if isinstance(request, Reconfigure):
-        update = updates.send(world, node, Purpose(number, answer.edits, request.change), (number,))
-        return Asked(number, node, update=update, shell=command.shell)
+        update = updates.send(world, node, UpdatePurpose(number, answer.edits, request.change), (number,))
+        return IssuedCommand(number, node, update=update, shell=command.shell)
     if answer.node is not None:
         paused, to = answer.node
         world.emit(events.NodeState, paused, (number,), state=to)
@@ -135,7 +135,7 @@ def ask(world: World, index: int, command: Command, node: str) -> Asked:
         adds = isinstance(request, AddCheckpoints)
         world.start(ChangeList(answer.host, resource, key, reply, adds, online_here), (number,))
         replies.append(reply)
-    return Asked(
+    return IssuedCommand(
         number,
         node,
         wait=answer.wait,
@@ -149,11 +149,11 @@ def ask(world: World, index: int, command: Command, node: str) -> Asked:
     )
 
 
-def _said(command: Command, answer: Answer) -> str:
-    return answer.output or listings.begun(command.shell, command.request)
+def _said(command: Command, answer: ClusterResponse) -> str:
+    return answer.output or listings.progress_message(command.shell, command.request)
 
 
-def answer_to(world: World, node: str, command: Command) -> Answer:
+def cluster_response(world: World, node: str, command: Command) -> ClusterResponse:
     request, shell = command.request, command.shell
     if isinstance(request, OnService):
         return _service(world, node, request, shell)
@@ -161,20 +161,20 @@ def answer_to(world: World, node: str, command: Command) -> Answer:
         return _cluster_service(world, node, request, shell)
     if isinstance(request, ReadEventLog):
         return _event_log(world, node, request)
-    error = no_cluster(world, node)
+    error = connection_error(world, node)
     if error is not None:
-        edits = intended(world, request.change, node) if isinstance(request, Reconfigure) else ()
-        return Answer(error, edits=edits)
+        edits = intended_edits(world, request.change, node) if isinstance(request, Reconfigure) else ()
+        return ClusterResponse(error, edits=edits)
     match request:
         case OnResource() | AddCheckpoints() | RemoveCheckpoints() if request.resource not in (
             None,
             *world.cluster.resources,
         ):
-            return Answer(Win32.RESOURCE_NOT_FOUND)
+            return ClusterResponse(Win32.RESOURCE_NOT_FOUND)
         case OnGroup() if request.group not in (None, *world.cluster.groups):
-            return Answer(Win32.GROUP_NOT_FOUND)
+            return ClusterResponse(Win32.GROUP_NOT_FOUND)
         case OnNode() if request.node is not None and world.cluster.nodes[request.node].evicted:
-            return Answer(Win32.CLUSTER_NODE_NOT_FOUND)
+            return ClusterResponse(Win32.CLUSTER_NODE_NOT_FOUND)
         case OnResource():
             return _resource(world, request, shell)
         case AddCheckpoints() | RemoveCheckpoints():
@@ -184,13 +184,13 @@ def answer_to(world: World, node: str, command: Command) -> Answer:
         case OnNode():
             return _node(world, node, request, shell)
         case OnCluster():
-            return Answer(output=listings.of_cluster(world.plan, request))
+            return ClusterResponse(output=listings.describe_cluster(world.plan, request))
         case ReadProperty(node=None, name=name):
-            return Answer(output=listings.cluster_property(world.cluster, name))
+            return ClusterResponse(output=listings.cluster_property(world.cluster, name))
         case ReadProperty(node=str(of), name=name):
-            return Answer(output=listings.node_property(world.cluster, of, name))
+            return ClusterResponse(output=listings.node_property(world.cluster, of, name))
         case Reconfigure(change=change):
-            return Answer(change.refusal(world.cluster), edits=intended(world, change, node))
+            return ClusterResponse(change.refusal(world.cluster), edits=intended_edits(world, change, node))
     raise AssertionError(f"no handler for {request!r}")
 
 
@@ -205,45 +205,45 @@ LISTING = (
 )
 
 
-def _resource(world: World, request: OnResource, shell: Shell) -> Answer:
+def _resource(world: World, request: OnResource, shell: Shell) -> ClusterResponse:
     cluster, name = world.cluster, request.resource
     if request.verb in LISTING:
-        return Answer(output=listings.of_resource(cluster, shell, request, world.database.root))
+        return ClusterResponse(output=listings.describe_resource(cluster, shell, request, world.database.root))
     assert name is not None
     seen, owner = cluster.resources[name], cluster.owner(name)
     if not cluster.answers(owner):
-        return Answer(Win32.HOST_NODE_NOT_AVAILABLE)
+        return ClusterResponse(Win32.HOST_NODE_NOT_AVAILABLE)
     if cluster.groups[world.plan.resources[name].group].moving:
-        return Answer(Win32.CLUSTER_GROUP_MOVING)
+        return ClusterResponse(Win32.CLUSTER_GROUP_MOVING)
     match request.verb:
         case ResourceVerb.ONLINE:
             if seen.state is State.OFFLINE_PENDING:
-                return Answer(Win32.INVALID_STATE)
+                return ClusterResponse(Win32.INVALID_STATE)
             if cluster.is_paused(owner) and seen.state is not State.ONLINE:
-                return Answer(Win32.SHARING_PAUSED)  # as for a group (CMRP 3.1.4.1.70; error code assumed)
+                return ClusterResponse(Win32.SHARING_PAUSED)  # as for a group (CMRP 3.1.4.1.70; error code assumed)
             if not all(cluster.may_host(owner, each) for each in (name, *cluster.all_dependencies(name))):
-                return Answer(Win32.NODE_CANT_HOST_RESOURCE)
+                return ClusterResponse(Win32.NODE_CANT_HOST_RESOURCE)
             _want(world, (name, *cluster.all_dependencies(name)), wanted=True)
             return _until_settled(request, name, State.ONLINE, (BringOnline(owner, name),))
         case ResourceVerb.OFFLINE:
             if seen.state is State.ONLINE_PENDING:
-                return Answer(Win32.INVALID_STATE)
+                return ClusterResponse(Win32.INVALID_STATE)
             _want(world, (name,), wanted=False)  # not documented for its dependents (fact 156)
             if seen.state is State.FAILED:
-                return Answer(Win32.RESOURCE_FAILED)  # it will not be restarted (CMRP 3.1.4.1.19)
+                return ClusterResponse(Win32.RESOURCE_FAILED)  # it will not be restarted (CMRP 3.1.4.1.19)
             return _until_settled(request, name, State.OFFLINE, (TakeOffline(owner, name),))
         case ResourceVerb.FAIL:
             if seen.state is not State.ONLINE:
-                return Answer(Win32.RESMON_INVALID_STATE)  # CMRP 3.1.4.1.17
+                return ClusterResponse(Win32.RESMON_INVALID_STATE)  # CMRP 3.1.4.1.17
             if seen.process:
                 processes.end_process(world, owner, name, (), "died")
-            return Answer(start=(HandleFailure(owner, name),))
+            return ClusterResponse(start=(HandleFailure(owner, name),))
     raise AssertionError(f"no handler for {request!r}")
 
 
-def _until_settled(request: OnResource, name: str, wanted: State, start: tuple[Operation, ...]) -> Answer:
+def _until_settled(request: OnResource, name: str, wanted: State, start: tuple[Operation, ...]) -> ClusterResponse:
     condition = Settled((name,)) if request.wait is not None else None
-    return Answer(condition=condition, wait=request.wait, start=start, resource=name, wanted=wanted)
+    return ClusterResponse(condition=condition, wait=request.wait, start=start, resource=name, wanted=wanted)
 
 
 def _want(world: World, names: tuple[str, ...], *, wanted: bool) -> None:
@@ -253,62 +253,62 @@ def _want(world: World, names: tuple[str, ...], *, wanted: bool) -> None:
     world.changed(cluster)
 
 
-def _list(world: World, request: AddCheckpoints | RemoveCheckpoints) -> Answer:
+def _list(world: World, request: AddCheckpoints | RemoveCheckpoints) -> ClusterResponse:
     name = request.resource
     owner = world.cluster.owner(name)
     adds = isinstance(request, AddCheckpoints)
     if not world.cluster.answers(owner):
-        return Answer(Win32.HOST_NODE_NOT_AVAILABLE)
+        return ClusterResponse(Win32.HOST_NODE_NOT_AVAILABLE)
     if adds and world.plan.resources[name].type is ResourceType.PHYSICAL_DISK:
         # The image would be stored on the disk that needs it (fact 22: a candidate; assumed for every disk).
-        return Answer(Win32.INVALID_OPERATION_ON_QUORUM)
-    listed = {each.key for each in database.listed(world.plan, world.database.root, name)}
+        return ClusterResponse(Win32.INVALID_OPERATION_ON_QUORUM)
+    listed = {each.key for each in database.listed_checkpoints(world.plan, world.database.root, name)}
     keys = []
     for text in request.text or tuple(str(key) for key in sorted(listed)):
         if text.startswith("\\"):  # "no leading backslash or the call fails" (fact 15; the number is assumed)
-            return Answer(Win32.INVALID_PARAMETER)
+            return ClusterResponse(Win32.INVALID_PARAMETER)
         key = KeyPath.parse(text.rstrip("\\"))
         if database.ROOT.covers(key):  # must be changed through the cluster API (fact 23; assumed)
-            return Answer(Win32.INVALID_PARAMETER)
+            return ClusterResponse(Win32.INVALID_PARAMETER)
         if adds and key in listed:
-            return Answer(Win32.ALREADY_EXISTS)
+            return ClusterResponse(Win32.ALREADY_EXISTS)
         if not adds and key not in listed:
-            return Answer(Win32.FILE_NOT_FOUND)
+            return ClusterResponse(Win32.FILE_NOT_FOUND)
         if adds and world.machines[owner].registry.root.at(physical(key)) is None:
-            return Answer(Win32.FILE_NOT_FOUND)
+            return ClusterResponse(Win32.FILE_NOT_FOUND)
         keys.append(key)
     online_here = world.cluster.resources[name].state in (State.ONLINE, State.ONLINE_PENDING)
     lists = tuple((key, online_here) for key in keys)
-    return Answer(wait=FOREVER if adds else None, lists=lists, host=owner, resource=name)
+    return ClusterResponse(wait=FOREVER if adds else None, lists=lists, host=owner, resource=name)
 
 
-def _group(world: World, request: OnGroup, shell: Shell) -> Answer:
+def _group(world: World, request: OnGroup, shell: Shell) -> ClusterResponse:
     cluster, name = world.cluster, request.group
     if request.verb in (GroupVerb.STATUS, GroupVerb.OWNERS, GroupVerb.COMMON):
-        return Answer(output=listings.of_group(cluster, shell, request))
+        return ClusterResponse(output=listings.describe_group(cluster, shell, request))
     assert name is not None
     group, names = cluster.groups[name], world.plan.groups[name].resources
     if not cluster.answers(group.owner):
-        return Answer(Win32.HOST_NODE_NOT_AVAILABLE)
+        return ClusterResponse(Win32.HOST_NODE_NOT_AVAILABLE)
     if group.moving:
-        return Answer(Win32.CLUSTER_GROUP_MOVING)
+        return ClusterResponse(Win32.CLUSTER_GROUP_MOVING)
     if request.verb is GroupVerb.MOVE:
         return _move(world, request, name)
     if any(cluster.resources[each].state in PENDING for each in names):
-        return Answer(Win32.INVALID_STATE)
+        return ClusterResponse(Win32.INVALID_STATE)
     online = request.verb is GroupVerb.ONLINE
     if online and request.node not in (None, group.owner):
         return _online_elsewhere(world, request, name)
     if online and cluster.is_paused(group.owner):
-        return Answer(Win32.SHARING_PAUSED)  # CMRP 3.1.4.1.50
+        return ClusterResponse(Win32.SHARING_PAUSED)  # CMRP 3.1.4.1.50
     _want(world, names, wanted=online)
     start: tuple[Operation, ...] = tuple(
         BringOnline(group.owner, each) if online else TakeOffline(group.owner, each) for each in names
     )
-    return Answer(condition=Hosted(name), wait=request.wait, start=start)
+    return ClusterResponse(condition=Hosted(name), wait=request.wait, start=start)
 
 
-def _online_elsewhere(world: World, request: OnGroup, name: str) -> Answer:
+def _online_elsewhere(world: World, request: OnGroup, name: str) -> ClusterResponse:
     """Handle `/online:NODE`: move the group to the node and bring all its resources online."""
     answer = _move(world, request, name)
     if answer.error is None:
@@ -316,55 +316,57 @@ def _online_elsewhere(world: World, request: OnGroup, name: str) -> Answer:
     return answer
 
 
-def _move(world: World, request: OnGroup, name: str) -> Answer:
+def _move(world: World, request: OnGroup, name: str) -> ClusterResponse:
     cluster = world.cluster
     owner = cluster.groups[name].owner
     target = request.node
     if target is None:
         target = cluster.best_owner(name, besides=owner)
         if target is None:
-            return Answer(Win32.HOST_NODE_NOT_AVAILABLE)
+            return ClusterResponse(Win32.HOST_NODE_NOT_AVAILABLE)
         target = pick_owner(world, name, cluster.by_chance(name, target, besides=owner, moved=True))
     if cluster.nodes[target].evicted:
-        return Answer(Win32.CLUSTER_NODE_NOT_FOUND)
+        return ClusterResponse(Win32.CLUSTER_NODE_NOT_FOUND)
     seen = cluster.nodes[target].state
     if seen is NodeState.PAUSED:
-        return Answer(Win32.CLUSTER_NODE_PAUSED)
+        return ClusterResponse(Win32.CLUSTER_NODE_PAUSED)
     if seen is not NodeState.UP:
-        return Answer(Win32.CLUSTER_NODE_DOWN)
+        return ClusterResponse(Win32.CLUSTER_NODE_DOWN)
     if target == owner:
-        return Answer()
+        return ClusterResponse()
     if not cluster.may_own(target, name):
         # "SHOULD fail ... the destination node is not identified as a potential owner" (CMRP 3.1.4.1.53); the
         # number is assumed.
-        return Answer(Win32.HOST_NODE_NOT_RESOURCE_OWNER)
-    return Answer(condition=Hosted(name), wait=request.wait, start=(MoveGroup(owner, name, target),))
+        return ClusterResponse(Win32.HOST_NODE_NOT_RESOURCE_OWNER)
+    return ClusterResponse(condition=Hosted(name), wait=request.wait, start=(MoveGroup(owner, name, target),))
 
 
-def _node(world: World, here: str, request: OnNode, shell: Shell) -> Answer:
+def _node(world: World, here: str, request: OnNode, shell: Shell) -> ClusterResponse:
     name = request.node or here
     seen = world.cluster.nodes[name].state
     match request.verb:
         case NodeVerb.STATUS | NodeVerb.COMMON | NodeVerb.INTERFACES:
             nodes = reconfiguration.members_of(world.cluster) if request.node is None else (name,)
-            return Answer(output=listings.of_node(world.cluster, shell, request, nodes))
+            return ClusterResponse(output=listings.describe_node(world.cluster, shell, request, nodes))
         case NodeVerb.DRAIN if world.cluster.counts_votes and not world.plan.since("2012"):
-            return Answer(Win32.NOT_SUPPORTED)  # fact 162; the number is assumed
+            return ClusterResponse(Win32.NOT_SUPPORTED)  # fact 162; the number is assumed
         case NodeVerb.PAUSE | NodeVerb.DRAIN:
             if seen is not NodeState.UP:
-                return Answer(Win32.CLUSTER_NODE_PAUSED if seen is NodeState.PAUSED else Win32.CLUSTER_NODE_DOWN)
-            answer = _drain(world, name, request) if request.verb is NodeVerb.DRAIN else Answer()
+                return ClusterResponse(
+                    Win32.CLUSTER_NODE_PAUSED if seen is NodeState.PAUSED else Win32.CLUSTER_NODE_DOWN
+                )
+            answer = _drain(world, name, request) if request.verb is NodeVerb.DRAIN else ClusterResponse()
             return replace(answer, node=(name, NodeState.PAUSED))
         case NodeVerb.RESUME:
             if not world.cluster.nodes[name].paused:
-                return Answer(Win32.CLUSTER_NODE_NOT_PAUSED)
+                return ClusterResponse(Win32.CLUSTER_NODE_NOT_PAUSED)
             if seen is not NodeState.PAUSED:
-                return Answer(Win32.CLUSTER_NODE_DOWN)
-            return Answer(node=(name, NodeState.UP), start=_returning(world, name, request.failback))
+                return ClusterResponse(Win32.CLUSTER_NODE_DOWN)
+            return ClusterResponse(node=(name, NodeState.UP), start=_failback_operations(world, name, request.failback))
     raise AssertionError(f"no handler for {request!r}")
 
 
-def _drain(world: World, name: str, request: OnNode) -> Answer:
+def _drain(world: World, name: str, request: OnNode) -> ClusterResponse:
     """Move the groups off a node that is being paused (Suspend-ClusterNode documentation, 2012 and later).
 
     Assumed: the node accepts no groups meanwhile, and a group with no possible target stays.
@@ -373,10 +375,10 @@ def _drain(world: World, name: str, request: OnNode) -> Answer:
     moves = [_move(world, OnGroup(GroupVerb.MOVE, group, request.to), group) for group in mine]
     start = tuple(operation for move in moves for operation in move.start)
     world.changed(state.with_node(world.cluster, name, drained=tuple(mine)))
-    return Answer(condition=AllHosted(tuple(mine)), wait=request.wait, start=start)
+    return ClusterResponse(condition=AllHosted(tuple(mine)), wait=request.wait, start=start)
 
 
-def _returning(world: World, name: str, failback: Failback) -> tuple[Operation, ...]:
+def _failback_operations(world: World, name: str, failback: Failback) -> tuple[Operation, ...]:
     """Return the operations that fail back drained groups (fact 160); none without -Failback (assumed)."""
     cluster, found = world.cluster, list[Operation]()
     for group in cluster.nodes[name].drained if failback is not Failback.NO else ():
@@ -391,36 +393,36 @@ def _returning(world: World, name: str, failback: Failback) -> tuple[Operation, 
     return tuple(found)
 
 
-def _cluster_service(world: World, here: str, request: OnNode, shell: Shell) -> Answer:
+def _cluster_service(world: World, here: str, request: OnNode, shell: Shell) -> ClusterResponse:
     """Handle `net start|stop clussvc` on this node, or the equivalent cluster command for another."""
     name = request.node or here
     seen = world.cluster.nodes[name]
     if not world.cluster.nodes[here].system or not seen.system:
-        return Answer(Win32.RPC_S_SERVER_UNAVAILABLE)
+        return ClusterResponse(Win32.RPC_S_SERVER_UNAVAILABLE)
     if request.verb is NodeVerb.STATUS:
-        return Answer(output=listings.service(shell, "clussvc", runs=seen.state is not NodeState.DOWN))
+        return ClusterResponse(output=listings.service_status(shell, "clussvc", runs=seen.state is not NodeState.DOWN))
     if request.verb is NodeVerb.START:
-        started = Started(name, or_down=True)
+        started = NodeStarted(name, or_down=True)
         if request.clears_quarantine:
             if not world.plan.since(quarantine.SINCE):
-                return Answer(Win32.NOT_SUPPORTED)  # the parameter came with 2016; the number is assumed
+                return ClusterResponse(Win32.NOT_SUPPORTED)  # the parameter came with 2016; the number is assumed
             world.changed(state.with_node(world.cluster, name, quarantine=0))
             if seen.quarantine and seen.state is NodeState.JOINING:
-                return Answer(condition=started, wait=request.wait)
+                return ClusterResponse(condition=started, wait=request.wait)
         if seen.state is not NodeState.DOWN:
-            return Answer(Win32.SERVICE_ALREADY_RUNNING)
+            return ClusterResponse(Win32.SERVICE_ALREADY_RUNNING)
         if seen.evicted:  # it must be reinstalled (MSDN clusnode-evict); the error code is assumed
-            return Answer(Win32.SERVICE_DISABLED)
+            return ClusterResponse(Win32.SERVICE_DISABLED)
         start_service(world, name, ())
         output = f"The {CLUSTER_SERVICE} service is starting." if shell is Shell.NET else ""
-        return Answer(output=output, condition=started, wait=request.wait)
+        return ClusterResponse(output=output, condition=started, wait=request.wait)
     if seen.state is NodeState.DOWN:
-        return Answer(Win32.SERVICE_NOT_ACTIVE)
+        return ClusterResponse(Win32.SERVICE_NOT_ACTIVE)
     if shell is Shell.POWERSHELL and _costs_quorum(world.cluster, name):
-        return Answer(Win32.INVALID_STATE)
+        return ClusterResponse(Win32.INVALID_STATE)
     output = f"The {CLUSTER_SERVICE} service is stopping." if shell is Shell.NET else ""
     condition = NodeIs(name, (NodeState.DOWN,))
-    return Answer(output=output, condition=condition, wait=request.wait, start=(LeaveCluster(name, name),))
+    return ClusterResponse(output=output, condition=condition, wait=request.wait, start=(LeaveCluster(name, name),))
 
 
 def _costs_quorum(cluster: Cluster, name: str) -> bool:
@@ -432,32 +434,34 @@ def _costs_quorum(cluster: Cluster, name: str) -> bool:
     if not members or not cluster.counts_votes or name not in cluster.view.members:
         return False
     after = state.with_votes(cluster, members, agreeing=cluster.in_touch(cluster.view.members))
-    return not may_go_on_without(after, members)
+    return not has_quorum_after_leave(after, members)
 
 
-def _event_log(world: World, here: str, request: ReadEventLog) -> Answer:
+def _event_log(world: World, here: str, request: ReadEventLog) -> ClusterResponse:
     """List event log entries. Each node has its own log (assumed: event replication is not modelled)."""
     nodes = request.nodes or (here,)
     if not all(world.cluster.nodes[node].system for node in (here, *nodes)):
-        return Answer(Win32.RPC_S_SERVER_UNAVAILABLE)
+        return ClusterResponse(Win32.RPC_S_SERVER_UNAVAILABLE)
     found = [each for node in nodes for each in world.event_log[node][::-1][: request.newest]]
     if request.by_time:
         found.sort(key=lambda entry: entry.stamp)
-    return Answer(output=listings.event_log(found, world.plan.starts_at))
+    return ClusterResponse(output=listings.event_log(found, world.plan.starts_at))
 
 
-def _service(world: World, node: str, request: OnService, shell: Shell) -> Answer:
+def _service(world: World, node: str, request: OnService, shell: Shell) -> ClusterResponse:
     """Control a service directly, bypassing the cluster (KB 188674; facts 53, 140).
 
     Unlike `net`, the cmdlets print nothing and succeed if the service is already in the requested state.
     """
     node = request.node or node
     if not world.cluster.nodes[node].system:
-        return Answer(Win32.RPC_S_SERVER_UNAVAILABLE)
+        return ClusterResponse(Win32.RPC_S_SERVER_UNAVAILABLE)
     if request.verb is ServiceVerb.STATUS:
-        runs = _hosted(world, node, request.resource) or (node, request.resource) in world.by_hand
-        return Answer(output=listings.service(shell, world.plan.service_name(request.resource), runs=runs))
-    answer = Answer()
+        runs = _is_hosted(world, node, request.resource) or (node, request.resource) in world.by_hand
+        return ClusterResponse(
+            output=listings.service_status(shell, world.plan.service_name(request.resource), runs=runs)
+        )
+    answer = ClusterResponse()
     if request.verb is not ServiceVerb.START:
         answer = _stop_by_hand(world, node, request.resource)
     quiet = (Win32.SERVICE_ALREADY_RUNNING, Win32.SERVICE_NOT_ACTIVE) if shell is Shell.POWERSHELL else ()
@@ -465,34 +469,34 @@ def _service(world: World, node: str, request: OnService, shell: Shell) -> Answe
         answer = _start_by_hand(world, node, request.resource)
     if shell is not Shell.POWERSHELL:
         return answer
-    return Answer(None if answer.error in quiet else answer.error)
+    return ClusterResponse(None if answer.error in quiet else answer.error)
 
 
-def _start_by_hand(world: World, node: str, name: str) -> Answer:
-    if _hosted(world, node, name) or (node, name) in world.by_hand:
-        return Answer(Win32.SERVICE_ALREADY_RUNNING)
+def _start_by_hand(world: World, node: str, name: str) -> ClusterResponse:
+    if _is_hosted(world, node, name) or (node, name) in world.by_hand:
+        return ClusterResponse(Win32.SERVICE_ALREADY_RUNNING)
     world.by_hand |= {(node, name)}
     started = world.emit(events.ProcessStarted, node, resource=name)
     if processes.refuse_disabled(world, node, name, (started,)) is not None:
-        return Answer(Win32.SERVICE_DISABLED)
+        return ClusterResponse(Win32.SERVICE_DISABLED)
     if processes.read_keys(world, node, name, (started,)) is not None:
-        return Answer(Win32.PROCESS_ABORTED)
+        return ClusterResponse(Win32.PROCESS_ABORTED)
     service = world.plan.service_name(name)
-    return Answer(output=f"The {service} service is starting.\n{net_word(service, True)}")
+    return ClusterResponse(output=f"The {service} service is starting.\n{net_message(service, True)}")
 
 
-def _stop_by_hand(world: World, node: str, name: str) -> Answer:
-    hosted = _hosted(world, node, name)
+def _stop_by_hand(world: World, node: str, name: str) -> ClusterResponse:
+    hosted = _is_hosted(world, node, name)
     if not hosted and (node, name) not in world.by_hand:
-        return Answer(Win32.SERVICE_NOT_ACTIVE)
+        return ClusterResponse(Win32.SERVICE_NOT_ACTIVE)
     if hosted and world.cluster.resources[name].hung:
-        return Answer(Win32.SERVICE_REQUEST_TIMEOUT)
+        return ClusterResponse(Win32.SERVICE_REQUEST_TIMEOUT)
     processes.end_process(world, node, name, (), "stopped")
     service = world.plan.service_name(name)
-    return Answer(output=f"The {service} service is stopping.\n{net_word(service, False)}")
+    return ClusterResponse(output=f"The {service} service is stopping.\n{net_message(service, False)}")
 
 
-def _hosted(world: World, node: str, name: str) -> bool:
+def _is_hosted(world: World, node: str, name: str) -> bool:
     """Return whether the cluster runs the resource's process on the node."""
     seen = world.cluster.resources.get(name)
     return seen is not None and seen.process and world.cluster.owner(name) == node

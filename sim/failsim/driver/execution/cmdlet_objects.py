@@ -26,42 +26,42 @@ from failsim.commands.requests import (
 )
 from failsim.driver.core.world import World
 from failsim.driver.execution import listings
-from failsim.driver.execution.cluster_commands import answer_to
-from failsim.driver.execution.name_resolution import with_nodes
+from failsim.driver.execution.cluster_commands import cluster_response
+from failsim.driver.execution.name_resolution import resolve_network_names
 from failsim.driver.execution.registry_commands import outcome_of
-from failsim.driver.execution.results import complaint, status_of
+from failsim.driver.execution.results import error_output, exit_code_for
 from failsim.driver.handlers.node_registries import registry_of
 from failsim.registry import KeyPath, KeyTree, Win32
 from failsim.scenario.model import Do
-from failsim.shells.protocol import Answer, Thing
+from failsim.shells.protocol import Answer, CmdletObject
 
 
-def look(world: World, node: str, command: Command) -> Answer:
+def run_query(world: World, node: str, command: Command) -> Answer:
     """Run a read-only command on `node`, and return its output and objects."""
-    command, astray = with_nodes(world, node, command)
+    command, astray = resolve_network_names(world, node, command)
     if astray:
         return Answer(1, Win32.BAD_NETPATH.title, f"ERROR: {Win32.BAD_NETPATH.text}")
     if isinstance(command.request, RegistryRequest):
         found = outcome_of(world, node, Do((command,), node), command)
         things = _keys(world, node, command.request) if found.error is None else ()
         return Answer(found.status, None if found.error is None else found.error.title, found.output, things)
-    answer = answer_to(world, node, command)
+    answer = cluster_response(world, node, command)
     if answer.error is not None:
         error = answer.error
-        return Answer(status_of(command.shell, error), error.title, complaint(command.shell, error))
+        return Answer(exit_code_for(command.shell, error), error.title, error_output(command.shell, error))
     return Answer(output=answer.output, things=_of_cluster(world, command.request))
 
 
 # --- the registry -------------------------------------------------------------------------------------------
 
 
-def _keys(world: World, node: str, request: RegistryRequest) -> tuple[Thing, ...]:
+def _keys(world: World, node: str, request: RegistryRequest) -> tuple[CmdletObject, ...]:
     if not isinstance(request, QueryKey):
         return ()
-    return keys_of(request, registry_of(world, request.target.node or node, request.target.key).root)
+    return key_objects(request, registry_of(world, request.target.node or node, request.target.key).root)
 
 
-def keys_of(request: RegistryRequest, root: KeyTree) -> tuple[Thing, ...]:
+def key_objects(request: RegistryRequest, root: KeyTree) -> tuple[CmdletObject, ...]:
     """Return an object for each key that the query finds in `root`."""
     if not isinstance(request, QueryKey):
         return ()
@@ -78,83 +78,94 @@ def keys_of(request: RegistryRequest, root: KeyTree) -> tuple[Thing, ...]:
     )
 
 
-def _key(key: KeyPath, tree: KeyTree) -> Thing:
+def _key(key: KeyPath, tree: KeyTree) -> CmdletObject:
     """Return a key object: its path, its values by name, and the names of its subkeys."""
     values = {
         "Path": str(key),
         "Values": dict(tree.values.items()),
         "Keys": tuple(name for name, _ in tree.keys.items()),
     }
-    return Thing("RegistryKey", values)
+    return CmdletObject("RegistryKey", values)
 
 
 # --- the cluster --------------------------------------------------------------------------------------------
 
 
-def _of_cluster(world: World, request: Any) -> tuple[Thing, ...]:
+def _of_cluster(world: World, request: Any) -> tuple[CmdletObject, ...]:
     cluster = world.cluster
     match request:
         case OnResource(verb=ResourceVerb.STATUS, resource=name):
-            return tuple(resource(cluster, each) for each in (cluster.resources if name is None else (name,)))
+            return tuple(resource_object(cluster, each) for each in (cluster.resources if name is None else (name,)))
         case OnResource(verb=ResourceVerb.CHECKPOINTS, resource=name):
             return tuple(_checkpoints(world, tuple(cluster.resources) if name is None else (name,), request.name))
         case OnResource(verb=ResourceVerb.PRIVATE | ResourceVerb.COMMON as verb, resource=str(name)):
             common = verb is ResourceVerb.COMMON
-            found = listings.stored(cluster.plan, world.database.root, name, common=common)
+            found = listings.stored_properties(cluster.plan, world.database.root, name, common=common)
             return tuple(
-                Thing("ClusterParameter", {"ClusterObject": resource(cluster, name), "Name": each, "Value": value})
+                CmdletObject(
+                    "ClusterParameter", {"ClusterObject": resource_object(cluster, name), "Name": each, "Value": value}
+                )
                 for each, value in found.items()
                 if request.name is None or request.name.lower() == each.lower()
             )
         case OnResource(verb=ResourceVerb.OWNERS, resource=str(name)):
-            nodes = tuple(node(cluster, each) for each in reconfiguration.possible_owners(cluster, name))
-            return (Thing("ClusterOwnerNodeList", {"ClusterObject": resource(cluster, name), "OwnerNodes": nodes}),)
+            nodes = tuple(node_object(cluster, each) for each in reconfiguration.possible_owners(cluster, name))
+            return (
+                CmdletObject(
+                    "ClusterOwnerNodeList", {"ClusterObject": resource_object(cluster, name), "OwnerNodes": nodes}
+                ),
+            )
         case OnResource(verb=ResourceVerb.DEPENDENCIES, resource=str(name)):
             needed = " and ".join(f"([{need}])" for need in cluster.plan.resources[name].depends_on)
-            properties = {"Resource": resource(cluster, name), "DependencyExpression": needed}
-            return (Thing("ClusterResourceDependency", properties),)
+            properties = {"Resource": resource_object(cluster, name), "DependencyExpression": needed}
+            return (CmdletObject("ClusterResourceDependency", properties),)
         case OnGroup(verb=GroupVerb.STATUS, group=name):
-            return tuple(group(cluster, each) for each in (cluster.groups if name is None else (name,)))
+            return tuple(group_object(cluster, each) for each in (cluster.groups if name is None else (name,)))
         case OnGroup(verb=GroupVerb.OWNERS, group=str(name)):
-            nodes = tuple(node(cluster, each) for each in cluster.plan.groups[name].preferred_owners)
-            return (Thing("ClusterOwnerNodeList", {"ClusterObject": group(cluster, name), "OwnerNodes": nodes}),)
+            nodes = tuple(node_object(cluster, each) for each in cluster.plan.groups[name].preferred_owners)
+            return (
+                CmdletObject(
+                    "ClusterOwnerNodeList", {"ClusterObject": group_object(cluster, name), "OwnerNodes": nodes}
+                ),
+            )
         case OnNode(verb=NodeVerb.STATUS, node=name):
             return tuple(
-                node(cluster, each) for each in (reconfiguration.members_of(cluster) if name is None else (name,))
+                node_object(cluster, each)
+                for each in (reconfiguration.members_of(cluster) if name is None else (name,))
             )
         case OnCluster(verb=ClusterVerb.QUORUM):
             quorum = cluster.plan.quorum
-            witness = Thing("ClusterResource", {"Name": quorum.witness}) if quorum.witness else None
-            return (Thing("ClusterQuorum", {"QuorumResource": witness, "QuorumType": str(quorum.model)}),)
+            witness = CmdletObject("ClusterResource", {"Name": quorum.witness}) if quorum.witness else None
+            return (CmdletObject("ClusterQuorum", {"QuorumResource": witness, "QuorumType": str(quorum.model)}),)
         case OnCluster():
             numbers = {name: int(listings.cluster_property(cluster, name)) for name in CLUSTER_PROPERTIES[1:]}
-            return (Thing("Cluster", {"Name": cluster.plan.name or listings.NAME, **numbers}),)
+            return (CmdletObject("Cluster", {"Name": cluster.plan.name or listings.CLUSTER_NAME, **numbers}),)
     return ()
 
 
-def resource(cluster: Cluster, name: str) -> Thing:
+def resource_object(cluster: Cluster, name: str) -> CmdletObject:
     """Return a resource as `Get-ClusterResource` does."""
     planned, owner = cluster.plan.resources[name], cluster.owner(name)
     properties = {
         "Name": name,
         "State": str(cluster.resources[name].state),
-        "OwnerGroup": Thing("ClusterGroup", {"Name": planned.group}),
-        "ResourceType": Thing("ClusterResourceType", {"Name": str(planned.type)}),
-        "OwnerNode": Thing("ClusterNode", {"Name": owner}),
+        "OwnerGroup": CmdletObject("ClusterGroup", {"Name": planned.group}),
+        "ResourceType": CmdletObject("ClusterResourceType", {"Name": str(planned.type)}),
+        "OwnerNode": CmdletObject("ClusterNode", {"Name": owner}),
         "Id": planned.guid,
     }
-    return Thing("ClusterResource", properties)
+    return CmdletObject("ClusterResource", properties)
 
 
-def group(cluster: Cluster, name: str) -> Thing:
+def group_object(cluster: Cluster, name: str) -> CmdletObject:
     """Return a group as `Get-ClusterGroup` does."""
     # The enumeration has PartialOnline where the tools print two words.
-    state = listings.group_word(cluster, name).replace("Partially Online", "PartialOnline")
-    owner = Thing("ClusterNode", {"Name": cluster.groups[name].owner})
-    return Thing("ClusterGroup", {"Name": name, "OwnerNode": owner, "State": state})
+    state = listings.group_status(cluster, name).replace("Partially Online", "PartialOnline")
+    owner = CmdletObject("ClusterNode", {"Name": cluster.groups[name].owner})
+    return CmdletObject("ClusterGroup", {"Name": name, "OwnerNode": owner, "State": state})
 
 
-def node(cluster: Cluster, name: str) -> Thing:
+def node_object(cluster: Cluster, name: str) -> CmdletObject:
     """Return a node as `Get-ClusterNode` does."""
     weight = int(name not in cluster.plan.quorum.without_vote)
     properties = {
@@ -165,14 +176,16 @@ def node(cluster: Cluster, name: str) -> Thing:
         "NodeWeight": weight,
         "DynamicWeight": int(name in cluster.votes.nodes),
     }
-    return Thing("ClusterNode", properties)
+    return CmdletObject("ClusterNode", properties)
 
 
-def _checkpoints(world: World, names: tuple[str, ...], pattern: str | None) -> list[Thing]:
+def _checkpoints(world: World, names: tuple[str, ...], pattern: str | None) -> list[CmdletObject]:
     wanted = listings.wildcard(pattern or "*")
     return [
-        Thing("ClusterCheckpoint", {"Resource": resource(world.cluster, name), "Name": str(checkpoint.key)})
+        CmdletObject(
+            "ClusterCheckpoint", {"Resource": resource_object(world.cluster, name), "Name": str(checkpoint.key)}
+        )
         for name in names
-        for checkpoint in database.listed(world.plan, world.database.root, name)
+        for checkpoint in database.listed_checkpoints(world.plan, world.database.root, name)
         if wanted.fullmatch(str(checkpoint.key))
     ]

@@ -9,11 +9,11 @@ from failsim.cluster.conditions import Condition
 from failsim.cluster.effects import sleep
 from failsim.commands.requests import FOREVER, Shell
 from failsim.driver.core.databases import AwaitUpdate
-from failsim.driver.core.flights import IN_FLIGHT, Flight, Running
-from failsim.driver.core.outcomes import Edit, calls
-from failsim.driver.core.world import Landings, Performers, World
-from failsim.driver.execution.results import Asked, conclude, refuse
-from failsim.driver.execution.writes import make
+from failsim.driver.core.outcomes import Edit, group_by_call
+from failsim.driver.core.pending_effects import IN_FLIGHT, PendingEffect, RunningOperation
+from failsim.driver.core.world import CompletionHandlers, EffectHandlers, World
+from failsim.driver.execution.results import IssuedCommand, conclude_command, fail_command
+from failsim.driver.execution.writes import apply_edits
 from failsim.driver.handlers import updates
 from failsim.history import events
 from failsim.scenario.model import App
@@ -35,24 +35,24 @@ class AwaitUntil(Struct, frozen=True):
     time: int
 
 
-class Conclude(Struct, frozen=True):
+class ConcludeCommand(Struct, frozen=True):
     """Effect: record the result of a command that waited."""
 
-    asked: Asked
+    asked: IssuedCommand
     in_time: bool
 
 
-class Finish(Struct, frozen=True):
+class FinishStep(Struct, frozen=True):
     """Effect: mark the step as completed, so that the next one can start."""
 
     index: int
 
 
-def carry_out(asked: Asked, index: int) -> Op[None]:
+def complete_command(asked: IssuedCommand, index: int) -> Op[None]:
     """Make the remaining writes of a command of step `index`, and wait until the command finishes."""
     if asked.update is not None and not (yield AwaitUpdate(asked.update, asked.command, asked.shell)):
         return
-    for call in calls(asked.edits):
+    for call in group_by_call(asked.edits):
         yield from sleep("registry_write", f"step {index + 1}")
         if not (yield MakeEdit(asked.node, call, asked.command, asked.shell)):
             return
@@ -65,65 +65,65 @@ def carry_out(asked: Asked, index: int) -> Op[None]:
             in_time = yield AwaitUntil(asked.condition, asked.until)
         if asked.replies:
             yield from asked.await_replies()
-        yield Conclude(asked, bool(in_time))
+        yield ConcludeCommand(asked, bool(in_time))
 
 
-def _make_edit(world: World, running: Running, effect: MakeEdit) -> object:
+def _make_edit(world: World, running: RunningOperation, effect: MakeEdit) -> object:
     if not world.cluster.nodes[effect.node].system:
         return False
     act = world.steps[getattr(running.operation, "index")].act  # noqa: B009 - only steps and their scripts make edits
     by = act.resource if isinstance(act, App) else events.OPERATOR
-    update = make(world, effect.node, effect.call, effect.command, by)
+    update = apply_edits(world, effect.node, effect.call, effect.command, by)
     if update is None:
         return True
     return _await_update(world, running, AwaitUpdate(update, effect.command, effect.shell))
 
 
-def _await_update(world: World, running: Running, effect: AwaitUpdate) -> object:
+def _await_update(world: World, running: RunningOperation, effect: AwaitUpdate) -> object:
     if effect.command not in world.replies:
         return world.park(running, effect)
     return _updated(world, running, effect)
 
 
-def _update_over(world: World, running: Running, flight: Flight) -> bool:
+def _update_over(world: World, running: RunningOperation, flight: PendingEffect) -> bool:
     return _updated(world, running, flight.effect)
 
 
-def _updated(world: World, running: Running, effect: AwaitUpdate) -> bool:
+def _updated(world: World, running: RunningOperation, effect: AwaitUpdate) -> bool:
     error = world.replies.pop(effect.command)
     if error is None:
         return True
     updates.give_up(world, effect.command)
-    refuse(world, running, effect.typed, effect.shell, error)
+    fail_command(world, running, effect.typed, effect.shell, error)
     return False
 
 
-def _await_until(world: World, running: Running, effect: AwaitUntil) -> object:
+def _await_until(world: World, running: RunningOperation, effect: AwaitUntil) -> object:
     if effect.condition.holds(world.cluster):
         return True
     if effect.time >= FOREVER:
         return world.park(running, effect, effect.condition)
-    flight = Flight(running, effect)
+    flight = PendingEffect(running, effect)
     flight.length, flight.condition = effect.time - world.now, effect.condition
     world.clock.launch(flight)
     return IN_FLIGHT
 
 
-def _waited_until(world: World, _: Running, flight: Flight) -> bool | None:
+def _waited_until(world: World, _: RunningOperation, flight: PendingEffect) -> bool | None:
     effect: AwaitUntil = flight.effect
     if effect.condition.holds(world.cluster):
         return True
     return None if world.now < effect.time else False
 
 
-def _conclude(world: World, running: Running, effect: Conclude) -> None:
-    conclude(world, running, effect.asked, effect.in_time)
+def _conclude(world: World, running: RunningOperation, effect: ConcludeCommand) -> None:
+    conclude_command(world, running, effect.asked, effect.in_time)
 
 
-PERFORMERS: Performers = {
+PERFORMERS: EffectHandlers = {
     MakeEdit: _make_edit,
     AwaitUpdate: _await_update,
     AwaitUntil: _await_until,
-    Conclude: _conclude,
+    ConcludeCommand: _conclude,
 }
-LANDINGS: Landings = {AwaitUpdate: _update_over, AwaitUntil: _waited_until}
+LANDINGS: CompletionHandlers = {AwaitUpdate: _update_over, AwaitUntil: _waited_until}

@@ -34,22 +34,31 @@ from failsim.commands.requests import (
     Shell,
     Target,
 )
-from failsim.driver.core.outcomes import SUCCESS, Edit, Outcome, done, done_if, failed, value_deletions, vanishing
+from failsim.driver.core.outcomes import (
+    SUCCESS,
+    Edit,
+    RegistryOutcome,
+    failure,
+    success,
+    success_if_found,
+    tree_deletions,
+    value_deletions,
+)
 from failsim.driver.execution.queries import compare, query
 from failsim.history.events import Change
 from failsim.registry import EMPTY, ChangeKind, KeyPath, KeyTree, Value, Win32, diff, physical, upcase
 from failsim.registry.reg_text import RegCreate, RegDeleteKey, RegDeleteValue, RegFile, RegSet, in_view
 from failsim.registry.values import Type
-from failsim.shells.filesystem import RunFile
+from failsim.shells.filesystem import SavedKeyFile
 
 
-def outcome(
+def compute_outcome(
     request: RegistryRequest,
     shell: Shell,
     root: KeyTree,
-    file: RunFile | RegFile | None = None,
+    file: SavedKeyFile | RegFile | None = None,
     look: Callable[[Target], KeyTree] | None = None,
-) -> Outcome:
+) -> RegistryOutcome:
     """Return the outcome of the command on `root` (HKEY_LOCAL_MACHINE).
 
     `file`: the contents of the file that the command names, if this run has written it.
@@ -64,10 +73,10 @@ def outcome(
         case DeleteValue(target, name):
             edit = Edit(Change.DELETE, target.key, name)
             tree = root.at(target.key)
-            return done_if(shell, (edit,), tree is not None and tree.value(name) is not None)
+            return success_if_found(shell, (edit,), tree is not None and tree.value(name) is not None)
         case DeleteValues(target):
             tree = root.at(target.key)
-            return done_if(shell, tuple(value_deletions(target.key, tree or EMPTY)), tree is not None)
+            return success_if_found(shell, tuple(value_deletions(target.key, tree or EMPTY)), tree is not None)
         case DeleteKey():
             return _delete_key(request, shell, root)
         case ImportFile():
@@ -89,42 +98,42 @@ def outcome(
         case CopyItem():
             return _copy_item(request, root, elsewhere(request.source))
         case Nothing(output):
-            return Outcome(output=output)
+            return RegistryOutcome(output=output)
 
 
-def _create(request: CreateKey, shell: Shell, root: KeyTree) -> Outcome:
+def _create(request: CreateKey, shell: Shell, root: KeyTree) -> RegistryOutcome:
     key = request.target.key
     tree = root.at(key)
     default = request.default
     edits = (Edit(Change.CREATE, key) if default is None else Edit(Change.SET, key, "", default),)
     if tree is not None and not request.may_exist:
-        return failed(shell, edits, Win32.ALREADY_EXISTS, "A key in this path already exists.")
+        return failure(shell, edits, Win32.ALREADY_EXISTS, "A key in this path already exists.")
     if tree is not None and key.names and shell is Shell.POWERSHELL and not request.opens:
         # New-Item -Force re-creates an existing key, which deletes its contents (PowerShell issue 5444).
         anew = (Edit(each.change, each.key, each.name, each.value, gone=key) for each in edits)
-        return done(shell, (*tuple(vanishing(key, tree))[:-1], *anew))
+        return success(shell, (*tuple(tree_deletions(key, tree))[:-1], *anew))
     if not request.parents and key.names and root.at(key.parent) is None:
-        return failed(shell, edits, Win32.FILE_NOT_FOUND)
-    return done(shell, edits)
+        return failure(shell, edits, Win32.FILE_NOT_FOUND)
+    return success(shell, edits)
 
 
-def _set(request: SetValue, shell: Shell, root: KeyTree) -> Outcome:
+def _set(request: SetValue, shell: Shell, root: KeyTree) -> RegistryOutcome:
     key = request.target.key
     tree = root.at(key)
     before = None if tree is None else tree.value(request.name)
-    value = _as_before(request.value, before) if request.keeps_type and before is not None else request.value
+    value = _coerce_to_type_of(request.value, before) if request.keeps_type and before is not None else request.value
     edits = (Edit(Change.SET, key, request.name, value),)
     if tree is None and not request.creates_key:
         text = f"Cannot find path 'HKLM:\\{key}' because it does not exist."
-        return failed(shell, edits, Win32.FILE_NOT_FOUND, text)
+        return failure(shell, edits, Win32.FILE_NOT_FOUND, text)
     if before is not None and not request.may_exist:
-        return failed(shell, edits, Win32.ALREADY_EXISTS, "The property already exists.")
+        return failure(shell, edits, Win32.ALREADY_EXISTS, "The property already exists.")
     if before is not None and not request.confirmed:
-        return Outcome(output=CANCELLED)
-    return done(shell, edits)
+        return RegistryOutcome(output=CANCELLED)
+    return success(shell, edits)
 
 
-def _as_before(value: Value, before: Value) -> Value:
+def _coerce_to_type_of(value: Value, before: Value) -> Value:
     """Convert the data to the type of the old value if it fits, as PowerShell's registry provider does."""
     data = value.plain()
     match before.type:
@@ -141,25 +150,25 @@ def _as_before(value: Value, before: Value) -> Value:
     return value
 
 
-def _delete_key(request: DeleteKey, shell: Shell, root: KeyTree) -> Outcome:
+def _delete_key(request: DeleteKey, shell: Shell, root: KeyTree) -> RegistryOutcome:
     key = request.target.key
     tree = root.at(key)
     if tree is None:
-        return failed(shell, (Edit(Change.DELETE, key),), Win32.FILE_NOT_FOUND)
-    edits = tuple(vanishing(key, tree))
+        return failure(shell, (Edit(Change.DELETE, key),), Win32.FILE_NOT_FOUND)
+    edits = tuple(tree_deletions(key, tree))
     if not request.recurse and tree.keys:
         text = f"The item at HKLM:\\{key} has children and the Recurse parameter was not specified."
-        return failed(shell, edits, Win32.ACCESS_DENIED, text)
-    return done(shell, edits)
+        return failure(shell, edits, Win32.ACCESS_DENIED, text)
+    return success(shell, edits)
 
 
-def _import(request: ImportFile, root: KeyTree, file: RunFile | RegFile | None) -> Outcome:
-    if isinstance(file, RunFile) and file.text:
-        return done(Shell.REG, tuple(_differences(root, physical(file.key, request.view), file.tree, keep=True)))
+def _import(request: ImportFile, root: KeyTree, file: SavedKeyFile | RegFile | None) -> RegistryOutcome:
+    if isinstance(file, SavedKeyFile) and file.text:
+        return success(Shell.REG, tuple(_differences(root, physical(file.key, request.view), file.tree, keep=True)))
     content = in_view(file, request.view) if isinstance(file, RegFile) else request.content
-    if content is None or isinstance(file, RunFile):
-        return failed(Shell.REG, (), Win32.FILE_NOT_FOUND, f"ERROR: Error opening the file {request.file}.")
-    return done(Shell.REG, tuple(_file_edits(content, root)))
+    if content is None or isinstance(file, SavedKeyFile):
+        return failure(Shell.REG, (), Win32.FILE_NOT_FOUND, f"ERROR: Error opening the file {request.file}.")
+    return success(Shell.REG, tuple(_file_edits(content, root)))
 
 
 def _file_edits(file: RegFile, root: KeyTree) -> Iterator[Edit]:
@@ -182,7 +191,7 @@ def _file_edits(file: RegFile, root: KeyTree) -> Iterator[Edit]:
             case RegDeleteKey(key=key):
                 tree = root.at(key)
                 if tree is not None:
-                    yield from vanishing(key, tree)
+                    yield from tree_deletions(key, tree)
                     root = root.without_key(key)
 
 
@@ -208,70 +217,72 @@ def _differences(root: KeyTree, key: KeyPath, tree: KeyTree, *, keep: bool) -> I
             yield Edit(Change.SET, path, change.name, change.after)
 
 
-def _write_file(request: ExportKey | SaveKey, root: KeyTree, *, there: bool) -> Outcome:
+def _write_file(request: ExportKey | SaveKey, root: KeyTree, *, there: bool) -> RegistryOutcome:
     key = request.target.key
     tree = root.at(key)
     if tree is None:
-        return failed(Shell.REG, (), Win32.FILE_NOT_FOUND)
+        return failure(Shell.REG, (), Win32.FILE_NOT_FOUND)
     if there and not request.overwrite:
         text = f"ERROR: The file {request.file} exists; /y overwrites it."
-        return failed(Shell.REG, (), Win32.ALREADY_EXISTS, text)
-    return Outcome(output=SUCCESS, file=RunFile(key, tree.without_volatile(), isinstance(request, ExportKey)))
+        return failure(Shell.REG, (), Win32.ALREADY_EXISTS, text)
+    return RegistryOutcome(
+        output=SUCCESS, file=SavedKeyFile(key, tree.without_volatile(), isinstance(request, ExportKey))
+    )
 
 
-def _restore(request: RestoreKey, root: KeyTree, file: RunFile | RegFile | None) -> Outcome:
+def _restore(request: RestoreKey, root: KeyTree, file: SavedKeyFile | RegFile | None) -> RegistryOutcome:
     key, tree = request.target.key, request.content
-    if isinstance(file, RegFile) or (isinstance(file, RunFile) and file.text):
-        return failed(Shell.REG, (), Win32.NOT_REGISTRY_FILE)
+    if isinstance(file, RegFile) or (isinstance(file, SavedKeyFile) and file.text):
+        return failure(Shell.REG, (), Win32.NOT_REGISTRY_FILE)
     if file is not None:
         tree = file.tree
     if tree is None:
-        return failed(Shell.REG, (), Win32.FILE_NOT_FOUND, f"ERROR: Error opening the file {request.file}.")
+        return failure(Shell.REG, (), Win32.FILE_NOT_FOUND, f"ERROR: Error opening the file {request.file}.")
     if root.at(key) is None:
-        return failed(Shell.REG, (), Win32.FILE_NOT_FOUND)
-    return Outcome(tuple(_differences(root, key, tree, keep=False)), output=SUCCESS, restored=(key, tree))
+        return failure(Shell.REG, (), Win32.FILE_NOT_FOUND)
+    return RegistryOutcome(tuple(_differences(root, key, tree, keep=False)), output=SUCCESS, restored=(key, tree))
 
 
-def _copy(request: CopyKey, root: KeyTree, source: KeyTree) -> Outcome:
+def _copy(request: CopyKey, root: KeyTree, source: KeyTree) -> RegistryOutcome:
     tree = source.at(request.source.key)
     if tree is None:
-        return failed(Shell.REG, (), Win32.FILE_NOT_FOUND)
+        return failure(Shell.REG, (), Win32.FILE_NOT_FOUND)
     if not request.recurse:
         tree = KeyTree(tree.values)
-    return done(Shell.REG, tuple(_differences(root, request.target.key, tree, keep=True)))
+    return success(Shell.REG, tuple(_differences(root, request.target.key, tree, keep=True)))
 
 
 # --- the registry provider's items and properties ---------------------------------------------------------------
 
 
-def _copy_value(request: CopyValue, root: KeyTree, source: KeyTree) -> Outcome:
+def _copy_value(request: CopyValue, root: KeyTree, source: KeyTree) -> RegistryOutcome:
     """Rename, copy or move one value. Only a rename fails if the target value exists."""
     here, there = source.at(request.source.key), root.at(request.target.key)
     value = None if here is None else here.value(request.name)
     goes = (Edit(Change.DELETE, request.source.key, request.name),) if request.moves else ()
     if value is None:
         text = f"Property {request.name} does not exist at path HKLM:\\{request.source.key}."
-        return failed(Shell.POWERSHELL, goes, Win32.FILE_NOT_FOUND, text)
+        return failure(Shell.POWERSHELL, goes, Win32.FILE_NOT_FOUND, text)
     edits = (Edit(Change.SET, request.target.key, request.new_name, value), *goes)
     if there is None:
         return _no_path(request.target.key, edits)
     renames = request.source.key == request.target.key and request.moves
     if renames and there.value(request.new_name) is not None and upcase(request.name) != upcase(request.new_name):
-        return failed(Shell.POWERSHELL, edits, Win32.ALREADY_EXISTS, "The property already exists.")
+        return failure(Shell.POWERSHELL, edits, Win32.ALREADY_EXISTS, "The property already exists.")
     if renames and upcase(request.name) == upcase(request.new_name):
         edits = (*goes, edits[0])  # only the case changes, so delete first
-    return done(Shell.POWERSHELL, edits)
+    return success(Shell.POWERSHELL, edits)
 
 
-def _clear_value(request: ClearValue, shell: Shell, root: KeyTree) -> Outcome:
+def _clear_value(request: ClearValue, shell: Shell, root: KeyTree) -> RegistryOutcome:
     """Reset a value to the default for its type: empty text, no bytes or 0."""
     key = request.target.key
     tree = root.at(key)
     value = None if tree is None else tree.value(request.name)
     if value is None:
         text = f"Property {request.name} does not exist at path HKLM:\\{key}."
-        return failed(shell, (Edit(Change.SET, key, request.name, Value.sz("")),), Win32.FILE_NOT_FOUND, text)
-    return done(shell, (Edit(Change.SET, key, request.name, _emptied(value)),))
+        return failure(shell, (Edit(Change.SET, key, request.name, Value.sz("")),), Win32.FILE_NOT_FOUND, text)
+    return success(shell, (Edit(Change.SET, key, request.name, _emptied(value)),))
 
 
 def _emptied(value: Value) -> Value:
@@ -287,26 +298,26 @@ def _emptied(value: Value) -> Value:
     return Value(value.type, b"")
 
 
-def _copy_item(request: CopyItem, root: KeyTree, source: KeyTree) -> Outcome:
+def _copy_item(request: CopyItem, root: KeyTree, source: KeyTree) -> RegistryOutcome:
     """Copy, move or rename a key. A key copied or moved to an existing key becomes its subkey, as with folders."""
     old, new = request.source.key, request.target.key
     tree = source.at(old)
-    goes = tuple(vanishing(old, EMPTY if tree is None else tree)) if request.moves else ()
+    goes = tuple(tree_deletions(old, EMPTY if tree is None else tree)) if request.moves else ()
     if tree is None:
         return _no_path(old, goes)
     if root.at(new) is not None and not request.renames:
         new = new / old.name
     if request.renames and root.at(new) is not None:
-        return failed(Shell.POWERSHELL, goes, Win32.ALREADY_EXISTS, "A key in this path already exists.")
+        return failure(Shell.POWERSHELL, goes, Win32.ALREADY_EXISTS, "A key in this path already exists.")
     if root.at(new.parent) is None:
         return _no_path(new.parent, goes)
     if old.covers(new):
         text = f"Cannot copy the key 'HKLM:\\{old}' into itself."
-        return failed(Shell.POWERSHELL, goes, Win32.INVALID_PARAMETER, text)
+        return failure(Shell.POWERSHELL, goes, Win32.INVALID_PARAMETER, text)
     copied = tree if request.recurse or request.moves else KeyTree(tree.values)
-    return done(Shell.POWERSHELL, (*_differences(root, new, copied, keep=True), *goes))
+    return success(Shell.POWERSHELL, (*_differences(root, new, copied, keep=True), *goes))
 
 
-def _no_path(key: KeyPath, edits: tuple[Edit, ...]) -> Outcome:
+def _no_path(key: KeyPath, edits: tuple[Edit, ...]) -> RegistryOutcome:
     text = f"Cannot find path 'HKLM:\\{key}' because it does not exist."
-    return failed(Shell.POWERSHELL, edits, Win32.FILE_NOT_FOUND, text)
+    return failure(Shell.POWERSHELL, edits, Win32.FILE_NOT_FOUND, text)

@@ -35,7 +35,7 @@ WIDTHS = {"Resource": 20, "Group": 20, "Node": 15}
 """Minimum column widths."""
 
 
-def table(headers: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
+def format_table(headers: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
     """Format rows under headers, each column as wide as its widest entry."""
     return _table(tuple(headers), *map(tuple, rows))
 
@@ -50,7 +50,7 @@ def _table(headers: tuple[str, ...], *listed: tuple[str, ...]) -> str:
     )
 
 
-def group_word(cluster: Cluster, group: str) -> str:
+def group_status(cluster: Cluster, group: str) -> str:
     """Return the group's status as the tools print it (TechNet cc783967; fact 119)."""
     states = {cluster.resources[each].state for each in cluster.plan.groups[group].resources}
     if not states or states <= {State.OFFLINE, State.FAILED}:
@@ -61,28 +61,32 @@ def group_word(cluster: Cluster, group: str) -> str:
 # --- status -------------------------------------------------------------------------------------------------
 
 
-def resources(cluster: Cluster, shell: Shell, names: Iterable[str]) -> str:
+def resource_table(cluster: Cluster, shell: Shell, names: Iterable[str]) -> str:
     plan = cluster.plan.resources
     if shell is Shell.POWERSHELL:
         rows = [(name, cluster.resources[name].state, plan[name].group, plan[name].type) for name in names]
-        return table(("Name", "State", "OwnerGroup", "ResourceType"), rows)
+        return format_table(("Name", "State", "OwnerGroup", "ResourceType"), rows)
     shown = [(name, plan[name].group, cluster.owner(name), cluster.resources[name].state) for name in names]
-    return table(("Resource", "Group", "Node", "Status"), shown)
+    return format_table(("Resource", "Group", "Node", "Status"), shown)
 
 
-def groups(cluster: Cluster, shell: Shell, names: Iterable[str]) -> str:
+def group_table(cluster: Cluster, shell: Shell, names: Iterable[str]) -> str:
     if shell is Shell.POWERSHELL:
-        rows = [(name, cluster.groups[name].owner, group_word(cluster, name)) for name in names]
-        return table(("Name", "OwnerNode", "State"), rows)
-    shown = [(name, cluster.groups[name].owner, group_word(cluster, name)) for name in names]
-    return table(("Group", "Node", "Status"), shown)
+        rows = [(name, cluster.groups[name].owner, group_status(cluster, name)) for name in names]
+        return format_table(("Name", "OwnerNode", "State"), rows)
+    shown = [(name, cluster.groups[name].owner, group_status(cluster, name)) for name in names]
+    return format_table(("Group", "Node", "Status"), shown)
 
 
-def nodes(cluster: Cluster, shell: Shell, names: Iterable[str]) -> str:
+def node_table(cluster: Cluster, shell: Shell, names: Iterable[str]) -> str:
     numbers = {node: str(number) for number, node in enumerate(cluster.plan.nodes, 1)}
     if shell is Shell.POWERSHELL:
-        return table(("Name", "ID", "State"), [(name, numbers[name], cluster.nodes[name].state) for name in names])
-    return table(("Node", "Node ID", "Status"), [(name, numbers[name], cluster.nodes[name].state) for name in names])
+        return format_table(
+            ("Name", "ID", "State"), [(name, numbers[name], cluster.nodes[name].state) for name in names]
+        )
+    return format_table(
+        ("Node", "Node ID", "Status"), [(name, numbers[name], cluster.nodes[name].state) for name in names]
+    )
 
 
 def event_log(entries: Iterable[events.EventLog], starts_at: int) -> str:
@@ -92,10 +96,10 @@ def event_log(entries: Iterable[events.EventLog], starts_at: int) -> str:
         seconds = (starts_at + each.stamp) // 1_000_000 % 86_400
         time = f"{seconds // 3600:02}:{seconds // 60 % 60:02}:{seconds % 60:02}"
         rows.append((time, each.node or "", each.source, str(each.event_id), each.text))
-    return table(("TimeGenerated", "MachineName", "Source", "EventID", "Message"), rows)
+    return format_table(("TimeGenerated", "MachineName", "Source", "EventID", "Message"), rows)
 
 
-def begun(shell: Shell, request: object) -> str:
+def progress_message(shell: Shell, request: object) -> str:
     """Return the message that cluster.exe prints as soon as a command is accepted."""
     match request:
         case OnResource(verb=verb, resource=str(name)) if shell is Shell.CLUSTER:
@@ -121,7 +125,7 @@ _GROUP_WORDS = {
 # --- lists --------------------------------------------------------------------------------------------------
 
 
-def of_resource(cluster: Cluster, shell: Shell, request: OnResource, root: KeyTree) -> str:
+def describe_resource(cluster: Cluster, shell: Shell, request: OnResource, root: KeyTree) -> str:
     """List the status, owners, dependencies, checkpoints or properties of one resource, or of all if none is named.
 
     `root`: HKEY_LOCAL_MACHINE including the cluster database.
@@ -129,32 +133,39 @@ def of_resource(cluster: Cluster, shell: Shell, request: OnResource, root: KeyTr
     names = tuple(cluster.resources) if request.resource is None else (request.resource,)
     match request.verb:
         case ResourceVerb.STATUS:
-            return resources(cluster, shell, names)
+            return resource_table(cluster, shell, names)
         case ResourceVerb.OWNERS:
-            return table(
+            return format_table(
                 ("Possible Owner Nodes",),
                 [(each,) for name in names for each in reconfiguration.possible_owners(cluster, name)],
             )
         case ResourceVerb.DEPENDENCIES:
             needed = [need for name in names for need in cluster.plan.resources[name].depends_on]
-            return resources(cluster, shell, needed) if shell is not Shell.POWERSHELL else _expression(names[0], needed)
+            return (
+                resource_table(cluster, shell, needed)
+                if shell is not Shell.POWERSHELL
+                else _expression(names[0], needed)
+            )
         case ResourceVerb.CHECKPOINTS:
             return "\n".join(_checkpoints(cluster.plan, root, names, request.name))
         case ResourceVerb.PRIVATE | ResourceVerb.COMMON as verb:
-            found = [(name, stored(cluster.plan, root, name, common=verb is ResourceVerb.COMMON)) for name in names]
+            found = [
+                (name, stored_properties(cluster.plan, root, name, common=verb is ResourceVerb.COMMON))
+                for name in names
+            ]
             return _properties(shell, "Resource", found, request.name)
     assert request.verb is ResourceVerb.CRYPTO, f"{request.verb} lists nothing"
     return ""  # there are none (fact 25: they are keys of cryptographic providers)
 
 
 def _expression(name: str, needed: Sequence[str]) -> str:
-    return table(("Resource", "DependencyExpression"), [(name, " and ".join(f"([{need}])" for need in needed))])
+    return format_table(("Resource", "DependencyExpression"), [(name, " and ".join(f"([{need}])" for need in needed))])
 
 
 def _checkpoints(plan: ClusterPlan, root: KeyTree, names: Iterable[str], pattern: str | None) -> Iterable[str]:
     wanted = wildcard(pattern or "*")
     for name in names:
-        for checkpoint in database.listed(plan, root, name):
+        for checkpoint in database.listed_checkpoints(plan, root, name):
             if wanted.fullmatch(str(checkpoint.key)):
                 yield f"{name}    '{checkpoint.key}'"
 
@@ -164,16 +175,16 @@ def wildcard(pattern: str) -> re.Pattern[str]:
     return re.compile(simple_wildcard(pattern), re.IGNORECASE)
 
 
-def of_group(cluster: Cluster, shell: Shell, request: OnGroup) -> str:
+def describe_group(cluster: Cluster, shell: Shell, request: OnGroup) -> str:
     """List a group's preferred owners, properties or status. The status can be filtered by owner node."""
     names = tuple(cluster.groups) if request.group is None else (request.group,)
     match request.verb:
         case GroupVerb.STATUS:
             owned = [name for name in names if request.node in (None, cluster.groups[name].owner)]
-            return groups(cluster, shell, owned)
+            return group_table(cluster, shell, owned)
         case GroupVerb.OWNERS:
             preferred = cluster.plan.groups[names[0]].preferred_owners
-            return table(("Preferred Owner Nodes",), [(node,) for node in preferred])
+            return format_table(("Preferred Owner Nodes",), [(node,) for node in preferred])
     assert request.verb is GroupVerb.COMMON, f"{request.verb} lists nothing"
     defaults = _defaults(cluster.plan, group_default, GENERATIONS[cluster.plan.profile].group)
     return _properties(
@@ -184,16 +195,16 @@ def of_group(cluster: Cluster, shell: Shell, request: OnGroup) -> str:
     )
 
 
-def of_node(cluster: Cluster, shell: Shell, request: OnNode, names: Sequence[str]) -> str:
+def describe_node(cluster: Cluster, shell: Shell, request: OnNode, names: Sequence[str]) -> str:
     """List a node's status or properties. Networks are not modelled, so it has no interfaces."""
     match request.verb:
         case NodeVerb.STATUS if request.columns:
             shown = ([node_property(cluster, name, each) for each in request.columns] for name in names)
-            return table(request.columns, shown)
+            return format_table(request.columns, shown)
         case NodeVerb.STATUS:
-            return nodes(cluster, shell, names)
+            return node_table(cluster, shell, names)
         case NodeVerb.INTERFACES:
-            return table(("Node", "Network", "Status"), [])
+            return format_table(("Node", "Network", "Status"), [])
     return _properties(shell, "Node", [(name, {"NodeName": Value.sz(name)}) for name in names], None)
 
 
@@ -216,7 +227,7 @@ def cluster_property(cluster: Cluster, name: str) -> str:
     quorum = cluster.plan.quorum
     match name:
         case "Name":
-            return NAME
+            return CLUSTER_NAME
         case "DynamicQuorum":
             return str(int(quorum.dynamic))
         case "WitnessDynamicWeight":
@@ -225,7 +236,7 @@ def cluster_property(cluster: Cluster, name: str) -> str:
     return str(0 if quorum.lower_priority is None else cluster.plan.nodes.index(quorum.lower_priority) + 1)
 
 
-def stored(plan: ClusterPlan, root: KeyTree, name: str, *, common: bool) -> dict[str, Value]:
+def stored_properties(plan: ClusterPlan, root: KeyTree, name: str, *, common: bool) -> dict[str, Value]:
     """Return a resource's properties from the cluster database."""
     tree = root.at(database.parameter_key(plan, name, common=common))
     if tree is None:
@@ -250,9 +261,9 @@ def _properties(shell: Shell, kind: str, found: Iterable[tuple[str, dict[str, Va
         if only is None or prop.lower() == only.lower()
     ]
     if shell is Shell.POWERSHELL:
-        return table(("Object", "Name", "Value"), [(name, prop, _data(value)) for name, prop, value in shown])
+        return format_table(("Object", "Name", "Value"), [(name, prop, _data(value)) for name, prop, value in shown])
     rows = [(LETTERS.get(value.type, "B"), name, prop, _data(value, hexadecimal=True)) for name, prop, value in shown]
-    return table(("T", kind, "Name", "Value"), rows)
+    return format_table(("T", kind, "Name", "Value"), rows)
 
 
 LETTERS: dict[int, str] = {Type.SZ: "S", Type.EXPAND_SZ: "X", Type.DWORD: "D", Type.QWORD: "U", Type.MULTI_SZ: "M"}
@@ -269,32 +280,32 @@ def _data(value: Value, *, hexadecimal: bool = False) -> str:
 # --- results ------------------------------------------------------------------------------------------------
 
 
-def settled(cluster: Cluster, shell: Shell, request: OnResource | OnGroup) -> str:
+def final_status(cluster: Cluster, shell: Shell, request: OnResource | OnGroup) -> str:
     """Return the status that a command prints after waiting. Objects deleted meanwhile are omitted."""
     if isinstance(request, OnResource):
-        return resources(cluster, shell, [name for name in (request.resource,) if name in cluster.resources])
-    return groups(cluster, shell, [name for name in (request.group,) if name in cluster.groups])
+        return resource_table(cluster, shell, [name for name in (request.resource,) if name in cluster.resources])
+    return group_table(cluster, shell, [name for name in (request.group,) if name in cluster.groups])
 
 
-def of_cluster(plan: ClusterPlan, request: OnCluster) -> str:
+def describe_cluster(plan: ClusterPlan, request: OnCluster) -> str:
     """List the cluster's name (`cluster /list`), quorum, or simulated version (`cluster /version`)."""
     if request.verb is ClusterVerb.LIST:
-        return table(("Cluster Name",), [(NAME,)])
+        return format_table(("Cluster Name",), [(CLUSTER_NAME,)])
     if request.verb is ClusterVerb.QUORUM:
         quorum = plan.quorum
-        return table(("Cluster", "QuorumResource", "QuorumType"), [(NAME, quorum.witness, quorum.model)])
+        return format_table(("Cluster", "QuorumResource", "QuorumType"), [(CLUSTER_NAME, quorum.witness, quorum.model)])
     version = GENERATIONS[plan.profile].releases[plan.release]
-    return f"Cluster Name: {NAME}\nCluster Version: {version} (Windows {plan.release})"
+    return f"Cluster Name: {CLUSTER_NAME}\nCluster Version: {version} (Windows {plan.release})"
 
 
-NAME = PLACEHOLDER
+CLUSTER_NAME = PLACEHOLDER
 """The cluster's name, which a scenario cannot set."""
 
 
-def service(shell: Shell, name: str, *, runs: bool) -> str:
+def service_status(shell: Shell, name: str, *, runs: bool) -> str:
     """Format a service as `sc query` and `Get-Service` do (general knowledge: assumed)."""
     if shell is Shell.POWERSHELL:
-        return table(("Status", "Name"), [("Running" if runs else "Stopped", name)])
+        return format_table(("Status", "Name"), [("Running" if runs else "Stopped", name)])
     state = "4  RUNNING" if runs else "1  STOPPED"
     kind = "10  WIN32_OWN_PROCESS"
     return f"\nSERVICE_NAME: {name}\n        TYPE               : {kind}\n        STATE              : {state}"

@@ -11,13 +11,13 @@ from failsim.cluster.state import State
 from failsim.commands.requests import Command, ExportKey, ImportFile, RestoreKey, SaveKey
 from failsim.driver.core.world import World
 from failsim.registry import RegFile
-from failsim.shells.filesystem import Disks, RunFile, registry_file
+from failsim.shells.filesystem import FileSystem, SavedKeyFile, registry_file
 
-OnFile = ImportFile | ExportKey | SaveKey | RestoreKey
+FileRequest = ImportFile | ExportKey | SaveKey | RestoreKey
 """Requests that read or write a file."""
 
 
-def disks(world: World) -> Disks:
+def current_disks(world: World) -> FileSystem:
     """Return the current virtual file system, including the owners of network names and clustered disks."""
     clustered = {}
     for name, planned in world.plan.resources.items():
@@ -26,14 +26,14 @@ def disks(world: World) -> Disks:
         if letter is not None and seen is not None and seen.state is State.ONLINE:
             clustered[letter[1]] = world.cluster.owner(name)
     down = tuple(name for name, each in world.cluster.nodes.items() if not each.system)
-    return Disks(world.plan.nodes, world.files, leads(world), clustered, down)
+    return FileSystem(world.plan.nodes, world.files, network_name_owners(world), clustered, down)
 
 
 _LETTER = re.compile(r"(?:\A|[ (])([A-Z])(?::\W*)?\Z")
 """Matches the drive letter in a disk resource's name, as in `Disk S:` (assumed)."""
 
 
-def leads(world: World) -> dict[str, str]:
+def network_name_owners(world: World) -> dict[str, str]:
     """Map each online network name to the owner node of its group (fact 191)."""
     resources = world.cluster.resources
     names = world.plan.network_names.items()
@@ -41,32 +41,34 @@ def leads(world: World) -> dict[str, str]:
     return {name: world.cluster.owner(each) for name, each in online}
 
 
-def with_nodes(world: World, node: str, command: Command) -> tuple[Command, bool]:
+def resolve_network_names(world: World, node: str, command: Command) -> tuple[Command, bool]:
     """Replace network names by nodes. Also return whether a name was unresolved; `node` is used for those."""
-    named = (getattr(command.request, field, None) for field in KEYS)
+    named = (getattr(command.request, field, None) for field in KEY_FIELDS)
     virtual = {each.node for each in named if each is not None and each.node not in (None, *world.plan.nodes)}
     if not virtual:
         return command, False
-    found = leads(world)
+    found = network_name_owners(world)
     there = {
         field: replace(target, node=found.get(target.node, node))
-        for field in KEYS
+        for field in KEY_FIELDS
         if (target := getattr(command.request, field, None)) is not None and target.node in virtual
     }
     return replace(command, request=replace(command.request, **there)), not virtual <= set(found)
 
 
-KEYS = ("target", "source", "left", "right")
+KEY_FIELDS = ("target", "source", "left", "right")
 """The fields of requests that name a key, perhaps on another machine."""
 
 
-def opened(world: World, node: str, request: OnFile) -> tuple[OnFile, RunFile | RegFile | None, str]:
+def resolve_file(
+    world: World, node: str, request: FileRequest
+) -> tuple[FileRequest, SavedKeyFile | RegFile | None, str]:
     """Look up the file that a command names on `node`, among those written during the run.
 
     Return the request (without the contents of the scenario's own file if that was deleted), the file or None, and the
     name of the other node that has the file if this node does not.
     """
-    there, content = disks(world), getattr(request, "content", None)
+    there, content = current_disks(world), getattr(request, "content", None)
     place = there.known(request.file, node, beside=content is not None)
     if place is not None:
         if there.files[place] is None and content is not None:

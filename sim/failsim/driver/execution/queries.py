@@ -11,25 +11,25 @@ import re
 from collections.abc import Iterable, Iterator
 
 from failsim.commands.requests import CompareKeys, Listing, QueryKey, Search, Shell, Show, Target
-from failsim.driver.core.outcomes import SUCCESS, Outcome, failed
+from failsim.driver.core.outcomes import SUCCESS, RegistryOutcome, failure
 from failsim.registry import KeyPath, KeyTree, Value, Win32, type_name, upcase
 from failsim.shells.safe_patterns import simple_wildcard
 
 
-def compare(request: CompareKeys, left_root: KeyTree, right_root: KeyTree) -> Outcome:
+def compare(request: CompareKeys, left_root: KeyTree, right_root: KeyTree) -> RegistryOutcome:
     """List the matches and differences between two keys."""
     left, right = left_root.at(request.left.key), right_root.at(request.right.key)
     if left is None or right is None:
-        return failed(Shell.REG, (), Win32.FILE_NOT_FOUND)
+        return failure(Shell.REG, (), Win32.FILE_NOT_FOUND)
     if request.name is not None and None in (left.value(request.name), right.value(request.name)):
-        return failed(Shell.REG, (), Win32.FILE_NOT_FOUND)
+        return failure(Shell.REG, (), Win32.FILE_NOT_FOUND)
     lines, same = [], True
     for equal, line in _compared(request, left, right):
         same = same and equal
         if request.show is Show.ALL or request.show is (Show.MATCHES if equal else Show.DIFFERENCES):
             lines.append(line)
     found = "Result Compared: Identical" if same else "Result Compared: Different"
-    return Outcome(status=0 if same else 2, output="\n".join((*lines, found, SUCCESS)))
+    return RegistryOutcome(status=0 if same else 2, output="\n".join((*lines, found, SUCCESS)))
 
 
 def _compared(request: CompareKeys, left: KeyTree, right: KeyTree) -> Iterator[tuple[bool, str]]:
@@ -79,18 +79,20 @@ def _shown(target: Target) -> str:
     return "\\".join((root, *target.key.names))
 
 
-def query(request: QueryKey, root: KeyTree) -> Outcome:
+def query(request: QueryKey, root: KeyTree) -> RegistryOutcome:
     """List a key's values and subkeys."""
     shell = request.shell
     tree = root.at(request.target.key)
     if tree is not None and request.name == "" and tree.value("") is None and shell is Shell.REG:
-        return Outcome(output=f"{_shown(request.target)}\n    (Default)    REG_SZ    (value not set)")  # fact 183
+        return RegistryOutcome(
+            output=f"{_shown(request.target)}\n    (Default)    REG_SZ    (value not set)"
+        )  # fact 183
     if tree is None or (request.name is not None and not request.recurse and tree.value(request.name) is None):
-        return failed(shell, (), Win32.FILE_NOT_FOUND)
+        return failure(shell, (), Win32.FILE_NOT_FOUND)
     if request.listing is Listing.DATA:
         value = tree.value(request.name or "")
         assert value is not None
-        return Outcome(output=_data_text(request, value))
+        return RegistryOutcome(output=_data_text(request, value))
     matches = 0
     lines: list[str] = []
     for names, key in tree.walk():
@@ -110,10 +112,10 @@ def query(request: QueryKey, root: KeyTree) -> Outcome:
             matches += len(values) + named
     if request.search is not None:
         output = "\n".join((*lines, f"End of search: {matches} match(es) found."))
-        return Outcome(status=0 if matches else 1, output=output)
+        return RegistryOutcome(status=0 if matches else 1, output=output)
     if request.name is not None and not matches:
-        return failed(shell, (), Win32.FILE_NOT_FOUND)
-    return Outcome(output="\n".join(lines))
+        return failure(shell, (), Win32.FILE_NOT_FOUND)
+    return RegistryOutcome(output="\n".join(lines))
 
 
 def _names_key(request: QueryKey, name: str) -> bool:

@@ -14,16 +14,22 @@ from msgspec.structs import replace
 
 from failsim.cluster import database
 from failsim.commands.requests import Command, ImportFile, RegistryRequest, SetParameters, Target
-from failsim.driver.core.databases import Purpose
-from failsim.driver.core.outcomes import Edit, Outcome, calls
+from failsim.driver.core.databases import UpdatePurpose
+from failsim.driver.core.outcomes import Edit, RegistryOutcome, group_by_call
 from failsim.driver.core.world import World
 from failsim.driver.execution import unknown_keys
-from failsim.driver.execution.edits import outcome
-from failsim.driver.execution.name_resolution import KEYS, OnFile, disks, opened, with_nodes
-from failsim.driver.execution.results import Asked, no_cluster, node_for, record_command
-from failsim.driver.execution.writes import make
+from failsim.driver.execution.edits import compute_outcome
+from failsim.driver.execution.name_resolution import (
+    KEY_FIELDS,
+    FileRequest,
+    current_disks,
+    resolve_file,
+    resolve_network_names,
+)
+from failsim.driver.execution.results import IssuedCommand, connection_error, node_for, record_command
+from failsim.driver.execution.writes import apply_edits
 from failsim.driver.handlers import node_registries, updates
-from failsim.driver.handlers.updates import record
+from failsim.driver.handlers.updates import record_write
 from failsim.history import events
 from failsim.history.events import OPERATOR
 from failsim.registry import KeyPath, KeyTree, Registry, Win32, Win32Error
@@ -31,16 +37,16 @@ from failsim.registry.registry import check_value
 from failsim.scenario.model import App, Do
 
 
-def begin_edits(world: World, index: int, act: Do | App, command: Command) -> Asked:
+def run_registry_command(world: World, index: int, act: Do | App, command: Command) -> IssuedCommand:
     """Record and start a registry command. The result lists the writes that remain to be made."""
     node = node_for(world, act, command)
-    command, astray = with_nodes(world, node, command)
+    command, astray = resolve_network_names(world, node, command)
     target = getattr(command.request, "target", None)
     if target is not None and target.node is not None:
         node = target.node
     found = outcome_of(world, node, act, command)
     if astray:
-        found = Outcome(found.edits, Win32.BAD_NETPATH, 1, f"ERROR: {Win32.BAD_NETPATH.text}")
+        found = RegistryOutcome(found.edits, Win32.BAD_NETPATH, 1, f"ERROR: {Win32.BAD_NETPATH.text}")
     by = act.resource if isinstance(act, App) else OPERATOR
     number = record_command(
         world,
@@ -54,51 +60,57 @@ def begin_edits(world: World, index: int, act: Do | App, command: Command) -> As
         edits=found.edits,
     )
     if found.error is not None:
-        return Asked(number, node)
+        return IssuedCommand(number, node)
     if found.doubt is not None:
-        unknown_keys.account(world, index, node, command, found.doubt)
-    return _begun(world, command, Asked(number, node, shell=command.shell), found, by)
+        unknown_keys.record_doubt(world, index, node, command, found.doubt)
+    return _apply_first_call(world, command, IssuedCommand(number, node, shell=command.shell), found, by)
 
 
-def _begun(world: World, command: Command, asked: Asked, found: Outcome, by: str) -> Asked:
+def _apply_first_call(
+    world: World, command: Command, asked: IssuedCommand, found: RegistryOutcome, by: str
+) -> IssuedCommand:
     """Make the command's immediate changes, and return the remaining work."""
     number, node = asked.command, asked.node
     if found.file is not None:
-        world.files = disks(world).having(getattr(command.request, "file"), node, found.file).files  # noqa: B009
+        world.files = current_disks(world).having(getattr(command.request, "file"), node, found.file).files  # noqa: B009
     if found.restored is not None:
         key, tree = found.restored
         node_registries.registry_of(world, node, key).restore_key(key, tree)
         node_registries.end_watches(world, node, (number,))
         for edit in found.edits:
-            record(world, node, edit, number, nodes=(node,) if database.ROOT.covers(key) else None)
-        node_registries.touched(world, node, (number,))
+            record_write(world, node, edit, number, nodes=(node,) if database.ROOT.covers(key) else None)
+        node_registries.notify_changed(world, node, (number,))
         return asked
     if isinstance(command.request, SetParameters):
-        purpose = Purpose(number, found.edits, command.request)
+        purpose = UpdatePurpose(number, found.edits, command.request)
         return replace(asked, update=updates.send(world, node, purpose, (number,)))
     if by != OPERATOR and any(database.ROOT.covers(edit.key) for edit in found.edits):
         return replace(asked, edits=found.edits)
-    first = next(calls(found.edits), ())
+    first = next(group_by_call(found.edits), ())
     if first:
-        make(world, node, first, number, by)
+        apply_edits(world, node, first, number, by)
     return replace(asked, edits=found.edits[len(first) :])
 
 
-def outcome_of(world: World, node: str, act: Do | App, command: Command) -> Outcome:
+def outcome_of(world: World, node: str, act: Do | App, command: Command) -> RegistryOutcome:
     """Return the command's outcome, including a refusal by the node, the process or the registry."""
     request, shell = command.request, command.shell
     if isinstance(request, SetParameters):
         return _parameters(world, node, request)
     assert isinstance(request, RegistryRequest)
     target = getattr(request, "target", None)
-    root = _everything(world, node) if target is None else node_registries.registry_of(world, node, target.key).root
+    root = (
+        _root_with_database(world, node)
+        if target is None
+        else node_registries.registry_of(world, node, target.key).root
+    )
     file, elsewhere = None, ""
-    if isinstance(request, OnFile):
-        request, file, elsewhere = opened(world, node, request)
+    if isinstance(request, FileRequest):
+        request, file, elsewhere = resolve_file(world, node, request)
     if isinstance(request, ImportFile) and (undo := node_registries.undo_file(world, request.file)) is not None:
         file = undo
-    run = partial(outcome, request, shell, file=file, look=partial(_root_of, world, node))
-    found = run(root) if isinstance(act, App) else unknown_keys.settled(world, node, command, root, run)
+    run = partial(compute_outcome, request, shell, file=file, look=partial(_root_of, world, node))
+    found = run(root) if isinstance(act, App) else unknown_keys.checked_outcome(world, node, command, root, run)
     if elsewhere:
         text = f"ERROR: Error opening the file: it was written on {elsewhere} and is not on {node}."
         return replace(found, error=Win32.FILE_NOT_FOUND, status=1, output=text, restored=None)
@@ -109,10 +121,10 @@ def outcome_of(world: World, node: str, act: Do | App, command: Command) -> Outc
         refused = _held(world, node, found.restored[0])
     if refused is None:
         return found
-    return Outcome(found.edits, refused, 1, f"ERROR: {refused.text}")
+    return RegistryOutcome(found.edits, refused, 1, f"ERROR: {refused.text}")
 
 
-def _everything(world: World, node: str) -> KeyTree:
+def _root_with_database(world: World, node: str) -> KeyTree:
     """Return HKEY_LOCAL_MACHINE as a `.reg` import sees it: with the cluster database, if that is loaded."""
     root = world.machines[node].registry.root
     loaded = world.database.hive(node).root.at(database.ROOT) if world.cluster.is_up(node) else None
@@ -125,7 +137,7 @@ def _root_of(world: World, node: str, other: Target) -> KeyTree:
 
 def _unreachable(world: World, typed: str, request: Any) -> Win32 | None:
     """Return an error if the command names a key on a machine that is down or unreachable from `typed`."""
-    named = (getattr(request, name, None) for name in KEYS)
+    named = (getattr(request, name, None) for name in KEY_FIELDS)
     nodes = [each.node for each in named if each is not None and each.node]
     gone = any(not world.cluster.nodes[node].system or not world.cluster.connected(typed, node) for node in nodes)
     return Win32.BAD_NETPATH if gone else None
@@ -172,13 +184,13 @@ def _held(world: World, node: str, key: KeyPath) -> Win32 | None:
     return Win32.ACCESS_DENIED if held else None
 
 
-def _parameters(world: World, node: str, request: SetParameters) -> Outcome:
+def _parameters(world: World, node: str, request: SetParameters) -> RegistryOutcome:
     if request.resource not in world.plan.resources:
-        return Outcome((), Win32.RESOURCE_NOT_FOUND, Win32.RESOURCE_NOT_FOUND, Win32.RESOURCE_NOT_FOUND.text)
+        return RegistryOutcome((), Win32.RESOURCE_NOT_FOUND, Win32.RESOURCE_NOT_FOUND, Win32.RESOURCE_NOT_FOUND.text)
     key = database.parameter_key(world.plan, request.resource, common=request.common)
     edits = tuple(
         Edit(events.Change.DELETE if value is None else events.Change.SET, key, name, value)
         for name, value in request.values
     )
-    error = no_cluster(world, node)
-    return Outcome(edits, error, error or 0, error.text) if error is not None else Outcome(edits)
+    error = connection_error(world, node)
+    return RegistryOutcome(edits, error, error or 0, error.text) if error is not None else RegistryOutcome(edits)

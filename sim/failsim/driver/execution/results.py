@@ -16,20 +16,20 @@ from failsim.checkpoint.effects import Op
 from failsim.cluster.conditions import Condition
 from failsim.cluster.state import State
 from failsim.commands.requests import FOREVER, Command, NodeVerb, OnGroup, OnNode, OnResource, Shell
-from failsim.commands.side_effects import only_reads
-from failsim.driver.core.flights import Running
+from failsim.commands.side_effects import is_read_only
 from failsim.driver.core.outcomes import Edit
+from failsim.driver.core.pending_effects import RunningOperation
 from failsim.driver.core.recorder import error_code
 from failsim.driver.core.world import AwaitReply, World
 from failsim.driver.execution import listings
-from failsim.driver.handlers.updates import record
+from failsim.driver.handlers.updates import record_write
 from failsim.history import events
 from failsim.history.events import OPERATOR
 from failsim.registry import Win32
 from failsim.scenario.model import App, Do
 
 
-class Asked(Struct, frozen=True):
+class IssuedCommand(Struct, frozen=True):
     """An issued command and its remaining work. `command` is the id of its event.
 
     `edits`: the writes still to be made on `node`. `update`: the ticket of a global update that it waits for.
@@ -73,7 +73,7 @@ def owner_of(world: World, resource: str) -> str:
     return world.cluster.owner(resource) if resource in world.cluster.resources else world.plan.nodes[0]
 
 
-def no_cluster(world: World, node: str) -> Win32 | None:
+def connection_error(world: World, node: str) -> Win32 | None:
     """Return the error if cluster.exe on this node cannot reach the cluster."""
     if world.cluster.nodes[node].frozen:
         return Win32.TIMEOUT
@@ -113,15 +113,15 @@ def record_command(
         status=status,
         error=None if error is None else error_code(error),
         output=output,
-        is_change=of_procedure and not only_reads(command),
+        is_change=of_procedure and not is_read_only(command),
     )
     if error is not None:
         for edit in edits:
-            record(world, node, edit, number, rejected=True)
+            record_write(world, node, edit, number, rejected=True)
     return number
 
 
-def conclude(world: World, running: Running, asked: Asked, in_time: bool) -> None:
+def conclude_command(world: World, running: RunningOperation, asked: IssuedCommand, in_time: bool) -> None:
     """Record the final output and exit code of a command that waited."""
     errors = [world.replies.pop(reply) for reply in asked.replies]
     error = next((each for each in errors if each is not None), None)
@@ -133,21 +133,21 @@ def conclude(world: World, running: Running, asked: Asked, in_time: bool) -> Non
         error = None if reached else Win32.RESOURCE_FAILED
     elif error is None and not _has_started(world, asked):
         error = Win32.PROCESS_ABORTED  # it could neither join nor form, or is quarantined (error code assumed)
-    output = _concluded(world, asked) if error is None else complaint(asked.shell, error)
+    output = _concluded(world, asked) if error is None else error_output(asked.shell, error)
     _complete(world, running, asked.command, asked.node, asked.shell, error, output)
 
 
-def refuse(world: World, running: Running, command: int, shell: Shell, error: Win32) -> None:
+def fail_command(world: World, running: RunningOperation, command: int, shell: Shell, error: Win32) -> None:
     """Record that an accepted command failed later."""
     node = world.recorder.typed_on[command]
-    _complete(world, running, command, node, shell, error, complaint(shell, error))
+    _complete(world, running, command, node, shell, error, error_output(shell, error))
 
 
 def _complete(
-    world: World, running: Running, command: int, node: str, shell: Shell, error: Win32 | None, output: str
+    world: World, running: RunningOperation, command: int, node: str, shell: Shell, error: Win32 | None, output: str
 ) -> None:
     """Record the command's result, and pass it to the script that issued it, if any."""
-    status = 0 if error is None else status_of(shell, error)
+    status = 0 if error is None else exit_code_for(shell, error)
     code = None if error is None else error_code(error)
     world.report(running, events.Completed, node, command=command, status=status, error=code, output=output)
     playing = world.scripts.get(getattr(running.operation, "index", -1))
@@ -155,18 +155,18 @@ def _complete(
         playing.told(status, error, output)
 
 
-def status_of(shell: Shell, error: Win32) -> int:
+def exit_code_for(shell: Shell, error: Win32) -> int:
     # cluster.exe (assumed: fact 122) and sc.exe exit with the Win32 code, net with 2, a failing cmdlet with 1.
     return {Shell.CLUSTER: error.value, Shell.SC: error.value, Shell.NET: 2}.get(shell, 1)
 
 
-def complaint(shell: Shell, error: Win32) -> str:
+def error_output(shell: Shell, error: Win32) -> str:
     if shell is Shell.CLUSTER:
         return f"System error {error.value} has occurred.\n{error.text}"
     return error.text
 
 
-def _has_started(world: World, asked: Asked) -> bool:
+def _has_started(world: World, asked: IssuedCommand) -> bool:
     """Return False if the command was to start a Cluster service that is not up."""
     match asked.request:
         case OnNode(verb=NodeVerb.START, node=node):
@@ -174,13 +174,13 @@ def _has_started(world: World, asked: Asked) -> bool:
     return True
 
 
-def _concluded(world: World, asked: Asked) -> str:
+def _concluded(world: World, asked: IssuedCommand) -> str:
     """Return the output of a command whose wait succeeded."""
     match asked.request:
         case OnNode() if asked.shell is Shell.NET:
-            return net_word(CLUSTER_SERVICE, asked.request.verb is NodeVerb.START)
+            return net_message(CLUSTER_SERVICE, asked.request.verb is NodeVerb.START)
         case OnResource() | OnGroup() as request:
-            return listings.settled(world.cluster, asked.shell, request)
+            return listings.final_status(world.cluster, asked.shell, request)
     return ""
 
 
@@ -188,6 +188,6 @@ CLUSTER_SERVICE = "Cluster Service"
 """The display name that `net` prints."""
 
 
-def net_word(service: str, started: bool) -> str:
+def net_message(service: str, started: bool) -> str:
     """Return the final message of `net start` or `net stop` (general knowledge: assumed)."""
     return f"The {service} service was {'started' if started else 'stopped'} successfully."

@@ -14,37 +14,37 @@ from msgspec.structs import replace
 from failsim.checkpoint.effects import Op
 from failsim.cluster.effects import HandOver, Operation, lapse
 from failsim.commands.requests import RegistryRequest, SetParameters
-from failsim.driver.core.flights import Running
-from failsim.driver.core.running_script import Playing
-from failsim.driver.core.world import Performers, World
-from failsim.driver.execution.cluster_commands import ask as ask_cluster
-from failsim.driver.execution.cmdlet_objects import look
-from failsim.driver.execution.completion import Finish, carry_out
-from failsim.driver.execution.name_resolution import disks
-from failsim.driver.execution.registry_commands import begin_edits
-from failsim.driver.execution.results import Asked
+from failsim.driver.core.pending_effects import RunningOperation
+from failsim.driver.core.running_script import RunningScript
+from failsim.driver.core.world import EffectHandlers, World
+from failsim.driver.execution.cluster_commands import run_cluster_command as ask_cluster
+from failsim.driver.execution.cmdlet_objects import run_query
+from failsim.driver.execution.completion import FinishStep, complete_command
+from failsim.driver.execution.name_resolution import current_disks
+from failsim.driver.execution.registry_commands import run_registry_command
+from failsim.driver.execution.results import IssuedCommand
 from failsim.history import events
 from failsim.history.account import Entry, Location, Status
 from failsim.history.expect import Invariant
 from failsim.scenario.model import Do, Script
 from failsim.shells import tracing
 from failsim.shells.accounting import entry_of
-from failsim.shells.environment import Surroundings, names_of
-from failsim.shells.input_validation import assumed
-from failsim.shells.protocol import Answer, Ask, Clock, End, Enter, Look, Note, PassOver, Pause, Say
-from failsim.shells.script_checks import watched
+from failsim.shells.environment import ScriptEnvironment, names_of
+from failsim.shells.input_validation import input_assumptions
+from failsim.shells.protocol import Answer, Clock, End, Execute, Note, Pause, Print, Query, ShellRequest, Skipped
+from failsim.shells.script_checks import start_checked
 
-PAUSE = 10_000
+COMMAND_GAP = 10_000
 """Microseconds. It keeps time advancing in a loop that polls without sleeping."""
 
 
-class Begin(Struct, frozen=True):
+class BeginScript(Struct, frozen=True):
     """Effect: start the step's script."""
 
     index: int
 
 
-class Resume(Struct, frozen=True):
+class ResumeScript(Struct, frozen=True):
     """Effect: resume the script with its last answer. Returns its next request."""
 
     index: int
@@ -56,7 +56,7 @@ class EnterCommand(Struct, frozen=True):
     index: int
 
 
-class Rest(Struct, frozen=True):
+class AwaitPace(Struct, frozen=True):
     """Effect: wait for the script's `pace`, the operator's delay between commands."""
 
     index: int
@@ -76,27 +76,27 @@ class RunScript(Operation, frozen=True):
         return world.everything()
 
     def run(self) -> Op[None]:
-        asked = yield Resume(self.index)
+        asked = yield ResumeScript(self.index)
         match asked:
             case End():
-                yield Finish(self.index)
+                yield FinishStep(self.index)
                 return
             case Pause(length=length):
                 yield from lapse(length)
-            case Enter():
+            case Execute():
                 started = yield EnterCommand(self.index)
-                assert isinstance(started, Asked)
-                yield from carry_out(started, self.index)
-                yield Rest(self.index)
-        yield from lapse(PAUSE)
+                assert isinstance(started, IssuedCommand)
+                yield from complete_command(started, self.index)
+                yield AwaitPace(self.index)
+        yield from lapse(COMMAND_GAP)
         yield HandOver(RunScript(None, self.index))
 
 
-def _begin(world: World, _: Running, effect: Begin) -> None:
+def _begin(world: World, _: RunningOperation, effect: BeginScript) -> None:
     act = world.steps[effect.index].act
     assert isinstance(act, Script)
     registry = world.machines[act.node].registry.root
-    found = Surroundings(
+    found = ScriptEnvironment(
         names_of(world.plan),
         act.node,
         act.files,
@@ -106,18 +106,18 @@ def _begin(world: World, _: Running, effect: Begin) -> None:
         knows_time=bool(world.plan.starts_at),
         collected=world.plan.collected,
     )
-    world.scripts[effect.index] = Playing(watched(act.shell, act.text, found), act.node)
-    for entry in assumed(act.inputs):
+    world.scripts[effect.index] = RunningScript(start_checked(act.shell, act.text, found), act.node)
+    for entry in input_assumptions(act.inputs):
         world.recorder.ledger.note(entry)
 
 
-def _resume(world: World, running: Running, effect: Resume) -> Ask:
+def _resume(world: World, running: RunningOperation, effect: ResumeScript) -> ShellRequest:
     playing = world.scripts[effect.index]
-    asked: Ask = End(1, f"{playing.node}, where it ran, has lost power")
+    asked: ShellRequest = End(1, f"{playing.node}, where it ran, has lost power")
     if playing.gone:
         _interrupted(world, effect.index)
     else:
-        playing.machine.disks = disks(world)
+        playing.machine.disks = current_disks(world)
         asked = tracing.resume(playing.machine, playing.answer, effect.index, playing.node, world.now)
     while (answer := _answer_at_once(world, effect.index, asked)) is not None:
         asked = tracing.resume(playing.machine, answer, effect.index, playing.node, world.now)
@@ -125,11 +125,11 @@ def _resume(world: World, running: Running, effect: Resume) -> Ask:
         world.files = playing.machine.disks.files
     playing.ask, playing.answer = asked, Answer()
     match asked:
-        case Look(command=command, node=node):
-            playing.answer = look(world, node or playing.node, command)
-        case Say(text=text, output=output, status=status):
+        case Query(command=command, node=node):
+            playing.answer = run_query(world, node or playing.node, command)
+        case Print(text=text, output=output, status=status):
             _tell(world, running, effect.index, text, status, output)
-        case PassOver(line=line, text=text, why=why):
+        case Skipped(line=line, text=text, why=why):
             fields = {"step": effect.index + 1, "line": line, "text": text, "why": why}
             world.report(running, events.PassedOver, playing.node, **fields)
             _note(world, effect.index, entry_of(asked))
@@ -153,7 +153,7 @@ def _interrupted(world: World, index: int) -> None:
         _note(world, index, Entry(Status.UNRESOLVED, where, act.name, why, remedy))
 
 
-def _answer_at_once(world: World, index: int, asked: Ask) -> Answer | None:
+def _answer_at_once(world: World, index: int, asked: ShellRequest) -> Answer | None:
     """Answer a request that takes no time and records no event. Return None for other requests."""
     match asked:
         case Clock():
@@ -161,8 +161,8 @@ def _answer_at_once(world: World, index: int, asked: Ask) -> Answer | None:
         case Note(entry=entry):
             _note(world, index, entry)
             return Answer()
-        case Look(instant=True):
-            return look(world, asked.node or world.scripts[index].node, asked.command)
+        case Query(instant=True):
+            return run_query(world, asked.node or world.scripts[index].node, asked.command)
     return None
 
 
@@ -170,7 +170,7 @@ def _note(world: World, index: int, entry: Entry) -> None:
     world.recorder.ledger.note(replace(entry, step=index + 1))
 
 
-def _tell(world: World, running: Running, index: int, text: str, status: int, output: str) -> None:
+def _tell(world: World, running: RunningOperation, index: int, text: str, status: int, output: str) -> None:
     """Record the script's output as a command event."""
     playing = world.scripts[index]
     label = world.steps[index].label or playing.label
@@ -180,13 +180,13 @@ def _tell(world: World, running: Running, index: int, text: str, status: int, ou
     world.recorder.ledger.locate(running.because[-1], Location(playing.machine.reached))
 
 
-def _enter(world: World, running: Running, effect: EnterCommand) -> Asked:
+def _enter(world: World, running: RunningOperation, effect: EnterCommand) -> IssuedCommand:
     playing = world.scripts[effect.index]
     asked = playing.ask
-    assert isinstance(asked, Enter)
+    assert isinstance(asked, Execute)
     node = asked.node or playing.node
     if isinstance(asked.command.request, RegistryRequest | SetParameters):
-        started = begin_edits(world, effect.index, Do((asked.command,), node), asked.command)
+        started = run_registry_command(world, effect.index, Do((asked.command,), node), asked.command)
     else:
         started = ask_cluster(world, effect.index, asked.command, node)
     running.because = (started.command,)
@@ -194,11 +194,11 @@ def _enter(world: World, running: Running, effect: EnterCommand) -> Asked:
     return started
 
 
-def _rest(world: World, running: Running, effect: Rest) -> object:
+def _rest(world: World, running: RunningOperation, effect: AwaitPace) -> object:
     act = world.steps[effect.index].act
     assert isinstance(act, Script)
     length = world.draw(f"pace/step {effect.index + 1}", act.pace)
     return world.fly(running, effect, length) if act.pace else None
 
 
-PERFORMERS: Performers = {Begin: _begin, Resume: _resume, EnterCommand: _enter, Rest: _rest}
+PERFORMERS: EffectHandlers = {BeginScript: _begin, ResumeScript: _resume, EnterCommand: _enter, AwaitPace: _rest}

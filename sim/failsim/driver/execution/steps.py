@@ -15,7 +15,7 @@ from failsim.cluster import database
 from failsim.cluster.conditions import Condition
 from failsim.cluster.effects import HandOver, Operation, sleep
 from failsim.cluster.profile import Span, Window
-from failsim.commands.cluster_names import NAME_IT, is_certainly_this, why_other
+from failsim.commands.cluster_names import OTHER_CLUSTER_REMEDY, explain_other_cluster, is_simulated_cluster
 from failsim.commands.requests import (
     FOREVER,
     STATE_WAIT,
@@ -25,14 +25,14 @@ from failsim.commands.requests import (
     SetParameters,
     Shell,
 )
-from failsim.driver.core.flights import Flight, Running
-from failsim.driver.core.world import Landings, Performers, World
-from failsim.driver.execution.cluster_commands import ask
-from failsim.driver.execution.completion import AwaitUntil, Finish, carry_out
-from failsim.driver.execution.name_resolution import KEYS
-from failsim.driver.execution.registry_commands import begin_edits
-from failsim.driver.execution.results import Asked, node_for, owner_of
-from failsim.driver.execution.scripts import Begin, RunScript
+from failsim.driver.core.pending_effects import PendingEffect, RunningOperation
+from failsim.driver.core.world import CompletionHandlers, EffectHandlers, World
+from failsim.driver.execution.cluster_commands import run_cluster_command
+from failsim.driver.execution.completion import AwaitUntil, FinishStep, complete_command
+from failsim.driver.execution.name_resolution import KEY_FIELDS
+from failsim.driver.execution.registry_commands import run_registry_command
+from failsim.driver.execution.results import IssuedCommand, node_for, owner_of
+from failsim.driver.execution.scripts import BeginScript, RunScript
 from failsim.driver.handlers import faults
 from failsim.history import events
 from failsim.history.account import Entry, Location, Status
@@ -40,32 +40,32 @@ from failsim.scenario.model import After, App, At, Do, Fault, Script, Step
 from failsim.shells.environment import names_of
 
 
-class TakeUp(Struct, frozen=True):
+class AwaitStep(Struct, frozen=True):
     """Effect: wait for the step's start time. Returns the step."""
 
     index: int
 
 
-class Type(Struct, frozen=True):
+class IssueCommand(Struct, frozen=True):
     """Effect: issue one of the step's commands. Returns the `IssuedCommand`."""
 
     index: int
     command: int
 
 
-class Strike(Struct, frozen=True):
+class InjectFault(Struct, frozen=True):
     """Effect: inject the step's fault. Returns a condition to wait for, or None."""
 
     index: int
 
 
-class Relieve(Struct, frozen=True):
+class EndFault(Struct, frozen=True):
     """Effect: end the step's fault."""
 
     index: int
 
 
-class Last(Struct, frozen=True):
+class AwaitFaultEnd(Struct, frozen=True):
     """Effect: wait for the duration of the step's fault."""
 
     index: int
@@ -81,7 +81,7 @@ class RunStep(Operation, frozen=True):
         return str(self.index + 1)
 
     def run(self) -> Op[None]:
-        step = yield TakeUp(self.index)
+        step = yield AwaitStep(self.index)
         assert isinstance(step, Step)
         match step.act:
             case Do(commands=commands) | App(commands=commands):
@@ -90,24 +90,24 @@ class RunStep(Operation, frozen=True):
                         yield from sleep("registry_write", f"step {self.index + 1}")
                     yield from self.command(number)
             case Script():
-                yield Begin(self.index)
+                yield BeginScript(self.index)
                 yield HandOver(RunScript(None, self.index))
             case Fault() as fault:
-                condition = yield Strike(self.index)
+                condition = yield InjectFault(self.index)
                 if condition is not None:
                     yield AwaitUntil(condition, FOREVER)
-                yield Finish(self.index)
+                yield FinishStep(self.index)
                 if fault.lasts is not None:
-                    yield Last(self.index)
-                    yield Relieve(self.index)
+                    yield AwaitFaultEnd(self.index)
+                    yield EndFault(self.index)
                 return
-        yield Finish(self.index)
+        yield FinishStep(self.index)
 
     def command(self, number: int) -> Op[None]:
         """Issue one command and wait until it finishes."""
-        asked = yield Type(self.index, number)
-        assert isinstance(asked, Asked)
-        yield from carry_out(asked, self.index)
+        asked = yield IssueCommand(self.index, number)
+        assert isinstance(asked, IssuedCommand)
+        yield from complete_command(asked, self.index)
 
     def touches(self, world: World) -> frozenset[str]:
         """Return the step's footprint.
@@ -121,7 +121,11 @@ class RunStep(Operation, frozen=True):
             named = {other or node for each in act.commands for other in _machines(each)}
             nodes = {f"registry {each}" for each in (named if named <= set(world.plan.nodes) else world.plan.nodes)}
             root = world.database.root
-            covering = {f"resource {name}" for name in world.plan.resources if database.listed(world.plan, root, name)}
+            covering = {
+                f"resource {name}"
+                for name in world.plan.resources
+                if database.listed_checkpoints(world.plan, root, name)
+            }
             return frozenset(nodes | covering)
         if isinstance(act, Do) and not any(isinstance(each.request, RegistryRequest) for each in act.commands):
             return world.everything_at(None)
@@ -157,11 +161,11 @@ def _follows_at_once(step: Step) -> bool:
 
 def _machines(command: Command) -> tuple[str | None, ...]:
     """Return the nodes whose registries the command names. None means the local node."""
-    named = (getattr(command.request, name, None) for name in KEYS)
+    named = (getattr(command.request, name, None) for name in KEY_FIELDS)
     return tuple(target.node for target in named if target is not None) or (None,)
 
 
-def _take_up(world: World, running: Running, effect: TakeUp) -> object:
+def _take_up(world: World, running: RunningOperation, effect: AwaitStep) -> object:
     step = world.steps[effect.index]
     when = step.when
     span: Span = when.time if isinstance(when, At) else when.delay
@@ -171,12 +175,12 @@ def _take_up(world: World, running: Running, effect: TakeUp) -> object:
     return world.fly(running, effect, max(0, length))
 
 
-def _taken_up(world: World, _: Running, flight: Flight) -> Step:
-    effect: TakeUp = flight.effect
+def _taken_up(world: World, _: RunningOperation, flight: PendingEffect) -> Step:
+    effect: AwaitStep = flight.effect
     return world.steps[effect.index]
 
 
-def _type(world: World, running: Running, effect: Type) -> Asked:
+def _type(world: World, running: RunningOperation, effect: IssueCommand) -> IssuedCommand:
     step = world.steps[effect.index]
     act = step.act
     assert isinstance(act, Do | App)
@@ -184,12 +188,16 @@ def _type(world: World, running: Running, effect: Type) -> Asked:
     why = _other_cluster(world, effect) if command.cluster else ""
     if why:
         node, line, number = node_for(world, act, command), step.place.line, effect.index + 1
-        world.recorder.ledger.note(Entry(Status.UNRESOLVED, Location(line), command.text, why, NAME_IT, number))
-        return Asked(world.emit(events.PassedOver, node, step=number, line=line, text=command.text, why=why), node)
+        world.recorder.ledger.note(
+            Entry(Status.UNRESOLVED, Location(line), command.text, why, OTHER_CLUSTER_REMEDY, number)
+        )
+        return IssuedCommand(
+            world.emit(events.PassedOver, node, step=number, line=line, text=command.text, why=why), node
+        )
     if isinstance(act, App) or isinstance(command.request, RegistryRequest | SetParameters):
-        asked = begin_edits(world, effect.index, act, command)
+        asked = run_registry_command(world, effect.index, act, command)
     else:
-        asked = ask(world, effect.index, command, node_for(world, act, command))
+        asked = run_cluster_command(world, effect.index, command, node_for(world, act, command))
     running.because = (asked.command,)
     world.recorder.ledger.locate(asked.command, Location(step.place.line))
     if command.shell is Shell.CLUSTER and asked.wait == STATE_WAIT and not _is_followed(world, effect):
@@ -197,16 +205,16 @@ def _type(world: World, running: Running, effect: Type) -> Asked:
     return asked
 
 
-def _other_cluster(world: World, effect: Type) -> str:
+def _other_cluster(world: World, effect: IssueCommand) -> str:
     """Return why a command is for another cluster, or "". The first name in any step counts as this cluster."""
     act, names = world.steps[effect.index].act, names_of(world.plan)
     assert isinstance(act, Do)
     used = (each.cluster for step in world.steps if isinstance(step.act, Do) for each in step.act.commands)
-    first = next((name for name in used if not is_certainly_this(name, names)), "")
-    return why_other(act.commands[effect.command].cluster, first, names)
+    first = next((name for name in used if not is_simulated_cluster(name, names)), "")
+    return explain_other_cluster(act.commands[effect.command].cluster, first, names)
 
 
-def _is_followed(world: World, effect: Type) -> bool:
+def _is_followed(world: World, effect: IssueCommand) -> bool:
     """Return whether another command waits for this one. If not, its implicit wait is unobservable."""
     step, after = world.steps[effect.index], effect.index + 1
     if isinstance(step.act, Do) and effect.command + 1 < len(step.act.commands):
@@ -214,39 +222,39 @@ def _is_followed(world: World, effect: Type) -> bool:
     return after < len(world.steps) and not isinstance(world.steps[after].when, At)
 
 
-def _strike(world: World, running: Running, effect: Strike) -> Condition | None:
+def _strike(world: World, running: RunningOperation, effect: InjectFault) -> Condition | None:
     fault = world.steps[effect.index].act
     assert isinstance(fault, Fault)
     slower = 0 if fault.by is None else world.draw(f"{fault.kind}/step {effect.index + 1}", fault.by)
-    return faults.strike(world, fault, slower)
+    return faults.inject_fault(world, fault, slower)
 
 
-def _last(world: World, running: Running, effect: Last) -> object:
+def _last(world: World, running: RunningOperation, effect: AwaitFaultEnd) -> object:
     fault = world.steps[effect.index].act
     assert isinstance(fault, Fault)
     assert fault.lasts is not None
     return world.fly(running, effect, world.draw(f"for/step {effect.index + 1}", fault.lasts))
 
 
-def _relieve(world: World, _: Running, effect: Relieve) -> None:
+def _relieve(world: World, _: RunningOperation, effect: EndFault) -> None:
     fault = world.steps[effect.index].act
     assert isinstance(fault, Fault)
-    faults.relieve(world, fault)
+    faults.end_fault(world, fault)
 
 
-def _finish(world: World, _: Running, effect: Finish) -> None:
+def _finish(world: World, _: RunningOperation, effect: FinishStep) -> None:
     world.done[effect.index] = world.now
     after = effect.index + 1
     if after < len(world.steps) and not isinstance(world.steps[after].when, At):
         world.start(RunStep(None, after), ())
 
 
-PERFORMERS: Performers = {
-    TakeUp: _take_up,
-    Type: _type,
-    Strike: _strike,
-    Last: _last,
-    Relieve: _relieve,
-    Finish: _finish,
+PERFORMERS: EffectHandlers = {
+    AwaitStep: _take_up,
+    IssueCommand: _type,
+    InjectFault: _strike,
+    AwaitFaultEnd: _last,
+    EndFault: _relieve,
+    FinishStep: _finish,
 }
-LANDINGS: Landings = {TakeUp: _taken_up}
+LANDINGS: CompletionHandlers = {AwaitStep: _taken_up}

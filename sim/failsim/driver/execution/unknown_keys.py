@@ -26,25 +26,27 @@ from failsim.commands.requests import (
     SaveKey,
     SetValue,
 )
-from failsim.driver.core.outcomes import Outcome, done
+from failsim.driver.core.outcomes import RegistryOutcome, success
 from failsim.driver.core.world import World
 from failsim.history import events
 from failsim.history.account import Entry, Location, Status
 from failsim.registry import KeyPath, KeyTree, Value, Win32, as_typed, physical
 from failsim.registry.placeholders import NOT_COLLECTED
-from failsim.shells.known_keys import HIDDEN_DATA, Described
-from failsim.shells.protocol import Enter
+from failsim.shells.known_keys import HIDDEN_DATA, KnownRegistry
+from failsim.shells.protocol import Execute
 
 _UNKNOWN = Value.sz(NOT_COLLECTED)
 
 
-def settled(world: World, node: str, command: Command, root: KeyTree, run: Callable[[KeyTree], Outcome]) -> Outcome:
+def checked_outcome(
+    world: World, node: str, command: Command, root: KeyTree, run: Callable[[KeyTree], RegistryOutcome]
+) -> RegistryOutcome:
     """Return the outcome, with `doubt` set if it touches undescribed keys. `run` computes the outcome on a tree."""
     found, request = run(root), command.request
     if found.error is Win32.FILE_NOT_FOUND:
         unknown = _unknown_input(world, node, command)
         if unknown is not None:
-            return replace(done(command.shell, ()), doubt=unknown)
+            return replace(success(command.shell, ()), doubt=unknown)
         needed = _needed(command)
         if needed is not None and root.at(needed) is None and _is_left_out(world, node, needed):
             # A backup of the key holds a placeholder, so that importing it later is unresolved.
@@ -61,12 +63,12 @@ def settled(world: World, node: str, command: Command, root: KeyTree, run: Calla
     return found if left_out is None else replace(found, doubt=_assumed(world, node, left_out))
 
 
-def account(world: World, index: int, node: str, command: Command, doubt: tuple[Status, str, str]) -> None:
+def record_doubt(world: World, index: int, node: str, command: Command, doubt: tuple[Status, str, str]) -> None:
     """Add a command's assumption, or the reason why it is unresolved, to the run's account."""
     status, why, remedy = doubt
     location = Location(world.steps[index].place.line)
     playing = world.scripts.get(index)
-    if playing is not None and isinstance(playing.ask, Enter):
+    if playing is not None and isinstance(playing.ask, Execute):
         location = playing.ask.location or Location(playing.machine.reached)
     if status is Status.UNRESOLVED:
         world.emit(events.PassedOver, node, step=index + 1, line=location.main_line, text=command.text, why=why)
@@ -123,7 +125,7 @@ def _is_left_out(world: World, node: str, key: KeyPath) -> bool:
     return described.is_left_out(key) and not _is_modelled(world, described, key)
 
 
-def _is_modelled(world: World, described: Described, key: KeyPath) -> bool:
+def _is_modelled(world: World, described: KnownRegistry, key: KeyPath) -> bool:
     """Return whether the key is fully known: in the cluster database or a hand-written scenario's checkpoint."""
     if database.ROOT.covers(key):
         return True
@@ -131,6 +133,6 @@ def _is_modelled(world: World, described: Described, key: KeyPath) -> bool:
     return described.collected is None and any(physical(top).covers(key) for top in checkpoints)
 
 
-def _described(world: World, node: str) -> Described:
+def _described(world: World, node: str) -> KnownRegistry:
     services = tuple(world.plan.service_name(name) for name in world.plan.resources)
-    return Described(world.recorder.begin.registry[node], services, world.plan.collected.get(node))
+    return KnownRegistry(world.recorder.begin.registry[node], services, world.plan.collected.get(node))

@@ -3,16 +3,16 @@
 from __future__ import annotations
 
 from failsim.cluster import database
-from failsim.driver.core.databases import Hive, Purpose
-from failsim.driver.core.ground import NodeRegistry
+from failsim.driver.core.backend import NodeRegistry
+from failsim.driver.core.databases import NodeDatabase, UpdatePurpose
 from failsim.driver.core.outcomes import Edit
 from failsim.driver.core.world import World
 from failsim.driver.handlers import node_registries, updates
-from failsim.driver.handlers.updates import record
+from failsim.driver.handlers.updates import record_write
 from failsim.history import events
 
 
-def make(world: World, node: str, call: tuple[Edit, ...], command: int, by: str) -> int | None:
+def apply_edits(world: World, node: str, call: tuple[Edit, ...], command: int, by: str) -> int | None:
     """Apply and record the writes of one call and notify the watches, or send a global update and return its ticket.
 
     `by`: an operator, or a resource's process, which writes to the cluster database through the cluster API (KB
@@ -21,7 +21,7 @@ def make(world: World, node: str, call: tuple[Edit, ...], command: int, by: str)
     first = call[0]
     in_database = database.ROOT.covers(first.key)
     if in_database and by != events.OPERATOR:
-        return updates.send(world, node, Purpose(command, call), (command,))
+        return updates.send(world, node, UpdatePurpose(command, call), (command,))
     registry = node_registries.registry_of(world, node, first.key, by)
     watched = () if in_database else node_registries.watches_of_unread(world, node, first.key)
     before = registry.root if watched else None
@@ -31,14 +31,14 @@ def make(world: World, node: str, call: tuple[Edit, ...], command: int, by: str)
     for edit in call:
         if edit.gone is None or edit.change is not events.Change.DELETE:
             _make(registry, edit)
-        write = record(world, node, edit, command, nodes=(node,) if in_database else None)
-    node_registries.touched(world, node, (write,))
+        write = record_write(world, node, edit, command, nodes=(node,) if in_database else None)
+    node_registries.notify_changed(world, node, (write,))
     if watched and registry.root == before:
-        node_registries.repeated(world, node, watched, (write,))
+        node_registries.notify_rewritten(world, node, watched, (write,))
     return None
 
 
-def _make(registry: NodeRegistry | Hive, edit: Edit) -> None:
+def _make(registry: NodeRegistry | NodeDatabase, edit: Edit) -> None:
     match edit.change:
         case events.Change.SET:
             assert edit.name is not None

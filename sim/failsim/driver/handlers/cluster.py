@@ -6,11 +6,11 @@ Units:   microseconds.
 from __future__ import annotations
 
 from failsim.cluster import effects, state
-from failsim.cluster.clocks import COUNTED
+from failsim.cluster.clocks import LOCAL_CLOCK_TIMERS
 from failsim.cluster.group import MoveGroup
 from failsim.cluster.state import Cluster, State
-from failsim.driver.core.flights import IN_FLIGHT, Flight, Running
-from failsim.driver.core.world import Landings, Performers, World
+from failsim.driver.core.pending_effects import IN_FLIGHT, PendingEffect, RunningOperation
+from failsim.driver.core.world import CompletionHandlers, EffectHandlers, World
 from failsim.driver.handlers import nodes, polls
 from failsim.history import events
 
@@ -18,46 +18,46 @@ HOUR = 3_600_000_000
 DAY = 24 * HOUR
 
 
-def _look(world: World, _: Running, effect: effects.Look) -> Cluster:
+def _look(world: World, _: RunningOperation, effect: effects.Look) -> Cluster:
     return world.cluster
 
 
-def _await(world: World, running: Running, effect: effects.Await) -> object:
+def _await(world: World, running: RunningOperation, effect: effects.Await) -> object:
     if effect.condition.holds(world.cluster):
         return world.cluster
     return world.park(running, effect, effect.condition)
 
 
-def _awaited(world: World, _: Running, flight: Flight) -> Cluster:
+def _awaited(world: World, _: RunningOperation, flight: PendingEffect) -> Cluster:
     return world.cluster
 
 
-def _sleep(world: World, running: Running, effect: effects.Sleep) -> object:
+def _sleep(world: World, running: RunningOperation, effect: effects.Sleep) -> object:
     length = world.draw(f"{effect.timer}/{effect.subject}", world.plan.timing[effect.timer])
-    if effect.timer in COUNTED:
+    if effect.timer in LOCAL_CLOCK_TIMERS:
         length = world.counted(running.operation.host or effect.subject, length)
     return world.fly(running, effect, length) if length else None
 
 
-def _await_beat(world: World, running: Running, effect: effects.AwaitBeat) -> object:
+def _await_beat(world: World, running: RunningOperation, effect: effects.AwaitBeat) -> object:
     """Wait for the first beat at which the condition holds."""
-    flight = Flight(running, effect)
+    flight = PendingEffect(running, effect)
     flight.series, flight.condition = (effect.timer, effect.subject), effect.condition
     flight.matters = effect.condition.holds(world.cluster)
     world.beats.launch(flight, world.cluster)
     return IN_FLIGHT
 
 
-def _beat(world: World, _: Running, flight: Flight) -> effects.Passed:
-    return effects.Passed(world.cluster, flight.counting + 1, due=True)
+def _beat(world: World, _: RunningOperation, flight: PendingEffect) -> effects.ElapsedBeats:
+    return effects.ElapsedBeats(world.cluster, flight.counting + 1, due=True)
 
 
-def _lapse(world: World, running: Running, effect: effects.Lapse) -> object:
+def _lapse(world: World, running: RunningOperation, effect: effects.Lapse) -> object:
     length = world.counted(running.operation.host, effect.micros)
     return world.fly(running, effect, length) if length else None
 
 
-def _await_hour(world: World, running: Running, effect: effects.AwaitHour) -> object:
+def _await_hour(world: World, running: RunningOperation, effect: effects.AwaitHour) -> object:
     start, end = effect.start * HOUR, effect.end * HOUR
     local = (world.plan.starts_at + world.plan.clock(effect.node).shows(world.now)) % DAY
     opened = (local - start) % DAY
@@ -66,17 +66,17 @@ def _await_hour(world: World, running: Running, effect: effects.AwaitHour) -> ob
     return world.fly(running, effect, world.counted(effect.node, DAY - opened))
 
 
-def _set_state(world: World, running: Running, effect: effects.SetState) -> None:
+def _set_state(world: World, running: RunningOperation, effect: effects.SetState) -> None:
     node = world.cluster.owner(effect.resource)
     world.report(running, events.ResourceState, node, resource=effect.resource, state=effect.state)
     if world.cluster.state_of(effect.resource) is State.ONLINE:
         polls.stop_polls(world, effect.resource)
     world.changed(state.with_resource(world.cluster, effect.resource, state=effect.state))
     if effect.state is State.ONLINE:
-        polls.poll(world, effect.resource, running.because)
+        polls.start_polls(world, effect.resource, running.because)
 
 
-def _count_failure(world: World, _: Running, effect: effects.CountFailure) -> Cluster:
+def _count_failure(world: World, _: RunningOperation, effect: effects.CountFailure) -> Cluster:
     seen = world.cluster.resources[effect.resource]
     failed = seen.failed + 1
     counted = {"failed": failed, "failures": (*seen.failures, failed)}
@@ -84,14 +84,14 @@ def _count_failure(world: World, _: Running, effect: effects.CountFailure) -> Cl
     return world.cluster
 
 
-def _forget_failure(world: World, _: Running, effect: effects.ForgetFailure) -> None:
+def _forget_failure(world: World, _: RunningOperation, effect: effects.ForgetFailure) -> None:
     seen = world.cluster.resources.get(effect.resource)
     if seen is not None:
         left = tuple(each for each in seen.failures if each != effect.failure)
         world.changed(state.with_resource(world.cluster, effect.resource, failures=left))
 
 
-def _count_failover(world: World, _: Running, effect: effects.CountFailover) -> Cluster:
+def _count_failover(world: World, _: RunningOperation, effect: effects.CountFailover) -> Cluster:
     seen = world.cluster.groups[effect.group]
     failed_over = seen.failed_over + 1
     counted = {"failed_over": failed_over, "failovers": (*seen.failovers, failed_over)}
@@ -99,14 +99,14 @@ def _count_failover(world: World, _: Running, effect: effects.CountFailover) -> 
     return world.cluster
 
 
-def _forget_failover(world: World, _: Running, effect: effects.ForgetFailover) -> None:
+def _forget_failover(world: World, _: RunningOperation, effect: effects.ForgetFailover) -> None:
     seen = world.cluster.groups.get(effect.group)
     if seen is not None:
         left = tuple(each for each in seen.failovers if each != effect.failover)
         world.changed(state.with_group(world.cluster, effect.group, failovers=left))
 
 
-def _set_owner(world: World, running: Running, effect: effects.SetOwner) -> None:
+def _set_owner(world: World, running: RunningOperation, effect: effects.SetOwner) -> None:
     cluster = state.with_group(world.cluster, effect.group, owner=effect.owner, moving=False)
     if world.cluster.groups[effect.group].owner != effect.owner:
         world.report(running, events.GroupOwner, effect.owner, group=effect.group, owner=effect.owner)
@@ -115,11 +115,11 @@ def _set_owner(world: World, running: Running, effect: effects.SetOwner) -> None
     world.changed(cluster)
 
 
-def _fail_over(world: World, running: Running, effect: effects.FailOver) -> None:
+def _fail_over(world: World, running: RunningOperation, effect: effects.FailOver) -> None:
     world.start(MoveGroup(effect.host, effect.group, effect.target), running.because)
 
 
-def _pick_owner(world: World, _: Running, effect: effects.PickOwner) -> str:
+def _pick_owner(world: World, _: RunningOperation, effect: effects.PickOwner) -> str:
     return pick_owner(world, effect.group, effect.nodes)
 
 
@@ -128,25 +128,25 @@ def pick_owner(world: World, group: str, nodes: tuple[str, ...]) -> str:
     return nodes[world.choices.pick(f"owner/{group}", len(nodes))]
 
 
-def _may_bring(world: World, _: Running, effect: effects.MayBring) -> bool:
+def _may_bring(world: World, _: RunningOperation, effect: effects.MayBring) -> bool:
     """Choose either behavior, as the documents disagree (fact 158). The default, True, undoes more."""
     return world.choices.pick(f"brings-along/{effect.resource}", 2) == 0
 
 
-def _set_moving(world: World, _: Running, effect: effects.SetMoving) -> None:
+def _set_moving(world: World, _: RunningOperation, effect: effects.SetMoving) -> None:
     world.changed(state.with_group(world.cluster, effect.group, moving=effect.moving))
 
 
-def _power_up(world: World, _: Running, effect: effects.PowerUp) -> None:
+def _power_up(world: World, _: RunningOperation, effect: effects.PowerUp) -> None:
     world.machines[effect.node].power_up()
     world.changed(state.with_node(world.cluster, effect.node, system=True))
 
 
-def _stop_service(world: World, running: Running, effect: effects.StopService) -> None:
+def _stop_service(world: World, running: RunningOperation, effect: effects.StopService) -> None:
     nodes.stop_service(world, effect.node, running.because, known=effect.known)
 
 
-PERFORMERS: Performers = {
+PERFORMERS: EffectHandlers = {
     effects.Look: _look,
     effects.Await: _await,
     effects.Sleep: _sleep,
@@ -166,4 +166,4 @@ PERFORMERS: Performers = {
     effects.PowerUp: _power_up,
     effects.StopService: _stop_service,
 }
-LANDINGS: Landings = {effects.Await: _awaited, effects.AwaitBeat: _beat}
+LANDINGS: CompletionHandlers = {effects.Await: _awaited, effects.AwaitBeat: _beat}

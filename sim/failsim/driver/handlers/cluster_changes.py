@@ -15,16 +15,16 @@ from failsim.cluster.node import LeaveCluster
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.reconfiguration import Change
 from failsim.cluster.state import OFFLINE, Cluster, Group
-from failsim.driver.core.outcomes import Edit, vanishing
+from failsim.driver.core.outcomes import Edit, tree_deletions
 from failsim.driver.core.world import World
 from failsim.history import events
 from failsim.registry import ChangeKind, KeyPath, KeyTree, diff
 
 
-def intended(world: World, change: Change, here: str) -> tuple[Edit, ...]:
+def intended_edits(world: World, change: Change, here: str) -> tuple[Edit, ...]:
     """Return the writes of a change, whether or not the cluster accepts it."""
     before, after = world.cluster, change.applied(world.cluster, here)
-    old, new = (database.described(each.plan, reconfiguration.members_of(each)) for each in (before, after))
+    old, new = (database.database_from_plan(each.plan, reconfiguration.members_of(each)) for each in (before, after))
     edits: list[Edit] = []
     gone: list[KeyPath] = []
     for each in diff(old, new):
@@ -42,11 +42,11 @@ def intended(world: World, change: Change, here: str) -> tuple[Edit, ...]:
     for key in gone:
         edits = [edit for edit in edits if not key.covers(edit.key)]
         tree = world.database.root.at(key)  # it may hold more than the plan says: checkpoints, private properties
-        edits += [] if tree is None else vanishing(key, tree)
+        edits += [] if tree is None else tree_deletions(key, tree)
     return tuple(edits)
 
 
-def carry_out(world: World, change: Change, here: str, because: tuple[int, ...]) -> None:
+def apply_change(world: World, change: Change, here: str, because: tuple[int, ...]) -> None:
     before = world.cluster
     after = change.applied(before, here)
     for name in before.plan.resources:
@@ -77,7 +77,7 @@ def _record_new(world: World, before: Cluster, because: tuple[int, ...]) -> None
             world.emit(events.GroupOwner, seen.owner, because, group=group, owner=seen.owner)
 
 
-def adopt(world: World, node: str, because: tuple[int, ...]) -> None:
+def adopt_database(world: World, node: str, because: tuple[int, ...]) -> None:
     """Reconfigure the cluster from the database of the node that formed it, which may differ from the last agreed one.
 
     Objects missing from that copy are removed, and deleted ones that it still lists return. Images are not changed.
@@ -88,8 +88,8 @@ def adopt(world: World, node: str, because: tuple[int, ...]) -> None:
         return
     databases.root = new
     tree = quorum_log.tree_of(databases.copies[node])
-    plan = database.plan_in(tree, before.plan, databases.known)
-    there = database.nodes_in(tree, plan)
+    plan = database.plan_from_database(tree, before.plan, databases.known)
+    there = database.nodes_in_database(tree, plan)
     gone = [name for name in before.plan.resources if name not in plan.resources]
     for name in gone:
         world.kill(lambda operation, name=name: _about(operation) == name)  # type: ignore[misc]
@@ -116,8 +116,8 @@ def _record_checkpoints(
     kind: type[events.AnyEvent] = events.CheckpointAdded if added else events.CheckpointRemoved
     plan = world.plan if added else before
     for name in plan.resources:
-        others = set(database.listed(plan, other, name))
-        for each in database.listed(plan, one, name):
+        others = set(database.listed_checkpoints(plan, other, name))
+        for each in database.listed_checkpoints(plan, one, name):
             if each not in others:
                 fields = {"resource": name, "key": each.key, "number": each.number, "loaded": True}
                 fields |= {} if added else {"image_left": True}
@@ -129,7 +129,7 @@ def _delete(world: World, name: str, because: tuple[int, ...]) -> None:
     owner = world.cluster.owner(name)
     world.kill(lambda operation: _about(operation) == name)
     world.claims = {place: key for place, key in world.claims.items() if place[0] != name}
-    for checkpoint in database.listed(world.cluster.plan, world.database.root, name):
+    for checkpoint in database.listed_checkpoints(world.cluster.plan, world.database.root, name):
         left = world.disk.delete(checkpoint, owner) is not None  # the entry in the list goes with the resource's key
         fields = {"resource": checkpoint.resource, "key": checkpoint.key, "number": checkpoint.number}
         world.emit(events.CheckpointRemoved, owner, because, **fields, image_left=left)

@@ -15,10 +15,10 @@ from failsim.checkpoint.effects import Op
 from failsim.checkpoint.engine import SAVE_FAILED, SOURCE
 from failsim.cluster import quorum_log
 from failsim.cluster.effects import Operation
-from failsim.cluster.global_update import Copy
-from failsim.driver.core.flights import Running
-from failsim.driver.core.ground import UnreachableError
-from failsim.driver.core.world import Performers, World
+from failsim.cluster.global_update import DatabaseCopy
+from failsim.driver.core.backend import UnreachableError
+from failsim.driver.core.pending_effects import RunningOperation
+from failsim.driver.core.world import EffectHandlers, World
 from failsim.history import events
 from failsim.registry import Win32
 
@@ -44,10 +44,10 @@ def is_logging(world: World) -> bool:
     return not cluster.counts_votes and any(not cluster.nodes[node].evicted for node in missing)
 
 
-def goes_on(world: World, copy: Copy) -> bool:
+def log_matches(world: World, copy: DatabaseCopy) -> bool:
     """Return whether the owner's log ends exactly at this copy."""
     log = world.disk.log
-    return log is not None and quorum_log.last(log) == copy.sequence and world.database.disk == copy.root
+    return log is not None and quorum_log.last_sequence(log) == copy.sequence and world.database.disk == copy.root
 
 
 def checkpoint(world: World, trigger: str, because: tuple[int, ...]) -> None:
@@ -59,15 +59,15 @@ def checkpoint(world: World, trigger: str, because: tuple[int, ...]) -> None:
         world.database.owed = trigger  # a checkpoint never contains half an update
         return
     log, copy = world.disk.log, world.database.copies[owner]
-    if log is not None and not log.records and goes_on(world, copy):
+    if log is not None and not log.records and log_matches(world, copy):
         return
     try:
-        checkpoint_of(world, owner, trigger, because)
+        force_checkpoint(world, owner, trigger, because)
     except UnreachableError:
         return  # the next request to that node detects the crash
 
 
-def checkpoint_of(world: World, owner: str, trigger: str, because: tuple[int, ...]) -> Win32 | None:
+def force_checkpoint(world: World, owner: str, trigger: str, because: tuple[int, ...]) -> Win32 | None:
     """Take a checkpoint unconditionally. Return an error or None."""
     databases = world.database
     copy = databases.copies[owner]
@@ -108,14 +108,14 @@ class TakeCheckpoints(Operation, frozen=True):
             taken = yield TakeCheckpoint()
 
 
-def _await_interval(world: World, running: Running, effect: AwaitInterval) -> object:
+def _await_interval(world: World, running: RunningOperation, effect: AwaitInterval) -> object:
     return world.fly(running, effect, world.beats.next_of(INTERVAL) - world.now)
 
 
-def _take_checkpoint(world: World, running: Running, _: TakeCheckpoint) -> bool:
+def _take_checkpoint(world: World, running: RunningOperation, _: TakeCheckpoint) -> bool:
     checkpoint(world, "interval", running.because)
     owner = world.cluster.quorum_owner
     return owner is None or world.database.disk == world.database.copies[owner].root
 
 
-PERFORMERS: Performers = {AwaitInterval: _await_interval, TakeCheckpoint: _take_checkpoint}
+PERFORMERS: EffectHandlers = {AwaitInterval: _await_interval, TakeCheckpoint: _take_checkpoint}

@@ -9,20 +9,22 @@ from failsim.checkpoint import effects as engine
 from failsim.checkpoint.effects import Checkpoint, Woken
 from failsim.checkpoint.policy import base_key
 from failsim.cluster import database
-from failsim.driver.core.flights import Flight, Running, host_of
+from failsim.driver.core.pending_effects import PendingEffect, RunningOperation, host_of
 from failsim.driver.core.recorder import error_code
-from failsim.driver.core.world import Landings, Performers, World
+from failsim.driver.core.world import CompletionHandlers, EffectHandlers, World
 from failsim.driver.handlers import node_registries
 from failsim.history import events
 from failsim.registry import KeyPath, Win32, Win32Error, physical
 
 
-def _list(world: World, running: Running, effect: engine.ListCheckpoints) -> tuple[Checkpoint, ...]:
-    return database.listed(world.plan, world.database.copies[host_of(running)].root, effect.resource)
+def _list(world: World, running: RunningOperation, effect: engine.ListCheckpoints) -> tuple[Checkpoint, ...]:
+    return database.listed_checkpoints(world.plan, world.database.copies[host_of(running)].root, effect.resource)
 
 
-def _claim(world: World, _: Running, effect: engine.Claim) -> Checkpoint | Win32:
-    taken = {each.number: each.key for each in database.listed(world.plan, world.database.root, effect.resource)}
+def _claim(world: World, _: RunningOperation, effect: engine.Claim) -> Checkpoint | Win32:
+    taken = {
+        each.number: each.key for each in database.listed_checkpoints(world.plan, world.database.root, effect.resource)
+    }
     taken |= {number: key for (resource, number), key in world.claims.items() if resource == effect.resource}
     if effect.key in taken.values():
         return Win32.ALREADY_EXISTS
@@ -31,18 +33,18 @@ def _claim(world: World, _: Running, effect: engine.Claim) -> Checkpoint | Win32
     return Checkpoint(effect.resource, free, effect.key)
 
 
-def _give_up(world: World, _: Running, effect: engine.GiveUp) -> None:
+def _give_up(world: World, _: RunningOperation, effect: engine.GiveUp) -> None:
     world.claims.pop((effect.checkpoint.resource, effect.checkpoint.number), None)
 
 
-def _read_key(world: World, running: Running, effect: engine.ReadKey) -> Any:
+def _read_key(world: World, running: RunningOperation, effect: engine.ReadKey) -> Any:
     try:
         return world.machines[host_of(running)].registry.save_key(physical(effect.key))
     except Win32Error:
         return None
 
 
-def _restore_key(world: World, running: Running, effect: engine.RestoreKey) -> Win32 | None:
+def _restore_key(world: World, running: RunningOperation, effect: engine.RestoreKey) -> Win32 | None:
     checkpoint, node = effect.checkpoint, host_of(running)
     registry, key = world.machines[node].registry, physical(checkpoint.key)
     fields = {"resource": checkpoint.resource, "key": checkpoint.key}
@@ -54,11 +56,11 @@ def _restore_key(world: World, running: Running, effect: engine.RestoreKey) -> W
         return error.code
     world.report(running, events.Restored, node, version=effect.image.version, **fields)
     node_registries.end_watches(world, node, running.because)
-    node_registries.touched(world, node, running.because)
+    node_registries.notify_changed(world, node, running.because)
     return None
 
 
-def _restore_impossible(world: World, running: Running, effect: engine.RestoreImpossible) -> None:
+def _restore_impossible(world: World, running: RunningOperation, effect: engine.RestoreImpossible) -> None:
     fields = {"resource": effect.checkpoint.resource, "key": effect.checkpoint.key, "error": error_code(effect.error)}
     world.report(running, events.RestoreFailed, host_of(running), **fields)
 
@@ -67,14 +69,14 @@ def _base_key(world: World, checkpoint: Checkpoint) -> KeyPath:
     return base_key(world.plan.resources[checkpoint.resource].guid, checkpoint.number, checkpoint.key)
 
 
-def _read_base(world: World, running: Running, effect: engine.ReadBase) -> Any:
+def _read_base(world: World, running: RunningOperation, effect: engine.ReadBase) -> Any:
     try:
         return world.machines[host_of(running)].registry.save_key(_base_key(world, effect.checkpoint))
     except Win32Error:
         return None
 
 
-def _keep_base(world: World, running: Running, effect: engine.KeepBase) -> None:
+def _keep_base(world: World, running: RunningOperation, effect: engine.KeepBase) -> None:
     node = host_of(running)
     registry, key = world.machines[node].registry, _base_key(world, effect.checkpoint)
     with suppress(Win32Error):  # the base would be nested too deep; having no base is safe
@@ -83,16 +85,16 @@ def _keep_base(world: World, running: Running, effect: engine.KeepBase) -> None:
             registry.restore_key(key, effect.tree)
         elif registry.root.at(key) is not None:
             registry.delete_tree(key)
-    node_registries.touched(world, node, running.because)
+    node_registries.notify_changed(world, node, running.because)
 
 
-def _watch(world: World, running: Running, effect: engine.Watch) -> None:
+def _watch(world: World, running: RunningOperation, effect: engine.Watch) -> None:
     machine, key = world.machines[host_of(running)], physical(effect.checkpoint.key)
     if effect.checkpoint not in machine.watches and machine.registry.root.at(key) is not None:
         machine.watches[effect.checkpoint] = machine.registry.watch(key)
 
 
-def _rearm(world: World, running: Running, effect: engine.Rearm) -> None:
+def _rearm(world: World, running: RunningOperation, effect: engine.Rearm) -> None:
     node = host_of(running)
     watch = world.machines[node].watches.get(effect.checkpoint)
     world.repeats -= {(node, effect.checkpoint)}
@@ -103,7 +105,7 @@ def _rearm(world: World, running: Running, effect: engine.Rearm) -> None:
             node_registries.end_watch(world, node, effect.checkpoint, running.because)
 
 
-def _unwatch(world: World, running: Running, effect: engine.Unwatch) -> None:
+def _unwatch(world: World, running: RunningOperation, effect: engine.Unwatch) -> None:
     node = host_of(running)
     waiting = (flight.effect.checkpoint for flight in world.clock.flights.under(engine.AwaitRetry))
     for checkpoint in dict.fromkeys((*world.machines[node].watches, *waiting)):
@@ -111,11 +113,11 @@ def _unwatch(world: World, running: Running, effect: engine.Unwatch) -> None:
             node_registries.unwatch(world, node, checkpoint)
 
 
-def _signalled(world: World, running: Running, effect: engine.Signalled) -> bool:
+def _signalled(world: World, running: RunningOperation, effect: engine.Signalled) -> bool:
     return node_registries.is_signalled(world, host_of(running), effect.checkpoint)
 
 
-def _await_retry(world: World, running: Running, effect: engine.AwaitRetry) -> object:
+def _await_retry(world: World, running: RunningOperation, effect: engine.AwaitRetry) -> object:
     node = host_of(running)
     machine = world.machines[node]
     if effect.checkpoint not in machine.watches:
@@ -128,16 +130,16 @@ def _await_retry(world: World, running: Running, effect: engine.AwaitRetry) -> o
     return world.fly(running, effect, world.counted(running.operation.host, length))
 
 
-def _retry_due(world: World, running: Running, flight: Flight) -> Woken:
+def _retry_due(world: World, running: RunningOperation, flight: PendingEffect) -> Woken:
     return Woken.RETRY if flight.answer is None else flight.answer
 
 
-def _log_event(world: World, running: Running, effect: engine.LogEvent) -> None:
+def _log_event(world: World, running: RunningOperation, effect: engine.LogEvent) -> None:
     node = running.operation.host or running.operation.subject
     world.log_event(node, running.because, effect.source, effect.event_id, effect.text)
 
 
-PERFORMERS: Performers = {
+PERFORMERS: EffectHandlers = {
     engine.ListCheckpoints: _list,
     engine.Claim: _claim,
     engine.GiveUp: _give_up,
@@ -153,4 +155,4 @@ PERFORMERS: Performers = {
     engine.AwaitRetry: _await_retry,
     engine.LogEvent: _log_event,
 }
-LANDINGS: Landings = {engine.AwaitRetry: _retry_due}
+LANDINGS: CompletionHandlers = {engine.AwaitRetry: _retry_due}

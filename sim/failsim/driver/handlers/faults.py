@@ -9,7 +9,7 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from failsim.cluster import database, quorum_log, state
-from failsim.cluster.conditions import Started
+from failsim.cluster.conditions import NodeStarted
 from failsim.cluster.network import Link
 from failsim.cluster.node import Boot, StartService
 from failsim.cluster.profile import Span, Window
@@ -34,7 +34,7 @@ OPPOSITE = {
 """The fault that ends each lasting fault. `end_fault` handles those without an opposite."""
 
 
-def strike(world: World, fault: Fault, by: int = 0) -> Started | None:
+def inject_fault(world: World, fault: Fault, by: int = 0) -> NodeStarted | None:
     """Inject the fault and return the condition that its step waits for, if any. `by`: the slowdown in microseconds."""
     node = fault.node
     because = (world.emit(events.Fault, node, fault=fault.kind, parameters=_parameters(fault, by)),)
@@ -46,14 +46,14 @@ def strike(world: World, fault: Fault, by: int = 0) -> Started | None:
             assert node is not None
             if not world.cluster.nodes[node].system:
                 world.start(Boot(node, node), because)
-            return Started(node)
+            return NodeStarted(node)
         case FaultKind.STOP_SERVICE:
             assert node is not None
             nodes.stop_service(world, node, because, known=False)
         case FaultKind.START_SERVICE:
             assert node is not None
             start_service(world, node, because)
-            return Started(node)
+            return NodeStarted(node)
         case FaultKind.FAIL:
             assert fault.resource is not None
             _fail(world, fault.resource, because)
@@ -107,11 +107,11 @@ def strike(world: World, fault: Fault, by: int = 0) -> Started | None:
     return None
 
 
-def relieve(world: World, fault: Fault) -> None:
+def end_fault(world: World, fault: Fault) -> None:
     """End a fault that has a duration."""
     opposite = OPPOSITE.get(fault.kind)
     if opposite is not None:
-        strike(world, Fault(opposite, node=fault.node, key=fault.key, network=fault.network))
+        inject_fault(world, Fault(opposite, node=fault.node, key=fault.key, network=fault.network))
         return
     world.emit(events.Fault, fault.node, fault=fault.kind, parameters={**_parameters(fault, 0), "ended": "yes"})
     if fault.kind is FaultKind.QUORUM_WRITE_ERROR:
@@ -167,7 +167,7 @@ def _damage(world: World, file: str, because: tuple[int, ...]) -> None:
     number = int(name.split(".")[0])
     for resource, plan in world.plan.resources.items():
         if folder.lower() in (resource.lower(), plan.guid.lower()):
-            for checkpoint in database.listed(world.plan, world.database.root, resource):
+            for checkpoint in database.listed_checkpoints(world.plan, world.database.root, resource):
                 damaged = world.disk.damage(checkpoint) if checkpoint.number == number else None
                 if damaged is not None:
                     version, left = damaged

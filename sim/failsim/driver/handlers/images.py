@@ -18,10 +18,18 @@ from failsim.cluster import database, effects, state
 from failsim.cluster.effects import Operation
 from failsim.cluster.quorum import in_majority
 from failsim.commands.requests import QUORUM
-from failsim.driver.core.flights import IN_FLIGHT, Flight, Running, host_of
-from failsim.driver.core.quorum_disk import Report
+from failsim.driver.core.pending_effects import IN_FLIGHT, PendingEffect, RunningOperation, host_of
+from failsim.driver.core.quorum_disk import DiskReport
 from failsim.driver.core.recorder import error_code
-from failsim.driver.core.world import Ended, Killed, Landings, Notices, Performers, Save, World
+from failsim.driver.core.world import (
+    CompletionHandlers,
+    EffectHandlers,
+    Listeners,
+    OperationEnded,
+    OperationKilled,
+    PendingSave,
+    World,
+)
 from failsim.history import events
 from failsim.history.events import Trigger
 from failsim.registry import Change, ChangeKind, KeyPath, RegFile, Win32, entries_of, physical
@@ -58,27 +66,27 @@ class SaveOnChange(Operation, frozen=True):
         return frozenset() if world.plan.policy is Policy.OVERWRITE else frozenset({f"registry {self.host}"})
 
 
-def _abandon_saves(world: World, killed: Killed) -> None:
+def _abandon_saves(world: World, killed: OperationKilled) -> None:
     """Drop the save of a killed operation, or record it if it reached a live disk completely."""
     save = world.saves.pop(killed.number, None)
     if save is None:
         return
     checkpoint, saving = save.checkpoint, world.recorder.ledger.saving
-    known = checkpoint in database.listed(world.plan, world.database.root, checkpoint.resource)
+    known = checkpoint in database.listed_checkpoints(world.plan, world.database.root, checkpoint.resource)
     claimed = world.claims.get((checkpoint.resource, checkpoint.number)) == checkpoint.key
     if (known or claimed) and world.disk.landed(checkpoint, saving[save.event].tree, save.version):
-        world.emit(events.Saved, save.node, (save.event,), **_said_of(save, save.version))
+        world.emit(events.Saved, save.node, (save.event,), **_save_fields(save, save.version))
     else:
         saving.pop(save.event)
 
 
-def _said_of(save: Save, version: int) -> dict[str, Any]:
+def _save_fields(save: PendingSave, version: int) -> dict[str, Any]:
     checkpoint = save.checkpoint
     common = {"resource": checkpoint.resource, "key": checkpoint.key, "version": version}
     return {**common, "trigger": save.trigger, "save": save.event}
 
 
-def _let_go(world: World, ended: Ended) -> None:
+def _wake_save_waiters(world: World, ended: OperationEnded) -> None:
     """Wake the operations that were waiting for this save before they save themselves."""
     if type(ended.operation) is not SaveOnChange:
         return
@@ -94,9 +102,9 @@ def _is_saving(world: World, resource: str, node: str | None) -> bool:
     )
 
 
-def _transfer(world: World, running: Running, effect: Any, timer: str, checkpoint: Checkpoint) -> object:
+def _transfer(world: World, running: RunningOperation, effect: Any, timer: str, checkpoint: Checkpoint) -> object:
     """Queue an effect for the quorum disk. An offline disk answers at once."""
-    flight = Flight(running, effect)
+    flight = PendingEffect(running, effect)
     if not world.disk.offline:
         subject = f"{timer}/{checkpoint.resource}/{database.file_number(checkpoint)}"
         flight.length = world.draw(subject, world.plan.timing[timer]) + world.disk.slower
@@ -105,7 +113,7 @@ def _transfer(world: World, running: Running, effect: Any, timer: str, checkpoin
     return IN_FLIGHT
 
 
-def _cut_off(world: World, running: Running) -> Win32 | None:
+def _cut_off(world: World, running: RunningOperation) -> Win32 | None:
     """Return the error if the node cannot reach the quorum disk through its owner (assumed: through a share).
 
     If images are stored with the database, a change needs contact with a majority of the votes (assumed).
@@ -116,7 +124,7 @@ def _cut_off(world: World, running: Running) -> Win32 | None:
     return None if in_majority(cluster, host) else Win32.BAD_NETPATH
 
 
-def _saved_apart(world: World, running: Running, effect: engine.SaveImage) -> Win32 | None:
+def _stale_owner_error(world: World, running: RunningOperation, effect: engine.SaveImage) -> Win32 | None:
     """Return the error for a save by a split-off node that does not know the disk has a new owner, else None.
 
     The save arrives under an expired tenure, and the former owner learns of its loss in the same instant.
@@ -126,37 +134,37 @@ def _saved_apart(world: World, running: Running, effect: engine.SaveImage) -> Wi
     if owner is None or owner not in world.late or not world.cluster.goes_on_apart(node):
         return None
     error = world.disk.save_late(effect.checkpoint, effect.tree, node, world.late[owner][0])
-    world.disk.reports.append(Report(owner, Contested(world.disk.owner, world.disk.tenure.epoch)))
+    world.disk.reports.append(DiskReport(owner, Contested(world.disk.owner, world.disk.tenure.epoch)))
     return error
 
 
-def _save_image(world: World, running: Running, effect: engine.SaveImage) -> object:
+def _save_image(world: World, running: RunningOperation, effect: engine.SaveImage) -> object:
     checkpoint, node, trigger = effect.checkpoint, host_of(running), Trigger(effect.trigger)
     version = world.disk.next_version(checkpoint)
     fields = {"resource": checkpoint.resource, "key": checkpoint.key, "version": version, "trigger": trigger}
     event = world.report(running, events.SaveStarted, node, **fields)
-    world.saves[running.number] = Save(event, node, checkpoint, version, trigger)
+    world.saves[running.number] = PendingSave(event, node, checkpoint, version, trigger)
     return _transfer(world, running, effect, "checkpoint_save", checkpoint)
 
 
-def _image_saved(world: World, running: Running, flight: Flight) -> Win32 | None:
+def _image_saved(world: World, running: RunningOperation, flight: PendingEffect) -> Win32 | None:
     effect: engine.SaveImage = flight.effect
     checkpoint = effect.checkpoint
-    common = _said_of(world.saves[running.number], world.disk.next_version(checkpoint))
-    error = _saved_apart(world, running, effect)
+    common = _save_fields(world.saves[running.number], world.disk.next_version(checkpoint))
+    error = _stale_owner_error(world, running, effect)
     if error is None:
         error = _cut_off(world, running) or world.disk.save(checkpoint, effect.tree, host_of(running))
     del world.saves[running.number]  # not earlier: if the node dies above, the save may have been stored
     if error is None:
         if world.cluster.counts_votes:
-            world.changed(state.recorded(world.cluster, world.cluster.touched(host_of(running))))
+            world.changed(state.with_new_revision(world.cluster, world.cluster.touched(host_of(running))))
         world.report(running, events.Saved, host_of(running), **common)
     else:
         world.report(running, events.SaveFailed, host_of(running), error=error_code(error), **common)
     return error
 
 
-def _save_impossible(world: World, running: Running, effect: engine.SaveImpossible) -> None:
+def _save_impossible(world: World, running: RunningOperation, effect: engine.SaveImpossible) -> None:
     world.report(
         running,
         events.SaveFailed,
@@ -169,19 +177,19 @@ def _save_impossible(world: World, running: Running, effect: engine.SaveImpossib
     )
 
 
-def _load_image(world: World, running: Running, effect: engine.LoadImage) -> object:
+def _load_image(world: World, running: RunningOperation, effect: engine.LoadImage) -> object:
     return _transfer(world, running, effect, "checkpoint_restore", effect.checkpoint)
 
 
-def _image_loaded(world: World, running: Running, flight: Flight) -> Any:
+def _image_loaded(world: World, running: RunningOperation, flight: PendingEffect) -> Any:
     return _cut_off(world, running) or world.disk.load(flight.effect.checkpoint, host_of(running))
 
 
-def _quarantine(world: World, running: Running, effect: engine.Quarantine) -> object:
+def _quarantine(world: World, running: RunningOperation, effect: engine.Quarantine) -> object:
     return _transfer(world, running, effect, "checkpoint_save", effect.checkpoint)
 
 
-def _quarantined(world: World, running: Running, flight: Flight) -> str | Win32:
+def _quarantined(world: World, running: RunningOperation, flight: PendingEffect) -> str | Win32:
     effect: engine.Quarantine = flight.effect
     checkpoint, node = effect.checkpoint, host_of(running)
     entries = tuple(entries_of(effect.lost, physical(checkpoint.key)))
@@ -194,7 +202,7 @@ def _quarantined(world: World, running: Running, flight: Flight) -> str | Win32:
     return file
 
 
-def _record_merge(world: World, running: Running, effect: engine.RecordMerge) -> None:
+def _record_merge(world: World, running: RunningOperation, effect: engine.RecordMerge) -> None:
     checkpoint = effect.checkpoint
     changes = _local_changes(effect.taken, checkpoint)
     fields = {"resource": checkpoint.resource, "key": checkpoint.key, "changes": changes}
@@ -208,11 +216,11 @@ def _local_changes(changes: tuple[Change, ...], checkpoint: Checkpoint) -> tuple
     )
 
 
-def _await_saves(world: World, running: Running, effect: engine.AwaitSaves) -> object:
+def _await_saves(world: World, running: RunningOperation, effect: engine.AwaitSaves) -> object:
     return world.park(running, effect) if _is_saving(world, effect.resource, running.operation.host) else None
 
 
-PERFORMERS: Performers = {
+PERFORMERS: EffectHandlers = {
     engine.SaveImage: _save_image,
     engine.SaveImpossible: _save_impossible,
     engine.LoadImage: _load_image,
@@ -220,9 +228,9 @@ PERFORMERS: Performers = {
     engine.RecordMerge: _record_merge,
     engine.AwaitSaves: _await_saves,
 }
-LANDINGS: Landings = {
+LANDINGS: CompletionHandlers = {
     engine.SaveImage: _image_saved,
     engine.LoadImage: _image_loaded,
     engine.Quarantine: _quarantined,
 }
-NOTICES: Notices = {Ended: _let_go, Killed: _abandon_saves}
+NOTICES: Listeners = {OperationEnded: _wake_save_waiters, OperationKilled: _abandon_saves}

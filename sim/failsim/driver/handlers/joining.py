@@ -7,10 +7,10 @@ from __future__ import annotations
 
 from failsim.checkpoint.engine import SOURCE
 from failsim.cluster import effects
-from failsim.cluster.global_update import Copy
+from failsim.cluster.global_update import DatabaseCopy
 from failsim.cluster.quorum_log import Unusable
-from failsim.driver.core.flights import Flight, Running
-from failsim.driver.core.world import Landings, Performers, World
+from failsim.driver.core.pending_effects import PendingEffect, RunningOperation
+from failsim.driver.core.world import CompletionHandlers, EffectHandlers, World
 from failsim.driver.handlers import cluster_changes, database_disk
 from failsim.history import events
 
@@ -19,7 +19,7 @@ CHECKPOINT_GONE = 1016
 LOG_MISSING = 1147
 
 
-def _join(world: World, running: Running, effect: effects.JoinDatabase) -> object:
+def _join(world: World, running: RunningOperation, effect: effects.JoinDatabase) -> object:
     if world.database.underway is not None:
         return world.park(running, effect)  # a joining node must not miss part of an update
     cluster = world.cluster
@@ -30,11 +30,11 @@ def _join(world: World, running: Running, effect: effects.JoinDatabase) -> objec
     return None
 
 
-def _joined(world: World, running: Running, flight: Flight) -> object:
+def _joined(world: World, running: RunningOperation, flight: PendingEffect) -> object:
     return _join(world, running, flight.effect)
 
 
-def _form(world: World, running: Running, effect: effects.FormDatabase) -> None:
+def _form(world: World, running: RunningOperation, effect: effects.FormDatabase) -> None:
     node = effect.nodes[0]
     if world.cluster.counts_votes:
         copies = world.database.copies
@@ -49,20 +49,20 @@ def _form(world: World, running: Running, effect: effects.FormDatabase) -> None:
         else:
             _load(world, running, node, None, found.copy)
     world.database.locker = node
-    cluster_changes.adopt(world, node, running.because)
+    cluster_changes.adopt_database(world, node, running.because)
     if not world.cluster.counts_votes:
         database_disk.checkpoint(world, "formed", running.because)
         world.begin_beats(*database_disk.INTERVAL, node)
 
 
-def _load(world: World, running: Running, node: str, sponsor: str | None, copy: Copy) -> None:
+def _load(world: World, running: RunningOperation, node: str, sponsor: str | None, copy: DatabaseCopy) -> None:
     before = world.database.copies[node]
     world.database.copies[node] = copy
     if before.root != copy.root:
         world.report(running, events.DatabaseLoaded, node, sponsor=sponsor, sequence=copy.sequence)
 
 
-def _log_unusable(world: World, running: Running, node: str, unusable: Unusable) -> None:
+def _log_unusable(world: World, running: RunningOperation, node: str, unusable: Unusable) -> None:
     """Log why the cluster forms from the node's own CLUSDB (events from facts 42, 43; texts shortened)."""
     event_id, text = {
         Unusable.MISSING: (LOG_MISSING, r"The quorum log file Q:\MSCS\quolog.log could not be found."),
@@ -78,5 +78,5 @@ def _log_unusable(world: World, running: Running, node: str, unusable: Unusable)
     running.because = (world.log_event(node, running.because, SOURCE, event_id, text),)
 
 
-PERFORMERS: Performers = {effects.JoinDatabase: _join, effects.FormDatabase: _form}
-LANDINGS: Landings = {effects.JoinDatabase: _joined}
+PERFORMERS: EffectHandlers = {effects.JoinDatabase: _join, effects.FormDatabase: _form}
+LANDINGS: CompletionHandlers = {effects.JoinDatabase: _joined}

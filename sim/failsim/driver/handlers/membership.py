@@ -19,11 +19,11 @@ from failsim.cluster.effects import Operation
 from failsim.cluster.membership import RenewReservation, WatchWitness
 from failsim.cluster.network import Link
 from failsim.cluster.profile import Window
-from failsim.cluster.quorum import Quorum, decides
+from failsim.cluster.quorum import Quorum, quorum_status
 from failsim.cluster.reservation import Reservation, defend, preempt, register
 from failsim.cluster.state import Cluster, NodeState, State
-from failsim.driver.core.flights import Running
-from failsim.driver.core.world import Performers, World
+from failsim.driver.core.pending_effects import RunningOperation
+from failsim.driver.core.world import EffectHandlers, World
 from failsim.driver.handlers import updates
 from failsim.driver.handlers.images import SaveOnChange
 from failsim.driver.handlers.node_registries import Flush
@@ -31,7 +31,7 @@ from failsim.history import events
 from failsim.registry import Win32
 
 
-class Arrive(Struct, frozen=True):
+class EndDelay(Struct, frozen=True):
     """Effect: delayed traffic on the network starts to arrive."""
 
     network: str
@@ -52,7 +52,7 @@ class Delay(Operation, frozen=True):
 
     def run(self) -> Op[None]:
         yield effects.Lapse(self.length)
-        yield Arrive(self.network)
+        yield EndDelay(self.network)
 
 
 def begin(world: World) -> None:
@@ -65,12 +65,12 @@ def begin(world: World) -> None:
     _renew(world, before.quorum_owner, ())
 
 
-def settle(world: World, cluster: Cluster, because: tuple[int, ...]) -> int:
+def install_view(world: World, cluster: Cluster, because: tuple[int, ...]) -> int:
     """Install the cluster's new view and return the id of its event."""
     votes, before = world.cluster.votes, world.cluster.view.members
     world.changed(cluster)
     view = world.cluster.view
-    assert len(world.cluster.active_views()) <= 1 or not is_sound(world.cluster), (
+    assert len(world.cluster.active_views()) <= 1 or not is_arbitration_sound(world.cluster), (
         f"{' and '.join(map(str, world.cluster.active_views()))} are active at once"
     )
     fields = {"epoch": view.epoch, "members": view.members, "owner": view.owner}
@@ -79,11 +79,11 @@ def settle(world: World, cluster: Cluster, because: tuple[int, ...]) -> int:
     if view.votes.held != votes.held:
         _report_votes(world, (told,))
     if not set(before) <= set(view.members):
-        updates.missed(world, (told,))
+        updates.handle_node_loss(world, (told,))
     return told
 
 
-def is_sound(cluster: Cluster) -> bool:
+def is_arbitration_sound(cluster: Cluster) -> bool:
     """Return whether arbitration is reliable: the disk honors reservations and its owner renews in time."""
     timing = cluster.plan.timing
     wait, renewal = timing["arbitration_wait"], timing["reservation_renewal"]
@@ -105,9 +105,9 @@ def take_quorum(world: World, node: str, because: tuple[int, ...]) -> bool:
     return world.disk.take_over(node) is not Win32.QUORUM_OWNER_ALIVE
 
 
-def may_go_on_without(cluster: Cluster, members: tuple[str, ...]) -> bool:
+def has_quorum_after_leave(cluster: Cluster, members: tuple[str, ...]) -> bool:
     """Return whether `members` keep quorum after a graceful leave, which hands over a dynamic vote."""
-    return not cluster.counts_votes or decides(cluster, cluster.in_touch(members)) is not Quorum.LACKING
+    return not cluster.counts_votes or quorum_status(cluster, cluster.in_touch(members)) is not Quorum.LACKING
 
 
 def _with_witness(cluster: Cluster, node: str) -> Cluster:
@@ -126,12 +126,12 @@ def _renew(world: World, node: str, because: tuple[int, ...]) -> None:
         world.start(WatchWitness(None, node), because)
 
 
-def _listen(world: World, _: Running, effect: effects.Listen) -> tuple[Link, ...]:
+def _listen(world: World, _: RunningOperation, effect: effects.Listen) -> tuple[Link, ...]:
     """Return the silent links. Heartbeat loss is a choice per link, by default no loss."""
     cluster = world.cluster
     lost = {
         link
-        for link in conditions.loses(cluster, effect.node)
+        for link in conditions.lossy_links(cluster, effect.node)
         for loss in (cluster.losses[link.network],)
         if world.choices.pick(f"heartbeat-lost/{link.network}/{link.speaker}/{link.listener}", loss.of)
         >= loss.of - loss.lost
@@ -147,11 +147,11 @@ def delay(world: World, networks: tuple[str, ...], by: int, because: tuple[int, 
         world.start(Delay(None, network, by), because)
 
 
-def _arrive(world: World, _: Running, effect: Arrive) -> None:
+def _arrive(world: World, _: RunningOperation, effect: EndDelay) -> None:
     world.changed(replace(world.cluster, delayed=world.cluster.delayed - {effect.network}))
 
 
-def _set_stage(world: World, running: Running, effect: effects.SetStage) -> None:
+def _set_stage(world: World, running: RunningOperation, effect: effects.SetStage) -> None:
     if not effect.nodes:
         return
     cluster = world.cluster
@@ -161,21 +161,21 @@ def _set_stage(world: World, running: Running, effect: effects.SetStage) -> None
     world.changed(cluster)
 
 
-def _set_view(world: World, running: Running, effect: effects.SetView) -> None:
-    running.because = (settle(world, state.with_view(world.cluster, effect.members), running.because),)
+def _set_view(world: World, running: RunningOperation, effect: effects.SetView) -> None:
+    running.because = (install_view(world, state.with_view(world.cluster, effect.members), running.because),)
 
 
-def _set_forming(world: World, _: Running, effect: effects.SetForming) -> None:
+def _set_forming(world: World, _: RunningOperation, effect: effects.SetForming) -> None:
     others = tuple(node for node in world.cluster.forming if node != effect.node)
     world.changed(replace(world.cluster, forming=(*others, effect.node) if effect.forming else others))
 
 
-def _reset_bus(world: World, running: Running, effect: effects.ResetBus) -> None:
+def _reset_bus(world: World, running: RunningOperation, effect: effects.ResetBus) -> None:
     world.report(running, events.Reservation, effect.node, action="reset")
     world.changed(replace(world.cluster, reserved_by=None, resets=world.cluster.resets + 1), running.because)
 
 
-def _reserve(world: World, running: Running, effect: effects.Reserve) -> bool:
+def _reserve(world: World, running: RunningOperation, effect: effects.Reserve) -> bool:
     held = world.cluster.reserved_by
     granted = not world.disk.offline and (world.cluster.ignores or held in (None, effect.node))
     world.report(running, events.Reservation, effect.node, action="granted" if granted else "refused")
@@ -184,13 +184,13 @@ def _reserve(world: World, running: Running, effect: effects.Reserve) -> bool:
     return granted
 
 
-def _register(world: World, running: Running, effect: effects.Register) -> None:
+def _register(world: World, running: RunningOperation, effect: effects.Register) -> None:
     world.report(running, events.Reservation, effect.node, action="registered")
     held = register(world.cluster.reservation, effect.node)
     world.changed(replace(world.cluster, reservation=held), running.because)
 
 
-def _preempt(world: World, running: Running, effect: effects.Preempt) -> bool:
+def _preempt(world: World, running: RunningOperation, effect: effects.Preempt) -> bool:
     held = preempt(world.cluster.reservation, effect.node) if world.cluster.witness_there else None
     world.report(running, events.Reservation, effect.node, action="refused" if held is None else "preempted")
     if held is not None:
@@ -198,7 +198,7 @@ def _preempt(world: World, running: Running, effect: effects.Preempt) -> bool:
     return held is not None
 
 
-def _defend(world: World, running: Running, effect: effects.Defend) -> bool:
+def _defend(world: World, running: RunningOperation, effect: effects.Defend) -> bool:
     held = world.cluster.reservation
     if held.holder is None:
         held = Reservation(held.registered | {effect.node}, effect.node)  # the witness is there again
@@ -209,11 +209,11 @@ def _defend(world: World, running: Running, effect: effects.Defend) -> bool:
     return True
 
 
-def _set_waiting(world: World, _: Running, effect: effects.SetWaiting) -> None:
+def _set_waiting(world: World, _: RunningOperation, effect: effects.SetWaiting) -> None:
     world.changed(state.with_node(world.cluster, effect.node, waits=True))
 
 
-def _agree_on_votes(world: World, running: Running, effect: effects.AgreeOnVotes) -> None:
+def _agree_on_votes(world: World, running: RunningOperation, effect: effects.AgreeOnVotes) -> None:
     cluster = world.cluster
     members = tuple(node for node in cluster.view.members if node != effect.leaving)
     world.changed(state.with_votes(cluster, members, agreeing=cluster.in_touch(cluster.view.members)))
@@ -223,25 +223,25 @@ def _agree_on_votes(world: World, running: Running, effect: effects.AgreeOnVotes
 
 def _report_votes(world: World, because: tuple[int, ...]) -> None:
     view = world.cluster.view
-    world.emit(events.Votes, None, because, nodes=in_order(world.cluster), witness=view.votes.witness)
+    world.emit(events.Votes, None, because, nodes=voting_nodes(world.cluster), witness=view.votes.witness)
 
 
-def in_order(cluster: Cluster) -> tuple[str, ...]:
+def voting_nodes(cluster: Cluster) -> tuple[str, ...]:
     """Return the nodes that have a vote, in plan order."""
     return tuple(node for node in cluster.plan.nodes if node in cluster.votes.nodes)
 
 
-def _set_witness(world: World, _: Running, effect: effects.SetWitness) -> None:
+def _set_witness(world: World, _: RunningOperation, effect: effects.SetWitness) -> None:
     cluster = replace(world.cluster, witness_online=effect.online)
     owner = cluster.quorum_owner
     world.changed(_with_witness(cluster, owner) if effect.online and owner is not None else cluster)
 
 
-def _take_quorum(world: World, running: Running, effect: effects.TakeQuorum) -> bool:
+def _take_quorum(world: World, running: RunningOperation, effect: effects.TakeQuorum) -> bool:
     return world.cluster.runs(effect.node) and take_quorum(world, effect.node, running.because)
 
 
-def _apart(world: World, running: Running, effect: effects.Apart) -> None:
+def _apart(world: World, running: RunningOperation, effect: effects.Apart) -> None:
     """Split a node off: its processes keep running under its own view, while other nodes take its groups.
 
     Its operations are dropped, except for saves, which reach a disk that has another owner (assumed).
@@ -257,11 +257,11 @@ def _apart(world: World, running: Running, effect: effects.Apart) -> None:
     world.changed(state.with_node(cluster, node, clings=tuple(sorted(clings))), running.because)
 
 
-def _log_on(world: World, running: Running, effect: effects.LogOn) -> None:
+def _log_on(world: World, running: RunningOperation, effect: effects.LogOn) -> None:
     world.log_event(effect.node, running.because, SOURCE, effect.event_id, effect.text)
 
 
-def _count_departure(world: World, _: Running, effect: effects.CountDeparture) -> Cluster:
+def _count_departure(world: World, _: RunningOperation, effect: effects.CountDeparture) -> Cluster:
     seen = world.cluster.nodes[effect.node]
     departed = seen.departed + 1
     counted = {"departed": departed, "departures": (*seen.departures, departed)}
@@ -269,16 +269,16 @@ def _count_departure(world: World, _: Running, effect: effects.CountDeparture) -
     return world.cluster
 
 
-def _forget_departure(world: World, _: Running, effect: effects.ForgetDeparture) -> None:
+def _forget_departure(world: World, _: RunningOperation, effect: effects.ForgetDeparture) -> None:
     left = tuple(each for each in world.cluster.nodes[effect.node].departures if each != effect.departure)
     world.changed(state.with_node(world.cluster, effect.node, departures=left))
 
 
-def _set_quarantine(world: World, running: Running, effect: effects.SetQuarantine) -> None:
+def _set_quarantine(world: World, running: RunningOperation, effect: effects.SetQuarantine) -> None:
     world.changed(state.with_node(world.cluster, effect.node, quarantine=effect.departure), running.because)
 
 
-def _set_node(world: World, running: Running, effect: effects.SetNode) -> None:
+def _set_node(world: World, running: RunningOperation, effect: effects.SetNode) -> None:
     if effect.state is NodeState.JOINING:
         world.machines[effect.node].start_service()
     joined = world.cluster.nodes[effect.node].state is NodeState.JOINING and effect.state is not NodeState.DOWN
@@ -289,7 +289,7 @@ def _set_node(world: World, running: Running, effect: effects.SetNode) -> None:
         world.begin_beats("heartbeat", effect.node, effect.node)
 
 
-PERFORMERS: Performers = {
+PERFORMERS: EffectHandlers = {
     effects.Listen: _listen,
     effects.SetStage: _set_stage,
     effects.SetView: _set_view,
@@ -309,5 +309,5 @@ PERFORMERS: Performers = {
     effects.TakeQuorum: _take_quorum,
     effects.Apart: _apart,
     effects.LogOn: _log_on,
-    Arrive: _arrive,
+    EndDelay: _arrive,
 }

@@ -15,12 +15,12 @@ from failsim.checkpoint.effects import Checkpoint, Woken
 from failsim.cluster import database, effects
 from failsim.cluster.application import Reads
 from failsim.cluster.effects import Operation
-from failsim.commands.arguments import same_file
+from failsim.commands.arguments import normalize_file_path
 from failsim.commands.requests import QUORUM
-from failsim.driver.core.databases import Hive
-from failsim.driver.core.flights import Running
-from failsim.driver.core.ground import NodeRegistry
-from failsim.driver.core.world import Performers, World
+from failsim.driver.core.backend import NodeRegistry
+from failsim.driver.core.databases import NodeDatabase
+from failsim.driver.core.pending_effects import RunningOperation
+from failsim.driver.core.world import EffectHandlers, World
 from failsim.driver.handlers import processes
 from failsim.driver.handlers.images import SaveOnChange
 from failsim.history import events
@@ -57,17 +57,19 @@ def undo_file(world: World, path: str) -> RegFile | None:
     """
     name = PureWindowsPath(path).name.lower()
     for each, plan in world.plan.resources.items():
-        if same_file(path) in (same_file(f"{QUORUM}\\{folder}\\{name}") for folder in (each, plan.guid)):
+        if normalize_file_path(path) in (
+            normalize_file_path(f"{QUORUM}\\{folder}\\{name}") for folder in (each, plan.guid)
+        ):
             return world.disk.undo_file(plan.guid, name)
     return None
 
 
-def registry_of(world: World, node: str, key: KeyPath, by: str = events.OPERATOR) -> NodeRegistry | Hive:
+def registry_of(world: World, node: str, key: KeyPath, by: str = events.OPERATOR) -> NodeRegistry | NodeDatabase:
     """Return the store that has the key: the node's registry as `by` accesses it, or its copy of the database."""
     return world.database.hive(node) if database.ROOT.covers(key) else world.machines[node].registry_of(by)
 
 
-def touched(world: World, node: str, because: tuple[int, ...]) -> None:
+def notify_changed(world: World, node: str, because: tuple[int, ...]) -> None:
     """Handle a change in a node's registry: schedule a flush, and notify watches and readers."""
     machine = world.machines[node]
     if not machine.dirty and machine.unflushed:
@@ -78,7 +80,7 @@ def touched(world: World, node: str, because: tuple[int, ...]) -> None:
         assert checkpoint is not None, f"watch {signal} of {node} belongs to no checkpoint"
         _noticed(world, node, checkpoint, because)
     for resource, planned in world.plan.resources.items():
-        if planned.needs and planned.reads is Reads.ALWAYS and processes.runs(world, node, resource):
+        if planned.needs and planned.reads is Reads.ALWAYS and processes.is_running(world, node, resource):
             processes.read_keys(world, node, resource, because)
 
 
@@ -89,7 +91,7 @@ def watches_of_unread(world: World, node: str, key: KeyPath) -> tuple[Checkpoint
     return tuple(each for each in watched if each.resource in unread and physical(each.key).covers(key))
 
 
-def repeated(world: World, node: str, watched: tuple[Checkpoint, ...], because: tuple[int, ...]) -> None:
+def notify_rewritten(world: World, node: str, watched: tuple[Checkpoint, ...], because: tuple[int, ...]) -> None:
     """Trigger a save for a write that changed nothing. It is a real change if the assumed image is wrong."""
     for checkpoint in watched:
         world.repeats |= {(node, checkpoint)}
@@ -144,9 +146,9 @@ def _noticed(world: World, node: str, checkpoint: Checkpoint, because: tuple[int
         world.clock.wake(flight, Woken.CHANGED)
 
 
-def _flush_hive(world: World, running: Running, effect: FlushHive) -> None:
+def _flush_hive(world: World, running: RunningOperation, effect: FlushHive) -> None:
     world.machines[effect.node].flush()
     world.report(running, events.HiveFlushed, effect.node)
 
 
-PERFORMERS: Performers = {FlushHive: _flush_hive}
+PERFORMERS: EffectHandlers = {FlushHive: _flush_hive}

@@ -19,9 +19,9 @@ from failsim.checkpoint.store import Contested, Tenure
 from failsim.cluster import state
 from failsim.cluster.membership import QUORUM_LOST, QUORUM_LOST_TEXT, RESERVATION_LOST, RenewLate, TakeGroup
 from failsim.cluster.state import Cluster, NodeState, Stage, State, View
-from failsim.driver.core.ground import UnreachableError
+from failsim.driver.core.backend import UnreachableError
 from failsim.driver.core.recorder import error_code
-from failsim.driver.core.world import DiskReported, Notices, World
+from failsim.driver.core.world import DiskReported, Listeners, World
 from failsim.driver.handlers import membership, updates
 from failsim.driver.handlers.node_registries import Flush
 from failsim.history import events
@@ -40,10 +40,10 @@ def stop_service(world: World, node: str, because: tuple[int, ...], *, known: bo
         return
     down = world.emit(events.NodeState, node, because, state=NodeState.DOWN)
     if world.cluster.nodes[node].frozen and node in world.late:
-        world.late[node][1].extend(_on_their_way(world, node))
+        world.late[node][1].extend(_saves_in_flight(world, node))
     world.kill(lambda operation: operation.host == node and not isinstance(operation, Flush))
     world.machines[node].stop_service()
-    updates.departed(world, node)
+    updates.roll_back_node(world, node)
     world.claims = {place: key for place, key in world.claims.items() if world.cluster.owner(place[0]) != node}
     owned = world.cluster.quorum_owner == node
     cluster = _end_resources(world, _gone(world.cluster, node), node, (down,))
@@ -56,7 +56,7 @@ def stop_service(world: World, node: str, because: tuple[int, ...], *, known: bo
     if not known:
         world.changed(cluster, (down,))
         if not cluster.members():
-            updates.missed(world, (down,))
+            updates.handle_node_loss(world, (down,))
         return
     world.changed(cluster)
     if node in cluster.view.members:
@@ -110,7 +110,7 @@ def thaw(world: World, node: str, because: tuple[int, ...]) -> None:
         world.start(RenewLate(None, node), because)
 
 
-def _on_their_way(world: World, node: str) -> Iterator[tuple[Checkpoint, KeyTree]]:
+def _saves_in_flight(world: World, node: str) -> Iterator[tuple[Checkpoint, KeyTree]]:
     """Yield the images that the node had already sent when it froze."""
     held = (flight for _, flight, _ in world.held if flight is not None and isinstance(flight.effect, engine.SaveImage))
     for flight in (*world.clock.flights.under(engine.SaveImage), *held):
@@ -135,7 +135,7 @@ def _land_late(
     )
 
 
-def lost(world: World, gone: UnreachableError) -> None:
+def handle_unreachable(world: World, gone: UnreachableError) -> None:
     """Record and process the fault when a node, or only its Cluster service, is found dead."""
     assert world.is_news(gone), f"{gone.node} received a request although it is down"
     kind = FaultKind.STOP_SERVICE if gone.service else FaultKind.CRASH
@@ -171,12 +171,12 @@ def _take_over(world: World, node: str, owned: bool, because: tuple[int, ...]) -
     members = [member for member in world.cluster.active() if state.hears_of(world.cluster, member, node)]
     if not members:
         return
-    if not membership.may_go_on_without(world.cluster, tuple(members)):
+    if not membership.has_quorum_after_leave(world.cluster, tuple(members)):
         _lose_quorum(world, tuple(members), because)
         return
     if owned and not world.disk.offline:
         membership.take_quorum(world, members[0], because)
-    because = (membership.settle(world, state.with_departure(world.cluster, node), because),)
+    because = (membership.install_view(world, state.with_departure(world.cluster, node), because),)
     if not world.disk.offline:
         for name, group in world.cluster.groups.items():
             if group.owner == node:
@@ -190,7 +190,7 @@ def _lose_quorum(world: World, members: tuple[str, ...], because: tuple[int, ...
         stop_service(world, node, (told,), known=False)
 
 
-def _heed_disk(world: World, reported: DiskReported) -> None:
+def _handle_disk_reports(world: World, reported: DiskReported) -> None:
     """Log the store's reports. An owner displaced by a rival claim stops its service (fact 44)."""
     while world.disk.reports:
         report = world.disk.reports.pop(0)
@@ -206,7 +206,7 @@ def _heed_disk(world: World, reported: DiskReported) -> None:
                 try:
                     stop_service(world, report.node, (told,), known=True)
                 except UnreachableError as gone:  # the disk's next owner is dead
-                    lost(world, gone)
+                    handle_unreachable(world, gone)
 
 
 def _end_resources(world: World, cluster: Cluster, node: str, because: tuple[int, ...]) -> Cluster:
@@ -223,4 +223,4 @@ def _end_resources(world: World, cluster: Cluster, node: str, because: tuple[int
     return state.with_node(cluster, node, clings=())
 
 
-NOTICES: Notices = {UnreachableError: lost, DiskReported: _heed_disk}
+NOTICES: Listeners = {UnreachableError: handle_unreachable, DiskReported: _handle_disk_reports}

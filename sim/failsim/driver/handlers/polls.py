@@ -6,12 +6,12 @@ Units:   microseconds; the cluster's own properties are in milliseconds.
 
 from __future__ import annotations
 
-from failsim.cluster.properties import NEVER, of_resource
+from failsim.cluster.properties import NEVER, resource_property
 from failsim.cluster.resource import PollClosely, PollResource
 from failsim.driver.core.world import World
 
 
-def poll(world: World, resource: str, because: tuple[int, ...]) -> None:
+def start_polls(world: World, resource: str, because: tuple[int, ...]) -> None:
     """Start the LooksAlive and IsAlive polls of a resource that is online (fact 63)."""
     if not world.polled:
         return
@@ -24,7 +24,7 @@ def poll(world: World, resource: str, because: tuple[int, ...]) -> None:
 
 def _begin_polls(world: World, timer: str, resource: str, stated: str) -> bool:
     """Start one poll's beats, at the interval of the resource or its type. 0 disables the poll (assumed)."""
-    milliseconds = of_resource(world.plan, resource, stated)
+    milliseconds = resource_property(world.plan, resource, stated)
     typical = world.draw(f"{timer}/{resource}", world.plan.timing[timer])
     interval = typical if milliseconds == NEVER else milliseconds * 1000
     if interval:

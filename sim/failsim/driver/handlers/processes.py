@@ -11,12 +11,12 @@ from __future__ import annotations
 from msgspec import Struct
 
 from failsim.cluster import effects, state
-from failsim.cluster.application import disabled, misfit
+from failsim.cluster.application import check_service_disabled, first_unmet_need
 from failsim.cluster.plan import ResourceType
-from failsim.cluster.properties import of_resource
+from failsim.cluster.properties import resource_property
 from failsim.cluster.state import Process
-from failsim.driver.core.flights import Flight, Running, host_of
-from failsim.driver.core.world import Landings, Performers, World
+from failsim.driver.core.pending_effects import PendingEffect, RunningOperation, host_of
+from failsim.driver.core.world import CompletionHandlers, EffectHandlers, World
 from failsim.history import events
 
 
@@ -26,7 +26,7 @@ class Overdue(Struct, frozen=True):
     resource: str
 
 
-def runs(world: World, node: str, resource: str) -> bool:
+def is_running(world: World, node: str, resource: str) -> bool:
     """Whether the resource's process runs on the node, for the cluster or started by hand."""
     seen = world.cluster.resources.get(resource)
     hosted = seen is not None and seen.process and not seen.hung and world.cluster.owner(resource) == node
@@ -38,7 +38,7 @@ def read_keys(world: World, node: str, resource: str, because: tuple[int, ...]) 
     planned = world.plan.resources.get(resource)
     if planned is None or not planned.needs:
         return None
-    found = misfit(planned.needs, world.machines[node].registry.root)
+    found = first_unmet_need(planned.needs, world.machines[node].registry.root)
     return None if found is None else end_process(world, node, resource, because, "died", found)
 
 
@@ -47,7 +47,7 @@ def refuse_disabled(world: World, node: str, resource: str, because: tuple[int, 
     planned = world.plan.resources.get(resource)
     if planned is None or planned.type is ResourceType.GENERIC_APPLICATION:
         return None
-    found = disabled(world.plan.service_name(resource), world.machines[node].registry.root)
+    found = check_service_disabled(world.plan.service_name(resource), world.machines[node].registry.root)
     return None if found is None else end_process(world, node, resource, because, "died", found)
 
 
@@ -64,7 +64,7 @@ def end_process(
     return ended
 
 
-def _start_process(world: World, running: Running, effect: effects.StartProcess) -> object:
+def _start_process(world: World, running: RunningOperation, effect: effects.StartProcess) -> object:
     owner = world.cluster.owner(effect.resource)
     assert owner == host_of(running), f"{effect.resource} starts on {host_of(running)}, its group is owned by {owner}"
     world.machines[host_of(running)].start_process(effect.resource)
@@ -79,7 +79,7 @@ def _start_process(world: World, running: Running, effect: effects.StartProcess)
 
 
 def _while_pending(
-    world: World, running: Running, effect: effects.StartProcess | effects.StopProcess, timer: str
+    world: World, running: RunningOperation, effect: effects.StartProcess | effects.StopProcess, timer: str
 ) -> object:
     """Wait for a process to start or stop, for at most PendingTimeout."""
     length = world.draw(f"{timer}/{effect.resource}", world.plan.timing[timer])
@@ -92,11 +92,11 @@ def _while_pending(
 def _pending_timeout(world: World, resource: str) -> int:
     """PendingTimeout of the resource, or else the plan's (fact 64), in microseconds."""
     if "PendingTimeout" in world.plan.resources[resource].properties:
-        return of_resource(world.plan, resource, "PendingTimeout") * 1000
+        return resource_property(world.plan, resource, "PendingTimeout") * 1000
     return world.draw(f"pending_timeout/{resource}", world.plan.timing["pending_timeout"])
 
 
-def _process_started(world: World, running: Running, flight: Flight) -> object:
+def _process_started(world: World, running: RunningOperation, flight: PendingEffect) -> object:
     name = flight.effect.resource
     seen = world.cluster.resources[name]
     if seen.hung:
@@ -104,21 +104,21 @@ def _process_started(world: World, running: Running, flight: Flight) -> object:
     return Process.READY if seen.process else Process.GONE
 
 
-def _await_overdue(world: World, running: Running, flight: Flight) -> object:
+def _await_overdue(world: World, running: RunningOperation, flight: PendingEffect) -> object:
     """Wait out the rest of a hung process's PendingTimeout."""
     name = flight.effect.resource
     return world.fly(running, Overdue(name), max(0, _pending_timeout(world, name) - flight.length))
 
 
-def _overdue(world: World, _: Running, flight: Flight) -> Process:
+def _overdue(world: World, _: RunningOperation, flight: PendingEffect) -> Process:
     return Process.SILENT if world.cluster.resources[flight.effect.resource].process else Process.GONE
 
 
-def _stop_process(world: World, running: Running, effect: effects.StopProcess) -> object:
+def _stop_process(world: World, running: RunningOperation, effect: effects.StopProcess) -> object:
     return _while_pending(world, running, effect, "resource_offline")
 
 
-def _process_stopped(world: World, running: Running, flight: Flight) -> object:
+def _process_stopped(world: World, running: RunningOperation, flight: PendingEffect) -> object:
     name = flight.effect.resource
     seen = world.cluster.resources[name]
     if seen.hung:
@@ -130,17 +130,17 @@ def _process_stopped(world: World, running: Running, flight: Flight) -> object:
     return Process.GONE
 
 
-def _terminate_process(world: World, running: Running, effect: effects.TerminateProcess) -> None:
+def _terminate_process(world: World, running: RunningOperation, effect: effects.TerminateProcess) -> None:
     if world.cluster.resources[effect.resource].process:
         running.because = (end_process(world, host_of(running), effect.resource, running.because, "terminated"),)
 
 
-PERFORMERS: Performers = {
+PERFORMERS: EffectHandlers = {
     effects.StartProcess: _start_process,
     effects.StopProcess: _stop_process,
     effects.TerminateProcess: _terminate_process,
 }
-LANDINGS: Landings = {
+LANDINGS: CompletionHandlers = {
     effects.StartProcess: _process_started,
     effects.StopProcess: _process_stopped,
     Overdue: _overdue,

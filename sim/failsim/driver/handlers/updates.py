@@ -17,15 +17,15 @@ from failsim.checkpoint import effects as engine
 from failsim.checkpoint.files import LogRecord
 from failsim.cluster import database, effects, global_update, quorum_log, state
 from failsim.cluster.effects import Operation
-from failsim.cluster.global_update import CompleteUpdate, GlobalUpdate, applied
+from failsim.cluster.global_update import CompleteUpdate, GlobalUpdate, apply_update
 from failsim.cluster.quorum import in_majority
 from failsim.cluster.reconfiguration import with_properties
 from failsim.cluster.state import Cluster
 from failsim.commands.requests import SetParameters
-from failsim.driver.core.databases import AwaitListing, Purpose, Underway
-from failsim.driver.core.flights import Flight, Running, host_of
+from failsim.driver.core.databases import ActiveUpdate, AwaitListing, UpdatePurpose
 from failsim.driver.core.outcomes import Edit
-from failsim.driver.core.world import Landings, Performers, World
+from failsim.driver.core.pending_effects import PendingEffect, RunningOperation, host_of
+from failsim.driver.core.world import CompletionHandlers, EffectHandlers, World
 from failsim.driver.handlers import cluster_changes, database_disk, node_registries
 from failsim.history import events
 from failsim.registry import (
@@ -45,7 +45,7 @@ LOCKER_FAILED = (Win32.RPC_S_SERVER_UNAVAILABLE, Win32.TIMEOUT)
 """The errors that a sender gets when the locker node has failed (codes assumed)."""
 
 
-def send(world: World, sender: str, purpose: Purpose, because: tuple[int, ...]) -> int:
+def send(world: World, sender: str, purpose: UpdatePurpose, because: tuple[int, ...]) -> int:
     """Start a global update. Return the ticket under which `World.replies` gets its result."""
     entries = tuple(map(_entry, purpose.edits)) if purpose.listing is None else (_listing(world, purpose.listing),)
     ticket = world.database.sent(purpose)
@@ -79,7 +79,7 @@ def _listing(world: World, effect: engine.EnterList | engine.LeaveList) -> RegEn
 # --- an update, step by step ------------------------------------------------------------------------------------
 
 
-def _ask(world: World, running: Running, effect: global_update.Ask) -> object:
+def _ask(world: World, running: RunningOperation, effect: global_update.Ask) -> object:
     """Acquire the lock once it is free. If the locker is unreachable, fail and make the next node locker (fact 87)."""
     databases, cluster = world.database, world.cluster
     if databases.underway is not None:
@@ -93,11 +93,11 @@ def _ask(world: World, running: Running, effect: global_update.Ask) -> object:
         databases.locker = next(node for node in cluster.active() if _reaches(cluster, effect.sender, node))
         return Win32.TIMEOUT if cluster.nodes[locker].frozen else Win32.RPC_S_SERVER_UNAVAILABLE
     update = LogRecord(databases.copies[locker].sequence + 1, effect.entries)
-    databases.underway = Underway(effect.ticket, effect.sender, update)
+    databases.underway = ActiveUpdate(effect.ticket, effect.sender, update)
     return (locker, *(node for node in cluster.members() if node != locker))
 
 
-def _asked(world: World, running: Running, flight: Flight) -> object:
+def _asked(world: World, running: RunningOperation, flight: PendingEffect) -> object:
     return _ask(world, running, flight.effect)
 
 
@@ -105,20 +105,20 @@ def _reaches(cluster: Cluster, here: str, node: str) -> bool:
     return node == here or (cluster.answers(node) and cluster.connected(here, node))
 
 
-def _write_ahead(world: World, _: Running, effect: global_update.WriteAhead) -> Win32 | None:
+def _write_ahead(world: World, _: RunningOperation, effect: global_update.WriteAhead) -> Win32 | None:
     underway, owner = _underway(world, effect.ticket), world.cluster.quorum_owner
     if not database_disk.is_logging(world) or owner is None:
         return None  # the disk's next owner checkpoints its own copy
     error = None
-    if not database_disk.goes_on(world, world.database.copies[owner]):
-        error = database_disk.checkpoint_of(world, owner, "node-down", ())
+    if not database_disk.log_matches(world, world.database.copies[owner]):
+        error = database_disk.force_checkpoint(world, owner, "node-down", ())
     error = error or world.disk.append(underway.update, owner)
     if error is None:
         world.database.underway = replace(underway, logged=True)
     return error
 
 
-def _apply(world: World, running: Running, effect: global_update.Apply) -> Win32 | None:
+def _apply(world: World, running: RunningOperation, effect: global_update.Apply) -> Win32 | None:
     databases, node = world.database, effect.node
     underway = _underway(world, effect.ticket)
     if node in underway.has:
@@ -126,7 +126,7 @@ def _apply(world: World, running: Running, effect: global_update.Apply) -> Win32
     if not _reaches(world.cluster, host_of(running), node):
         return Win32.TIMEOUT if world.cluster.nodes[node].frozen else Win32.RPC_S_SERVER_UNAVAILABLE
     before = databases.copies[node]
-    after = applied(before, underway.update)
+    after = apply_update(before, underway.update)
     if isinstance(after, Win32):
         return after
     databases.copies[node] = after
@@ -134,14 +134,14 @@ def _apply(world: World, running: Running, effect: global_update.Apply) -> Win32
     return None
 
 
-def _underway(world: World, ticket: int) -> Underway:
+def _underway(world: World, ticket: int) -> ActiveUpdate:
     underway = world.database.underway
     assert underway is not None, f"update {ticket} continues without the lock"
     assert underway.ticket == ticket, f"update {ticket} continues while {underway.ticket} has the lock"
     return underway
 
 
-def _conclude(world: World, running: Running, effect: global_update.Conclude) -> None:
+def _conclude(world: World, running: RunningOperation, effect: global_update.Conclude) -> None:
     conclude(world, effect.ticket, effect.error, running.because)
 
 
@@ -154,21 +154,21 @@ def conclude(world: World, ticket: int, error: Win32 | None, because: tuple[int,
     if purpose is not None:
         if error is None:
             assert underway is not None, f"update {ticket} was acknowledged but never applied"
-            _come_to_be(world, ticket, purpose, underway)
+            _commit(world, ticket, purpose, underway)
         else:
-            _come_to_nothing(world, purpose, underway)
+            _abort(world, purpose, underway)
         del databases.purposes[ticket]
     if underway is not None:
         databases.underway = None
         _wake_next(world)
     world.reply(ticket, error)
     if underway is not None:
-        _keep_up(world, because)
+        _checkpoint_if_due(world, because)
     if purpose is not None and error is None:
         cluster_changes.follow_up(world, purpose.request, because)
 
 
-def _come_to_be(world: World, ticket: int, purpose: Purpose, underway: Underway) -> None:
+def _commit(world: World, ticket: int, purpose: UpdatePurpose, underway: ActiveUpdate) -> None:
     databases, sender = world.database, underway.sender
     nodes = tuple(node for node in world.plan.nodes if node in underway.has)
     match purpose.request:
@@ -178,16 +178,16 @@ def _come_to_be(world: World, ticket: int, purpose: Purpose, underway: Underway)
         case None:
             pass
         case change:
-            cluster_changes.carry_out(world, change, sender, (purpose.command,))
+            cluster_changes.apply_change(world, change, sender, (purpose.command,))
             databases.known.update(world.plan.resources)
     if world.cluster.counts_votes:
-        world.changed(state.recorded(world.cluster, nodes))
+        world.changed(state.with_new_revision(world.cluster, nodes))
     if underway.logged:
         databases.disk = applied_to(databases.disk, underway.update)
     databases.root = applied_to(databases.root, underway.update)
     for edit in purpose.edits:
-        write = record(world, sender, edit, purpose.command, nodes=nodes, logged=underway.logged)
-        node_registries.touched(world, sender, (write,))
+        write = record_write(world, sender, edit, purpose.command, nodes=nodes, logged=underway.logged)
+        node_registries.notify_changed(world, sender, (write,))
     if purpose.listing is not None:
         checkpoint = purpose.listing.checkpoint
         fields = {
@@ -204,15 +204,15 @@ def _come_to_be(world: World, ticket: int, purpose: Purpose, underway: Underway)
         databases.caused[ticket] = world.emit(kind, sender, purpose.because, **fields)
 
 
-def _come_to_nothing(world: World, purpose: Purpose, underway: Underway | None) -> None:
+def _abort(world: World, purpose: UpdatePurpose, underway: ActiveUpdate | None) -> None:
     """Record the intended writes of a failed update. If it was logged, recovery may still apply it."""
     logged = underway is not None and underway.logged
     for edit in purpose.edits:
         node = world.recorder.typed_on[purpose.command]
         if logged:
-            record(world, node, edit, purpose.command, nodes=(), logged=True)
+            record_write(world, node, edit, purpose.command, nodes=(), logged=True)
         else:
-            record(world, node, edit, purpose.command, rejected=True)
+            record_write(world, node, edit, purpose.command, rejected=True)
     if logged and underway is not None:
         world.database.disk = applied_to(world.database.disk, underway.update)
 
@@ -223,7 +223,7 @@ def give_up(world: World, ticket: int) -> None:
     purpose = databases.purposes.get(ticket)
     if purpose is not None and (databases.underway is None or databases.underway.ticket != ticket):
         del databases.purposes[ticket]
-        _come_to_nothing(world, purpose, None)
+        _abort(world, purpose, None)
 
 
 def applied_to(root: KeyTree | None, update: LogRecord) -> KeyTree:
@@ -232,7 +232,7 @@ def applied_to(root: KeyTree | None, update: LogRecord) -> KeyTree:
     return apply_reg(root, RegFile(5, update.entries))
 
 
-def record(
+def record_write(
     world: World,
     node: str,
     edit: Edit,
@@ -268,7 +268,7 @@ def _wake_next(world: World) -> None:
         world.clock.wake(flight, None)
 
 
-def _keep_up(world: World, because: tuple[int, ...]) -> None:
+def _checkpoint_if_due(world: World, because: tuple[int, ...]) -> None:
     """After an update, take or schedule a checkpoint if the log is full or the disk is behind (fact 85)."""
     if world.database.owed is not None:
         owed, world.database.owed = world.database.owed, None
@@ -283,7 +283,7 @@ def _keep_up(world: World, because: tuple[int, ...]) -> None:
 # --- node failures ------------------------------------------------------------------------------------------------
 
 
-def departed(world: World, node: str) -> None:
+def roll_back_node(world: World, node: str) -> None:
     """Remove the update in progress from the copy of a node that went down."""
     databases = world.database
     if databases.underway is not None:
@@ -293,14 +293,14 @@ def departed(world: World, node: str) -> None:
         databases.underway = databases.underway.forgotten_by(node)
 
 
-def missed(world: World, because: tuple[int, ...]) -> None:
+def handle_node_loss(world: World, because: tuple[int, ...]) -> None:
     """Complete or drop the update of a node now known to be down, and take a checkpoint (fact 85)."""
     databases, view = world.database, world.cluster.view.members
     if databases.underway is not None:
         ticket = databases.underway.ticket  # ignore a frozen sender that is no longer a member
         world.kill(lambda each: _carries(each, ticket) and each.host not in view)
         for node in databases.underway.has - {*view}:
-            departed(world, node)
+            roll_back_node(world, node)
     underway = databases.underway
     if underway is not None and not any(_carries(each, underway.ticket) for each in world.by_operation):
         members = world.cluster.active()
@@ -321,13 +321,13 @@ def _carries(operation: Operation, ticket: int) -> bool:
 # --- the list of checkpoints --------------------------------------------------------------------------------------
 
 
-def _change_list(world: World, running: Running, effect: engine.EnterList | engine.LeaveList) -> object:
+def _change_list(world: World, running: RunningOperation, effect: engine.EnterList | engine.LeaveList) -> object:
     """Update a checkpoint list for the engine. If the locker fails, retry at once with the next one."""
     checkpoint = effect.checkpoint
     if isinstance(effect, engine.EnterList):
         world.claims.pop((checkpoint.resource, checkpoint.number), None)
     while True:
-        purpose = Purpose(listing=effect, because=running.because)
+        purpose = UpdatePurpose(listing=effect, because=running.because)
         ticket = send(world, host_of(running), purpose, running.because)
         if ticket not in world.replies:
             return world.park(running, AwaitListing(ticket, effect))
@@ -338,7 +338,7 @@ def _change_list(world: World, running: Running, effect: engine.EnterList | engi
             return error
 
 
-def _list_changed(world: World, running: Running, flight: Flight) -> object:
+def _list_changed(world: World, running: RunningOperation, flight: PendingEffect) -> object:
     effect: AwaitListing = flight.effect
     error = world.replies.pop(effect.command)
     if error is None:
@@ -348,7 +348,7 @@ def _list_changed(world: World, running: Running, flight: Flight) -> object:
     return error
 
 
-PERFORMERS: Performers = {
+PERFORMERS: EffectHandlers = {
     global_update.Ask: _ask,
     global_update.WriteAhead: _write_ahead,
     global_update.Apply: _apply,
@@ -356,4 +356,4 @@ PERFORMERS: Performers = {
     engine.EnterList: _change_list,
     engine.LeaveList: _change_list,
 }
-LANDINGS: Landings = {global_update.Ask: _asked, AwaitListing: _list_changed}
+LANDINGS: CompletionHandlers = {global_update.Ask: _asked, AwaitListing: _list_changed}

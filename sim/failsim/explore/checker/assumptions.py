@@ -9,12 +9,12 @@ from __future__ import annotations
 from enum import StrEnum
 
 from failsim.driver.core.world import World
-from failsim.explore.checker.failure_reduction import DEADLY, one_is_dead
+from failsim.explore.checker.failure_reduction import DEADLY, has_dead_process
 from failsim.explore.runs.rerun import monitor_of
 from failsim.scenario.model import Fault, Scenario
 
 
-class Hope(StrEnum):
+class SearchAssumption(StrEnum):
     """An optimistic assumption.
 
     `alive`: no process dies or hangs while its resource is online, so polling can be skipped.
@@ -26,24 +26,24 @@ class Hope(StrEnum):
     LISTED = "listed"
 
 
-class Belied(Exception):  # noqa: N818 - control flow, not an error
+class AssumptionViolated(Exception):  # noqa: N818 - control flow, not an error
     """A run violated an optimistic assumption."""
 
-    def __init__(self, hope: Hope) -> None:
+    def __init__(self, hope: SearchAssumption) -> None:
         super().__init__(hope)
         self.hope = hope
 
 
-def hopes_for(scenario: Scenario) -> frozenset[Hope]:
+def initial_assumptions(scenario: Scenario) -> frozenset[SearchAssumption]:
     """Return the assumptions that are worth trying for this scenario."""
     acts = (*(step.act for step in scenario.steps), *(may.act for may in scenario.may))
     dies = any(isinstance(act, Fault) and act.kind in DEADLY for act in acts)
-    return frozenset({Hope.LISTED} if dies else Hope)
+    return frozenset({SearchAssumption.LISTED} if dies else SearchAssumption)
 
 
-def hold(hopes: frozenset[Hope], world: World) -> None:
+def hold(hopes: frozenset[SearchAssumption], world: World) -> None:
     """Raise AssumptionViolated unless all assumptions still hold."""
-    if monitor_of(world).lists_more and Hope.LISTED in hopes:
-        raise Belied(Hope.LISTED)
-    if not world.polled and one_is_dead(world):
-        raise Belied(Hope.ALIVE)
+    if monitor_of(world).lists_more and SearchAssumption.LISTED in hopes:
+        raise AssumptionViolated(SearchAssumption.LISTED)
+    if not world.polled and has_dead_process(world):
+        raise AssumptionViolated(SearchAssumption.ALIVE)

@@ -8,10 +8,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from failsim.cluster import database, state
-from failsim.cluster.application import disabled, service_key
+from failsim.cluster.application import check_service_disabled, service_key
 from failsim.cluster.effects import StartProcess, StopProcess
 from failsim.cluster.profile import Window
-from failsim.cluster.properties import of_resource
+from failsim.cluster.properties import resource_property
 from failsim.cluster.resource import HandleFailure, LetFailoverLapse, LetFailureLapse, Recover
 from failsim.cluster.state import State
 from failsim.commands.requests import (
@@ -47,16 +47,16 @@ BRINGS_VALUES = ImportFile | RestoreKey | CopyKey | CopyValue | CopyItem
 """Requests that may write any value, including the one that disables a service."""
 
 
-def may_find_one_dead(world: World) -> bool:
+def may_find_dead_process(world: World) -> bool:
     """Return whether a poll could ever find a dead or hung process. Only actions outside the cluster cause that.
 
     Processes on a failed node disappear with the node, and a death during startup is detected by the start itself.
     """
     reads = any(each.needs for each in world.plan.resources.values())
-    return one_is_dead(world) or reads or any(_may_end_one(step) for step in _left(world))
+    return has_dead_process(world) or reads or any(_may_end_one(step) for step in _left(world))
 
 
-def one_is_dead(world: World) -> bool:
+def has_dead_process(world: World) -> bool:
     """Return whether a poll would find a dead or hung process now."""
     for each in world.cluster.resources.values():
         if (each.hung or not each.process) and each.state is State.ONLINE:
@@ -64,7 +64,7 @@ def one_is_dead(world: World) -> bool:
     return False
 
 
-def may_lose_power(world: World) -> frozenset[str | None]:
+def nodes_at_power_risk(world: World) -> frozenset[str | None]:
     """Return the nodes that may still revert to their flushed registry. Only a fault cuts the power."""
     acts = (step.act for step in _left(world))
     return frozenset(act.node for act in acts if isinstance(act, Fault) and act.kind in POWER)
@@ -72,7 +72,7 @@ def may_lose_power(world: World) -> frozenset[str | None]:
 
 def forget_flushes(world: World) -> None:
     """Stop registry flushes on nodes that will never reload from disk. The history then omits those flushes."""
-    at_risk = may_lose_power(world)
+    at_risk = nodes_at_power_risk(world)
     for node, machine in world.machines.items():
         if node not in at_risk:
             machine.dirty = True  # pretend that a flush is pending, so that no other starts
@@ -118,7 +118,7 @@ def _is_harmless(request: Request) -> bool:
 def _may_fail(world: World) -> bool:
     """Return whether a resource may still fail: its process dies, times out, or does not start."""
     return (
-        may_find_one_dead(world)
+        may_find_dead_process(world)
         or any(each.hung for each in world.cluster.resources.values())
         or any(isinstance(each.operation, HandleFailure | Recover) for each in world.running.values())
         or _may_be_overdue(world)
@@ -131,7 +131,7 @@ def _may_be_overdue(world: World) -> bool:
     timing = world.plan.timing
     most = max(_ends(timing[name])[1] for name in ("resource_online", "resource_offline"))
     stated = [
-        of_resource(world.plan, name, "PendingTimeout") * 1000
+        resource_property(world.plan, name, "PendingTimeout") * 1000
         for name, each in world.plan.resources.items()
         if "PendingTimeout" in each.properties
     ]
@@ -149,12 +149,12 @@ def _may_be_disabled(world: World) -> bool:
     """Return whether the registry, a checkpoint or a remaining step may disable a service before it starts."""
     roots = [machine.registry.root for machine in world.machines.values()]
     lists = [world.database.root, *(copy.root for copy in world.database.copies.values())]
-    kept = (database.listed(world.plan, root, name) for root in lists for name in world.plan.resources)
+    kept = (database.listed_checkpoints(world.plan, root, name) for root in lists for name in world.plan.resources)
     keys = [physical(each.key) for checkpoints in kept for each in checkpoints]
     for name in world.plan.resources:
         service = world.plan.service_name(name)
         key = service_key(service)
-        if any(disabled(service, root) for root in roots) or any(each.covers(key) for each in keys):
+        if any(check_service_disabled(service, root) for root in roots) or any(each.covers(key) for each in keys):
             return True
     return any(_may_disable(step) for step in _left(world))
 

@@ -28,27 +28,27 @@ from failsim.cluster.resource import BringOnline, TakeOffline
 from failsim.cluster.state import Cluster, Group, Node, Resource, View
 from failsim.cluster.votes import Votes
 from failsim.driver.core.beats import Beats
-from failsim.driver.core.databases import AwaitUpdate, Purpose
-from failsim.driver.core.flights import Flight, Running
-from failsim.driver.core.running_script import Playing
+from failsim.driver.core.databases import AwaitUpdate, UpdatePurpose
+from failsim.driver.core.pending_effects import PendingEffect, RunningOperation
+from failsim.driver.core.running_script import RunningScript
 from failsim.driver.core.world import AwaitReply, World
-from failsim.driver.execution.results import Asked
-from failsim.driver.execution.steps import RunStep, TakeUp
+from failsim.driver.execution.results import IssuedCommand
+from failsim.driver.execution.steps import AwaitStep, RunStep
 from failsim.driver.handlers.node_registries import Flush
 from failsim.driver.run import Run
-from failsim.explore.checker.assumptions import Hope
-from failsim.explore.checker.failure_reduction import may_find_one_dead, may_lose_power
+from failsim.explore.checker.assumptions import SearchAssumption
+from failsim.explore.checker.failure_reduction import may_find_dead_process, nodes_at_power_risk
 from failsim.explore.checker.region import Region
-from failsim.explore.checker.symbolic_choices import OpenChoices
-from failsim.explore.checker.symbolic_clock import Clock
-from failsim.explore.checker.symbolic_time import Moment
+from failsim.explore.checker.symbolic_choices import SymbolicChoices
+from failsim.explore.checker.symbolic_clock import SymbolicClock
+from failsim.explore.checker.symbolic_time import SymbolicTime
 from failsim.explore.runs.rerun import monitor_of
 from failsim.judge import state_key
 from failsim.registry import KeyPath, KeyTree
 from failsim.simulated.disk import QuorumDisk
 from failsim.simulated.node_registry import Machine
 
-NOT_COUNTED: dict[type, frozenset[str]] = {
+IGNORED_FIELDS: dict[type, frozenset[str]] = {
     World: frozenset(
         {
             "steps", "_interpreter",  # the same in all runs of a search
@@ -63,18 +63,18 @@ NOT_COUNTED: dict[type, frozenset[str]] = {
 }  # fmt: skip
 """Fields that are omitted, or that a dedicated method handles."""
 
-NUMBERS: dict[type, frozenset[str]] = {
-    Asked: frozenset({"command", "replies"}),
+COMMAND_ID_FIELDS: dict[type, frozenset[str]] = {
+    IssuedCommand: frozenset({"command", "replies"}),
     AwaitReply: frozenset({"command"}),
     AwaitUpdate: frozenset({"typed"}),
-    Purpose: frozenset({"command"}),
+    UpdatePurpose: frozenset({"command"}),
 }
 """Fields that hold a command's event id, which is normalized to its position within its step."""
 
-FORGETFUL = (HearNode, RenewReservation, WatchWitness)
+RESET_BY_BEAT = (HearNode, RenewReservation, WatchWitness)
 """Operations that reread the state after each beat, so their earlier answers are irrelevant."""
 
-SHORT_SIGHTED = (BringOnline, TakeOffline, MoveGroup, OnlineGroup, TakeGroup)
+RESET_BY_WAIT = (BringOnline, TakeOffline, MoveGroup, OnlineGroup, TakeGroup)
 """Operations that reread the cluster after each wait, and use only the plan of an earlier snapshot."""
 
 MEASURED = (StartProcess, StopProcess)
@@ -89,8 +89,8 @@ TIMES = frozenset({"at", "stamp", "because"})
 PLAIN = frozenset(
     {
         *(int, str, bool, bytes, float, type(None)),
-        *(Node, Group, Resource, View, Votes, Reservation, AwaitBeat, Await, Sleep, TakeUp),
-        *(*FORGETFUL, BringOnline, TakeOffline, Flush, RunStep),
+        *(Node, Group, Resource, View, Votes, Reservation, AwaitBeat, Await, Sleep, AwaitStep),
+        *(*RESET_BY_BEAT, BringOnline, TakeOffline, Flush, RunStep),
     }
 )
 """Types that are compared as they are, because they contain no time and no event id."""
@@ -121,7 +121,7 @@ class Fingerprint(msgspec.Struct, frozen=True):
 class Fingerprints:
     """The fingerprint builder and the set of visited states."""
 
-    def __init__(self, hopes: frozenset[Hope] = frozenset()) -> None:
+    def __init__(self, hopes: frozenset[SearchAssumption] = frozenset()) -> None:
         self._hopes = hopes
         self._safe: frozenset[str] = frozenset()
         self._numbers: dict[object, int] = {}
@@ -153,12 +153,12 @@ class Fingerprints:
         """Return the fingerprint of the region's runs at their current state."""
         world = run.world
         clock = world.clock
-        assert isinstance(clock, Clock), f"an explored run has {clock!r}"
-        assert isinstance(world.choices, OpenChoices), f"an explored run has {world.choices!r}"
+        assert isinstance(clock, SymbolicClock), f"an explored run has {clock!r}"
+        assert isinstance(world.choices, SymbolicChoices), f"an explored run has {world.choices!r}"
         self._times = [(0, 0)]
         self._commands = {}
-        self._polled = world.polled and may_find_one_dead(world)
-        self._safe = frozenset(world.machines) - may_lose_power(world)
+        self._polled = world.polled and may_find_dead_process(world)
+        self._safe = frozenset(world.machines) - nodes_at_power_risk(world)
         made: dict[int, int] = {}
         for number, command in monitor_of(world).commands.items():
             made[command.step] = made.get(command.step, 0) + 1
@@ -232,13 +232,15 @@ class Fingerprints:
             saves.append((by, save.node, save.checkpoint, save.version, save.trigger))
         return (
             self._object(world),
-            state_key.key(monitor_of(world), state_key.Ahead(Hope.LISTED not in self._hopes, left, self._safe)),
+            state_key.state_key(
+                monitor_of(world), state_key.FutureEvents(SearchAssumption.LISTED not in self._hopes, left, self._safe)
+            ),
             left,
             frozenset(replies),
             frozenset(saves),
         )
 
-    def _operation(self, running: Running) -> int:
+    def _operation(self, running: RunningOperation) -> int:
         """Return the operation's id in this search. Equal operations never run at the same time."""
         operation = running.operation
         if type(operation) in PLAIN:
@@ -252,24 +254,24 @@ class Fingerprints:
             self._frozen[id(operation)] = operation, number
         return number
 
-    def _running(self, clock: Clock, running: Running) -> object:
+    def _running(self, clock: SymbolicClock, running: RunningOperation) -> object:
         """Return the key of an operation, its remembered answers, and its pending or completed effect."""
         flight, answers = clock.flights.of(running.number), running.answers
         kind = type(running.operation)
-        if kind in SHORT_SIGHTED:
+        if kind in RESET_BY_WAIT:
             answers = [each.plan if type(each) is Cluster else each for each in answers]
-        elif flight is not None and kind in FORGETFUL and type(flight.effect) is AwaitBeat:
+        elif flight is not None and kind in RESET_BY_BEAT and type(flight.effect) is AwaitBeat:
             return self._flight(flight)
         if flight is not None:
             return self._flight(flight), self._list(answers)
         due = [each for each in clock.ready if each.running is running]
         return self._operation(running), self._list(due), self._list(answers)
 
-    def _playing(self, playing: Playing) -> object:
+    def _playing(self, playing: RunningScript) -> object:
         told = self._walk(playing.ask), self._walk(playing.answer), self._walk(playing.machine.key())
         return playing.node, playing.gone, told
 
-    def _flight(self, flight: Flight) -> object:
+    def _flight(self, flight: PendingEffect) -> object:
         due, beats = flight.due, flight.series is not None
         may_be_times = (
             flight.effect,
@@ -323,7 +325,7 @@ class Fingerprints:
 
     # --- everything else ------------------------------------------------------------------------------------
 
-    def _moment(self, moment: Moment) -> object:
+    def _moment(self, moment: SymbolicTime) -> object:
         terms, constant = moment.resolved()
         for variable, times in terms.items():
             if times == len(terms) == 1:
@@ -336,7 +338,10 @@ class Fingerprints:
         if known is not None:
             return known[1]
         before, kind = len(self._times), type(found)
-        names, numbers = _counted(kind), {"command"} if isinstance(found, Operation) else NUMBERS.get(kind, ())
+        names, numbers = (
+            _counted(kind),
+            {"command"} if isinstance(found, Operation) else COMMAND_ID_FIELDS.get(kind, ()),
+        )
         if numbers:
             return kind, tuple(
                 [
@@ -365,7 +370,7 @@ class Fingerprints:
 Walk = Callable[["Fingerprints", Any], object]
 
 _WALKS: dict[type, Walk] = {
-    Moment: Fingerprints._moment,
+    SymbolicTime: Fingerprints._moment,
     Enum: lambda _, found: found,
     type: lambda _, found: found,
     KeyTree: lambda _, found: found.digest,
@@ -376,9 +381,9 @@ _WALKS: dict[type, Walk] = {
     frozenset: Fingerprints._set,
     tuple: Fingerprints._list,
     list: Fingerprints._list,
-    Playing: Fingerprints._playing,
-    Running: Fingerprints._operation,
-    Flight: Fingerprints._flight,
+    RunningScript: Fingerprints._playing,
+    RunningOperation: Fingerprints._operation,
+    PendingEffect: Fingerprints._flight,
     Beats: Fingerprints._beats,
     Machine: Fingerprints._machine,
     QuorumDisk: Fingerprints._disk,
@@ -396,12 +401,12 @@ def _counted(kind: type) -> tuple[str, ...]:
     """Return the names of the included fields, apart from those in an instance's `__dict__`."""
     if issubclass(kind, msgspec.Struct):
         return tuple(name for name in kind.__struct_fields__ if name not in TIMES)
-    left_out = NOT_COUNTED.get(kind, frozenset())
+    left_out = IGNORED_FIELDS.get(kind, frozenset())
     return tuple(name for each in kind.__mro__ for name in getattr(each, "__slots__", ()) if name not in left_out)
 
 
 @cache
 def _fields(kind: type, *others: str) -> Callable[[object], tuple[object, ...]]:
     """Return a getter for the included fields. `others`: the names in the instance's `__dict__`."""
-    names = (*_counted(kind), *sorted(set(others).difference(NOT_COUNTED.get(kind, ()))))
+    names = (*_counted(kind), *sorted(set(others).difference(IGNORED_FIELDS.get(kind, ()))))
     return attrgetter(*names) if len(names) > 1 else lambda found: (getattr(found, *names),) if names else ()

@@ -22,13 +22,13 @@ from failsim.checkpoint.policy import Policy
 from failsim.cluster import database, state
 from failsim.cluster.conditions import Settled, may_regroup
 from failsim.cluster.effects import Await, AwaitBeat, Operation, StartProcess, StopProcess
-from failsim.cluster.membership import REPORTED, HearNode, RenewReservation, WatchWitness
-from failsim.cluster.network import counted
+from failsim.cluster.membership import MISSES_TO_REPORT, HearNode, RenewReservation, WatchWitness
+from failsim.cluster.network import count_missed
 from failsim.cluster.profile import Span, Window
-from failsim.cluster.properties import of_resource
+from failsim.cluster.properties import resource_property
 from failsim.cluster.resource import BringOnline, LetFailureLapse, TakeOffline
 from failsim.cluster.state import Cluster, State
-from failsim.driver.core.flights import Flight
+from failsim.driver.core.pending_effects import PendingEffect
 from failsim.driver.core.world import World
 from failsim.driver.execution.completion import AwaitUntil
 from failsim.driver.execution.steps import RunStep
@@ -46,13 +46,13 @@ STEPS = "steps"
 """Which steps are done."""
 
 
-class Touched(Struct, frozen=True):
+class Footprint(Struct, frozen=True):
     """The state that an operation reads, and that it writes (and may read), until its next wait."""
 
     reads: frozenset[str]
     writes: frozenset[str]
 
-    def meets(self, other: Touched) -> bool:
+    def meets(self, other: Footprint) -> bool:
         """Whether the order of the two may matter."""
         return not (
             self.writes.isdisjoint(other.writes)
@@ -61,14 +61,14 @@ class Touched(Struct, frozen=True):
         )
 
 
-def to_be_first(world: World, ready: Sequence[Flight]) -> list[int]:
+def to_be_first(world: World, ready: Sequence[PendingEffect]) -> list[int]:
     """Return the indexes of the operations that must each be tried first. Index 0 is always included."""
     everything = list(range(len(ready)))
     if any(node.frozen for node in world.cluster.nodes.values()) or not _all_take_time(world):
         return everything
-    found: list[Touched] = []
+    found: list[Footprint] = []
     for flight in ready:
-        touched = touches(world, flight.running.operation, flight.effect)
+        touched = footprint_of(world, flight.running.operation, flight.effect)
         if touched is None:
             return everything
         found.append(touched)
@@ -81,33 +81,33 @@ def to_be_first(world: World, ready: Sequence[Flight]) -> list[int]:
     return sorted(alone)
 
 
-def undisturbed(world: World, ready: Sequence[Flight], taken: int, others: Sequence[int]) -> list[int]:
+def independent_of(world: World, ready: Sequence[PendingEffect], taken: int, others: Sequence[int]) -> list[int]:
     """Return the indexes in `others` whose operations commute with the one that is taken."""
     if not others or any(node.frozen for node in world.cluster.nodes.values()):
         return []
-    one, *found = (touches(world, ready[each].running.operation, ready[each].effect) for each in (taken, *others))
+    one, *found = (footprint_of(world, ready[each].running.operation, ready[each].effect) for each in (taken, *others))
     if one is None:
         return []
     return [each for each, touched in zip(others, found, strict=True) if touched is not None and not touched.meets(one)]
 
 
-def may_matter(world: World, flight: Flight, ready: Iterable[Flight]) -> bool:
+def may_conflict(world: World, flight: PendingEffect, ready: Iterable[PendingEffect]) -> bool:
     """Return whether it may matter that `flight` completes before all ready operations have run."""
     if any(node.frozen for node in world.cluster.nodes.values()) or not _all_take_time(world):
         return True
-    one = touches(world, flight.running.operation, flight.effect)
+    one = footprint_of(world, flight.running.operation, flight.effect)
     if one is None:
         return True
-    found: list[Touched] = []
+    found: list[Footprint] = []
     for each in ready:
-        touched = touches(world, each.running.operation, each.effect)
+        touched = footprint_of(world, each.running.operation, each.effect)
         if touched is None or touched.meets(one):
             return True
         found.append(touched)
     return _comes_between(world, found, [one])
 
 
-def _comes_between(world: World, alone: Iterable[Touched], others: Iterable[Touched]) -> bool:
+def _comes_between(world: World, alone: Iterable[Footprint], others: Iterable[Footprint]) -> bool:
     """Return whether an operation that `others` wake at this instant, without `alone`, may conflict with `alone`.
 
     Waits on resources ask for them to be settled, never to be online. So if a condition can hold at all, it holds when
@@ -123,13 +123,13 @@ def _comes_between(world: World, alone: Iterable[Touched], others: Iterable[Touc
             return False
         waiting = [flight for flight in waiting if flight not in woken]
         for flight in woken:
-            more = touches(world, flight.running.operation, flight.effect)
+            more = footprint_of(world, flight.running.operation, flight.effect)
             if more is None or any(more.meets(each) for each in alone):
                 return True
             cluster = _settled(cluster, more)
 
 
-def _settled(cluster: Cluster, touched: Touched) -> Cluster:
+def _settled(cluster: Cluster, touched: Footprint) -> Cluster:
     for name in sorted(touched.writes & cluster.resources.keys()):
         cluster = state.with_resource(cluster, name, state=State.OFFLINE)
     return cluster
@@ -141,7 +141,7 @@ def _all_take_time(world: World) -> bool:
     lengths = [timing[name] for name in ("resource_online", "resource_offline", "pending_timeout")]
     stated = [name for name, each in world.plan.resources.items() if "PendingTimeout" in each.properties]
     return all(_takes_time(length) for length in lengths) and all(
-        of_resource(world.plan, name, "PendingTimeout") > 0 for name in stated
+        resource_property(world.plan, name, "PendingTimeout") > 0 for name in stated
     )
 
 
@@ -149,7 +149,7 @@ def _takes_time(length: Span) -> bool:
     return (length.low if isinstance(length, Window) else length) > 0
 
 
-def touches(world: World, operation: Operation, effect: Any) -> Touched | None:
+def footprint_of(world: World, operation: Operation, effect: Any) -> Footprint | None:
     """Return the operation's footprint when it resumes after this effect; None if it may touch anything."""
     cluster = world.cluster
     match operation:
@@ -162,27 +162,27 @@ def touches(world: World, operation: Operation, effect: Any) -> Touched | None:
         case HearNode(node=node, missed=missed) if isinstance(effect, AwaitBeat):
             if cluster.losses or cluster.plan.reports_networks or cluster.outcasts(node):
                 return None
-            most = max(REPORTED, cluster.plan.timing.counts["heartbeats_missed"])
+            most = max(MISSES_TO_REPORT, cluster.plan.timing.counts["heartbeats_missed"])
             # Several beats may pass at once, so assume the highest possible count.
-            now = counted(missed, cluster.silent(node), most, most)
+            now = count_missed(missed, cluster.silent(node), most, most)
             if any(may_regroup(cluster, listener, node, now) for listener in cluster.listeners(node)):
                 return None
-            return Touched(frozenset({MEMBERSHIP}), frozenset({f"heartbeats of {node}"}))
+            return Footprint(frozenset({MEMBERSHIP}), frozenset({f"heartbeats of {node}"}))
         case LetFailureLapse(resource=name):
-            return Touched(frozenset(), frozenset({f"failures of {name}"}))
+            return Footprint(frozenset(), frozenset({f"failures of {name}"}))
         case Flush(node=node):
             # Any listed operation that writes a registry also reads a checkpoint image.
-            return Touched(frozenset({DISK}), frozenset({f"flushed registry of {node}"}))
+            return Footprint(frozenset({DISK}), frozenset({f"flushed registry of {node}"}))
         case RunStep(index=index) if isinstance(effect, AwaitUntil):
             return _command_ended(world, index)
         case RenewReservation(node=node) | WatchWitness(node=node) if isinstance(effect, AwaitBeat):
             if cluster.owns_quorum(node):
                 return None
-            return Touched(frozenset({MEMBERSHIP}), frozenset({f"{type(operation).__name__} of {node}"}))
+            return Footprint(frozenset({MEMBERSHIP}), frozenset({f"{type(operation).__name__} of {node}"}))
     return None
 
 
-def _command_ended(world: World, index: int) -> Touched | None:
+def _command_ended(world: World, index: int) -> Footprint | None:
     """Return the footprint of a step's end: it reads the cluster state, and the next step starts a nonzero wait."""
     act = world.steps[index].act
     if not isinstance(act, Do) or len(act.commands) > 1:
@@ -190,10 +190,10 @@ def _command_ended(world: World, index: int) -> Touched | None:
     following = [step.when for step in world.steps[index + 1 : index + 2]]
     if any(isinstance(when, After) and not _takes_time(when.delay) for when in following):
         return None
-    return Touched(frozenset({MEMBERSHIP, *world.cluster.resources}), frozenset({STEPS}))
+    return Footprint(frozenset({MEMBERSHIP, *world.cluster.resources}), frozenset({STEPS}))
 
 
-def _brought_online(world: World, name: str, effect: Any) -> Touched | None:
+def _brought_online(world: World, name: str, effect: Any) -> Footprint | None:
     """Return the footprint of going online after the start, or else of starting dependencies and restoring keys."""
     cluster = world.cluster
     if isinstance(effect, StartProcess):
@@ -207,7 +207,7 @@ def _brought_online(world: World, name: str, effect: Any) -> Touched | None:
     return _touched({name, *needs, *_on_disk(world, (name, *needs))})
 
 
-def _taken_offline(world: World, name: str, effect: Any) -> Touched | None:
+def _taken_offline(world: World, name: str, effect: Any) -> Footprint | None:
     """Return the footprint of saving keys after the stop, or else of stopping the dependents and the resource."""
     cluster = world.cluster
     dependents = cluster.all_dependents(name)
@@ -224,11 +224,13 @@ def _taken_offline(world: World, name: str, effect: Any) -> Touched | None:
     return _touched({name}, dependents)
 
 
-def _touched(writes: Iterable[str], reads: Iterable[str] = ()) -> Touched:
-    return Touched(frozenset({MEMBERSHIP, *reads}), frozenset(writes))
+def _touched(writes: Iterable[str], reads: Iterable[str] = ()) -> Footprint:
+    return Footprint(frozenset({MEMBERSHIP, *reads}), frozenset(writes))
 
 
 def _on_disk(world: World, names: Iterable[str]) -> tuple[str, ...]:
     """The disk, if one of the resources has checkpoints by any copy of the database."""
     roots = (world.database.root, *(copy.root for copy in world.database.copies.values()))
-    return (DISK,) if any(database.listed(world.plan, root, name) for name in names for root in roots) else ()
+    return (
+        (DISK,) if any(database.listed_checkpoints(world.plan, root, name) for name in names for root in roots) else ()
+    )

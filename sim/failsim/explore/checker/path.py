@@ -14,10 +14,10 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from failsim.explore.checker.region import Drawn, Grid, Region
-from failsim.explore.checker.symbolic_time import Instant, Moment, NotExact, instant
+from failsim.explore.checker.region import BeatGrid, Region, SymbolicDuration
+from failsim.explore.checker.symbolic_time import InexactTimeError, Instant, SymbolicTime, instant
 
-Asleep = frozenset[tuple[int, int]]
+SleepSet = frozenset[tuple[int, int]]
 """Operations, each as (number, count of answers received)."""
 
 if TYPE_CHECKING:
@@ -27,11 +27,11 @@ Constraint = tuple[int, int, int]
 """(i, j, most): `x[i] - x[j] <= most`."""
 
 
-class Known(Exception):  # noqa: N818 - control flow, not an error
+class PathPruned(Exception):  # noqa: N818 - control flow, not an error
     """Other paths cover every continuation of this one."""
 
 
-class Path:
+class SymbolicPath:
     """The path that is being explored, and its region.
 
     `made`: the branch taken at each fork since the last mark. `open`: the branches not taken, in the same form.
@@ -48,10 +48,10 @@ class Path:
         self.worth: Callable[[], bool] | None = None
         self.borders = borders
         self.world: World | None = None
-        self.asleep: Asleep | None = None
+        self.asleep: SleepSet | None = None
         self.follow(Region(), 0, ())
 
-    def follow(self, region: Region, now: int | Moment, script: Sequence[int]) -> None:
+    def follow(self, region: Region, now: int | SymbolicTime, script: Sequence[int]) -> None:
         """Resume from this region and time. `script` decides the next forks."""
         self.region = region
         self.now = now
@@ -77,7 +77,7 @@ class Path:
     def after_fork(self) -> None:
         """Raise PathPruned unless the chosen branch is worth continuing."""
         if self.worth is not None and not self.worth():
-            raise Known
+            raise PathPruned
 
     def decide(self, ways: Sequence[Sequence[Constraint]], possible: Sequence[int] = ()) -> int:
         """Choose one of several disjoint, exhaustive branches, and return its index.
@@ -104,7 +104,7 @@ class Path:
 
     # --- beats --------------------------------------------------------------------------------------------
 
-    def multiple(self, i: int, j: int, constant: int, interval: int) -> int | Moment:
+    def multiple(self, i: int, j: int, constant: int, interval: int) -> int | SymbolicTime:
         """Return the largest multiple of `interval` that is not above `x[i] - x[j] + constant`.
 
         If several are possible, the result is a symbolic time on a grid. With `borders` it always is, so that runs at
@@ -123,22 +123,22 @@ class Path:
             beat = zone.add()
             zone.require(beat, i, constant)
             zone.require(i, beat, interval - 1 - constant)
-            region.grids[beat] = Grid(beat, i, constant, j, interval)
+            region.grids[beat] = BeatGrid(beat, i, constant, j, interval)
             region.tighten()
-            return Moment(self, {beat: 1}, 0) - self._instant(j)
+            return SymbolicTime(self, {beat: 1}, 0) - self._instant(j)
         return self._instant(anchor) + first * interval - self._instant(j)
 
-    def _instant(self, variable: int) -> int | Moment:
-        return Moment(self, {variable: 1}, 0) if variable else 0
+    def _instant(self, variable: int) -> int | SymbolicTime:
+        return SymbolicTime(self, {variable: 1}, 0) if variable else 0
 
     # --- drawn lengths ------------------------------------------------------------------------------------
 
-    def draw(self, name: str, low: int, high: int) -> Moment:
+    def draw(self, name: str, low: int, high: int) -> SymbolicTime:
         """Return a symbolic duration in [low, high], whose wait is assumed to start now."""
         region = self.region
         variable = region.zone.add()
-        region.drawn[variable] = Drawn(name, variable, low, high, self._start(variable, low, high))
-        return Moment(self, {-variable: 1}, 0)
+        region.drawn[variable] = SymbolicDuration(name, variable, low, high, self._start(variable, low, high))
+        return SymbolicTime(self, {-variable: 1}, 0)
 
     def no_sooner(self, name: str, than: str) -> None:
         """Keep the runs in which one wait ends no sooner than another."""
@@ -155,14 +155,14 @@ class Path:
         """Return the current time as (variable, offset)."""
         return instant(self.now)
 
-    def ends(self, length: int | Moment) -> int | Moment:
+    def ends(self, length: int | SymbolicTime) -> int | SymbolicTime:
         """Return the end time of a wait of this length that starts now."""
-        if isinstance(length, Moment):
+        if isinstance(length, SymbolicTime):
             for symbol, times in length.terms.items():
                 if symbol < 0 and times == 1:
                     self._begin(-symbol)
         end = self.now + length
-        return end if isinstance(end, int) else Moment(self, *end.resolved())
+        return end if isinstance(end, int) else SymbolicTime(self, *end.resolved())
 
     def _begin(self, variable: int) -> None:
         """Start the wait for a symbolic duration. If it was queued, move its start to now."""
@@ -173,7 +173,7 @@ class Path:
         start, later = drawn.since
         if drawn.since != self.here():
             if not zone.tied_by(variable, start):
-                raise NotExact(f"a variable duration is compared before it starts ({drawn.name})")
+                raise InexactTimeError(f"a variable duration is compared before it starts ({drawn.name})")
             low, high = -zone.bound(start, variable) - later, zone.bound(variable, start) - later
             zone.free(variable)
             start, later = self._start(variable, low, high)

@@ -11,10 +11,10 @@ from math import gcd
 
 from msgspec import Struct
 
-from failsim.explore.checker.zone import NEAR, Zone
+from failsim.explore.checker.zone import FINITE_LIMIT, Zone
 
 
-class Drawn(Struct, frozen=True):
+class SymbolicDuration(Struct, frozen=True):
     """A named duration in [low, high], represented by the time at which its wait ends.
 
     `variable`: that end time. `since`: the start, as (variable, offset). Until `begun`, the wait is assumed to start
@@ -34,7 +34,7 @@ class Drawn(Struct, frozen=True):
         return times[self.variable] - times[start] - later
 
 
-class Grid(Struct, frozen=True):
+class BeatGrid(Struct, frozen=True):
     """One beat of a periodic timer: the last multiple of `interval` after `base` that is at most `x[of] + later`.
 
     `variable` is its time. Lying on a grid is not a difference constraint, so it is stored outside the zone.
@@ -59,8 +59,8 @@ class Region:
 
     def __init__(self) -> None:
         self.zone = Zone()
-        self.drawn: dict[int, Drawn] = {}
-        self.grids: dict[int, Grid] = {}
+        self.drawn: dict[int, SymbolicDuration] = {}
+        self.grids: dict[int, BeatGrid] = {}
         self.picks: dict[str, int] = {}
 
     def copy(self) -> Region:
@@ -90,7 +90,7 @@ class Region:
         """
         return not self.grids or _tightened(self.zone, list(self.grids.values()))
 
-    def binding(self, asked: set[int]) -> list[Grid]:
+    def binding(self, asked: set[int]) -> list[BeatGrid]:
         """Return the grids that constrain the variables in `asked`, or belong to one of them.
 
         A grid can be dropped if its beat fits on it for all values of the remaining variables.
@@ -105,7 +105,7 @@ class Region:
                 del left[each.variable]
         return list(left.values())
 
-    def _has_room(self, beat: Grid, others: set[int]) -> bool:
+    def _has_room(self, beat: BeatGrid, others: set[int]) -> bool:
         """Return whether the beat fits on its grid for all values that `others` have in the zone.
 
         Bounds that come from its base lie on the grid, so the beat can sit on them. Any other pair of lower and upper
@@ -127,7 +127,7 @@ class Region:
             for each in self.drawn.values()
             if not zone.allows(each.variable, each.since[0], each.low + each.since[1])
         )
-        return things((*self.picks, *late))
+        return count_deviations((*self.picks, *late))
 
     def choices(self, times: Sequence[int]) -> dict[str, int]:
         """Return the non-default choices that reproduce the run with these times."""
@@ -205,12 +205,12 @@ class Region:
         return next(iter(self.placings()), None)
 
 
-def things(names: Iterable[str]) -> int:
+def count_deviations(names: Iterable[str]) -> int:
     """Count the deviations among these choices. A fault and its time count as one."""
     return sum("/at/" not in name for name in names)
 
 
-def _tightened(zone: Zone, grids: Sequence[Grid]) -> bool:
+def _tightened(zone: Zone, grids: Sequence[BeatGrid]) -> bool:
     """Round the zone's bounds of beats to their grids. Return False if no solution remains."""
     rounded = True
     while rounded:
@@ -224,7 +224,7 @@ def _tightened(zone: Zone, grids: Sequence[Grid]) -> bool:
             for other, between, step in pairs:
                 for i, j, offset in ((one.variable, other, between), (other, one.variable, -between)):
                     most = zone.bound(i, j)
-                    if most >= NEAR or not (beyond := (most - offset) % step):
+                    if most >= FINITE_LIMIT or not (beyond := (most - offset) % step):
                         continue
                     if not zone.allows(i, j, most - beyond):
                         return False
@@ -233,7 +233,7 @@ def _tightened(zone: Zone, grids: Sequence[Grid]) -> bool:
     return True
 
 
-def _placed(zone: Zone, grids: list[Grid]) -> Iterator[Zone]:
+def _placed(zone: Zone, grids: list[BeatGrid]) -> Iterator[Zone]:
     if not grids:
         yield zone.copy()
         return

@@ -25,22 +25,22 @@ from failsim.checkpoint.policy import Policy
 from failsim.cluster.plan import ClusterPlan
 from failsim.driver.handlers.polls import stop_all_polls
 from failsim.driver.run import Run
-from failsim.explore.checker.assumptions import Hope, hold
+from failsim.explore.checker.assumptions import SearchAssumption, hold
 from failsim.explore.checker.fingerprint import Fingerprint, Fingerprints
-from failsim.explore.checker.path import Asleep, Known, Path
+from failsim.explore.checker.path import PathPruned, SleepSet, SymbolicPath
 from failsim.explore.checker.region import Region
-from failsim.explore.checker.symbolic_choices import OpenChoices
-from failsim.explore.checker.symbolic_clock import Clock
-from failsim.explore.checker.symbolic_time import Moment, NotExact
-from failsim.explore.runs.outcome import BUG, Outcome, outcome
+from failsim.explore.checker.symbolic_choices import SymbolicChoices
+from failsim.explore.checker.symbolic_clock import SymbolicClock
+from failsim.explore.checker.symbolic_time import InexactTimeError, SymbolicTime
+from failsim.explore.runs.outcome import BUG, Outcome, outcome_of
 from failsim.explore.runs.rerun import monitor_of
 from failsim.history.events import AnyEvent
-from failsim.judge.anomalies import unordered
+from failsim.judge.anomalies import unsorted_anomalies
 from failsim.judge.monitor import Monitor
 from failsim.judge.verdict import Verdict
 from failsim.registry import KeyTree
 from failsim.scenario.model import Scenario
-from failsim.simulated.ground import SimulatedGround
+from failsim.simulated.backend import SimulatedBackend
 
 
 class Reduction(StrEnum):
@@ -60,7 +60,7 @@ class Reduction(StrEnum):
 
 ALL = frozenset(Reduction)
 
-USUAL = ALL
+DEFAULT_REDUCTIONS = ALL
 
 HISTORIES = frozenset({Reduction.SYMMETRY})
 """Every history to its end, for comparison."""
@@ -98,9 +98,9 @@ class Leaf(Struct):
         """Return the outcome that all of its runs share."""
         if self.monitor is None:
             return Outcome(failures=(f"{BUG}: {self.broken}",))
-        if len(unordered(self.monitor, 0)) > 1:  # they are reported in time order
-            return outcome(Verdict(self.history(self.region.roundest())))
-        return outcome(Verdict(self.events, monitor=self.monitor))
+        if len(unsorted_anomalies(self.monitor, 0)) > 1:  # they are reported in time order
+            return outcome_of(Verdict(self.history(self.region.roundest())))
+        return outcome_of(Verdict(self.events, monitor=self.monitor))
 
     def history(self, solution: list[int] | None = None) -> tuple[AnyEvent, ...]:
         """The history of one of its runs: by default that with the earliest times."""
@@ -110,7 +110,7 @@ class Leaf(Struct):
     def _decided(self, event: AnyEvent, times: list[int]) -> AnyEvent:
         """Return the event with these concrete times."""
         for name in TIMES:
-            if isinstance(field := getattr(event, name, None), Moment):
+            if isinstance(field := getattr(event, name, None), SymbolicTime):
                 event = msgspec.structs.replace(event, **{name: field.within(self.region, times)})
         return event
 
@@ -119,7 +119,7 @@ class Leaf(Struct):
         return self.region.choices(self.region.earliest() if solution is None else solution)
 
 
-class Mark(Struct):
+class ResumePoint(Struct):
     """A snapshot from which a path can resume. `run` is None before time starts.
 
     `before`: the forks up to here. `asleep`: see `SymbolicPath`. `state`: the last fingerprint that was compared.
@@ -128,14 +128,14 @@ class Mark(Struct):
     run: Run | None
     region: Region
     before: tuple[int, ...] = ()
-    asleep: Asleep | None = None
+    asleep: SleepSet | None = None
     state: Fingerprint | None = None
 
 
-class Open(Struct):
+class OpenBranch(Struct):
     """An unexplored branch: where to resume, the forks from there, and its number of non-first branches."""
 
-    mark: Mark
+    mark: ResumePoint
     script: tuple[int, ...] = ()
     departures: int = 0
 
@@ -155,26 +155,26 @@ class Search:
         *,
         policy: Policy | None = None,
         until: int | None = None,
-        reductions: frozenset[Reduction] = USUAL,
+        reductions: frozenset[Reduction] = DEFAULT_REDUCTIONS,
         scripts: Iterable[tuple[int, ...]] = ((),),
         only: frozenset[str] | None = None,
         borders: bool = False,
-        hopes: frozenset[Hope] = frozenset(),
+        hopes: frozenset[SearchAssumption] = frozenset(),
     ) -> None:
         self.scenario = scenario
-        self.path = Path(borders=borders)
+        self.path = SymbolicPath(borders=borders)
         self.reductions, self.hopes = reductions, hopes
         self.fingerprints = Fingerprints(hopes)
         self.worth: Callable[[Fingerprint | None, int], bool] | None = None
         self.deep = False
         self.reasons: dict[str, int] = {}
         self.policy, self.until, self._only = policy, until, only
-        self._open: list[tuple[int, int, Open]] = []
+        self._open: list[tuple[int, int, OpenBranch]] = []
         self._count = 0
         self._moved = False
         self._state: Fingerprint | None = None
         for script in scripts:
-            self._add(Open(Mark(None, Region()), script))
+            self._add(OpenBranch(ResumePoint(None, Region()), script))
 
     @property
     def left(self) -> int:
@@ -201,9 +201,9 @@ class Search:
                 continue
             try:
                 leaf = self._follow(way)
-            except Known:
+            except PathPruned:
                 leaf = None
-            except NotExact as reason:
+            except InexactTimeError as reason:
                 if not self.path.region.is_empty:
                     self.reasons[str(reason)] = self.reasons.get(str(reason), 0) + 1
                 leaf = None
@@ -211,11 +211,11 @@ class Search:
                 leaf = None if self.path.region.is_empty else Leaf(self.path.region, (), str(broken) or repr(broken))
             yield leaf
 
-    def _add(self, way: Open) -> None:
+    def _add(self, way: OpenBranch) -> None:
         self._count += 1
         heapq.heappush(self._open, (-1 if self.deep else way.departures, -self._count, way))
 
-    def _follow(self, way: Open) -> Leaf | None:
+    def _follow(self, way: OpenBranch) -> Leaf | None:
         """Run a branch to its end, queuing the alternatives on the way."""
         path, mark = self.path, way.mark
         path.follow(mark.region.copy(), 0 if mark.run is None else mark.run.world.now, way.script)
@@ -223,13 +223,13 @@ class Search:
 
         def note() -> None:
             for script in path.open:
-                self._add(Open(mark, script, way.departures + 1))
+                self._add(OpenBranch(mark, script, way.departures + 1))
 
         def forking() -> None:
             nonlocal mark
             if self._moved:
                 note()
-                mark = Mark(run.copy(), path.region.copy(), (*mark.before, *path.made), path.asleep, self._state)
+                mark = ResumePoint(run.copy(), path.region.copy(), (*mark.before, *path.made), path.asleep, self._state)
                 path.mark()
 
         try:
@@ -269,7 +269,7 @@ class Search:
         return Leaf(self.path.region, history, missed=missed, monitor=monitor_of(run.world))
 
     def _begin(self) -> Run:
-        choices = OpenChoices(
+        choices = SymbolicChoices(
             self.path,
             self.scenario.choices,
             alike=Reduction.SYMMETRY in self.reductions,
@@ -279,7 +279,7 @@ class Search:
         run = Run(
             self.scenario, policy=self.policy, until=self.until, source=choices, ground=self._ground, ledger=Monitor
         )
-        if Hope.ALIVE in self.hopes:
+        if SearchAssumption.ALIVE in self.hopes:
             stop_all_polls(run.world)
         return run
 
@@ -294,14 +294,14 @@ class Search:
     def _is_worth(self, state: Fingerprint | None, region: Region) -> bool:
         return self.worth is None or self.worth(state, region.departures)
 
-    def _ground(self, plan: ClusterPlan, registries: dict[str, KeyTree]) -> SimulatedGround:
-        ground = SimulatedGround(plan, registries)
-        ground.clock = Clock(self.path)
+    def _ground(self, plan: ClusterPlan, registries: dict[str, KeyTree]) -> SimulatedBackend:
+        ground = SimulatedBackend(plan, registries)
+        ground.clock = SymbolicClock(self.path)
         return ground
 
 
 @contextmanager
-def uncollected() -> Iterator[None]:
+def gc_disabled() -> Iterator[None]:
     """Disable the cyclic garbage collector.
 
     A search creates no reference cycles but keeps many forks alive. Rescanning them takes a quarter of the run time, in
@@ -320,7 +320,7 @@ INTERRUPTED = "interrupted"
 """The stop reason for Ctrl-C."""
 
 
-def left_over(forks: int, reasons: dict[str, int], at_most: int, ended: str | None = None) -> tuple[str, ...]:
+def incomplete_reasons(forks: int, reasons: dict[str, int], at_most: int, ended: str | None = None) -> tuple[str, ...]:
     """Return a line for each reason why a search is incomplete. `ended`: the stop reason, unless it was the limit."""
     forks = max(forks, ended is not None)  # the branch in progress counts as one
     why = ended or f"--at-most {at_most} was reached"

@@ -6,15 +6,15 @@ from collections.abc import Callable, Iterable, Iterator
 
 from failsim.explore.checker.search import Leaf
 from failsim.explore.checker.state_merging import Aspect, aspects
-from failsim.explore.checker.strategy import FAILURES, FEW, Runs, Work
-from failsim.explore.checker.tally import Found, Tally, Witness
-from failsim.explore.runs.outcome import Outcome, outcome
+from failsim.explore.checker.strategy import FAILURES, FEW, CheckJob, RunCache
+from failsim.explore.checker.tally import ExampleSchedule, OutcomeCount, Tally
+from failsim.explore.runs.outcome import Outcome, outcome_of
 from failsim.judge.verdict import Verdict
 
 
-def shortest(
-    work: Work, runs: Runs, tally: Tally, working: Callable[[], None] | None = lambda: None
-) -> dict[Outcome, Found]:
+def shorten_witnesses(
+    work: CheckJob, runs: RunCache, tally: Tally, working: Callable[[], None] | None = lambda: None
+) -> dict[Outcome, OutcomeCount]:
     """Return the outcomes, each with a schedule that has as few deviations as possible.
 
     The reductions may have pruned the shortest run. `working` is called during the search for it. If `working` is None,
@@ -29,11 +29,11 @@ def shortest(
             witness = witness if fewer is None else _shorter(fewer, come_to, witness, each.least)
         if witness.departures <= 1:
             plain |= shows
-        found[come_to] = Found(each.schedules, witness, each.least)
+        found[come_to] = OutcomeCount(each.schedules, witness, each.least)
     return found
 
 
-def _without_idle(runs: Runs, come_to: Outcome, witness: Witness) -> Witness:
+def _without_idle(runs: RunCache, come_to: Outcome, witness: ExampleSchedule) -> ExampleSchedule:
     """Return the schedule without the deviations that do not affect its outcome."""
     if not witness.history:
         return witness
@@ -41,12 +41,12 @@ def _without_idle(runs: Runs, come_to: Outcome, witness: Witness) -> Witness:
     for name in reversed(witness.choices):
         fewer = {other: option for other, option in witness.choices.items() if other != name}
         told = runs.made(fewer)
-        if outcome(Verdict(told.history, monitor=told.monitor)) == come_to:
-            witness = Witness.of(fewer, told.history)
+        if outcome_of(Verdict(told.history, monitor=told.monitor)) == come_to:
+            witness = ExampleSchedule.of(fewer, told.history)
     return witness
 
 
-def _shorter(fewer: _Fewer, come_to: Outcome, witness: Witness, least: int) -> Witness:
+def _shorter(fewer: _Fewer, come_to: Outcome, witness: ExampleSchedule, least: int) -> ExampleSchedule:
     """Return the schedule without the deviations that become unnecessary with other timings.
 
     Most outcomes need only a well-timed failure. A deviation that is needed with more of the others is needed with
@@ -67,11 +67,11 @@ def _shorter(fewer: _Fewer, come_to: Outcome, witness: Witness, least: int) -> W
 class _Fewer:
     """A cache of searches that deviate in few choices, shared by all outcomes."""
 
-    def __init__(self, work: Work, working: Callable[[], None]) -> None:
+    def __init__(self, work: CheckJob, working: Callable[[], None]) -> None:
         self._work, self._working = work, working
         self._begun: dict[frozenset[str], tuple[Tally, Iterator[Leaf]]] = {}
 
-    def witness(self, come_to: Outcome, names: Iterable[str], few: int) -> Witness | None:
+    def witness(self, come_to: Outcome, names: Iterable[str], few: int) -> ExampleSchedule | None:
         """Return a schedule for the outcome that deviates only in these choices, if it is among the first `few`."""
         only = frozenset(names)
         if only not in self._begun:

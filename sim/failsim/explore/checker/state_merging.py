@@ -26,9 +26,9 @@ from failsim.driver.run import Run
 from failsim.explore.checker.failure_reduction import forget_failures, forget_flushes
 from failsim.explore.checker.fingerprint import Bounds, Fingerprint, Times
 from failsim.explore.checker.region import Region
-from failsim.explore.checker.search import Mark, Open, Search
+from failsim.explore.checker.search import OpenBranch, ResumePoint, Search
 from failsim.explore.runs.accounts import Accounts
-from failsim.explore.runs.outcome import Outcome, outcome
+from failsim.explore.runs.outcome import Outcome, outcome_of
 from failsim.explore.runs.rerun import monitor_of
 from failsim.judge.expectations import without_detail
 from failsim.judge.verdict import Verdict
@@ -51,7 +51,7 @@ def aspects(come_to: Outcome) -> Iterator[Aspect]:
     yield from (("failure", without_detail(line, come_to.anomalies)) for line in come_to.failures)
 
 
-class State(Struct):
+class MergedState(Struct):
     """A state where paths have merged: one of their runs, and the bounds of all their times. `waits`: it is queued."""
 
     run: Run
@@ -85,7 +85,7 @@ def _are_tied(times: Times, bounds: Bounds) -> bool:
     )
 
 
-class Joined(Search):
+class MergingSearch(Search):
     """A search that over-approximates all outcomes of another search's scenario, regardless of that one's progress.
 
     Exhaust `follow` first. The result is incomplete if there are `reasons` then. `accounts` covers all of its runs.
@@ -102,8 +102,8 @@ class Joined(Search):
         )
         self.fingerprints = search.fingerprints
         self.accounts = Accounts()
-        self._states: dict[int, list[State]] = {}
-        self._waiting: list[tuple[int, int, int, int, State]] = []
+        self._states: dict[int, list[MergedState]] = {}
+        self._waiting: list[tuple[int, int, int, int, MergedState]] = []
         self._leads: dict[int, set[int]] = {}
         self._comes: dict[int, set[Aspect]] = {}
         self._here = START
@@ -119,7 +119,9 @@ class Joined(Search):
                 return
             *_, self._here, state = heapq.heappop(self._waiting)
             state.waits = False
-            self._add(Open(Mark(state.run, state.region.loosened(state.times, state.bounds), asleep=frozenset())))
+            self._add(
+                OpenBranch(ResumePoint(state.run, state.region.loosened(state.times, state.bounds), asleep=frozenset()))
+            )
 
     def covers(self, found: Fingerprint) -> bool:
         """Return whether a merged state includes all these runs. If not, their gist's outcomes may be incomplete."""
@@ -156,7 +158,7 @@ class Joined(Search):
         states = self._states.setdefault(found.key, [])
         state = next((each for each in states if each.join(run, region, found)), None)
         if state is None:
-            state = State(run, region, found.times, found.bounds)
+            state = MergedState(run, region, found.times, found.bounds)
             states.append(state)
         if not state.waits:
             state.waits = True
@@ -176,4 +178,4 @@ class Joined(Search):
         monitor = monitor_of(run.world)
         assert monitor.end is not None, "a run that is finished has ended"
         self.accounts.add(monitor)
-        self._comes.setdefault(self._here, set()).update(aspects(outcome(Verdict([monitor.end], monitor=monitor))))
+        self._comes.setdefault(self._here, set()).update(aspects(outcome_of(Verdict([monitor.end], monitor=monitor))))

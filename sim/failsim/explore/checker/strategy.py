@@ -15,18 +15,18 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
-from failsim.driver.core.choices import Pinned, Source, quiet
+from failsim.driver.core.choices import ChoiceSource, PinnedSource, default_choice
 from failsim.driver.handlers.faults import parameters
-from failsim.explore.checker.assumptions import Hope
+from failsim.explore.checker.assumptions import SearchAssumption
 from failsim.explore.checker.fingerprint import Fingerprint
-from failsim.explore.checker.search import ALL, USUAL, Leaf, Progress, Reduction, Search, uncollected
-from failsim.explore.checker.state_merging import START, Aspect, Joined, aspects
-from failsim.explore.checker.tally import Found, Tally, Witness
-from failsim.explore.runs.executors import processes
+from failsim.explore.checker.search import ALL, DEFAULT_REDUCTIONS, Leaf, Progress, Reduction, Search, gc_disabled
+from failsim.explore.checker.state_merging import START, Aspect, MergingSearch, aspects
+from failsim.explore.checker.tally import ExampleSchedule, OutcomeCount, Tally
+from failsim.explore.runs.executors import process_pool
 from failsim.explore.runs.open_bounds import windows
-from failsim.explore.runs.outcome import Outcome, outcome
-from failsim.explore.runs.pinned_scenario import pinned
-from failsim.explore.runs.rerun import Told, tell
+from failsim.explore.runs.outcome import Outcome, outcome_of
+from failsim.explore.runs.pinned_scenario import choices_section
+from failsim.explore.runs.rerun import RunResult, run_scenario
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Do, May, Scenario
 
@@ -46,18 +46,18 @@ FEW, FAILURES = 50, 400
 """Limits on the search for a shorter schedule: in general, and if only faults deviate or one order is dropped."""
 
 
-News = Callable[[Outcome], None]
+OutcomeCallback = Callable[[Outcome], None]
 """A callback that receives each new outcome."""
 
 
-class Work(Struct, frozen=True):
+class CheckJob(Struct, frozen=True):
     """The input of a check, which is sent to worker processes."""
 
     scenario: Scenario
     policy: Policy | None = None
     until: int | None = None
-    reductions: frozenset[Reduction] = USUAL
-    hopes: frozenset[Hope] = frozenset()
+    reductions: frozenset[Reduction] = DEFAULT_REDUCTIONS
+    hopes: frozenset[SearchAssumption] = frozenset()
 
     def search(
         self, scripts: Iterable[tuple[int, ...]] = ((),), *, only: frozenset[str] | None = None, borders: bool = False
@@ -84,33 +84,33 @@ class Work(Struct, frozen=True):
         there = replace(self, scenario=replace(self.scenario, choices={**self.scenario.choices, **times}))
         yield from ({**times, **other.choices()} for other in there.only(["order"], FEW))
 
-    def run(self, choices: Mapping[str, int], others: Source = quiet) -> Told:
+    def run(self, choices: Mapping[str, int], others: ChoiceSource = default_choice) -> RunResult:
         """Run these choices in the concrete simulator."""
-        source = Pinned({**self.scenario.choices, **choices}, others)
-        return tell(self.scenario, policy=self.policy, until=self.until, source=source)
+        source = PinnedSource({**self.scenario.choices, **choices}, others)
+        return run_scenario(self.scenario, policy=self.policy, until=self.until, source=source)
 
 
-class Runs:
+class RunCache:
     """A cache of concrete runs of schedules, whose histories must match the symbolic ones."""
 
-    def __init__(self, work: Work) -> None:
+    def __init__(self, work: CheckJob) -> None:
         self._work = work
-        self._told: dict[frozenset[tuple[str, int]], Told] = {}
+        self._told: dict[frozenset[tuple[str, int]], RunResult] = {}
 
-    def told(self, witness: Witness) -> Told:
+    def told(self, witness: ExampleSchedule) -> RunResult:
         """Return the schedule's concrete run, and assert that its history matches."""
         told = self.made(witness.choices)
         assert told.history == witness.history, f"the explorer and the world disagree on {witness.choices}"
         return told
 
-    def made(self, choices: dict[str, int]) -> Told:
+    def made(self, choices: dict[str, int]) -> RunResult:
         """Return the cached run of these choices, running it if needed."""
         which = frozenset(choices.items())
         if which not in self._told:
             self._told[which] = self._work.run(choices)
         return self._told[which]
 
-    def sole(self) -> Told | None:
+    def sole(self) -> RunResult | None:
         """Return the only run of a scenario without open choices; None if it has any, or an assertion fails."""
         asked = []
 
@@ -125,7 +125,7 @@ class Runs:
         return None if asked else told
 
 
-class Part(Struct):
+class PartialSearch(Struct):
     """The results of part of a search, its unexplored branches, and the reasons for undecided ones."""
 
     tally: Tally
@@ -133,11 +133,13 @@ class Part(Struct):
     reasons: dict[str, int] = {}
 
 
-def take_sole(part: Part, told: Told, progress: Progress | None, news: News | None) -> None:
+def count_only_run(
+    part: PartialSearch, told: RunResult, progress: Progress | None, news: OutcomeCallback | None
+) -> None:
     """Count the only run of a scenario without open choices."""
-    come_to = outcome(Verdict(told.history, monitor=told.monitor))
+    come_to = outcome_of(Verdict(told.history, monitor=told.monitor))
     part.tally.accounts.add(told.monitor)
-    part.tally.count(come_to, Found(1, Witness.of({}, told.history), 0))
+    part.tally.count(come_to, OutcomeCount(1, ExampleSchedule.of({}, told.history), 0))
     part.beyond = []
     if news is not None:
         news(come_to)
@@ -145,8 +147,14 @@ def take_sole(part: Part, told: Told, progress: Progress | None, news: News | No
         progress(1, 0)
 
 
-@uncollected()
-def explore(work: Work, part: Part, at_most: int, progress: Progress | None = None, news: News | None = None) -> Part:
+@gc_disabled()
+def explore(
+    work: CheckJob,
+    part: PartialSearch,
+    at_most: int,
+    progress: Progress | None = None,
+    news: OutcomeCallback | None = None,
+) -> PartialSearch:
     """Explore up to `at_most` more schedules from the open branches. `part` keeps its results if interrupted."""
     search = work.search(part.beyond)
     end = part.tally.schedules + at_most
@@ -181,14 +189,14 @@ def explore(work: Work, part: Part, at_most: int, progress: Progress | None = No
     return part
 
 
-def _join(work: Work, search: Search, part: Part, progress: Progress | None) -> frozenset[Aspect] | None:
+def _join(work: CheckJob, search: Search, part: PartialSearch, progress: Progress | None) -> frozenset[Aspect] | None:
     """Return all possible aspects, and restrict the search to useful states. Return None if merging is incomplete."""
 
     def working(left: int = 0) -> None:
         if progress is not None:
             progress(part.tally.schedules, search.left + left)
 
-    joined = Joined(search)
+    joined = MergingSearch(search)
     for left in joined.follow():
         working(left)
     if joined.reasons:
@@ -218,7 +226,7 @@ def _join(work: Work, search: Search, part: Part, progress: Progress | None) -> 
     return there_is
 
 
-def _lead(work: Work, leading: Search, tally: Tally, working: Callable[[], None]) -> None:
+def _lead(work: CheckJob, leading: Search, tally: Tally, working: Callable[[], None]) -> None:
     """Follow the merged states to find schedules for missing aspects. Some may be left to the main search."""
     for leaf in islice(leading.ways(), LEADING):
         working()
@@ -228,7 +236,7 @@ def _lead(work: Work, leading: Search, tally: Tally, working: Callable[[], None]
                 _show(work, tally, run, leaf.region.departures)
 
 
-def _runs_of(work: Work, leaf: Leaf) -> Iterator[dict[str, int]]:
+def _runs_of(work: CheckJob, leaf: Leaf) -> Iterator[dict[str, int]]:
     """Yield choices to try. With borders, a region's outcome may occur only on a boundary, in one order."""
     both = leaf.choices(leaf.region.roundest()), leaf.choices(leaf.region.midmost())
     yield from both
@@ -236,25 +244,30 @@ def _runs_of(work: Work, leaf: Leaf) -> Iterator[dict[str, int]]:
         yield from (other for other in work.orders(choices) if other != choices)
 
 
-def _show(work: Work, tally: Tally, choices: dict[str, int], least: int) -> None:
+def _show(work: CheckJob, tally: Tally, choices: dict[str, int], least: int) -> None:
     """Count the run of these choices if its outcome has a new aspect."""
     told = work.run(choices)
-    come_to = outcome(Verdict(told.history, monitor=told.monitor))
+    come_to = outcome_of(Verdict(told.history, monitor=told.monitor))
     tally.accounts.add(told.monitor)
     if not tally.shortest.keys() >= set(aspects(come_to)):
-        tally.count(come_to, Found(1, Witness.of(choices, told.history), least))
+        tally.count(come_to, OutcomeCount(1, ExampleSchedule.of(choices, told.history), least))
 
 
-def explore_together(
-    work: Work, part: Part, at_most: int, jobs: int, progress: Progress | None = None, news: News | None = None
+def explore_in_parallel(
+    work: CheckJob,
+    part: PartialSearch,
+    at_most: int,
+    jobs: int,
+    progress: Progress | None = None,
+    news: OutcomeCallback | None = None,
 ) -> None:
     """Explore in several processes. They work in rounds, so the results do not depend on their speed."""
     end = part.tally.schedules + at_most
-    with processes(jobs) as pool:
+    with process_pool(jobs) as pool:
         while part.beyond and part.tally.schedules < end:
             some, later = part.beyond[: HANDED * jobs], part.beyond[HANDED * jobs :]
             each = max(1, min(ROUND, (end - part.tally.schedules) // len(some)))
-            handed = [Part(Tally(), [script]) for script in some]
+            handed = [PartialSearch(Tally(), [script]) for script in some]
             done = list(pool.map(partial(explore, work, at_most=each), handed))
             part.beyond = [*later, *(script for one in done for script in one.beyond)]
             for one in done:
@@ -268,7 +281,7 @@ def explore_together(
                 progress(part.tally.schedules, len(part.beyond))
 
 
-def bounds(work: Work, at_most: int) -> dict[str, Any]:
+def search_bounds(work: CheckJob, at_most: int) -> dict[str, Any]:
     """Return the bounds of the search, in seconds. `choices`: the pinned choices, in scenario syntax."""
     scenario = work.scenario
     until = scenario.until if work.until is None else work.until
@@ -278,7 +291,7 @@ def bounds(work: Work, at_most: int) -> dict[str, Any]:
         "policy": str(work.policy or scenario.cluster.policy),
         "windows": {name: [span.low / 1_000_000, span.high / 1_000_000] for name, span in windows(scenario)},
         "may": [_stated(may) for may in scenario.may],
-        "choices": pinned(scenario.choices).get("choices", {}),
+        "choices": choices_section(scenario.choices).get("choices", {}),
     }
 
 

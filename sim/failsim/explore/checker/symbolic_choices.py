@@ -6,15 +6,15 @@ from collections.abc import Mapping, Sequence
 
 from failsim.cluster.state import Cluster
 from failsim.driver.core.choices import Choices
-from failsim.driver.core.flights import Flight
+from failsim.driver.core.pending_effects import PendingEffect
 from failsim.driver.core.world import World
 from failsim.driver.run import RunError
-from failsim.explore.checker.partial_order import to_be_first, undisturbed
-from failsim.explore.checker.path import Known, Path
-from failsim.explore.checker.vote_reduction import votes_may_count
+from failsim.explore.checker.partial_order import independent_of, to_be_first
+from failsim.explore.checker.path import PathPruned, SymbolicPath
+from failsim.explore.checker.vote_reduction import may_votes_matter
 
 
-class OpenChoices(Choices):
+class SymbolicChoices(Choices):
     """The choice source of an explored run. Pinned choices keep their values.
 
     `alike`: treat the faults of one `may:` entry as interchangeable. `reduced`: skip equivalent orders of simultaneous
@@ -25,7 +25,7 @@ class OpenChoices(Choices):
 
     def __init__(
         self,
-        path: Path,
+        path: SymbolicPath,
         pinned: Mapping[str, int],
         *,
         alike: bool,
@@ -39,8 +39,8 @@ class OpenChoices(Choices):
         self.reduced = reduced
         self.only = only
 
-    def copy(self) -> OpenChoices:
-        other = OpenChoices(self.path, self.pinned, alike=self.alike, reduced=self.reduced, only=self.only)
+    def copy(self) -> SymbolicChoices:
+        other = SymbolicChoices(self.path, self.pinned, alike=self.alike, reduced=self.reduced, only=self.only)
         other._counts = dict(self._counts)
         return other
 
@@ -52,7 +52,7 @@ class OpenChoices(Choices):
         named = (name.rpartition("/") for name in (*self.pinned, *sorted(self.only or ())))
         return tuple(max(0, int(count) - self._counts.get(of, 0)) for of, _, count in named if count.isdecimal())
 
-    def first(self, subject: str, tied: Sequence[Flight], world: World) -> int:
+    def first(self, subject: str, tied: Sequence[PendingEffect], world: World) -> int:
         if not self._is_open(f"{subject}/{self._counts.get(subject, 0) + 1}"):
             self.path.asleep = self.path.asleep and frozenset()
             return self._picked(subject, len(tied))
@@ -63,22 +63,22 @@ class OpenChoices(Choices):
             return self._picked(subject, len(tied), possible)
         return self._awake(subject, tied, possible, world)
 
-    def _awake(self, subject: str, tied: Sequence[Flight], possible: Sequence[int], world: World) -> int:
+    def _awake(self, subject: str, tied: Sequence[PendingEffect], possible: Sequence[int], world: World) -> int:
         """Pick an operation outside the sleep set. Raises PathPruned if there is none."""
         names = [(each.running.number, len(each.running.answers)) for each in tied]
         asleep = {number for number, name in enumerate(names) if name in (self.path.asleep or ())}
         awake = [number for number in possible if number not in asleep]
         if not awake:
-            raise Known
+            raise PathPruned
         if len(awake) > 1:
             self.path.before_fork()
         taken = self._picked(subject, len(tied), awake)
         known = sorted(asleep.union(number for number in awake if number < taken))
-        self.path.asleep = frozenset(names[each] for each in undisturbed(world, tied, taken, known))
+        self.path.asleep = frozenset(names[each] for each in independent_of(world, tied, taken, known))
         return taken
 
     def without_vote(self, nodes: Sequence[str], cluster: Cluster, world: World) -> int:
-        counts = not self.reduced or votes_may_count(world, cluster)
+        counts = not self.reduced or may_votes_matter(world, cluster)
         return self._picked("no-vote", len(nodes), () if counts else (0,))
 
     def pick(self, subject: str, options: int) -> int:
@@ -90,7 +90,11 @@ class OpenChoices(Choices):
             return 0
         name = self._name(subject)
         picked = self._pinned(name, 0, options - 1)
-        if picked is None and self._follows_alike(subject, name) and before(name) not in self.path.region.picks:
+        if (
+            picked is None
+            and self._follows_alike(subject, name)
+            and previous_choice(name) not in self.path.region.picks
+        ):
             picked = 0  # the previous fault does not occur
         if picked is None:
             picked = self.path.decide([()] * options, possible)
@@ -109,7 +113,7 @@ class OpenChoices(Choices):
             return pinned
         length = self.path.draw(name, low, high)
         if self._follows_alike(subject, name):
-            self.path.no_sooner(name, before(name))
+            self.path.no_sooner(name, previous_choice(name))
         return length  # type: ignore[return-value]
 
     def _follows_alike(self, subject: str, name: str) -> bool:
@@ -133,7 +137,7 @@ class OpenChoices(Choices):
         return found
 
 
-def before(name: str) -> str:
+def previous_choice(name: str) -> str:
     """The name of the choice on the same subject before this one."""
     subject, _, count = name.rpartition("/")
     return f"{subject}/{int(count) - 1}"

@@ -12,24 +12,24 @@ from __future__ import annotations
 
 from typing import Any
 
-from failsim.driver.core.flights import Flight, Flights, Running, in_order
-from failsim.explore.checker.partial_order import may_matter
-from failsim.explore.checker.path import Constraint, Path
-from failsim.explore.checker.symbolic_time import Instant, Moment, instant
+from failsim.driver.core.pending_effects import PendingEffect, PendingEffects, RunningOperation, due_order
+from failsim.explore.checker.partial_order import may_conflict
+from failsim.explore.checker.path import Constraint, SymbolicPath
+from failsim.explore.checker.symbolic_time import Instant, SymbolicTime, instant
 
 
-class Clock:
+class SymbolicClock:
     """The pending effects of one path. `queue`: those that need the quorum disk, which the first one holds."""
 
     __slots__ = ("_fresh", "_order", "flights", "instant", "path", "queue", "ready")
 
-    def __init__(self, path: Path) -> None:
+    def __init__(self, path: SymbolicPath) -> None:
         self.path = path
-        self.instant: int | Moment = 0
-        self.flights = Flights()
-        self.ready: list[Flight] = []
-        self.queue: list[Flight] = []
-        self._fresh: list[Flight] = []
+        self.instant: int | SymbolicTime = 0
+        self.flights = PendingEffects()
+        self.ready: list[PendingEffect] = []
+        self.queue: list[PendingEffect] = []
+        self._fresh: list[PendingEffect] = []
         self._order = 0
 
     @property
@@ -41,9 +41,9 @@ class Clock:
         self._order += 1
         return self._order
 
-    def copy(self, running: dict[int, Running]) -> Clock:
+    def copy(self, running: dict[int, RunningOperation]) -> SymbolicClock:
         assert not self._fresh, "a clock is copied between two steps, when all that belongs to the instant is done"
-        other = Clock(self.path)
+        other = SymbolicClock(self.path)
         other.instant, other._order = self.instant, self._order
         other.flights = self.flights.copy(running)
         other.ready = [flight.copy(running[flight.running.number]) for flight in self.ready]
@@ -53,7 +53,7 @@ class Clock:
             other.queue.append(again)
         return other
 
-    def launch(self, flight: Flight) -> None:
+    def launch(self, flight: PendingEffect) -> None:
         """Start an effect."""
         flight.order = self.next_order()
         self.flights.add(flight)
@@ -62,30 +62,30 @@ class Clock:
         elif not flight.parked:
             self._time(flight, flight.length)
 
-    def _time(self, flight: Flight, length: int) -> None:
+    def _time(self, flight: PendingEffect, length: int) -> None:
         flight.due = self.path.ends(length)  # type: ignore[assignment]
         if not isinstance(length, int) or not length:
             self._fresh.append(flight)
 
-    def land(self, flight: Flight) -> None:
+    def land(self, flight: PendingEffect) -> None:
         """Move a due effect to the ready list."""
         self.flights.remove(flight.running.number)
         if flight.on_disk:
             self.queue.remove(flight)
         self.ready.append(flight)
 
-    def wake(self, flight: Flight, answer: Any) -> None:
+    def wake(self, flight: PendingEffect, answer: Any) -> None:
         """End a flight's wait now, with this answer."""
         flight.order, flight.answer = self.next_order(), answer
         self.land(flight)
 
-    def reschedule(self, flight: Flight, length: int | None, order: int) -> None:
+    def reschedule(self, flight: PendingEffect, length: int | None, order: int) -> None:
         """Make an effect due after `length`, with this order among ties. A `length` of None parks it."""
         flight.order, flight.parked = order, length is None
         if length is not None:
             self._time(flight, length)
 
-    def abort(self, flight: Flight) -> None:
+    def abort(self, flight: PendingEffect) -> None:
         """End a queued or active transfer now, because the disk is gone."""
         self.wake(flight, None)
 
@@ -128,16 +128,16 @@ class Clock:
                 self._ring(met)
         self.drain()
 
-    def _call_it(self, flight: Flight) -> None:
+    def _call_it(self, flight: PendingEffect) -> None:
         """With `borders`, prefer a symbolic current time to a number, because only symbolic times can be merged."""
         if self.path.borders and isinstance(self.instant, int):
             self.instant = self.path.now = _due(flight)
 
-    def _may_come_between(self, flight: Flight) -> bool:
+    def _may_come_between(self, flight: PendingEffect) -> bool:
         """Return whether the effect may be due now and may conflict with a ready operation."""
         world = self.path.world
         return self.path.may(instant(_due(flight)), instant(self.instant)) and (
-            world is None or may_matter(world, flight, self.ready)
+            world is None or may_conflict(world, flight, self.ready)
         )
 
     def drain(self) -> None:
@@ -154,7 +154,7 @@ class Clock:
                 if flies and flight.due == self.instant:
                     self._ring(flight)
 
-    def _ring(self, flight: Flight) -> None:
+    def _ring(self, flight: PendingEffect) -> None:
         if flight.matters:
             self.land(flight)
         else:
@@ -162,10 +162,10 @@ class Clock:
 
     # --- what comes next ----------------------------------------------------------------------------------
 
-    def _timed(self) -> list[Flight]:
+    def _timed(self) -> list[PendingEffect]:
         """The flights that have a time, in order."""
         timed = [flight for flight in self.flights if not flight.parked and flight.due is not None]
-        timed.sort(key=in_order)
+        timed.sort(key=due_order)
         return timed
 
     def _first(self, number: int, dues: list[Instant], end: Instant) -> list[Constraint] | None:
@@ -207,7 +207,7 @@ class Clock:
                 return number
         return None
 
-    def _next(self, until: int) -> list[Flight]:
+    def _next(self, until: int) -> list[PendingEffect]:
         """Return the effects that are due first, all at one instant; empty if none is due by `until`."""
         timed, end = self._timed(), instant(until)
         dues = [instant(_due(flight)) for flight in timed]
@@ -233,6 +233,6 @@ class Clock:
         return [first, *(timed[each] for each in others if timed[each].due == first.due)]
 
 
-def _due(flight: Flight) -> int:
+def _due(flight: PendingEffect) -> int:
     assert flight.due is not None
     return flight.due

@@ -14,7 +14,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, NoReturn
 
 if TYPE_CHECKING:
-    from failsim.explore.checker.path import Path
+    from failsim.explore.checker.path import SymbolicPath
     from failsim.explore.checker.region import Region
 
 Terms = dict[int, int]
@@ -24,16 +24,16 @@ Instant = tuple[int, int]
 """A pair of (zone variable, offset)."""
 
 
-class NotExact(Exception):  # noqa: N818 - what is wrong is the answer: it is not exact
+class InexactTimeError(Exception):
     """An operation on a symbolic time is not expressible as a difference constraint. Users see the message."""
 
 
-class Moment:
+class SymbolicTime:
     """A sum of symbolic times and a constant, on one path."""
 
     __slots__ = ("constant", "path", "terms")
 
-    def __init__(self, path: Path, terms: Terms, constant: int) -> None:
+    def __init__(self, path: SymbolicPath, terms: Terms, constant: int) -> None:
         self.path = path
         self.terms = terms
         self.constant = constant
@@ -62,7 +62,7 @@ class Moment:
         terms, constant = self.resolved()
         for variable, times in terms.items():
             if times != 1 or len(terms) > 1:
-                raise NotExact("a wait starts at the sum of several variable times")
+                raise InexactTimeError("a wait starts at the sum of several variable times")
             return variable, constant
         return 0, constant
 
@@ -76,7 +76,7 @@ class Moment:
             elif times == -1 and not j:
                 j = symbol
             else:
-                raise NotExact("a comparison depends on the sum of several variable times")
+                raise InexactTimeError("a comparison depends on the sum of several variable times")
         return i, j, constant
 
     def within(self, region: Region, solution: Sequence[int]) -> int:
@@ -86,51 +86,51 @@ class Moment:
 
     # --- arithmetic ---------------------------------------------------------------------------------------
 
-    def __add__(self, other: int | Moment) -> int | Moment:
+    def __add__(self, other: int | SymbolicTime) -> int | SymbolicTime:
         return self._plus(other, 1)
 
     __radd__ = __add__
 
-    def __sub__(self, other: int | Moment) -> int | Moment:
+    def __sub__(self, other: int | SymbolicTime) -> int | SymbolicTime:
         return self._plus(other, -1)
 
-    def __rsub__(self, other: int) -> int | Moment:
+    def __rsub__(self, other: int) -> int | SymbolicTime:
         return _sum(self.path, {symbol: -times for symbol, times in self.terms.items()}, other - self.constant)
 
-    def __neg__(self) -> int | Moment:
+    def __neg__(self) -> int | SymbolicTime:
         return 0 - self
 
-    def _plus(self, other: int | Moment, sign: int) -> int | Moment:
+    def _plus(self, other: int | SymbolicTime, sign: int) -> int | SymbolicTime:
         if isinstance(other, int):
-            return Moment(self.path, self.terms, self.constant + sign * other)
+            return SymbolicTime(self.path, self.terms, self.constant + sign * other)
         (terms, constant), (others, more) = self.resolved(), other.resolved()
         terms = dict(terms)
         for symbol, times in others.items():
             _add(terms, symbol, sign * times)
         return _sum(self.path, terms, constant + sign * more)
 
-    def __mod__(self, divisor: int) -> int | Moment:
+    def __mod__(self, divisor: int) -> int | SymbolicTime:
         """Return the time since the last beat of a timer with this interval."""
         if not isinstance(divisor, int):
-            raise NotExact("a repeating timer has a variable interval")
+            raise InexactTimeError("a repeating timer has a variable interval")
         return self - self.path.multiple(*self.difference(), divisor)
 
     # --- comparisons --------------------------------------------------------------------------------------
 
-    def __lt__(self, other: int | Moment) -> bool:
+    def __lt__(self, other: int | SymbolicTime) -> bool:
         return _less(self.path, self - other)
 
-    def __gt__(self, other: int | Moment) -> bool:
+    def __gt__(self, other: int | SymbolicTime) -> bool:
         return _less(self.path, other - self)
 
-    def __le__(self, other: int | Moment) -> bool:
+    def __le__(self, other: int | SymbolicTime) -> bool:
         return not _less(self.path, other - self)
 
-    def __ge__(self, other: int | Moment) -> bool:
+    def __ge__(self, other: int | SymbolicTime) -> bool:
         return not _less(self.path, self - other)
 
     def __eq__(self, other: object) -> bool:
-        if not isinstance(other, int | Moment):
+        if not isinstance(other, int | SymbolicTime):
             return NotImplemented
         least = self - other
         return not _less(self.path, least) and not _less(self.path, 0 - least)
@@ -143,10 +143,10 @@ class Moment:
     # --- operations that need a concrete number ---
 
     def _not_exact(self, *_: object) -> NoReturn:
-        raise NotExact("a variable time is used in a calculation")
+        raise InexactTimeError("a variable time is used in a calculation")
 
     def _no_rate(self, *_: object) -> NoReturn:
-        raise NotExact("a variable time is scaled by a drifting clock or a variable interval")
+        raise InexactTimeError("a variable time is scaled by a drifting clock or a variable interval")
 
     __int__ = __index__ = __float__ = __str__ = __format__ = _not_exact
     __mul__ = __rmul__ = __truediv__ = __floordiv__ = __rtruediv__ = __rfloordiv__ = __rmod__ = _no_rate
@@ -155,12 +155,12 @@ class Moment:
         return f"Moment({self.terms}, {self.constant})"
 
 
-def instant(time: int | Moment) -> Instant:
+def instant(time: int | SymbolicTime) -> Instant:
     """Return a time as (variable, offset)."""
     return (0, time) if isinstance(time, int) else time.instant()
 
 
-def _less(path: Path, apart: int | Moment) -> bool:
+def _less(path: SymbolicPath, apart: int | SymbolicTime) -> bool:
     """Whether the difference is below zero."""
     if isinstance(apart, int):
         return apart < 0
@@ -171,8 +171,8 @@ def _less(path: Path, apart: int | Moment) -> bool:
     return path.decide((((i, j, -constant - 1),), ((j, i, constant),))) == 0
 
 
-def _sum(path: Path, terms: Terms, constant: int) -> int | Moment:
-    return Moment(path, terms, constant) if terms else constant
+def _sum(path: SymbolicPath, terms: Terms, constant: int) -> int | SymbolicTime:
+    return SymbolicTime(path, terms, constant) if terms else constant
 
 
 def _add(terms: Terms, symbol: int, times: int) -> None:

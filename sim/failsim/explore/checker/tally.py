@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from msgspec import Struct, field
 
-from failsim.explore.checker.region import things
+from failsim.explore.checker.region import count_deviations
 from failsim.explore.checker.search import Leaf
 from failsim.explore.checker.state_merging import Aspect, aspects
 from failsim.explore.runs.accounts import Accounts
@@ -15,7 +15,7 @@ from failsim.explore.runs.outcome import Outcome
 from failsim.history.events import AnyEvent
 
 
-class Witness(Struct, frozen=True):
+class ExampleSchedule(Struct, frozen=True):
     """One schedule: the choices that reproduce it, and its history, which is empty after an internal error."""
 
     departures: int
@@ -23,8 +23,8 @@ class Witness(Struct, frozen=True):
     history: tuple[AnyEvent, ...]
 
     @staticmethod
-    def of(choices: dict[str, int], history: tuple[AnyEvent, ...]) -> Witness:
-        return Witness(things(choices), choices, history)
+    def of(choices: dict[str, int], history: tuple[AnyEvent, ...]) -> ExampleSchedule:
+        return ExampleSchedule(count_deviations(choices), choices, history)
 
     @property
     def rank(self) -> tuple[int, int, list[tuple[str, int]]]:
@@ -32,11 +32,11 @@ class Witness(Struct, frozen=True):
         return self.departures, len(self.history), sorted(self.choices.items())
 
 
-class Found(Struct):
+class OutcomeCount(Struct):
     """The number of schedules with one outcome, and the shortest. `least`: a lower bound on their deviations."""
 
     schedules: int
-    witness: Witness
+    witness: ExampleSchedule
     least: int
 
 
@@ -47,7 +47,7 @@ class Tally(Struct):
     outcome. `hasty`: branches were dropped that have no new outcome but may be shorter.
     """
 
-    found: dict[Outcome, Found] = {}
+    found: dict[Outcome, OutcomeCount] = {}
     accounts: Accounts = field(default_factory=Accounts)
     shortest: dict[Aspect, int] = {}
     hasty: bool = False
@@ -62,10 +62,10 @@ class Tally(Struct):
         come_to, least = leaf.outcome(), leaf.region.departures
         known = self.found.get(come_to)
         if known is not None and (least, len(leaf.events)) > known.witness.rank[:2]:
-            self.count(come_to, Found(1, known.witness, least))
+            self.count(come_to, OutcomeCount(1, known.witness, least))
         else:
             times = leaf.region.roundest()
-            self.count(come_to, Found(1, Witness.of(leaf.choices(times), leaf.history(times)), least))
+            self.count(come_to, OutcomeCount(1, ExampleSchedule.of(leaf.choices(times), leaf.history(times)), least))
 
     def merge(self, other: Tally) -> None:
         """Count the schedules of another part of the search as well."""
@@ -73,14 +73,14 @@ class Tally(Struct):
         for come_to, found in other.found.items():
             self.count(come_to, found)
 
-    def count(self, come_to: Outcome, found: Found) -> None:
+    def count(self, come_to: Outcome, found: OutcomeCount) -> None:
         known = self.found.get(come_to)
         departures = found.witness.departures
         if known is None or departures < known.witness.departures:
             for aspect in aspects(come_to):
                 self.shortest[aspect] = min(departures, self.shortest.get(aspect, departures))
         if known is None:
-            self.found[come_to] = Found(found.schedules, found.witness, found.least)
+            self.found[come_to] = OutcomeCount(found.schedules, found.witness, found.least)
             return
         known.schedules += found.schedules
         known.least = min(known.least, found.least)

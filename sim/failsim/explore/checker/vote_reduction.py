@@ -23,7 +23,7 @@ ORDERLY = OnGroup | OnNode | OnResource | RegistryRequest
 """Commands for which the members agree on a new membership before any node leaves."""
 
 
-def votes_may_count(world: World, cluster: Cluster) -> bool:
+def may_votes_matter(world: World, cluster: Cluster) -> bool:
     """Return whether nodes may separate before the members next agree. `cluster`: the state from now on."""
     apart = cluster.cuts or cluster.delayed or cluster.losses
     if apart or any(node.frozen for node in cluster.nodes.values()):

@@ -14,10 +14,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import lru_cache
 
-FAR = 1 << 60
+UNBOUNDED = 1 << 60
 """No bound: longer than any run."""
 
-NEAR = FAR // 2
+FINITE_LIMIT = UNBOUNDED // 2
 """Every finite bound is below this."""
 
 
@@ -44,8 +44,8 @@ class Zone:
 
     def add(self) -> int:
         """Add an unconstrained variable, and return its index."""
-        self.rows = [[*row, FAR] for row in self.rows]
-        self.rows.append([FAR] * len(self.rows) + [0])
+        self.rows = [[*row, UNBOUNDED] for row in self.rows]
+        self.rows.append([UNBOUNDED] * len(self.rows) + [0])
         return len(self.rows) - 1
 
     def bound(self, i: int, j: int) -> int:
@@ -63,10 +63,12 @@ class Zone:
             return
         assert rows[j][i] + most >= 0, f"no solution has x{i} - x{j} <= {most}"
         own = rows[i]
-        closer = [(k, most + beyond) for k, beyond in enumerate(rows[j]) if beyond < NEAR and most + beyond < own[k]]
+        closer = [
+            (k, most + beyond) for k, beyond in enumerate(rows[j]) if beyond < FINITE_LIMIT and most + beyond < own[k]
+        ]
         for number, row in enumerate(rows):
             before = row[i]
-            if before < NEAR and before + most < row[j]:
+            if before < FINITE_LIMIT and before + most < row[j]:
                 row = rows[number] = row.copy()
                 for k, beyond in closer:
                     if before + beyond < row[k]:  # noqa: PLR1730 - a call of min takes longer than all the rest
@@ -79,7 +81,7 @@ class Zone:
 
     def free(self, i: int) -> None:
         """Remove all constraints on a variable."""
-        self.rows = [[*row[:i], FAR, *row[i + 1 :]] for row in self.rows]
+        self.rows = [[*row[:i], UNBOUNDED, *row[i + 1 :]] for row in self.rows]
         self.rows[i] = _unbound(self.size)[i]
 
     def loosened(self, times: Sequence[tuple[int, int]], bounds: Sequence[int]) -> Zone:
@@ -98,7 +100,8 @@ class Zone:
         """Return whether variable `i` is constrained only by its distance from `j`."""
         rows = self.rows
         return all(
-            rows[i][k] >= min(NEAR, rows[i][j] + rows[j][k]) and rows[k][i] >= min(NEAR, rows[k][j] + rows[j][i])
+            rows[i][k] >= min(FINITE_LIMIT, rows[i][j] + rows[j][k])
+            and rows[k][i] >= min(FINITE_LIMIT, rows[k][j] + rows[j][i])
             for k in range(len(rows))
             if k not in (i, j)
         )
@@ -119,4 +122,4 @@ class Zone:
 @lru_cache(maxsize=64)
 def _unbound(size: int) -> tuple[list[int], ...]:
     """Return the rows for `size` unconstrained variables."""
-    return tuple([0 if i == j else FAR for j in range(size)] for i in range(size))
+    return tuple([0 if i == j else UNBOUNDED for j in range(size)] for i in range(size))

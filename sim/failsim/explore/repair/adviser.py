@@ -18,28 +18,28 @@ from msgspec.structs import replace
 from failsim.checkpoint.policy import Policy
 from failsim.commands.arguments import CommandError
 from failsim.commands.requests import RegistryRequest
-from failsim.explore.checker.strategy import Work, bounds
-from failsim.explore.repair.counterfactual import Came, Case, Change, Repeated, step_of
+from failsim.explore.checker.strategy import CheckJob, search_bounds
+from failsim.explore.repair.counterfactual import ChangeResult, LossCase, RepeatableRun, ScenarioChange, step_of
 from failsim.explore.repair.reordering import edit_before_the_stop
 from failsim.explore.repair.scenario_candidates import (
-    NEAR,
+    NEAREST_TIMES,
+    bisect_time,
     commands_around,
     commands_later,
-    nearest,
+    describe_change,
     other_nodes,
     other_times,
-    sentence,
-    settings,
+    setting_changes,
 )
 from failsim.explore.repair.trial import place as place_of
 from failsim.history.fates import Fate
-from failsim.judge.advice import GONE, SAMPLES, Advice, Rules
-from failsim.judge.cluster_commands import Tool
-from failsim.judge.registry_commands import typed
+from failsim.judge.advice import LOSS_FATES, SAMPLES, Advice, FixRules
+from failsim.judge.cluster_commands import CommandWriter
+from failsim.judge.registry_commands import top_level_writes
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.judge.wording import MANY
+from failsim.judge.wording import MAX_LISTED
 from failsim.scenario.model import App, Do, Scenario, Script, Step
-from failsim.syntax.errors import SyntaxProblem
+from failsim.syntax.errors import ParseError
 
 SCHEDULES = 100
 """The limit on schedules in which advice is verified."""
@@ -56,12 +56,12 @@ class Adviser:
 
     def __init__(self, scenario: Scenario, taken: dict[str, int], policy: Policy | None, until: int | None) -> None:
         self._repeat = (scenario, taken, policy, until)
-        self._run: Repeated | None = None
+        self._run: RepeatableRun | None = None
         self._steps: dict[int, dict[int, Advice]] = {}
         self._losses: dict[int, list[WriteVerdict]] = {}
         self._covered: dict[tuple[int, tuple[str, ...]], Advice] = {}
         self._kinds: dict[object, list[bool]] = {}
-        self._rules: dict[int, Rules] = {}
+        self._rules: dict[int, FixRules] = {}
         self._scripted: dict[object, Advice] = {}
 
     def __call__(self, verdict: Verdict, write: int) -> Advice:
@@ -73,7 +73,7 @@ class Adviser:
             return Advice(fix=fix)
         if step < len(steps) and isinstance(steps[step].act, Script):
             return self._in_script(verdict, told, step)
-        if told.fate not in GONE:
+        if told.fate not in LOSS_FATES:
             return self._uncovered(verdict, told, step)
         if step not in self._steps:
             lost = self._lost(verdict)[step]
@@ -97,8 +97,10 @@ class Adviser:
         scenario = self._repeated(verdict).scenario
         act = scenario.steps[step].act
         assert isinstance(act, Script)
-        tool = Tool.of(act.text, verdict.begin.profile, batch=act.shell == "cmd", powershell=act.shell == "powershell")
-        rule = replace(self._rules.setdefault(step, Rules(verdict.reading, tool)).advice(told.id), shell=tool.shell)
+        tool = CommandWriter.of(
+            act.text, verdict.begin.profile, batch=act.shell == "cmd", powershell=act.shell == "powershell"
+        )
+        rule = replace(self._rules.setdefault(step, FixRules(verdict.reading, tool)).advice(told.id), shell=tool.shell)
         location = told.location
         line = None if location is None or location.file else location.line  # a called file is not rewritten
         place = step, (rule.commands, line)
@@ -121,7 +123,7 @@ class Adviser:
         run = self._repeated(verdict)
         try:
             trial = run.trial(replace(run.scenario, steps=tuple(steps)))
-        except SyntaxProblem:  # a line between `try { ... }` and its `catch { ... }`
+        except ParseError:  # a line between `try { ... }` and its `catch { ... }`
             return rule
         if trial.wipes:
             return Advice(tried=True)
@@ -133,7 +135,7 @@ class Adviser:
         """Return the lost or stranded writes by step."""
         if not self._losses:
             for each in verdict.writes:
-                if each.fate in GONE:
+                if each.fate in LOSS_FATES:
                     self._losses.setdefault(step_of(verdict, each), []).append(each)
         return self._losses
 
@@ -150,17 +152,17 @@ class Adviser:
             self._covered[place] = _covered(self._case(verdict, [told]), told)
         return self._covered[place]
 
-    def _case(self, verdict: Verdict, lost: Sequence[WriteVerdict]) -> Case:
-        return Case(self._repeated(verdict), lost)
+    def _case(self, verdict: Verdict, lost: Sequence[WriteVerdict]) -> LossCase:
+        return LossCase(self._repeated(verdict), lost)
 
-    def _repeated(self, verdict: Verdict) -> Repeated:
+    def _repeated(self, verdict: Verdict) -> RepeatableRun:
         if self._run is None:
             scenario, taken, policy, until = self._repeat
-            self._run = Repeated(scenario, verdict, taken, policy, until)
+            self._run = RepeatableRun(scenario, verdict, taken, policy, until)
         return self._run
 
 
-def _advised(case: Case) -> list[Advice]:
+def _advised(case: LossCase) -> list[Advice]:
     """The advice for each of the writes that were lost."""
     rules = [case.verdict.rules.advice(write.id) for write in case.lost]
     ruled = [each.commands for each in rules]
@@ -177,19 +179,19 @@ def _advised(case: Case) -> list[Advice]:
     return [Advice(tried=True, otherwise=_otherwise(case))] * len(ruled)
 
 
-def _reordered(case: Case) -> str:
+def _reordered(case: LossCase) -> str:
     """The fix that needs no extra command; none for a procedure, whose recommendation is that of `--fix`."""
     fix = edit_before_the_stop(case) if case.verdict.begin.expect.changes is None else ""
     return f"{fix} (tested with this timing only)" if fix and _is_open(case) else fix
 
 
-def _is_open(case: Case) -> bool:
+def _is_open(case: LossCase) -> bool:
     """Whether the scenario has more schedules than this one."""
-    within = bounds(Work(case.run.open), SCHEDULES)
+    within = search_bounds(CheckJob(case.run.open), SCHEDULES)
     return bool(within["windows"] or within["may"])
 
 
-def _lines(case: Case, rule: Advice) -> tuple[str | Do, ...]:
+def _lines(case: LossCase, rule: Advice) -> tuple[str | Do, ...]:
     """Return a rule's commands, with the step's own command redirected to the node that the rule names."""
     act = case.step.act
     if rule.node is None or not isinstance(act, Do):
@@ -198,23 +200,23 @@ def _lines(case: Case, rule: Advice) -> tuple[str | Do, ...]:
     return tuple(own.get(line, line) for line in rule.commands)
 
 
-def _came(case: Case, lines: Sequence[str | Do]) -> Came | None:
+def _came(case: LossCase, lines: Sequence[str | Do]) -> ChangeResult | None:
     """Try the lines in place of the step. Return None if they do not help, or leave a service stopped."""
     try:
-        came = case.came(Change(instead=tuple(lines)))
+        came = case.came(ScenarioChange(instead=tuple(lines)))
     except CommandError:  # the name cannot be written on a command line
         return None
     return None if came is None or came.stops else came
 
 
-def _rank(came: Came) -> tuple[bool, bool]:
+def _rank(came: ChangeResult) -> tuple[bool, bool]:
     """Return a sort key that prefers no costs, then a kept write."""
     return bool(came.costs), came.fate is not Fate.KEPT
 
 
-def _best(case: Case) -> tuple[tuple[str | Do, ...], Came] | None:
+def _best(case: LossCase) -> tuple[tuple[str | Do, ...], ChangeResult] | None:
     """Return the smallest change that consists of commands, preferring one without costs."""
-    best: tuple[tuple[str | Do, ...], Came] | None = None
+    best: tuple[tuple[str | Do, ...], ChangeResult] | None = None
     for lines in _typeable(case):
         came = _came(case, lines)
         if came is None:
@@ -226,7 +228,7 @@ def _best(case: Case) -> tuple[tuple[str | Do, ...], Came] | None:
     return best
 
 
-def _typeable(case: Case) -> Iterator[tuple[str | Do, ...]]:
+def _typeable(case: LossCase) -> Iterator[tuple[str | Do, ...]]:
     """Yield command sequences that repeat the step's edit with other commands around it, shortest first."""
     first = str(case.lost[0].node)
     nodes = (first, *(node for node in case.run.scenario.cluster.nodes if node != first))
@@ -236,7 +238,7 @@ def _typeable(case: Case) -> Iterator[tuple[str | Do, ...]]:
             yield (*change.before, *edits, *change.after)
 
 
-def _edits(case: Case, node: str | None) -> tuple[str | Do, ...]:
+def _edits(case: LossCase, node: str | None) -> tuple[str | Do, ...]:
     """Return the step's changes as commands on a node (None: the original node).
 
     The step's own commands are used if `reg` cannot express the changes, or there are too many.
@@ -244,8 +246,8 @@ def _edits(case: Case, node: str | None) -> tuple[str | Do, ...]:
     reading, act = case.verdict.reading, case.step.act
     made = [event for _, event in reading.writes.values() if reading.commands[event.command].step - 1 == case.index]
     database = any(reading.in_database(event.key) for event in made)  # `reg` would change one node's copy
-    lines = [None if database else _tool(case).edit(event, node or str(event.node)) for event in typed(made)]
-    if None not in lines and (len(lines) <= MANY or isinstance(act, App)):
+    lines = [None if database else _tool(case).edit(event, node or str(event.node)) for event in top_level_writes(made)]
+    if None not in lines and (len(lines) <= MAX_LISTED or isinstance(act, App)):
         return tuple(line for line in lines if line is not None)
     if isinstance(act, App):
         return ()
@@ -253,7 +255,7 @@ def _edits(case: Case, node: str | None) -> tuple[str | Do, ...]:
     return tuple(replace(act, commands=(each,), node=node or act.node) for each in act.commands)
 
 
-def _advice(case: Case, said: list[tuple[str, ...]], lines: Sequence[str | Do], came: Came) -> list[Advice]:
+def _advice(case: LossCase, said: list[tuple[str, ...]], lines: Sequence[str | Do], came: ChangeResult) -> list[Advice]:
     """Return the advice for each write: its own part of the lines that were tested together."""
     extent = _extent(case, lines) if came.fate is Fate.KEPT else ""
     # Cluster commands work from any node, but registries and files are local to one.
@@ -264,37 +266,37 @@ def _advice(case: Case, said: list[tuple[str, ...]], lines: Sequence[str | Do], 
     ]
 
 
-def _extent(case: Case, lines: Sequence[str | Do]) -> str:
+def _extent(case: LossCase, lines: Sequence[str | Do]) -> str:
     """Describe the schedules in which the lines keep the writes; empty if they do in all, or there is only one."""
     if not _is_open(case):
         return ""
-    verified = case.verified(Change(instead=tuple(lines)), SCHEDULES)
+    verified = case.verified(ScenarioChange(instead=tuple(lines)), SCHEDULES)
     if verified.breaks is not None:
         return "works with this timing, but not with every timing"
     return "" if verified.complete else f"works with the {verified.schedules} timings tested; others were not checked"
 
 
-def _shown(case: Case, lines: Sequence[str | Do]) -> tuple[str, ...]:
+def _shown(case: LossCase, lines: Sequence[str | Do]) -> tuple[str, ...]:
     """The lines as text for one shell."""
     return tuple(line if isinstance(line, str) else _tool(case).repeat(line.commands[0].text) for line in lines)
 
 
-def _tool(case: Case) -> Tool:
-    return Tool(case.verdict.begin.profile)
+def _tool(case: LossCase) -> CommandWriter:
+    return CommandWriter(case.verdict.begin.profile)
 
 
-def _otherwise(case: Case) -> str:
+def _otherwise(case: LossCase) -> str:
     """Describe the smallest change without costs that cannot be typed as commands; empty if there is none."""
     nodes, times = other_nodes(case), other_times(case)
-    there = [replace(each, node=node.node) for node in nodes for each in times[:NEAR]]
-    for change in (*nodes, *times, *there, *settings(case), *commands_later(case))[:AT_MOST]:
+    there = [replace(each, node=node.node) for node in nodes for each in times[:NEAREST_TIMES]]
+    for change in (*nodes, *times, *there, *setting_changes(case), *commands_later(case))[:AT_MOST]:
         came = case.came(change)
-        if came == Came(Fate.KEPT, ()):
-            return sentence(case, change if change.at is None else nearest(case, change, ()), ())
+        if came == ChangeResult(Fate.KEPT, ()):
+            return describe_change(case, change if change.at is None else bisect_time(case, change, ()), ())
     return ""
 
 
-def _covered(case: Case, write: WriteVerdict) -> Advice:
+def _covered(case: LossCase, write: WriteVerdict) -> Advice:
     """Return the advice for an unprotected write: add a checkpoint after the change, or else before it."""
     rule = case.verdict.rules.advice(write.id)
     lines = rule.commands

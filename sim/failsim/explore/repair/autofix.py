@@ -14,14 +14,14 @@ from itertools import islice
 from msgspec import Struct
 
 from failsim.checkpoint.policy import Policy
-from failsim.explore.repair.barriers import spoiled_layout
-from failsim.explore.repair.equivalence import Run, changes_in, difference, effects_of
+from failsim.explore.repair.barriers import layout_problem
+from failsim.explore.repair.equivalence import TracedRun, changes_in, effects_of, find_difference
 from failsim.explore.repair.fix_candidates import Candidate, Candidates, lost_lines, wiping_lines
 from failsim.explore.repair.rewrites import as_dry_run
-from failsim.explore.repair.trial import Baseline, Trial, baseline
+from failsim.explore.repair.trial import Baseline, Trial, run_baseline
 from failsim.history.fates import Fate
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import MANY
+from failsim.judge.wording import MAX_LISTED
 from failsim.scenario.model import Scenario, Script
 from failsim.shells.tracing import recording
 from failsim.syntax.yaml_document import ScenarioError
@@ -55,7 +55,7 @@ class Correction(Struct, frozen=True):
 class _Version(Struct, frozen=True):
     """A text on the way to the fix. `origins`: for each of its lines, the original line, from 0."""
 
-    run: Run
+    run: TracedRun
     origins: Sequence[int]
     summary: tuple[str, ...] = ()
 
@@ -69,7 +69,7 @@ class _Version(Struct, frozen=True):
         return [line for line in lost_lines(self.run.verdict) if line < len(self.origins)]
 
 
-def correction(text: str, rehearse: Rehearse, policy: Policy | None = None) -> Correction:
+def find_correction(text: str, rehearse: Rehearse, policy: Policy | None = None) -> Correction:
     """The smallest safe change to a procedure that makes its registry changes survive."""
     search = _Search(text, rehearse, policy)
     best = search.original
@@ -78,9 +78,9 @@ def correction(text: str, rehearse: Rehearse, policy: Policy | None = None) -> C
     return Correction(best.run.text, best.run.verdict, best.summary, search.refusal(best))
 
 
-def corrected(text: str, rehearse: Rehearse, policy: Policy | None = None) -> tuple[str, Verdict]:
+def corrected_text(text: str, rehearse: Rehearse, policy: Policy | None = None) -> tuple[str, Verdict]:
     """Return the text and the verdict of `find_correction`."""
-    found = correction(text, rehearse, policy)
+    found = find_correction(text, rehearse, policy)
     return found.text, found.verdict
 
 
@@ -96,8 +96,10 @@ class _Search:
         scenario = rehearse(text)
         self.rehearse, self.shell = rehearse, _shell(scenario, rehearse)
         with recording() as records:
-            self.base = baseline(scenario, policy=policy)
-        run = Run(text, self.base.verdict, effects_of(scenario, self.base.verdict, records), self.shell != "prose")
+            self.base = run_baseline(scenario, policy=policy)
+        run = TracedRun(
+            text, self.base.verdict, effects_of(scenario, self.base.verdict, records), self.shell != "prose"
+        )
         self.original = _Version(run, range(text.count("\n") + 1))
         self.seen, self.effort = {text}, EFFORT
         self.rejected: list[str] = []
@@ -109,7 +111,7 @@ class _Search:
             least = best
             for other in self._safe_changes(start):
                 if other is None:
-                    if least is not best and len(start.lost) > MANY:  # where much is lost, take whatever helps
+                    if least is not best and len(start.lost) > MAX_LISTED:  # where much is lost, take whatever helps
                         break
                 elif other.losses < least.losses:
                     least = other
@@ -147,7 +149,7 @@ class _Search:
                 yield None
             elif candidate.text not in self.seen:
                 old, new = start.run.text.split("\n"), candidate.text.split("\n")
-                if barrier := candidate.barrier or spoiled_layout(old, new):
+                if barrier := candidate.barrier or layout_problem(old, new):
                     self.rejected.append(barrier)
                     continue
                 self.seen.add(candidate.text)
@@ -162,7 +164,7 @@ class _Search:
                 elif version.losses < start.losses:
                     self.rejected.insert(0, harm)
 
-    def _run(self, text: str | None, base: Baseline) -> Run | None:
+    def _run(self, text: str | None, base: Baseline) -> TracedRun | None:
         self.effort -= len(self.base.verdict.history)
         if text is None:
             return None
@@ -172,12 +174,12 @@ class _Search:
             return None
         with recording() as records:
             verdict = base.trial(scenario).verdict
-        return Run(text, verdict, effects_of(scenario, verdict, records), self.shell != "prose")
+        return TracedRun(text, verdict, effects_of(scenario, verdict, records), self.shell != "prose")
 
-    def _harm(self, old: Run, new: Run, candidate: Candidate) -> str:
+    def _harm(self, old: TracedRun, new: TracedRun, candidate: Candidate) -> str:
         """Why a change is unsafe; empty if it is safe."""
         trial = Trial(old.verdict, new.verdict)
-        if found := difference(old, new, reads=not candidate.repair):
+        if found := find_difference(old, new, reads=not candidate.repair):
             return found
         if trial.down or trial.wipes or trial.more_refused or trial.more_unresolved:
             return "a command would fail or could not be analyzed, or a resource would stay offline"

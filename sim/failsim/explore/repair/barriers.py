@@ -13,12 +13,12 @@ from itertools import pairwise
 from typing import Any
 
 from failsim.commands.cmdlet_specs import ALIASES
-from failsim.explore.repair.equivalence import COMPUTING, Kind, Run
-from failsim.procedure.retarget import named
-from failsim.procedure.rewrite import Procedure
+from failsim.explore.repair.equivalence import COMPUTING, EffectKind, TracedRun
+from failsim.procedure.retarget import first_named_node
+from failsim.procedure.rewrite import ProcedureEditor
 from failsim.syntax import batch
-from failsim.syntax.powershell.parser import read
-from failsim.tickets.outline import NUMBER, is_marked, within
+from failsim.syntax.powershell.parser import parse_script
+from failsim.tickets.outline import NUMBER, enclosing_items, is_marked
 
 _STOPS_OR_WAITS = re.compile(
     r"(?:stop|move|suspend|get)-cluster\w*|\w+-clustercheckpoint|(?:stop|get)-service|start-sleep|cluster|net|sc|timeout"
@@ -75,9 +75,9 @@ def name_of(command: tuple[Any, ...]) -> str:
 class Barriers:
     """The checks for one procedure and its run. Lines count from 0; each check returns a reason, or an empty text."""
 
-    def __init__(self, procedure: Procedure, run: Run) -> None:
+    def __init__(self, procedure: ProcedureEditor, run: TracedRun) -> None:
         self.procedure, self.lines, self.run = procedure, procedure.lines, run
-        self.edits = {each.line - 1 for each in run.effects if each.kind is Kind.EDIT}
+        self.edits = {each.line - 1 for each in run.effects if each.kind is EffectKind.EDIT}
 
     def to_move(self, moved: Collection[int], passed: Collection[int]) -> str:
         """Why the `moved` lines cannot go above the `passed` ones."""
@@ -139,7 +139,7 @@ class Barriers:
 
     def _is_unknown_step(self, line: int) -> bool:
         """Whether a step begins here in which failsim has seen no effect, such as "Storage switches the LUN"."""
-        parts = within(self.procedure.root, line)
+        parts = enclosing_items(self.procedure.root, line)
         step = next((part for part in parts if part.first == line), None)
         if step is None or not is_marked(self.lines[line]) or _WAITS.search(self.lines[line]):
             return False
@@ -151,7 +151,7 @@ class Barriers:
     def _untraced_below(self, start: int) -> Iterator[int]:
         """The steps without a known effect that take their node from a line."""
         for line in range(start + 1, len(self.lines)):
-            if named(self.lines[line], self.run.verdict.begin.nodes):
+            if first_named_node(self.lines[line], self.run.verdict.begin.nodes):
                 return
             if self._is_unknown_step(line):
                 yield line
@@ -170,7 +170,7 @@ class Barriers:
         waiting = list(changed)
         while waiting:
             line = waiting.pop()
-            parts = within(self.procedure.root, line)
+            parts = enclosing_items(self.procedure.root, line)
             whole = parts[-1] if parts else None
             for each in sorted({line, *(range(whole.first, whole.after) if whole else ())} - found):
                 found.add(each)
@@ -213,7 +213,7 @@ class Barriers:
         found = {}
         for line, text in enumerate(() if self.procedure.prose else self.lines):
             if function := re.match(r"\s*(?:function|filter)\s+(?:\w+:)?([\w-]+)", text, re.IGNORECASE):
-                part = next((each for each in reversed(within(self.procedure.root, line))), None)
+                part = next((each for each in reversed(enclosing_items(self.procedure.root, line))), None)
                 found[function[1].lower()] = range(line, part.after if part else len(self.lines))
             elif label := re.match(r"\s*(:[\w-]+)", text):
                 ends = (at for at in range(line, len(self.lines)) if self._commands.get(at) == ["end"])
@@ -236,7 +236,7 @@ def _assigned(line: str) -> set[str]:
 
 def _powershell_commands(lines: Sequence[str]) -> Iterator[tuple[int, str]]:
     text = "\n".join(lines)
-    for node in nodes_in(read(text)):
+    for node in nodes_in(parse_script(text)):
         if node[0] == "command":
             name = name_of(node)
             name = _program(name, text[node[1] : node[-1]])
@@ -255,13 +255,13 @@ def _batch_commands(lines: Sequence[str]) -> Iterator[tuple[int, str]]:
         if re.match(r"\s*:\w", lines[at]):
             yield at, "label"
         try:
-            tree, after = batch.read(lines, at, lambda line: line.replace("%%", "%"))
-        except batch.UnexpectedError:
+            tree, after = batch.parse_command(lines, at, lambda line: line.replace("%%", "%"))
+        except batch.BatchSyntaxError:
             yield at, "?"
             at += 1
             continue
         for each in batch.commands_in(tree):
-            text = (each.text if isinstance(each, batch.Plain) else each.command).strip("@ \t").lower()
+            text = (each.text if isinstance(each, batch.SimpleCommand) else each.command).strip("@ \t").lower()
             if re.fullmatch(r"goto\s*:eof|exit\s+/b(?:\s+0)?", text):
                 yield each.line - 1, "end"
             elif called := re.match(r"call\s+(\S+)", text):
@@ -279,7 +279,7 @@ def _program(name: str, text: str) -> str:
     return name if special is None else f"{name} {special[0]}"
 
 
-def spoiled_layout(old: Sequence[str], new: Sequence[str]) -> str:
+def layout_problem(old: Sequence[str], new: Sequence[str]) -> str:
     """Why a changed text is no longer fit to follow: a table is cut, or steps are out of order."""
     if _tables(new) != _tables(old):
         return "the fix would split a table"

@@ -15,24 +15,24 @@ from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.profile import Span, Window
-from failsim.commands.arguments import MoreError
-from failsim.commands.parse import Files, Names, parse_command
+from failsim.commands.arguments import NeedsShellError
+from failsim.commands.parse import ClusterNames, FileReaders, parse_command
 from failsim.explore.checker.search import Search
 from failsim.explore.repair.trial import Baseline, Place, place
 from failsim.explore.runs.accounts import Accounts
-from failsim.explore.runs.deviations import told
+from failsim.explore.runs.deviations import describe_deviations
 from failsim.history import events
 from failsim.history.fates import Fate
-from failsim.judge.advice import GONE
+from failsim.judge.advice import LOSS_FATES
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.scenario.model import After, At, Do, Fault, Scenario, Script, Step
-from failsim.shells.detect import shell_for
+from failsim.shells.detect import shell_for_line
 
 OF_STEPS = ("step", "quorum-slow", "for")
 """Prefixes of the choices that belong to a step and have its number in their name."""
 
 
-class Change(msgspec.Struct, frozen=True, kw_only=True):
+class ScenarioChange(msgspec.Struct, frozen=True, kw_only=True):
     """A change to one step. `at`: its time. `before`, `after`: added commands. `instead`: replacement commands."""
 
     node: str | None = None
@@ -56,7 +56,7 @@ class Change(msgspec.Struct, frozen=True, kw_only=True):
         return len(self.before) + (len(self.instead) or 1) + len(self.after)
 
 
-class Came(msgspec.Struct, frozen=True):
+class ChangeResult(msgspec.Struct, frozen=True):
     """The result of a change that helps. `fate`: kept, or superseded by a later write.
 
     `costs`: the other steps that now fare worse (by label or command), and the resources that no longer end Online
@@ -68,7 +68,7 @@ class Came(msgspec.Struct, frozen=True):
     stops: bool = False
 
 
-class Verified(msgspec.Struct, frozen=True, kw_only=True):
+class Verification(msgspec.Struct, frozen=True, kw_only=True):
     """The extent to which a change was verified in the scenario's other schedules.
 
     `breaks`: the deviations of the first schedule in which the writes are not kept; None if none was found.
@@ -88,7 +88,7 @@ class Verified(msgspec.Struct, frozen=True, kw_only=True):
         return {"schedules": self.schedules, "complete": self.complete, "breaks": breaks}
 
 
-class Repeated(Baseline):
+class RepeatableRun(Baseline):
     """A reproducible run: its verdict, and its scenario with the open choices fixed as the run made them."""
 
     def __init__(
@@ -102,15 +102,15 @@ class Repeated(Baseline):
         """Return the lost or stranded writes by step, from 0."""
         found: dict[int, list[WriteVerdict]] = {}
         for write in self.verdict.writes:
-            if write.fate in GONE:
+            if write.fate in LOSS_FATES:
                 found.setdefault(step_of(self.verdict, write), []).append(write)
         return found
 
 
-class Case:
+class LossCase:
     """A step that lost writes, on which changes can be tried."""
 
-    def __init__(self, run: Repeated, lost: Sequence[WriteVerdict]) -> None:
+    def __init__(self, run: RepeatableRun, lost: Sequence[WriteVerdict]) -> None:
         self.run, self.verdict, self.lost = run, run.verdict, tuple(lost)
         self.index = step_of(self.verdict, lost[0])
         self.when = self.command(lost[0]).at
@@ -131,7 +131,7 @@ class Case:
         reading = self.verdict.reading
         return reading.commands[reading.writes[write.id][1].command]
 
-    def came(self, change: Change) -> Came | None:
+    def came(self, change: ScenarioChange) -> ChangeResult | None:
         """Rerun with the change applied. Return None if it does not help."""
         self.runs += 1
         trial = self.run.trial(self.made(change, self.run.scenario), change.policy)
@@ -141,22 +141,22 @@ class Case:
             return None
         others = _Others(again, self.index, change.steps)
         down = [f"{name}: {state}" for name, state in trial.down.items()]
-        return Came(fate, (*self._others.worse_in(others, self.run.scenario), *down), stops=bool(down))
+        return ChangeResult(fate, (*self._others.worse_in(others, self.run.scenario), *down), stops=bool(down))
 
-    def verified(self, change: Change, at_most: int) -> Verified:
+    def verified(self, change: ScenarioChange, at_most: int) -> Verification:
         """Check whether the change keeps the writes in every schedule, up to `at_most` schedules."""
         made = self.made(change, self.run.open)
         search = Search(made, policy=change.policy or self.run.policy, until=self.run.until)
         done, accounts = 0, Accounts()
         for done, leaf in enumerate(search, 1):
             if leaf.broken or self._fate(Verdict(leaf.history()), change.steps) is not Fate.KEPT:
-                return Verified(schedules=done, complete=False, breaks=told(made, leaf.choices()))
+                return Verification(schedules=done, complete=False, breaks=describe_deviations(made, leaf.choices()))
             accounts.add(leaf.monitor)
             if done >= at_most:
                 break
-        return Verified(schedules=done, complete=not (search.left or search.reasons or accounts.unresolved))
+        return Verification(schedules=done, complete=not (search.left or search.reasons or accounts.unresolved))
 
-    def _refused(self, again: Verdict, change: Change) -> bool:
+    def _refused(self, again: Verdict, change: ScenarioChange) -> bool:
         """Return whether a command that the change adds was refused, which disqualifies the change."""
         added = [*change.before, *(change.instead or (None,)), *change.after]
         typed = {self.index + number for number, line in enumerate(added, 1) if isinstance(line, str)}
@@ -183,7 +183,7 @@ class Case:
 
     # --- the procedure with the change made
 
-    def made(self, change: Change, scenario: Scenario) -> Scenario:
+    def made(self, change: ScenarioChange, scenario: Scenario) -> Scenario:
         """Return the scenario with the change applied. The following step keeps its original time."""
         steps = list(scenario.steps)
         step = steps[self.index]
@@ -229,11 +229,11 @@ class Case:
         if isinstance(typed, Do):
             return typed
         cluster, resources = self.run.scenario.cluster, self.verdict.reading.resources
-        names = Names(cluster.nodes, tuple(cluster.groups), tuple(resources))
+        names = ClusterNames(cluster.nodes, tuple(cluster.groups), tuple(resources))
         try:
-            return Do((parse_command(typed, names, Files(lambda _: None, lambda _: None)),))
-        except MoreError:  # more than a plain command, such as Invoke-Command
-            return Script(shell_for(typed), typed, cluster.nodes[0], typed)
+            return Do((parse_command(typed, names, FileReaders(lambda _: None, lambda _: None)),))
+        except NeedsShellError:  # more than a plain command, such as Invoke-Command
+            return Script(shell_for_line(typed), typed, cluster.nodes[0], typed)
 
 
 class _Others:
@@ -248,7 +248,7 @@ class _Others:
                 continue
             number = number if number < index else number - steps + 1
             self.made.add(number)
-            if write.fate in (*GONE, Fate.REJECTED):
+            if write.fate in (*LOSS_FATES, Fate.REJECTED):
                 self.bad.add((number, place(write)))
 
     def worse_in(self, again: _Others, scenario: Scenario) -> tuple[str, ...]:

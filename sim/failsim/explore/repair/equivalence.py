@@ -21,13 +21,13 @@ from msgspec.structs import replace
 
 from failsim.commands import requests
 from failsim.commands.requests import Command, Target
-from failsim.commands.side_effects import only_reads
+from failsim.commands.side_effects import is_read_only
 from failsim.history import events
 from failsim.judge.verdict import Verdict
 from failsim.registry import KeyPath
 from failsim.scenario.model import Do, Scenario
-from failsim.shells.protocol import Answer, End, Enter, Look, PassOver, Pause, Say
-from failsim.shells.tracing import Ran, Record
+from failsim.shells.protocol import Answer, End, Execute, Pause, Print, Query, Skipped
+from failsim.shells.tracing import TracedCall, TraceRecord
 
 COMPUTING = frozenset(
     """foreach-object where-object select-object sort-object group-object measure-object compare-object out-null
@@ -52,7 +52,7 @@ _TIME = re.compile(r"\d+:\d\d(?::\d\d)?(?:[.,]\d+)?")
 _STOPPING = ("offline", "stop", "pause", "drain")
 
 
-class Kind(StrEnum):
+class EffectKind(StrEnum):
     """The kind of an effect, which decides how it may differ."""
 
     EDIT = "edit"
@@ -65,13 +65,13 @@ class Kind(StrEnum):
     FIXED = "fixed"  # no edit may pass it
 
 
-class Effect(Struct, frozen=True):
+class TracedEffect(Struct, frozen=True):
     """`what` is compared. `line`, `text` and `at` (microseconds) only say where it comes from.
 
     `remote`: a script has sent the command to another machine.
     """
 
-    kind: Kind
+    kind: EffectKind
     what: object
     line: int
     text: str
@@ -82,18 +82,18 @@ class Effect(Struct, frozen=True):
     remote: bool = False
 
 
-class Run(Struct, frozen=True):
+class TracedRun(Struct, frozen=True):
     """A procedure, its verdict and its effects. `branches`: it is a script, so what it reads decides what it does."""
 
     text: str
     verdict: Verdict
-    effects: tuple[Effect, ...]
+    effects: tuple[TracedEffect, ...]
     branches: bool
 
 
-def effects_of(scenario: Scenario, verdict: Verdict, records: Sequence[Record]) -> tuple[Effect, ...]:
+def effects_of(scenario: Scenario, verdict: Verdict, records: Sequence[TraceRecord]) -> tuple[TracedEffect, ...]:
     """The effects of a run, from the records of its scripts and from its plain commands."""
-    found: list[Effect] = []
+    found: list[TracedEffect] = []
     typed = {event.step - 1: event for event in verdict.history if isinstance(event, events.Command)}
     for index, step in enumerate(scenario.steps):
         if isinstance(step.act, Do) and index in typed:
@@ -102,42 +102,44 @@ def effects_of(scenario: Scenario, verdict: Verdict, records: Sequence[Record]) 
             line, answer = location.main_line if location else 0, Answer(event.status, output=event.output)
             for command in step.act.commands:
                 found += _of_command(
-                    command, Record(Enter(command, ""), index, line, event.node or "", event.at, answer)
+                    command, TraceRecord(Execute(command, ""), index, line, event.node or "", event.at, answer)
                 )
         else:
             found += _of_script([record for record in records if record.step == index])
     return tuple(found)
 
 
-def _of_script(records: Sequence[Record]) -> Iterator[Effect]:
+def _of_script(records: Sequence[TraceRecord]) -> Iterator[TracedEffect]:
     running = ""
     for record, following in zip_longest(records, records[1:]):
         match record.action:
-            case Ran(name=name, arguments=arguments, node=node):
+            case TracedCall(name=name, arguments=arguments, node=node):
                 running = name
-                modelled = following is not None and isinstance(following.action, Enter | Look | Pause)
+                modelled = following is not None and isinstance(following.action, Execute | Query | Pause)
                 arguments = tuple(_TIME.sub("", each) for each in arguments)
                 if name.startswith(("write-", "echo")):
-                    yield Effect(Kind.PRINT, (name, arguments), record.line, name)
+                    yield TracedEffect(EffectKind.PRINT, (name, arguments), record.line, name)
                 elif name and not (modelled or name in COMPUTING or _SILENT.fullmatch(name)):
-                    yield Effect(Kind.FIXED, (name, arguments, (node or record.node).lower()), record.line, name)
-            case Enter(command=command, node=node):
+                    yield TracedEffect(
+                        EffectKind.FIXED, (name, arguments, (node or record.node).lower()), record.line, name
+                    )
+            case Execute(command=command, node=node):
                 running = running if _CHANGING.match(running) else ""
                 found = _of_command(command, replace(record, node=node or record.node))
                 remote = node is not None and (node != record.node or command.shell is requests.Shell.POWERSHELL)
                 yield from (replace(each, remote=remote) for each in found)
-            case Look(command=command, node=node) if not _CHANGING.match(running):
+            case Query(command=command, node=node) if not _CHANGING.match(running):
                 found = _of_command(command, replace(record, node=node or record.node))
                 # Without a command, failsim itself looks up an owner or a state that a ticket mentions.
-                yield from (each for each in found if each.kind is Kind.READ or running.startswith("get-"))
+                yield from (each for each in found if each.kind is EffectKind.READ or running.startswith("get-"))
             case Pause(length=length):
-                yield Effect(Kind.WAIT, length, record.line, "a wait")
-            case Say(output=output):
-                yield Effect(Kind.PRINT, _TIME.sub("", _without_lines(output)), record.line, output)
-            case PassOver(text=text):
-                yield Effect(Kind.FIXED, _without_lines(text), record.line, text)
+                yield TracedEffect(EffectKind.WAIT, length, record.line, "a wait")
+            case Print(output=output):
+                yield TracedEffect(EffectKind.PRINT, _TIME.sub("", _without_lines(output)), record.line, output)
+            case Skipped(text=text):
+                yield TracedEffect(EffectKind.FIXED, _without_lines(text), record.line, text)
             case End(status=status):
-                yield Effect(Kind.FIXED, ("exit", int(status)), record.line, f"exit code {int(status)}")
+                yield TracedEffect(EffectKind.FIXED, ("exit", int(status)), record.line, f"exit code {int(status)}")
 
 
 def _without_lines(text: str) -> str:
@@ -145,68 +147,72 @@ def _without_lines(text: str) -> str:
     return re.sub(r"\A\W*\d+[.):]|(?<=line )\d+", "", text)
 
 
-def _of_command(command: Command, record: Record) -> Iterator[Effect]:
+def _of_command(command: Command, record: TraceRecord) -> Iterator[TracedEffect]:
     request, answer = command.request, record.answer or Answer()
     target: Target | None = getattr(request, "target", None)
     node = ((target and target.node) or record.node).lower()
     what: object = request if target is None else replace(request, target=Target(target.key))
-    effect = Effect(Kind.FIXED, (what, node), record.line, command.text, node, record.at, target)
+    effect = TracedEffect(EffectKind.FIXED, (what, node), record.line, command.text, node, record.at, target)
     verb = getattr(request, "verb", "")
     if isinstance(request, requests.Nothing):
         return
     if isinstance(request, requests.QueryKey | requests.CompareKeys):
-        yield replace(effect, kind=Kind.READ, result=(answer.status, answer.output, answer.things))
+        yield replace(effect, kind=EffectKind.READ, result=(answer.status, answer.output, answer.things))
     elif isinstance(request, requests.RegistryRequest):
-        yield effect if only_reads(command) else replace(effect, kind=Kind.EDIT, what=what)
+        yield effect if is_read_only(command) else replace(effect, kind=EffectKind.EDIT, what=what)
     elif isinstance(request, requests.AddCheckpoints | requests.RemoveCheckpoints):
-        yield replace(effect, kind=Kind.CHECKPOINT, what=request)
-    elif only_reads(command):
-        yield replace(effect, kind=Kind.WAIT, what=request)
+        yield replace(effect, kind=EffectKind.CHECKPOINT, what=request)
+    elif is_read_only(command):
+        yield replace(effect, kind=EffectKind.WAIT, what=request)
     else:
         if isinstance(request, requests.OnNode | requests.OnService):
             request = replace(request, node=(request.node or node).lower())
-        kind = Kind.MOVE if verb == "move" else Kind.STOP if verb in _STOPPING else Kind.FIXED
+        kind = EffectKind.MOVE if verb == "move" else EffectKind.STOP if verb in _STOPPING else EffectKind.FIXED
         yield replace(effect, kind=kind, what=(request, command.shutdown, answer.status))
 
 
-def difference(old: Run, new: Run, *, reads: bool = True) -> str:
+def find_difference(old: TracedRun, new: TracedRun, *, reads: bool = True) -> str:
     """How `new` breaks the rule; empty if it does not. `reads` False: values read and messages are not compared."""
     before, after = _comparable(old, new)
     if not reads:
         before, after = (
-            [each for each in run.effects if each.kind not in (Kind.READ, Kind.PRINT)] for run in (old, new)
+            [each for each in run.effects if each.kind not in (EffectKind.READ, EffectKind.PRINT)] for run in (old, new)
         )
     for one, other in zip_longest(_others(before), _others(after, before)):
         if one is None or other is None or (one.what, one.result) != (other.what, other.result):
             changed = one or other
-            if changed.kind is Kind.READ:
+            if changed.kind is EffectKind.READ:
                 return "the procedure would read different registry values"
             return f"the fix would also affect this action: {changed.text}"
     return (_moved_too_far(before, after) or _in_force_differently(before, after)) if reads else ""
 
 
-def changes_in(run: Run) -> list[str]:
+def changes_in(run: TracedRun) -> list[str]:
     """A run's changes to a registry or the cluster, on whichever node and however often."""
-    changes = [each.what for each in run.effects if each.kind in (Kind.EDIT, Kind.CHECKPOINT, Kind.STOP, Kind.MOVE)]
+    changes = [
+        each.what
+        for each in run.effects
+        if each.kind in (EffectKind.EDIT, EffectKind.CHECKPOINT, EffectKind.STOP, EffectKind.MOVE)
+    ]
     return sorted(set(map(repr, changes)))
 
 
-def changes_cluster(effect: Effect) -> bool:
+def changes_cluster(effect: TracedEffect) -> bool:
     """Whether an effect is a command that changes the state of a role, a service or a node."""
     return isinstance(effect.what, tuple) and isinstance(effect.what[0], _ON_CLUSTER)
 
 
-def _only(effects: Iterable[Effect], kind: Kind) -> list[Effect]:
+def _only(effects: Iterable[TracedEffect], kind: EffectKind) -> list[TracedEffect]:
     return [each for each in effects if each.kind is kind]
 
 
-def _comparable(old: Run, new: Run) -> tuple[Sequence[Effect], Sequence[Effect]]:
+def _comparable(old: TracedRun, new: TracedRun) -> tuple[Sequence[TracedEffect], Sequence[TracedEffect]]:
     """Both traces, without the difference that a fix is meant to make: a read that no longer misses a lost edit.
 
     A script may do anything with that value, such as no longer fail its final check, so its traces end there.
     """
     before, after = list(old.effects), list(new.effects)
-    reads = ([at for at, each in enumerate(trace) if each.kind is Kind.READ] for trace in (before, after))
+    reads = ([at for at, each in enumerate(trace) if each.kind is EffectKind.READ] for trace in (before, after))
     for one, other in zip(*reads, strict=False):
         read = before[one]
         if read.what == after[other].what and read.result != after[other].result and _misses_edit(read, old.verdict):
@@ -216,7 +222,7 @@ def _comparable(old: Run, new: Run) -> tuple[Sequence[Effect], Sequence[Effect]]
     return before, after
 
 
-def _misses_edit(read: Effect, verdict: Verdict) -> bool:
+def _misses_edit(read: TracedEffect, verdict: Verdict) -> bool:
     """Whether an earlier edit of the key that is read was undone by then, or made on another node."""
     return any(
         read.target is not None
@@ -228,20 +234,20 @@ def _misses_edit(read: Effect, verdict: Verdict) -> bool:
     )
 
 
-def _others(effects: Sequence[Effect], original: Sequence[Effect] | None = None) -> list[Effect]:
+def _others(effects: Sequence[TracedEffect], original: Sequence[TracedEffect] | None = None) -> list[TracedEffect]:
     """The effects whose order is fixed, without the checkpoint commands that `original` does not have.
 
     How often a loop polls depends on the timing, so a repeated wait counts once.
     """
     wanted = None if original is None else _others(original)
-    found: list[Effect] = []
+    found: list[TracedEffect] = []
     polled: list[object] = []
     for each in effects:
-        if each.kind is Kind.EDIT or (polled and each.what in polled):
+        if each.kind is EffectKind.EDIT or (polled and each.what in polled):
             continue
         expected = wanted is None or any(one.what == each.what for one in wanted[len(found) : len(found) + 1])
-        if each.kind is not Kind.CHECKPOINT or expected:
-            polls = each.kind is Kind.WAIT or (polled and each.kind is Kind.PRINT)
+        if each.kind is not EffectKind.CHECKPOINT or expected:
+            polls = each.kind is EffectKind.WAIT or (polled and each.kind is EffectKind.PRINT)
             polled = [*polled, each.what] if polls else []
             found.append(each)
     return found
@@ -250,57 +256,57 @@ def _others(effects: Sequence[Effect], original: Sequence[Effect] | None = None)
 class _Edit(Struct):
     """An edit on all of its nodes. `fixed`, `moves`, `stops`: how many effects of those kinds come before it."""
 
-    effect: Effect
+    effect: TracedEffect
     nodes: set[str]
     fixed: int
     moves: int
     stops: int
 
 
-def _edits(effects: Sequence[Effect]) -> list[_Edit]:
+def _edits(effects: Sequence[TracedEffect]) -> list[_Edit]:
     """The edits in order. One that is repeated on another node counts once, unless its value changed in between."""
     found: list[_Edit] = []
     latest: dict[object, _Edit] = {}
-    passed = Counter[Kind]()
+    passed = Counter[EffectKind]()
     for each in effects:
         passed[each.kind] += 1
-        if each.kind is Kind.EDIT:
+        if each.kind is EffectKind.EDIT:
             same = latest.get(_place(each))
-            if same is None or (same.effect.what, same.fixed) != (each.what, passed[Kind.FIXED]):
+            if same is None or (same.effect.what, same.fixed) != (each.what, passed[EffectKind.FIXED]):
                 same = latest[_place(each)] = _Edit(
-                    each, set(), passed[Kind.FIXED], passed[Kind.MOVE], passed[Kind.STOP]
+                    each, set(), passed[EffectKind.FIXED], passed[EffectKind.MOVE], passed[EffectKind.STOP]
                 )
                 found.append(same)
             same.nodes.add(each.node)
     return found
 
 
-def _place(edit: Effect) -> tuple[KeyPath | None, str | None]:
+def _place(edit: TracedEffect) -> tuple[KeyPath | None, str | None]:
     """The key and value that an edit changes; None where it may be several."""
     name = getattr(edit.what, "name", None)
     return edit.target.key if edit.target else None, name and name.lower()
 
 
-def _moved_too_far(before: Sequence[Effect], after: Sequence[Effect]) -> str:
+def _moved_too_far(before: Sequence[TracedEffect], after: Sequence[TracedEffect]) -> str:
     for old, new in zip_longest(_edits(before), _edits(after)):
         if old is None or new is None or old.effect.what != new.effect.what:
             return "the registry changes or their order would differ"
         if old.fixed != new.fixed:
-            return f"the edit must stay below: {_only(before, Kind.FIXED)[min(old.fixed, new.fixed)].text}"
+            return f"the edit must stay below: {_only(before, EffectKind.FIXED)[min(old.fixed, new.fixed)].text}"
         if new.stops > old.stops or new.moves > old.moves:
             return "the edit would take effect later than it does now"
-        for later in _only(before, Kind.FIXED)[old.fixed :]:
+        for later in _only(before, EffectKind.FIXED)[old.fixed :]:
             if later.node in old.nodes - new.nodes and _exports(later, old.effect):
                 return f"the edit would be missing from a backup: {later.text}"
     return ""
 
 
-def _exports(effect: Effect, edit: Effect) -> bool:
+def _exports(effect: TracedEffect, edit: TracedEffect) -> bool:
     """Whether a fixed effect copies the edited key to a file: only `reg export` and `reg save` have a target."""
     return effect.target is not None and (edit.target is None or effect.target.key.covers(edit.target.key))
 
 
-def _in_force_differently(before: Sequence[Effect], after: Sequence[Effect]) -> str:
+def _in_force_differently(before: Sequence[TracedEffect], after: Sequence[TracedEffect]) -> str:
     """Whether one edit of a value would replace another one sooner, or on a node where it did not."""
     by_place: dict[object, list[tuple[_Edit, _Edit]]] = {}
     for pair in zip(_edits(before), _edits(after), strict=True):

@@ -10,15 +10,23 @@ from msgspec import Struct
 from failsim.commands.requests import CreateKey, DeleteKey, DeleteValue, DeleteValues, OnNode
 from failsim.explore.repair import rewrites
 from failsim.explore.repair.barriers import Barriers
-from failsim.explore.repair.equivalence import Kind, Run, changes_cluster
+from failsim.explore.repair.equivalence import EffectKind, TracedRun, changes_cluster
 from failsim.history.events import Change, ResourceState
 from failsim.history.fates import Fate
-from failsim.judge.cluster_commands import Tool
+from failsim.judge.cluster_commands import CommandWriter
 from failsim.judge.machine_keys import is_machine_wide
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.judge.wording import joined
-from failsim.procedure.retarget import REMOTE, is_done, is_shown, named, named_instead, session, with_all
-from failsim.procedure.rewrite import Procedure
+from failsim.judge.wording import join_with_and
+from failsim.procedure.retarget import (
+    REMOTING_COMMAND,
+    first_named_node,
+    include_all_nodes,
+    is_command_output,
+    is_done,
+    session_lines,
+    substitute_node,
+)
+from failsim.procedure.rewrite import ProcedureEditor
 from failsim.registry import KeyPath, as_typed, physical
 
 NEAR = 12
@@ -52,10 +60,10 @@ def lost_lines(verdict: Verdict) -> list[int]:
     return sorted({line_of(write) for write in verdict.writes if not write.survives} - {-1})
 
 
-def wiping_lines(run: Run) -> list[int]:
+def wiping_lines(run: TracedRun) -> list[int]:
     """The lines that delete something only by creating a key again (`New-Item -Force`), and lose that deletion."""
-    creating = {each.line - 1 for each in run.effects if each.kind is Kind.EDIT and type(each.what) is CreateKey}
-    deleting = {each.line - 1 for each in run.effects if each.kind is Kind.EDIT and type(each.what) in _DELETES}
+    creating = {each.line - 1 for each in run.effects if each.kind is EffectKind.EDIT and type(each.what) is CreateKey}
+    deleting = {each.line - 1 for each in run.effects if each.kind is EffectKind.EDIT and type(each.what) in _DELETES}
     lost = {line_of(write) for write in run.verdict.writes if write.change == Change.DELETE and not write.survives}
     return sorted(lost & (creating - deleting))
 
@@ -63,9 +71,9 @@ def wiping_lines(run: Run) -> list[int]:
 class Candidates:
     """The changes to one text. Lines count from 0."""
 
-    def __init__(self, run: Run, shell: str) -> None:
+    def __init__(self, run: TracedRun, shell: str) -> None:
         self.run, self.verdict, self.nodes = run, run.verdict, run.verdict.begin.nodes
-        self.procedure = Procedure(run.text, shell)
+        self.procedure = ProcedureEditor(run.text, shell)
         self.lines = self.procedure.lines
         self.barriers = Barriers(self.procedure, run)
         self.lost = [write for write in self.verdict.writes if not write.survives]
@@ -113,7 +121,7 @@ class Candidates:
                 edits = [*lines, *(line for line in sorted(self.barriers.edits) if stop < line < max(lines))]
                 node, moving = procedure.where(edits, stop, self.nodes), procedure
                 if node is not None:
-                    moving = Procedure(procedure.instead(self._sent(edits, (node,)) or {}), procedure.shell)
+                    moving = ProcedureEditor(procedure.instead(self._sent(edits, (node,)) or {}), procedure.shell)
                 move = moving.before(edits, stop)
                 if move is not None:
                     barrier = self.barriers.to_move(move.moved, move.passed)
@@ -122,9 +130,9 @@ class Candidates:
     def _stops_before(self, gone: Sequence[int]) -> list[int]:
         found: list[int] = []
         for effect in self.run.effects:
-            if effect.kind is Kind.EDIT and effect.line - 1 in gone:
+            if effect.kind is EffectKind.EDIT and effect.line - 1 in gone:
                 break
-            if effect.kind in (Kind.STOP, Kind.MOVE) and 0 < effect.line <= len(self.lines):
+            if effect.kind in (EffectKind.STOP, EffectKind.MOVE) and 0 < effect.line <= len(self.lines):
                 found += [effect.line - 1, *self.procedure.callers(effect.line - 1)]
         return [line for line in dict.fromkeys(reversed(found)) if line not in gone]
 
@@ -132,31 +140,32 @@ class Candidates:
 
     def _sent(self, lines: Sequence[int], nodes: Sequence[str], *, keep: bool = False) -> dict[int, str] | None:
         remote = {each.line - 1 for each in self.run.effects if each.remote and not self.procedure.prose}
-        made = [rewrites.sent(self.procedure, line, nodes, keep=keep, remote=line in remote) for line in lines]
+        made = [rewrites.run_on_nodes(self.procedure, line, nodes, keep=keep, remote=line in remote) for line in lines]
         return {at: text for each in made if each for at, text in each.items()} if all(made) else None
 
     def _elsewhere(self, gone: Sequence[int]) -> Iterator[Candidate]:
         procedure, lines, nodes = self.procedure, self.lines, self.nodes
         near = range(max(0, gone[-1] - NEAR), gone[-1] + 1)
         done = procedure.prose and any(is_done(lines[number]) for number in near)
-        acting = {each.line - 1 for each in self.run.effects if each.kind in (Kind.STOP, Kind.MOVE)}
-        together = session(lines, gone[-1])
+        acting = {each.line - 1 for each in self.run.effects if each.kind in (EffectKind.STOP, EffectKind.MOVE)}
+        together = session_lines(lines, gone[-1])
         for node in nodes if together else ():
             ways = {
-                at: [each for each in named_instead(lines[at], nodes) if named(each, nodes) == node] for at in together
+                at: [each for each in substitute_node(lines[at], nodes) if first_named_node(each, nodes) == node]
+                for at in together
             }
             if all(ways.values()):
                 text = procedure.instead({at: way[0] for at, way in ways.items()})
                 yield Candidate(text, f"change the node on {{lines}} to {node}", tuple(together))
         for number in () if done or together else reversed(near):
             comment = not procedure.prose and _COMMENT.match(lines[number])
-            if number in gone or not (comment or number in acting or is_shown(lines, number)):
-                for line in named_instead(lines[number], nodes):
-                    summary = f"change the node on {{lines}} to {named(line, nodes)}"
+            if number in gone or not (comment or number in acting or is_command_output(lines, number)):
+                for line in substitute_node(lines[number], nodes):
+                    summary = f"change the node on {{lines}} to {first_named_node(line, nodes)}"
                     barrier = self.barriers.to_rename([number])
                     yield Candidate(procedure.instead({number: line}), summary, (number,), barrier=barrier)
         for number, line in enumerate(lines[: gone[-1] + 1]):
-            listed = with_all(line, nodes)
+            listed = include_all_nodes(line, nodes)
             if listed is not None:
                 barrier = self.barriers.to_rename([number])
                 yield Candidate(
@@ -166,15 +175,17 @@ class Candidates:
             for keep in (True,) if done else (False, True):
                 made = self._sent(gone, there, keep=keep)
                 if made is not None:
-                    summary = f"{'also ' * keep}run {{lines}} on {joined(there)}"
-                    barrier = self.barriers.to_rename([at for at in made if REMOTE.search(lines[at])], follow=False)
+                    summary = f"{'also ' * keep}run {{lines}} on {join_with_and(there)}"
+                    barrier = self.barriers.to_rename(
+                        [at for at in made if REMOTING_COMMAND.search(lines[at])], follow=False
+                    )
                     yield Candidate(procedure.instead(made), summary, tuple(gone), barrier=barrier)
 
     def _is_on_owner(self, gone: Sequence[int]) -> bool:
         """Whether these lines already edit checkpointed keys on the owner node, and no role moves."""
         reading, resources = self.verdict.reading, self.verdict.begin.resources
         stays = not any(
-            each.kind is Kind.MOVE or (isinstance(each.what, tuple) and isinstance(each.what[0], OnNode))
+            each.kind is EffectKind.MOVE or (isinstance(each.what, tuple) and isinstance(each.what[0], OnNode))
             for each in self.run.effects
         )
         return stays and all(
@@ -206,10 +217,12 @@ class Candidates:
     # --- checkpoint commands
 
     @property
-    def _tool(self) -> Tool:
+    def _tool(self) -> CommandWriter:
         shell = self.procedure.shell
         text = "" if shell == "powershell" else self.run.text  # cmdlets leave $LASTEXITCODE alone
-        return Tool.of(text, self.verdict.begin.profile, batch=shell == "cmd", powershell=shell == "powershell")
+        return CommandWriter.of(
+            text, self.verdict.begin.profile, batch=shell == "cmd", powershell=shell == "powershell"
+        )
 
     def _added_again(self, gone: Sequence[int]) -> Iterator[Candidate]:
         """The checkpoint added after the lost lines, where the procedure removes it for good."""
@@ -229,11 +242,17 @@ class Candidates:
 
         In PowerShell, `finally` covers every way out, so only cluster commands end a group.
         """
-        others = {each.line - 1 for each in self.run.effects if each.kind not in (Kind.EDIT, Kind.READ, Kind.PRINT)}
+        others = {
+            each.line - 1
+            for each in self.run.effects
+            if each.kind not in (EffectKind.EDIT, EffectKind.READ, EffectKind.PRINT)
+        }
         script = self.procedure.shell == "powershell"
         if script:
             others = {
-                each.line - 1 for each in self.run.effects if changes_cluster(each) or each.kind is Kind.CHECKPOINT
+                each.line - 1
+                for each in self.run.effects
+                if changes_cluster(each) or each.kind is EffectKind.CHECKPOINT
             }
         group: list[int] = []
         for line in gone:
@@ -270,7 +289,7 @@ class Candidates:
         if procedure.prose:
             return procedure.framed(gone, remove, *adds)
         if procedure.shell == "powershell":
-            remote = [at for line in gone for at in procedure.openings(line) if REMOTE.search(lines[at])]
+            remote = [at for line in gone for at in procedure.openings(line) if REMOTING_COMMAND.search(lines[at])]
             span = procedure.span([*gone, *remote])
             if span is None:
                 return None

@@ -9,7 +9,7 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from failsim.commands.requests import OnGroup, OnNode, OnResource, OnService
-from failsim.explore.repair.counterfactual import Case, step_of
+from failsim.explore.repair.counterfactual import LossCase, step_of
 from failsim.history.fates import Cause, Fate
 from failsim.judge.write_record import ONLINE
 from failsim.scenario.model import After, Do, Step
@@ -18,7 +18,7 @@ AT_MOST = 5
 """An edit is tried above this many earlier steps."""
 
 
-def edit_before_the_stop(case: Case) -> str:
+def edit_before_the_stop(case: LossCase) -> str:
     """The fix in words; empty if no earlier position keeps the step's writes without making something else worse."""
     verdict, steps, first = case.verdict, case.run.scenario.steps, case.lost[0]
     resource = verdict.judged(first.id).resource
@@ -47,7 +47,7 @@ def edit_before_the_stop(case: Case) -> str:
     return ""
 
 
-def _keeps(case: Case, edits: list[int], crossed: list[int]) -> bool:
+def _keeps(case: LossCase, edits: list[int], crossed: list[int]) -> bool:
     """Whether the edits survive when they come before the crossed steps, and nothing is worse."""
     scenario, start = case.run.scenario, crossed[0]
     steps = list(scenario.steps)

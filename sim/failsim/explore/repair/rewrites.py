@@ -13,10 +13,10 @@ from typing import Any
 
 from failsim.commands.hints import PROMPT
 from failsim.explore.repair.barriers import name_of, nodes_in
-from failsim.procedure.retarget import REMOTE, reg_sent
-from failsim.procedure.rewrite import Procedure
-from failsim.syntax.errors import SyntaxProblem
-from failsim.syntax.powershell.parser import read
+from failsim.procedure.retarget import REMOTING_COMMAND, retarget_reg
+from failsim.procedure.rewrite import ProcedureEditor
+from failsim.syntax.errors import ParseError
+from failsim.syntax.powershell.parser import parse_script
 from failsim.syntax.quoting import quote_powershell
 
 _EDIT = re.compile(r"(?:set|new|remove|clear|rename|copy|move)-item(?:property)?|mkdir|md")
@@ -33,7 +33,7 @@ _COMPUTERS = re.compile(
     rf"\b(?:Invoke-Command|icm)\s+(?:[^{{]*?-(?:Comp\w*|Cn)\s+)?({_NAMES}(?:\s*,\s*{_NAMES})*)(?=\s)", re.I
 )
 """The computer names in a call such as `Invoke-Command -ComputerName A, B {`."""
-_REMOTE_REG = re.compile(rf"{REMOTE.pattern}[^{{]*\{{[^}}]*\breg\b", re.IGNORECASE)
+_REMOTE_REG = re.compile(rf"{REMOTING_COMMAND.pattern}[^{{]*\{{[^}}]*\breg\b", re.IGNORECASE)
 _NAMED_BLOCK = re.compile(r"\s*\$(\w+)\s*=\s*\{")
 _SESSION = re.compile(r"-Session\s+", re.IGNORECASE)
 _WHAT_IF = re.compile(r"-WhatIf:(\$[\w:]+)", re.IGNORECASE)
@@ -44,8 +44,8 @@ _CHAINED = re.compile(r"(?P<edit>(?:[^\"&|]|\"[^\"]*\"|(?<=>)&)*?)\s*(?P<by>\|\|
 def _command_on(text: str, line: int, names: re.Pattern[str]) -> tuple[Any, ...] | None:
     """The only command of these names that begins on a line of a script, if it has no pipeline input."""
     try:
-        firsts = [node[2][0] for node in nodes_in(read(text)) if node[0] == "pipeline"]
-    except SyntaxProblem:
+        firsts = [node[2][0] for node in nodes_in(parse_script(text)) if node[0] == "pipeline"]
+    except ParseError:
         return None
     commands = (each for each in firsts if each[0] == "command" and names.fullmatch(name_of(each)))
     found = [each for each in commands if text.count("\n", 0, each[1]) == line]
@@ -58,17 +58,19 @@ def _words(text: str, command: tuple[Any, ...]) -> list[str]:
     return [text[start:end] for start, end in pairwise(starts)]
 
 
-def sent(procedure: Procedure, line: int, nodes: Sequence[str], *, keep: bool, remote: bool) -> dict[int, str] | None:
+def run_on_nodes(
+    procedure: ProcedureEditor, line: int, nodes: Sequence[str], *, keep: bool, remote: bool
+) -> dict[int, str] | None:
     """The lines that change when an edit runs on these nodes; None if it cannot.
 
     `keep`: it also runs where it did. `remote`: it runs on another machine already.
     """
     remote = remote or procedure.is_sent(line)
     text = procedure.lines[line]
-    made = None if _REMOTE_REG.search(text) or remote else reg_sent(text, nodes)
+    made = None if _REMOTE_REG.search(text) or remote else retarget_reg(text, nodes)
     if made is not None:
         return {line: f"{text}\n{_unmarked(made)}" if keep else made}
-    if REMOTE.search(text) or remote:
+    if REMOTING_COMMAND.search(text) or remote:
         return _retargeted(procedure, line, nodes, keep=keep)
     if procedure.shell == "powershell":
         whole = "\n".join(procedure.lines)
@@ -86,7 +88,7 @@ def sent(procedure: Procedure, line: int, nodes: Sequence[str], *, keep: bool, r
     return {line: f"{text}\n{_unmarked(made)}" if keep else made}
 
 
-def _retargeted(procedure: Procedure, line: int, nodes: Sequence[str], *, keep: bool) -> dict[int, str] | None:
+def _retargeted(procedure: ProcedureEditor, line: int, nodes: Sequence[str], *, keep: bool) -> dict[int, str] | None:
     """The `Invoke-Command` around a line with other computer names. A remote block cannot reach a third machine."""
     firsts = procedure.openings(line)
     for name in [found[1] for at in (line, *firsts) if (found := _NAMED_BLOCK.match(procedure.lines[at]))]:
@@ -168,7 +170,7 @@ def _remote(text: str, line: int, nodes: Sequence[str], *, keep: bool, script: b
     return f"{text[:at]}{joint.join(computed)}{joint}{text[at:start]}{call}{text[end:]}"
 
 
-def unless_present(procedure: Procedure, line: int) -> str | None:
+def unless_present(procedure: ProcedureEditor, line: int) -> str | None:
     """The text with the `New-Item` of a line run only if its key is missing; None if there is no such command."""
     script = procedure.shell == "powershell"
     found = None if script else re.search(r"(?<![\w-])(?:New-Item|ni)\s[^`]*", procedure.lines[line], re.IGNORECASE)
@@ -249,7 +251,7 @@ def in_batch(lines: Sequence[str], indent: str, remove: str, adds: Sequence[str]
 
 def as_dry_run(text: str) -> str | None:
     """A PowerShell script with `$WhatIfPreference` set before its first statement; None if it has named blocks."""
-    statements = read(text)[4]
+    statements = parse_script(text)[4]
     if not statements:
         return None
     at = min(node[1] for node in nodes_in(statements[0]))

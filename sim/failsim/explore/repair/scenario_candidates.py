@@ -10,22 +10,22 @@ from msgspec.structs import replace
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.generation import SECOND
 from failsim.cluster.profile import Window
-from failsim.explore.repair.counterfactual import Case, Change
+from failsim.explore.repair.counterfactual import LossCase, ScenarioChange
 from failsim.history import events
 from failsim.history.fates import Fate
-from failsim.judge.advice import needs_failed
-from failsim.judge.cluster_commands import Tool
+from failsim.judge.advice import starts_failed_resource
+from failsim.judge.cluster_commands import CommandWriter
 from failsim.judge.machine_keys import is_machine_wide
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import clock
+from failsim.judge.wording import format_clock
 from failsim.judge.write_record import ONLINE
 from failsim.scenario.model import At, Do, Scenario
 
-NEAR = 20
+NEAREST_TIMES = 20
 """This many of the nearest times are tried with added commands, and twice as many on another node."""
 
 
-def nearest(case: Case, change: Change, costs: tuple[str, ...], schedules: int = 0) -> Change:
+def bisect_time(case: LossCase, change: ScenarioChange, costs: tuple[str, ...], schedules: int = 0) -> ScenarioChange:
     """Bisect for the time nearest to the step's own at which the change still keeps the writes, to the microsecond.
 
     It is tested in this run and, if `schedules` is given, in up to that many schedules.
@@ -46,29 +46,29 @@ def nearest(case: Case, change: Change, costs: tuple[str, ...], schedules: int =
 # --- candidates ---
 
 
-def changes(case: Case) -> Iterator[Change]:
+def candidate_changes(case: LossCase) -> Iterator[ScenarioChange]:
     """Yield every candidate change, smallest first."""
     nodes, times = other_nodes(case), other_times(case)
     around = [change for change in commands_around(case) if change.size]
     yield from nodes
     yield from times
     yield from (each for each in around if each.size == 1)
-    yield from (replace(each, node=node.node) for node in nodes for each in times[: 2 * NEAR])
+    yield from (replace(each, node=node.node) for node in nodes for each in times[: 2 * NEAREST_TIMES])
     yield from (each for each in around if each.size > 1)
     yield from (each for node in nodes for each in commands_around(case, node.node) if each != node)
-    yield from settings(case)
+    yield from setting_changes(case)
     yield from commands_later(case)
 
 
-def other_nodes(case: Case) -> list[Change]:
+def other_nodes(case: LossCase) -> list[ScenarioChange]:
     """Return the other nodes on which the step could run; none for an application's step."""
     act = case.step.act
     if not isinstance(act, Do) or any(_machine(each.request) for each in act.commands):
         return []
-    return [Change(node=node) for node in case.run.scenario.cluster.nodes if node != case.lost[0].node]
+    return [ScenarioChange(node=node) for node in case.run.scenario.cluster.nodes if node != case.lost[0].node]
 
 
-def other_times(case: Case) -> list[Change]:
+def other_times(case: LossCase) -> list[ScenarioChange]:
     """Return one time in each interval between two events, nearest interval first."""
     happened = {event.at for event in case.verdict.history} | set(_borders(case.run.open))
     instants = sorted({0, *happened} - {case.when})
@@ -79,7 +79,7 @@ def other_times(case: Case) -> list[Change]:
             found.append((case.when - high, high - inset))
         elif low > case.when:
             found.append((low - case.when, low + inset))
-    return [Change(at=at) for _, at in sorted(found) if at >= 0]
+    return [ScenarioChange(at=at) for _, at in sorted(found) if at >= 0]
 
 
 def _borders(scenario: Scenario) -> Iterator[int]:
@@ -89,21 +89,21 @@ def _borders(scenario: Scenario) -> Iterator[int]:
             yield from (step.when.time.low, step.when.time.high)
 
 
-def commands_around(case: Case, node: str | None = None) -> Iterator[Change]:
+def commands_around(case: LossCase, node: str | None = None) -> Iterator[ScenarioChange]:
     """Yield changes that add commands before and after the step on `node` (None: its own node), fewest first.
 
     The commands bring its resources online there, make them save, or recreate their checkpoints. For a key in the
     cluster database, they make a node save the database.
     """
-    found = [Change(node=node, before=before, after=after) for before, after in _around(case, node)]
+    found = [ScenarioChange(node=node, before=before, after=after) for before, after in _around(case, node)]
     yield from sorted(dict.fromkeys(found), key=lambda change: change.size)
 
 
-def _around(case: Case, node: str | None) -> Iterator[tuple[tuple[str, ...], tuple[str, ...]]]:
+def _around(case: LossCase, node: str | None) -> Iterator[tuple[tuple[str, ...], tuple[str, ...]]]:
     reading = case.verdict.reading
     index, event = reading.writes[case.lost[0].id]
     where = str(node or event.node)
-    tool = Tool(reading.begin.profile)
+    tool = CommandWriter(reading.begin.profile)
     start = (tool.start(where),) if reading.nodes[where].at(index) == "Down" else ()
     if reading.in_database(event.key):
         yield from (((), (tool.stop(each), tool.start(each))) for each in dict.fromkeys((where, *reading.begin.nodes)))
@@ -116,27 +116,27 @@ def _around(case: Case, node: str | None) -> Iterator[tuple[tuple[str, ...], tup
         move = () if reading.host_at(resource, index) == where else (tool.move(group, where),)
         bring = () if reading.state_at(resource, index) == ONLINE else (online,)
         befores = dict.fromkeys(((), bring, move, (*move, *bring), start, (*start, online) if start else ()))
-        for before in () if needs_failed(reading, resource, index) else befores:
+        for before in () if starts_failed_resource(reading, resource, index) else befores:
             yield from ((before, after) for after in ((), (offline,), (offline, online)))
         if not is_machine_wide(key):
             yield from (((), (add,)), ((remove,), (add,)), ((), (remove, add)))
 
 
-def commands_later(case: Case) -> Iterator[Change]:
+def commands_later(case: LossCase) -> Iterator[ScenarioChange]:
     """Yield added commands combined with another time: the last resort if neither helps alone."""
     nodes = (None, *(change.node for change in other_nodes(case)))
     around = [change for node in nodes for change in commands_around(case, node) if change.before or change.after]
     short = [change for change in around if len(change.before) + len(change.after) <= 2]
-    yield from (replace(each, at=time.at) for time in other_times(case)[:NEAR] for each in short)
+    yield from (replace(each, at=time.at) for time in other_times(case)[:NEAREST_TIMES] for each in short)
 
 
-def settings(case: Case) -> Iterator[Change]:
+def setting_changes(case: LossCase) -> Iterator[ScenarioChange]:
     """Yield changed cluster settings: an additional save trigger, or a restore that keeps local values."""
     obliged = case.run.scenario.cluster.obligations
     for switch in ("saves_on_change", "saves_on_offline", "saves_on_failure"):
         if not getattr(obliged, switch):
-            yield Change(engine=(switch,))
-    yield Change(policy=Policy.MERGE)
+            yield ScenarioChange(engine=(switch,))
+    yield ScenarioChange(policy=Policy.MERGE)
 
 
 def _machine(request: Any) -> bool:
@@ -148,7 +148,7 @@ def _machine(request: Any) -> bool:
 # --- descriptions ---
 
 
-def sentence(case: Case, change: Change, costs: tuple[str, ...]) -> str:
+def describe_change(case: LossCase, change: ScenarioChange, costs: tuple[str, ...]) -> str:
     """Describe the change as a phrase that follows 'would have been kept'."""
     said = []
     if change.node is not None:
@@ -156,15 +156,15 @@ def sentence(case: Case, change: Change, costs: tuple[str, ...]) -> str:
     if change.at is not None:
         shift = change.at - case.when
         said.append(
-            f"if made {clock(abs(shift))} {'later' if shift > 0 else 'earlier'}, "
-            f"at {clock(change.at)} instead of {clock(case.when)}{_border(case.verdict, change.at, shift > 0)}"
+            f"if made {format_clock(abs(shift))} {'later' if shift > 0 else 'earlier'}, "
+            f"at {format_clock(change.at)} instead of {format_clock(case.when)}{_border(case.verdict, change.at, shift > 0)}"
         )
     if change.before:
         said.append(f"if preceded by {_quoted(change.before)}")
     if change.after:
         said.append(f"if followed by {_quoted(change.after)}")
     if change.before or change.after:
-        said[-1] += f" {Tool(case.verdict.begin.profile).shell.phrase}"
+        said[-1] += f" {CommandWriter(case.verdict.begin.profile).shell.phrase}"
     if change.engine:
         said.append(f"with the engine setting '{change.engine[0]}: true'")
     if change.policy is not None:

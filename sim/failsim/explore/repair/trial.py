@@ -12,8 +12,8 @@ from collections.abc import Mapping
 from functools import cached_property
 
 from failsim.checkpoint.policy import Policy
-from failsim.driver.core.choices import Pinned
-from failsim.explore.runs.rerun import tell
+from failsim.driver.core.choices import PinnedSource
+from failsim.explore.runs.rerun import run_scenario
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.write_record import ONLINE
 from failsim.scenario.model import Scenario
@@ -32,15 +32,15 @@ class Baseline:
 
     def trial(self, changed: Scenario, policy: Policy | None = None) -> Trial:
         """Run the changed scenario with this run's choices. `policy` replaces this run's policy."""
-        told = tell(changed, policy=policy or self.policy, until=self.until, source=Pinned(self.taken))
+        told = run_scenario(changed, policy=policy or self.policy, until=self.until, source=PinnedSource(self.taken))
         return Trial(self.verdict, Verdict(told.history, monitor=told.monitor))
 
 
-def baseline(
+def run_baseline(
     scenario: Scenario, *, seed: int | None = None, policy: Policy | None = None, until: int | None = None
 ) -> Baseline:
     """Run the scenario and keep its choices."""
-    told = tell(scenario, seed=seed, policy=policy, until=until)
+    told = run_scenario(scenario, seed=seed, policy=policy, until=until)
     return Baseline(Verdict(told.history, monitor=told.monitor), told.taken, policy, until)
 
 

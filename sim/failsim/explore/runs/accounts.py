@@ -41,20 +41,20 @@ class Accounts(Struct):
             )
 
 
-def distinct(entries: Iterable[Entry]) -> tuple[Entry, ...]:
+def distinct_entries(entries: Iterable[Entry]) -> tuple[Entry, ...]:
     """Return the entries without those that have the same description as an earlier one."""
     found: dict[str, Entry] = {}
     for entry in entries:
-        found.setdefault(not_run(entry), entry)
+        found.setdefault(describe_unresolved(entry), entry)
     return tuple(found.values())
 
 
-def not_run(entry: Entry) -> str:
+def describe_unresolved(entry: Entry) -> str:
     """An unresolved entry as a line of `left`."""
     return f"{entry.location} was not analyzed: {entry.text} ({entry.why})"
 
 
-def as_json(**lists: Iterable[Entry]) -> dict[str, Any]:
+def entries_to_json(**lists: Iterable[Entry]) -> dict[str, Any]:
     """The lists that are not empty, for a JSON document."""
     found = {name: [entry.to_json() for entry in entries] for name, entries in lists.items()}
     return {name: entries for name, entries in found.items() if entries}

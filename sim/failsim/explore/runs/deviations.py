@@ -7,18 +7,18 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from failsim.judge.wording import choice, seconds
+from failsim.judge.wording import describe_choice, format_seconds
 from failsim.scenario.model import App, At, Do, Fault, FaultKind, Scenario, Script
 
 
-def told(scenario: Scenario, choices: Mapping[str, int]) -> tuple[str, ...]:
+def describe_deviations(scenario: Scenario, choices: Mapping[str, int]) -> tuple[str, ...]:
     """Return a line for each choice with a visible effect."""
     return tuple(_lines(scenario, choices))
 
 
 def _lines(scenario: Scenario, choices: Mapping[str, int]) -> Iterator[str]:
     for name, number in choices.items():
-        time = seconds(number / 1_000_000)
+        time = format_seconds(number / 1_000_000)
         match name.split("/"):
             case ["step", index, _] if index.isdecimal() and int(index) <= len(scenario.steps):
                 step = scenario.steps[int(index) - 1]
@@ -40,23 +40,23 @@ def _lines(scenario: Scenario, choices: Mapping[str, int]) -> Iterator[str]:
             case ["heartbeat-lost", _, speaker, listener, _]:
                 yield f"a heartbeat from {speaker} to {listener} is lost"
             case [_, _, *_]:
-                yield f"{choice(name)} is {time}"
+                yield f"{describe_choice(name)} is {time}"
             case _:
                 yield f"{name}: {number}"
 
 
-def axis(scenario: Scenario, name: str) -> dict[str, str | bool]:
+def describe_axis(scenario: Scenario, name: str) -> dict[str, str | bool]:
     """The readable `name` of a map's window, and whether it is a point in time (`instant`) or a duration."""
     match name.split("/"):
         case ["step", index, _]:
             step = scenario.steps[int(index) - 1]
             what = step.label or (_what(step.act) if isinstance(step.act, Fault) else "")
-            called, instant = choice(name) + f" ({what})" * bool(what), isinstance(step.when, At)
+            called, instant = describe_choice(name) + f" ({what})" * bool(what), isinstance(step.when, At)
             return {"name": called if instant else f"the delay before {called}", "instant": instant}
         case ["may", index, "at", count]:
             again = f" (occurrence {count})" * (count != "1")
             return {"name": f"'{_what(scenario.may[int(index) - 1].act)}'{again}", "instant": True}
-    return {"name": choice(name), "instant": False}
+    return {"name": describe_choice(name), "instant": False}
 
 
 def _happens(act: Do | Fault) -> str:

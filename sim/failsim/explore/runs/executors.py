@@ -24,7 +24,7 @@ MOST_ON_WINDOWS = 61
 """`ProcessPoolExecutor` refuses more workers on Windows (Python's documentation of `max_workers`)."""
 
 
-def cores() -> int:
+def cpu_count() -> int:
     """Return the number of processors that this process may use."""
     if hasattr(os, "sched_getaffinity"):
         return len(os.sched_getaffinity(0))
@@ -32,7 +32,7 @@ def cores() -> int:
 
 
 @contextmanager
-def processes(jobs: int) -> Iterator[Executor]:
+def process_pool(jobs: int) -> Iterator[Executor]:
     """Provide a pool of `jobs` processes. On any exception, including Ctrl-C, they are terminated at once."""
     if sys.platform == "win32":
         jobs = min(jobs, MOST_ON_WINDOWS)
@@ -82,7 +82,7 @@ class DaskError(ValueError):
 
 
 @contextmanager
-def dask(address: str) -> Iterator[tuple[Executor, int]]:
+def dask_executor(address: str) -> Iterator[tuple[Executor, int]]:
     """Provide an executor for a Dask cluster, and its number of cores. Raises DaskError.
 
     failsim must be installed on the workers. If a worker dies, another one takes its batch.

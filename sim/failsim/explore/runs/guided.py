@@ -16,23 +16,25 @@ from hashlib import blake2b
 
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.profile import Window
-from failsim.driver.core.choices import Pinned, Seeded, Source
+from failsim.driver.core.choices import ChoiceSource, PinnedSource, SeededSource
 from failsim.scenario.model import At, Scenario
-from failsim.simulated.run import quiet_end
+from failsim.simulated.run import default_end_time
 
 MAGNITUDES = range(10, 27)
 """The distances, as powers of two of microseconds: about a millisecond to about two minutes."""
 
 
-def guided(scenario: Scenario, seed: int, *, policy: Policy | None = None, until: int | None = None) -> Source:
+def guided_source(
+    scenario: Scenario, seed: int, *, policy: Policy | None = None, until: int | None = None
+) -> ChoiceSource:
     """Return the choice source for a seed's guided run. Pinned choices keep their values."""
-    latest = quiet_end(scenario, policy, until) if scenario.may else 0
-    return Pinned({**_moved(scenario, seed, latest), **scenario.choices}, Seeded(seed))
+    latest = default_end_time(scenario, policy, until) if scenario.may else 0
+    return PinnedSource({**_moved(scenario, seed, latest), **scenario.choices}, SeededSource(seed))
 
 
 def _moved(scenario: Scenario, seed: int, latest: int) -> dict[str, int]:
     """The times that are moved, by the names of their choices."""
-    plain = Seeded(seed)
+    plain = SeededSource(seed)
     windows = _open_times(scenario, plain, latest)
     moved = [name for name in windows if _number(seed, name, "moved") % 3]
     stay = [plain(name, window.low, window.high) for name, window in windows.items() if name not in moved]
@@ -49,7 +51,7 @@ def _moved(scenario: Scenario, seed: int, latest: int) -> dict[str, int]:
     return found
 
 
-def _open_times(scenario: Scenario, plain: Source, latest: int) -> dict[str, Window]:
+def _open_times(scenario: Scenario, plain: ChoiceSource, latest: int) -> dict[str, Window]:
     """Return the windows of this run's absolutely timed steps and faults, by choice name."""
     found = {
         f"step/{number}/1": step.when.time

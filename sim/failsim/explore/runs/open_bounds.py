@@ -25,19 +25,19 @@ def windows(scenario: Scenario) -> Iterator[tuple[str, Window]]:
             yield name, span
 
 
-def strikes(scenario: Scenario) -> Iterator[str]:
+def fault_time_choices(scenario: Scenario) -> Iterator[str]:
     """Yield the names of the choices of when each `may:` fault occurs."""
     for number, may in enumerate(scenario.may, 1):
         yield from (f"may/{number}/at/{count}" for count in range(1, may.at_most + 1))
 
 
-def faults(scenario: Scenario) -> Iterator[str]:
+def fault_choices(scenario: Scenario) -> Iterator[str]:
     """Yield the names of the choices of whether each `may:` fault occurs."""
     for number, may in enumerate(scenario.may, 1):
         yield from (f"may/{number}/{count}" for count in range(1, may.at_most + 1))
 
 
-def named(scenario: Scenario, name: str) -> str:
+def resolve_choice(scenario: Scenario, name: str) -> str:
     """Resolve a user's name for a choice: the label `edit` or `step/1` means the time of that step."""
     for number, step in enumerate(scenario.steps, 1):
         if name in (step.label, f"step/{number}", f"step {number}"):
@@ -47,13 +47,13 @@ def named(scenario: Scenario, name: str) -> str:
 
 def is_open(scenario: Scenario, choice: str) -> bool:
     """Whether a schedule may draw the choice of this name."""
-    if choice in strikes(scenario):
+    if choice in fault_time_choices(scenario):
         return True
     return any(choice.startswith(f"{name}/") for name, _ in windows(scenario))
 
 
-def told(scenario: Scenario) -> tuple[str, ...]:
+def open_choice_names(scenario: Scenario) -> tuple[str, ...]:
     """Return the open choices as a user would name them, with labels for the steps that have one."""
     found = [name for name, _ in windows(scenario)]
     labels = {f"step/{number}": step.label for number, step in enumerate(scenario.steps, 1) if step.label is not None}
-    return (*(labels.get(name, name) for name in found), *strikes(scenario))
+    return (*(labels.get(name, name) for name in found), *fault_time_choices(scenario))

@@ -11,8 +11,8 @@ from collections.abc import Iterator
 import msgspec
 
 from failsim.checkpoint.policy import Policy
-from failsim.explore.runs.guided import guided
-from failsim.explore.runs.rerun import Told, tell, token
+from failsim.explore.runs.guided import guided_source
+from failsim.explore.runs.rerun import RunResult, make_token, run_scenario
 from failsim.history.account import Entry
 from failsim.history.fates import Cause, Fate
 from failsim.judge.verdict import Verdict
@@ -54,7 +54,7 @@ class Batch(msgspec.Struct, frozen=True, array_like=True):
             yield seed, self.outcomes[number]
 
 
-class Work(msgspec.Struct, frozen=True):
+class SweepJob(msgspec.Struct, frozen=True):
     """The input of a sweep, which is sent to workers.
 
     `guided`: use `failsim.explore.runs.guided`. Such runs differ from `run --seed`, so they report no seed.
@@ -65,18 +65,18 @@ class Work(msgspec.Struct, frozen=True):
     until: int | None = None
     guided: bool = False
 
-    def told(self, seed: int) -> Told:
+    def told(self, seed: int) -> RunResult:
         """The run of a seed: that of `failsim run --seed`, or the guided one."""
         if self.guided:
-            source = guided(self.scenario, seed, policy=self.policy, until=self.until)
-            return tell(self.scenario, policy=self.policy, until=self.until, source=source)
-        return tell(self.scenario, seed=seed, policy=self.policy, until=self.until)
+            source = guided_source(self.scenario, seed, policy=self.policy, until=self.until)
+            return run_scenario(self.scenario, policy=self.policy, until=self.until, source=source)
+        return run_scenario(self.scenario, seed=seed, policy=self.policy, until=self.until)
 
     def token(self, seed: int) -> str:
         """Return the replay token of a seed's run; empty after an internal error."""
         try:
             named = None if self.guided else seed
-            return token(self.scenario, self.told(seed), seed=named, policy=self.policy, until=self.until)
+            return make_token(self.scenario, self.told(seed), seed=named, policy=self.policy, until=self.until)
         except AssertionError:
             return ""
 
@@ -88,12 +88,12 @@ class Work(msgspec.Struct, frozen=True):
         try:
             told = self.told(seed)
             verdict = Verdict(told.history, monitor=told.monitor)
-            return outcome(verdict), verdict.unresolved if self.scenario.scripted else ()
+            return outcome_of(verdict), verdict.unresolved if self.scenario.scripted else ()
         except AssertionError as broken:
             return Outcome(failures=(f"{BUG}: {broken}",)), ()
 
 
-def outcome(verdict: Verdict) -> Outcome:
+def outcome_of(verdict: Verdict) -> Outcome:
     writes = []
     for label, judged in verdict.fates.items():
         fates = {fate for fate, _ in judged}
@@ -103,7 +103,7 @@ def outcome(verdict: Verdict) -> Outcome:
     return Outcome(tuple(writes), tuple(anomalies), verdict.failures)
 
 
-def run_batch(work: Work, first: int, end: int) -> Batch:
+def run_batch(work: SweepJob, first: int, end: int) -> Batch:
     """Run the seeds from `first` up to `end`. This is the task that executors receive."""
     numbers: dict[Outcome, int] = {}
     unresolved: dict[Entry, int] = {}

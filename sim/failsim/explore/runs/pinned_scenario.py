@@ -17,7 +17,7 @@ ALTERNATIVES = ("order/", "may/", "owner/", "brings-along/", "heartbeat-lost/", 
 """Name prefixes of the choices that are not times."""
 
 
-def explicit(document: Document, choices: Mapping[str, int], until: int) -> Document:
+def inline_choices(document: Document, choices: Mapping[str, int], until: int) -> Document:
     """Return the document with the run's choices written into it. `until`: the end time, unless it has one."""
     left = dict(choices)
     steps = [_step(step, number, left) for number, step in enumerate(document.get("steps", []), 1)]
@@ -28,11 +28,11 @@ def explicit(document: Document, choices: Mapping[str, int], until: int) -> Docu
             time = left.pop(f"may/{number}/at/{each}", 0)
             steps.append(_step({"at": format_time(time), **fault}, len(steps) + 1, left))
     found = {key: each for key, each in document.items() if key not in ("steps", "may", "choices", "until", "expect")}
-    found |= {"steps": steps, "until": document.get("until", format_time(until)), **pinned(left)}
+    found |= {"steps": steps, "until": document.get("until", format_time(until)), **choices_section(left)}
     return found | ({"expect": document["expect"]} if "expect" in document else {})
 
 
-def pinned(choices: Mapping[str, int]) -> Document:
+def choices_section(choices: Mapping[str, int]) -> Document:
     """Return the `choices:` section for these choices, with times formatted and alternatives as numbers."""
     shown = {
         name: each if name.startswith(ALTERNATIVES) and "/at/" not in name else format_time(each)
@@ -55,7 +55,7 @@ def _step(step: Document, number: int, choices: dict[str, int]) -> Document:
     return found
 
 
-def renumbered(document: Document, kept: list[int]) -> Document:
+def select_steps(document: Document, kept: list[int]) -> Document:
     """Return the document with only these steps (from 0), in this order, and their choices renumbered."""
     steps = document["steps"]
     new = {old + 1: place for place, old in enumerate(kept, 1)}

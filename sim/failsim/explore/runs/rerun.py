@@ -11,19 +11,19 @@ from pathlib import Path, PureWindowsPath
 import msgspec
 
 from failsim.checkpoint.policy import Policy
-from failsim.driver.core.choices import Pinned, Source
+from failsim.driver.core.choices import ChoiceSource, PinnedSource
 from failsim.driver.core.world import World
-from failsim.explore.runs.token import Recipe, TokenError, pack
+from failsim.explore.runs.token import ReplayRecipe, TokenError, encode_token
 from failsim.history.events import AnyEvent, Begin
 from failsim.history.facts import facts_digest
 from failsim.history.jsonl import digest
 from failsim.judge.monitor import Monitor
 from failsim.scenario.loader import load
 from failsim.scenario.model import Scenario
-from failsim.simulated.run import begun
+from failsim.simulated.run import start_run
 
 
-class Told(msgspec.Struct, frozen=True, kw_only=True):
+class RunResult(msgspec.Struct, frozen=True, kw_only=True):
     """A finished run: its history, the monitor that judged it, and its non-default choices (`taken`).
 
     `departure`: where it diverged from the pinned choices.
@@ -35,25 +35,25 @@ class Told(msgspec.Struct, frozen=True, kw_only=True):
     departure: str | None = None
 
 
-def tell(
+def run_scenario(
     scenario: Scenario,
     *,
     seed: int | None = None,
     policy: Policy | None = None,
     until: int | None = None,
-    source: Source | None = None,
+    source: ChoiceSource | None = None,
     pinned: Mapping[str, int] | None = None,
     naive: bool = False,
-) -> Told:
+) -> RunResult:
     """Run the scenario to its end. `pinned`: the choices expected from `source`, by default the scenario's own."""
-    running = begun(scenario, seed=seed, policy=policy, until=until, source=source, naive=naive, ledger=Monitor)
+    running = start_run(scenario, seed=seed, policy=policy, until=until, source=source, naive=naive, ledger=Monitor)
     history = running.finish()
     choices = running.world.choices
     departure = choices.departure(scenario.choices if pinned is None else pinned)
     if departure is None and pinned is None:
         late = next((name for name in running.missed if name in scenario.choices), None)
         departure = late and f"choice '{late}' comes after the end of the run"
-    return Told(history=history, monitor=monitor_of(running.world), taken=choices.taken, departure=departure)
+    return RunResult(history=history, monitor=monitor_of(running.world), taken=choices.taken, departure=departure)
 
 
 def monitor_of(world: World) -> Monitor:
@@ -63,11 +63,16 @@ def monitor_of(world: World) -> Monitor:
     return monitor
 
 
-def recipe(
-    scenario: Scenario, told: Told, *, seed: int | None = None, policy: Policy | None = None, until: int | None = None
-) -> Recipe:
+def make_recipe(
+    scenario: Scenario,
+    told: RunResult,
+    *,
+    seed: int | None = None,
+    policy: Policy | None = None,
+    until: int | None = None,
+) -> ReplayRecipe:
     """Return the data needed to replay a run."""
-    return Recipe(
+    return ReplayRecipe(
         file=scenario.file,
         sha256=scenario.sha256,
         scenario=None if scenario.file else scenario,
@@ -80,14 +85,19 @@ def recipe(
     )
 
 
-def token(
-    scenario: Scenario, told: Told, *, seed: int | None = None, policy: Policy | None = None, until: int | None = None
+def make_token(
+    scenario: Scenario,
+    told: RunResult,
+    *,
+    seed: int | None = None,
+    policy: Policy | None = None,
+    until: int | None = None,
 ) -> str:
     """The replay token of that run."""
-    return pack(recipe(scenario, told, seed=seed, policy=policy, until=until))
+    return encode_token(make_recipe(scenario, told, seed=seed, policy=policy, until=until))
 
 
-def scenario_of(found: Recipe) -> Scenario:
+def scenario_of(found: ReplayRecipe) -> Scenario:
     """Return a recipe's scenario. Raises TokenError if its file is missing, and ScenarioError."""
     if found.scenario is not None:
         return found.scenario
@@ -96,32 +106,34 @@ def scenario_of(found: Recipe) -> Scenario:
     return load(found.file)
 
 
-def again(found: Recipe, scenario: Scenario) -> Told:
+def replay_recipe(found: ReplayRecipe, scenario: Scenario) -> RunResult:
     """Replay a recipe with this scenario. The result's `departure` names the first difference."""
-    source = Pinned(found.choices)
+    source = PinnedSource(found.choices)
     scenario = scenario if found.profile is None else scenario.under(found.profile)
-    told = tell(scenario, seed=found.seed, policy=found.policy, until=found.until, source=source, pinned=found.choices)
+    told = run_scenario(
+        scenario, seed=found.seed, policy=found.policy, until=found.until, source=source, pinned=found.choices
+    )
     if told.departure is None and not _is_that(found, told.history):
-        changed = "the scenario" if is_other(found, scenario) else "failsim"
+        changed = "the scenario" if is_other_scenario(found, scenario) else "failsim"
         departure = f"the run differs from the recorded one, because {changed} has changed"
         return msgspec.structs.replace(told, departure=departure)
     return told
 
 
-def _is_that(found: Recipe, history: tuple[AnyEvent, ...]) -> bool:
+def _is_that(found: ReplayRecipe, history: tuple[AnyEvent, ...]) -> bool:
     """Return whether the history matches the token's digest. The oldest tokens hash the history's full text."""
     if facts_digest(history).startswith(found.history):
         return True
     return digest(_as_named(found, history)).startswith(found.history)
 
 
-def _as_named(found: Recipe, history: tuple[AnyEvent, ...]) -> tuple[AnyEvent, ...]:
+def _as_named(found: ReplayRecipe, history: tuple[AnyEvent, ...]) -> tuple[AnyEvent, ...]:
     """Return the history with the file name from the token, because the file may have been renamed."""
     begin = history[0]
     assert isinstance(begin, Begin), f"a history begins with {begin!r}"
     return (msgspec.structs.replace(begin, file=PureWindowsPath(found.file).name), *history[1:])
 
 
-def is_other(found: Recipe, scenario: Scenario) -> bool:
+def is_other_scenario(found: ReplayRecipe, scenario: Scenario) -> bool:
     """Return whether the scenario's bytes differ from those that the token was made from."""
     return not scenario.sha256.startswith(found.sha256)

@@ -23,7 +23,7 @@ RELEASED = {"ClusterPlan": 13, "Command": 3, "Expect": 5, "ResourcePlan": 10, "S
 """Types that have gained fields, with how many they had: a scenario that uses no new field keeps its token."""
 
 
-class PackedError(ValueError):
+class ScenarioDecodeError(ValueError):
     """The bytes are not a scenario of this version."""
 
 
@@ -37,9 +37,9 @@ def unpack_scenario(data: bytes) -> Scenario:
         content = msgspec.msgpack.decode(data)
         found = loads(content) if isinstance(content, str) else _unpacked(content)
     except (msgspec.MsgspecError, ScenarioError, KeyError, TypeError, ValueError, IndexError) as error:
-        raise PackedError(str(error)) from None
+        raise ScenarioDecodeError(str(error)) from None
     if not isinstance(found, Scenario):
-        raise PackedError(f"expected a scenario, found {type(found).__name__}")
+        raise ScenarioDecodeError(f"expected a scenario, found {type(found).__name__}")
     return found
 
 

@@ -19,7 +19,7 @@ import msgspec
 
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.profile import Profile
-from failsim.explore.runs.scenario_codec import PackedError, pack_scenario, unpack_scenario
+from failsim.explore.runs.scenario_codec import ScenarioDecodeError, pack_scenario, unpack_scenario
 from failsim.scenario.model import Scenario
 
 VERSION = "fs1"
@@ -53,7 +53,7 @@ class TokenError(ValueError):
     """The text is not a valid token of this version. The message is one line for the user."""
 
 
-class Recipe(msgspec.Struct, frozen=True, kw_only=True):
+class ReplayRecipe(msgspec.Struct, frozen=True, kw_only=True):
     """The data needed to replay a run. `sha256` and `history` are digest prefixes, in hex.
 
     `scenario` is set if it has no file. `policy`, `profile` and `until` are None unless they override the scenario.
@@ -86,7 +86,7 @@ class _Body(msgspec.Struct, array_like=True, omit_defaults=True, frozen=True):
     profile: str | None = None
 
 
-def pack(recipe: Recipe) -> str:
+def encode_token(recipe: ReplayRecipe) -> str:
     body = _Body(
         file=recipe.file,
         sha256=bytes.fromhex(recipe.sha256)[:_DIGEST],
@@ -104,14 +104,14 @@ def pack(recipe: Recipe) -> str:
     return f"{VERSION}-{_letters(_checksum(data) + data)}"
 
 
-def unpack(token: str) -> Recipe:
+def decode_token(token: str) -> ReplayRecipe:
     """Decode a token, ignoring white space. Raises TokenError."""
     body = _body("".join(token.split()))
     names = body.names.split("\n") if body.names else []
     if len(names) != len(body.numbers):
         raise TokenError("the replay token is damaged; copy the whole token")
     try:
-        return Recipe(
+        return ReplayRecipe(
             file=body.file,
             sha256=body.sha256.hex(),
             scenario=unpack_scenario(body.packed) if body.packed else None,
@@ -122,7 +122,7 @@ def unpack(token: str) -> Recipe:
             choices=dict(zip(names, body.numbers, strict=True)),
             history=body.history.hex(),
         )
-    except (PackedError, ValueError) as error:
+    except (ScenarioDecodeError, ValueError) as error:
         raise TokenError(f"this version of failsim cannot read the replay token: {error}") from None
 
 

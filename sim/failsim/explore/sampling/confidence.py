@@ -11,7 +11,7 @@ TAIL = 0.025
 """The probability in each tail."""
 
 
-def interval(count: int, runs: int) -> tuple[float, float]:
+def confidence_interval(count: int, runs: int) -> tuple[float, float]:
     """Return the lower and upper confidence limits for `count` out of `runs`."""
     assert 0 <= count <= runs, f"{count} of {runs}"
     low = 0.0 if count == 0 else _solved(count, runs - count + 1, TAIL)

@@ -21,11 +21,11 @@ FORMAT = 1
 NAME = "sweep.log"
 
 
-class RecordError(ValueError):
+class JournalError(ValueError):
     """The folder is unusable or belongs to another sweep. The message is one line for the user."""
 
 
-class Heading(msgspec.Struct, frozen=True, kw_only=True):
+class JournalHeader(msgspec.Struct, frozen=True, kw_only=True):
     """The identity of a sweep. `history`: the digest of seed 0's history, which detects a changed simulator.
 
     `faults_until`: the latest time drawn for a `may:` fault, if the scenario has no end time. `draws_votes`: whether a
@@ -44,20 +44,20 @@ class Heading(msgspec.Struct, frozen=True, kw_only=True):
     history: str
 
 
-class Record:
+class SweepJournal:
     """The batches stored in a folder, which is created if needed. Raises JournalError.
 
     `former`: the digest of seed 0's history as the oldest journals store it. `scripted`: lines may be skipped, so a
               batch that does not record whether any were is rerun.
     """
 
-    def __init__(self, folder: Path, heading: Heading, former: str = "", *, scripted: bool = False) -> None:
+    def __init__(self, folder: Path, heading: JournalHeader, former: str = "", *, scripted: bool = False) -> None:
         self.path = folder / NAME
         try:
             folder.mkdir(parents=True, exist_ok=True)
             data = self.path.read_bytes() if self.path.exists() else b""
         except OSError as error:
-            raise RecordError(f"{folder}: cannot use this folder: {error.strerror}; choose another one") from None
+            raise JournalError(f"{folder}: cannot use this folder: {error.strerror}; choose another one") from None
         lines = list(_whole(data))
         self.batches: list[Batch] = []
         self._torn = bool(data) and not data.endswith(b"\n")
@@ -95,13 +95,13 @@ class Record:
                 file.write(data)
         except OSError as error:
             problem = f"{self.path}: cannot write: {error.strerror}; correct that, then run the sweep again"
-            raise RecordError(problem) from None
+            raise JournalError(problem) from None
 
-    def _check(self, heading: Heading, line: bytes, former: str) -> None:
+    def _check(self, heading: JournalHeader, line: bytes, former: str) -> None:
         try:
-            found = msgspec.json.decode(line, type=Heading)
+            found = msgspec.json.decode(line, type=JournalHeader)
         except msgspec.MsgspecError:
-            raise RecordError(f"{self.path}: not a sweep log; choose another folder") from None
+            raise JournalError(f"{self.path}: not a sweep log; choose another folder") from None
         for name, what in (
             ("format", "was written by another version of failsim"),
             ("sha256", f"belongs to a different or edited scenario ({found.scenario})"),
@@ -114,7 +114,7 @@ class Record:
             ("history", "was created by a version of failsim that simulates seed 0 differently"),
         ):
             if getattr(found, name) != getattr(heading, name) and (name != "history" or found.history != former):
-                raise RecordError(f"{self.path}: this sweep {what}; choose another folder")
+                raise JournalError(f"{self.path}: this sweep {what}; choose another folder")
 
 
 def _whole(data: bytes) -> Iterator[bytes]:

@@ -11,11 +11,11 @@ from collections.abc import Callable, Iterator
 from copy import copy
 from typing import Any
 
-from failsim.explore.runs.pinned_scenario import Document, renumbered
+from failsim.explore.runs.pinned_scenario import Document, select_steps
 from failsim.scenario.times import UNITS, format_time, parse_time
 
 Where = tuple[str | int, ...]
-Proposals = Callable[[Document], list[Document]]
+ShrinkPass = Callable[[Document], list[Document]]
 
 NICE = [f"{number}{unit}" for unit in ("s", "min") for number in (1, 2, 5, 10, 20, 30)]
 """Round times."""
@@ -30,14 +30,14 @@ def without_runs_of_steps(document: Document) -> list[Document]:
         for first in range(0, count, size):
             found += [[*range(first), *range(first + size, count)]]
         size //= 2
-    return [renumbered(document, kept) for kept in found]
+    return [select_steps(document, kept) for kept in found]
 
 
 def without_pairs_of_steps(document: Document) -> list[Document]:
     """Remove two steps that can only go together, such as a crash and the boot after it."""
     count = len(document["steps"])
     return [
-        renumbered(document, [each for each in range(count) if each not in (one, other)])
+        select_steps(document, [each for each in range(count) if each not in (one, other)])
         for one in range(count)
         for other in range(one + 1, count)
     ]
@@ -49,12 +49,12 @@ def without_a_node(document: Document) -> list[Document]:
     found = []
     for node in reversed(nodes):
         steps = [place for place, step in enumerate(document["steps"]) if not _names(step, node)]
-        found.append(_without_name(renumbered(document, steps), node))
+        found.append(_without_name(select_steps(document, steps), node))
         found += [_without_name(_renamed(document, node, other), None) for other in nodes if other != node]
     return found
 
 
-def without_anything(document: Document) -> list[Document]:
+def without_an_entry(document: Document) -> list[Document]:
     """Remove one entry of any map or list, largest first."""
     places = [place for place in _places(document, ()) if not (place[0] == "steps" and len(place) == 2)]
     places.sort(key=lambda place: (-_size(_at(document, place)), str(place)))
@@ -117,7 +117,7 @@ def _nearer(document: Document) -> Iterator[Document]:
                 }
 
 
-def bounds(document: Document) -> list[Document]:
+def collapse_windows(document: Document) -> list[Document]:
     """Replace a window with one of its ends."""
     return [
         _with(document, place, end)
@@ -152,18 +152,18 @@ def in_order(document: Document) -> list[Document]:
         else:
             blocks[-1][1].append(number)
     order = [number for _, block in sorted(blocks, key=lambda each: each[0]) for number in block]
-    return [renumbered(document, order)]
+    return [select_steps(document, order)]
 
 
-PASSES: tuple[Proposals, ...] = (
+PASSES: tuple[ShrinkPass, ...] = (
     without_runs_of_steps,
     without_a_node,
-    without_anything,
+    without_an_entry,
     one_registry,
     one_command,
     without_pairs_of_steps,
     in_order,
-    bounds,
+    collapse_windows,
     simple_times,
     simple_values,
 )

@@ -19,7 +19,7 @@ class ShrinkError(ValueError):
     """There is nothing to shrink, or shrinking is impossible. The message is one line for the user."""
 
 
-class LostWrite(msgspec.Struct, frozen=True):
+class WriteTarget(msgspec.Struct, frozen=True):
     """A labelled write with this fate and cause. The user may choose any fate, including kept."""
 
     label: str
@@ -50,7 +50,7 @@ class LostWrite(msgspec.Struct, frozen=True):
         return tuple(writes[0].why)
 
 
-class Failure(msgspec.Struct, frozen=True):
+class FailureTarget(msgspec.Struct, frozen=True):
     """An expectation that fails with this message. `stated`: the scenario's `expect:` section."""
 
     line: str
@@ -74,7 +74,7 @@ class Failure(msgspec.Struct, frozen=True):
         return _first_story(verdict)
 
 
-class Anomalous(msgspec.Struct, frozen=True):
+class AnomalyTarget(msgspec.Struct, frozen=True):
     """An anomaly of `kind`, in a run whose anomalies are all among `kinds`."""
 
     kind: AnomalyKind
@@ -99,7 +99,7 @@ class Anomalous(msgspec.Struct, frozen=True):
         return _first_story(verdict)
 
 
-Target = LostWrite | Failure | Anomalous
+ShrinkTarget = WriteTarget | FailureTarget | AnomalyTarget
 
 
 def step_of(verdict: Verdict, write: int) -> int:
@@ -108,7 +108,7 @@ def step_of(verdict: Verdict, write: int) -> int:
     return monitor.commands[monitor.courses[write].event.command].step - 1
 
 
-def chosen(verdict: Verdict, stated: dict[str, Any], write: str | None) -> tuple[Target, int | None]:
+def choose_target(verdict: Verdict, stated: dict[str, Any], write: str | None) -> tuple[ShrinkTarget, int | None]:
     """Return the target, and the step (from 0) of its write if that may still need a label. Raises ShrinkError.
 
     `write`: a label or an id. The default is the first of: a failed expectation, a write expected to be lost or
@@ -117,25 +117,25 @@ def chosen(verdict: Verdict, stated: dict[str, Any], write: str | None) -> tuple
     if write is not None:
         return _named(verdict, write)
     if verdict.failures:
-        return Failure(verdict.failures[0], stated), None
+        return FailureTarget(verdict.failures[0], stated), None
     expected = [label for label in verdict.begin.expect.writes if label in verdict.fates]
     bad = {Fate.LOST, Fate.STRANDED}
     for label in expected:
         for fate, cause in verdict.fates[label]:
             if fate in bad:
-                return LostWrite(label, fate, cause), None
+                return WriteTarget(label, fate, cause), None
     kinds = tuple(sorted({each.kind for each in verdict.anomalies}))
     if verdict.begin.expect.anomalies and not verdict.begin.expect.writes and kinds:
-        return Anomalous(kinds[0], kinds), None
+        return AnomalyTarget(kinds[0], kinds), None
     for number in verdict.monitor.courses:
         if judge(verdict.monitor, number).fate in bad:
             return _of(verdict, number)
     if kinds:
-        return Anomalous(kinds[0], kinds), None
+        return AnomalyTarget(kinds[0], kinds), None
     raise ShrinkError("nothing to shrink: this run has no loss or failure; choose a write with --write LABEL")
 
 
-def _named(verdict: Verdict, write: str) -> tuple[Target, int | None]:
+def _named(verdict: Verdict, write: str) -> tuple[ShrinkTarget, int | None]:
     numbers = [number for number, each in enumerate_labels(verdict.monitor) if each == write]
     if write.isdecimal() and int(write) in verdict.monitor.courses:
         numbers = [int(write)]
@@ -150,10 +150,10 @@ def enumerate_labels(monitor: Monitor) -> list[tuple[int, str | None]]:
     return [(number, monitor.commands[course.event.command].label) for number, course in monitor.courses.items()]
 
 
-def _of(verdict: Verdict, write: int) -> tuple[Target, int | None]:
+def _of(verdict: Verdict, write: int) -> tuple[ShrinkTarget, int | None]:
     judged = judge(verdict.monitor, write)
     label = verdict.monitor.commands[verdict.monitor.courses[write].event.command].label
-    return LostWrite(label or "write", judged.fate, judged.cause), step_of(verdict, write)
+    return WriteTarget(label or "write", judged.fate, judged.cause), step_of(verdict, write)
 
 
 def _first_story(verdict: Verdict) -> tuple[str, ...]:

@@ -18,9 +18,9 @@ try:
     from matplotlib.backends.backend_agg import FigureCanvasAgg
     from matplotlib.figure import Figure
 except ImportError:
-    from failsim.report.folder import MISSING
+    from failsim.report.folder import MATPLOTLIB_MISSING
 
-    raise ImportError(MISSING) from None
+    raise ImportError(MATPLOTLIB_MISSING) from None
 
 from failsim.history.fates import Fate
 from failsim.report.colors import COLOURS

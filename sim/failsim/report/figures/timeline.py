@@ -18,10 +18,10 @@ from matplotlib.transforms import ScaledTranslation
 
 from failsim.history.fates import Fate
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.judge.wording import clock
+from failsim.judge.wording import format_clock
 from failsim.report.colors import COLOURS, FAINT, PALE, SKY, VERMILLION
 from failsim.report.figures.canvas import as_png, as_svg, drawn, into, saved, shown, style, wrapped
-from failsim.report.timeline import Arrow, Mark, Stand, Timeline
+from failsim.report.timeline import Arrow, Mark, Timeline, WriteLifetime
 from failsim.report.timeline import timeline as data_of
 
 SHAPES = {
@@ -82,7 +82,7 @@ def timeline_size(data: Timeline) -> tuple[float, float]:
 class _Group:
     """Writes with one label that are in one registry for the same period. They are drawn as one line."""
 
-    def __init__(self, stand: Stand, write: WriteVerdict) -> None:
+    def __init__(self, stand: WriteLifetime, write: WriteVerdict) -> None:
         self.stand = stand
         self.write = write
         self.writes = [stand.write]
@@ -196,7 +196,7 @@ def _scale_time(data: Timeline, ax: Axes, *, linear: bool) -> None:
     ax.set_xlim(outside[0], outside[-1])
     shown = _spread(data, dict(zip(knots, places, strict=True)), 0.062 * places[-1])
     ax.xaxis.set_major_locator(FixedLocator(shown))
-    ax.xaxis.set_major_formatter(FixedFormatter([clock(round(at * 1e6)).removesuffix(" s") for at in shown]))
+    ax.xaxis.set_major_formatter(FixedFormatter([format_clock(round(at * 1e6)).removesuffix(" s") for at in shown]))
     ax.xaxis.set_minor_locator(NullLocator())
     ax.tick_params(axis="x", length=3, width=0.6)
     ax.set_xlabel("time (s)" if linear else "time (s); idle periods are compressed", loc="left", fontsize=7)
@@ -373,7 +373,7 @@ def _draw_commands(data: Timeline, ax: Axes) -> None:
         ax.axvline(at, color="#D5D5D5", linewidth=0.5, zorder=0.5)
         where = f"{mark.node}: " if mark.node else ""
         what = f"fault: {mark.text}" if fault else f"> {mark.text}"
-        lines.append(f"{number:>2} {clock(mark.at):>9}  {where}{what}")
+        lines.append(f"{number:>2} {format_clock(mark.at):>9}  {where}{what}")
     for crowd in crowds:
         first, last = crowd[0], crowd[-1]
         black = all(fault for _, _, fault in crowd)

@@ -10,35 +10,42 @@ from collections.abc import Iterable, Iterator
 
 from failsim.inventory.audit import Audit, Coverage, Finding
 from failsim.registry import as_typed
-from failsim.report.audit import MEANS, asked, gaps, headline, instead, verdict
-from failsim.report.page.document import asset, filled
-from failsim.report.page.escaping import legible
-from failsim.report.summary import WORDS, counted
+from failsim.report.audit import (
+    KIND_DESCRIPTIONS,
+    audit_result,
+    describe_values,
+    fix_heading,
+    headline,
+    unchecked_items,
+)
+from failsim.report.page.document import fill_template, read_asset
+from failsim.report.page.escaping import escape_invisible
+from failsim.report.summary import RESULT_WORDS, format_count
 
-OPEN = 20
+MAX_EXPANDED = 20
 """The findings of one kind start collapsed if there are more than this."""
 
 
 def audit_page(audit: Audit) -> str:
     """Return the audit as one HTML file."""
-    passed, summary = verdict(audit)
-    return filled(
+    passed, summary = audit_result(audit)
+    return fill_template(
         "audit.html",
-        asset("index.js"),
+        read_asset("index.js"),
         title=_text(headline(audit)),
-        result=WORDS[passed].lower(),
-        headline=_text(f"{WORDS[passed]}: {summary}"),
+        result=RESULT_WORDS[passed].lower(),
+        headline=_text(f"{RESULT_WORDS[passed]}: {summary}"),
         findings="".join(_findings(audit)),
         coverage=_coverage(audit.coverage),
-        gaps=_gaps(gaps(audit)),
+        gaps=_gaps(unchecked_items(audit)),
     )
 
 
 def _findings(audit: Audit) -> Iterator[str]:
-    for kind, meaning in MEANS.items():
+    for kind, meaning in KIND_DESCRIPTIONS.items():
         found = [finding for finding in audit.findings if finding.kind is kind]
         if found:
-            cards = "".join(_card(finding, unfolded=len(found) <= OPEN) for finding in found)
+            cards = "".join(_card(finding, unfolded=len(found) <= MAX_EXPANDED) for finding in found)
             yield (
                 f'<section class="panel kind"><div class="panel-head"><h2>{_text(str(kind))}'
                 f'<span class="tally">{len(found):,}</span></h2><span class="note">{_text(meaning)}</span></div>'
@@ -50,9 +57,9 @@ def _card(finding: Finding, *, unfolded: bool) -> str:
     name = as_typed(finding.key)
     what = name if finding.value is None else f"{name} : {finding.value or '(default)'}"
     where = f" on {finding.node}" if finding.node else ""
-    why = [finding.why] if finding.value is None else [finding.why, instead(finding)]
+    why = [finding.why] if finding.value is None else [finding.why, describe_values(finding)]
     lines = "".join(f"<code>{_text(line)}</code>" for line in finding.advice)
-    advice = f'<div class="advice"><p>{_text(asked(finding))}</p><pre>{lines}</pre></div>' if lines else ""
+    advice = f'<div class="advice"><p>{_text(fix_heading(finding))}</p><pre>{lines}</pre></div>' if lines else ""
     return (
         f'<details class="card"{" open" if unfolded else ""}><summary><bdi class="label">{_path(what)}</bdi>'
         f'{_text(where)}</summary><div class="story"><ul class="why">{_items(why)}</ul>{advice}</div></details>\n'
@@ -64,7 +71,7 @@ def _coverage(coverage: tuple[Coverage, ...]) -> str:
         f'<tr><th scope="row"><bdi>{_path(as_typed(each.key))}</bdi>'
         f'<span class="note">{_text(each.resource or "no resource")}</span></th>'
         f"<td>{'checkpointed' if each.held else '<b>not checkpointed</b>'}</td>"
-        f"<td>{counted(each.values, 'value')}</td>"
+        f"<td>{format_count(each.values, 'value')}</td>"
         f"<td>{_text(_differs(each))}</td></tr>\n"
         for each in coverage
     )
@@ -93,4 +100,4 @@ def _path(text: str) -> str:
 
 
 def _text(text: str) -> str:
-    return html.escape(legible(text)).encode("ascii", "xmlcharrefreplace").decode("ascii")
+    return html.escape(escape_invisible(text)).encode("ascii", "xmlcharrefreplace").decode("ascii")

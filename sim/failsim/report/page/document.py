@@ -18,10 +18,10 @@ from pathlib import Path
 from typing import Any
 
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import clock
-from failsim.report.page.escaping import legible
-from failsim.report.page.event_text import Group, group, sentence
-from failsim.report.page.exploration import explored
+from failsim.judge.wording import format_clock
+from failsim.report.page.escaping import escape_invisible
+from failsim.report.page.event_text import EventGroup, describe_event, event_group
+from failsim.report.page.exploration import exploration_data
 from failsim.report.page.interned import Interned
 from failsim.report.page.lanes import lanes
 from failsim.report.page.registries import registries
@@ -55,7 +55,7 @@ def page(verdict: Verdict, *, guess: bool = False, before: str = "", heading: st
     `before`: HTML to insert above the run. `heading`: the HTML of the page's headline.
     """
     title = verdict.begin.scenario
-    content = {"title": legible(title), "guess": guess, "runs": [_run("", verdict)]}
+    content = {"title": escape_invisible(title), "guess": guess, "runs": [_run("", verdict)]}
     return _document("What happens to the change?" if guess else title, content, before, heading)
 
 
@@ -65,7 +65,7 @@ def comparison(verdicts: Mapping[str, Verdict]) -> str:
         raise ValueError(f"a comparison needs two or more runs with different names, found {len(verdicts)}")
     title = next(iter(verdicts.values())).begin.scenario
     runs = [_run(name, verdict) for name, verdict in verdicts.items()]
-    return _document(title, {"title": legible(title), "runs": runs})
+    return _document(title, {"title": escape_invisible(title), "runs": runs})
 
 
 def exploration(
@@ -76,8 +76,8 @@ def exploration(
     `loss_map`: the JSON document of a map of one or two windows, which is drawn beside it.
     """
     content = {
-        "title": legible(document["scenario"]),
-        "exploration": explored(document, loss_map, list(runs)),
+        "title": escape_invisible(document["scenario"]),
+        "exploration": exploration_data(document, loss_map, list(runs)),
         "runs": [_run("", verdict) for verdict in runs.values()],
     }
     return _document(document["scenario"], content)
@@ -92,10 +92,10 @@ def write(text: str, path: str | Path) -> Path:
 
 def _run(name: str, verdict: Verdict) -> dict[str, Any]:
     return {
-        "name": legible(name),
-        "file": legible(verdict.file),
+        "name": escape_invisible(name),
+        "file": escape_invisible(verdict.file),
         "settings": _settings(verdict),
-        "ended": clock(verdict.ended_at),
+        "ended": format_clock(verdict.ended_at),
         "events": _events(verdict),
         "picture": lanes(verdict.reading),
         "registries": registries(verdict.reading),
@@ -106,7 +106,7 @@ def _run(name: str, verdict: Verdict) -> dict[str, Any]:
 def _settings(verdict: Verdict) -> list[str]:
     begin = verdict.begin
     seed = [] if begin.seed is None else [f"seed {begin.seed}"]
-    return [f"profile {legible(begin.profile)}", f"policy {legible(begin.policy)}", *seed]
+    return [f"profile {escape_invisible(begin.profile)}", f"policy {escape_invisible(begin.policy)}", *seed]
 
 
 def _events(verdict: Verdict) -> dict[str, Any]:
@@ -114,7 +114,7 @@ def _events(verdict: Verdict) -> dict[str, Any]:
     texts: Interned[str] = Interned()
     kinds: Interned[str] = Interned()
     nodes = ["", *verdict.begin.nodes]
-    groups = list(Group)
+    groups = list(EventGroup)
     history = verdict.history
     carried = {
         index: writes for index, event in enumerate(history) if (writes := getattr(event, "writes", ())) and event.node
@@ -122,13 +122,13 @@ def _events(verdict: Verdict) -> dict[str, Any]:
     return {
         "at": [event.at for event in history],
         "kind": [kinds.number(str(event.__struct_config__.tag)) for event in history],
-        "group": [groups.index(group(event)) for event in history],
+        "group": [groups.index(event_group(event)) for event in history],
         "node": [nodes.index(event.node or "") for event in history],
-        "text": [texts.number(legible(sentence(event))) for event in history],
+        "text": [texts.number(escape_invisible(describe_event(event))) for event in history],
         "because": [[cause - 1 for cause in event.because] for event in history],
         "texts": texts.all(),
         "kinds": kinds.all(),
-        "nodes": [legible(node) for node in nodes],
+        "nodes": [escape_invisible(node) for node in nodes],
         "groups": [str(each) for each in groups],
         "carried": carried,
     }
@@ -138,14 +138,14 @@ def _events(verdict: Verdict) -> dict[str, Any]:
 
 
 def _document(title: str, content: dict[str, Any], before: str = "", heading: str = TITLE) -> str:
-    script = "".join(asset(f"{name}.js") for name in SCRIPTS)
-    title = html.escape(legible(title))
-    return filled("page.html", script, title=title, data=_embedded(content), before=before, heading=heading)
+    script = "".join(read_asset(f"{name}.js") for name in SCRIPTS)
+    title = html.escape(escape_invisible(title))
+    return fill_template("page.html", script, title=title, data=_embedded(content), before=before, heading=heading)
 
 
-def filled(body: str, script: str, **parts: str) -> str:
+def fill_template(body: str, script: str, **parts: str) -> str:
     """Fill in the page template with a body, its parts, the style, the script and the Content-Security-Policy."""
-    style = asset("page.css")
+    style = read_asset("page.css")
     script = f'(() => {{\n"use strict";\n{script}}})();\n'
     policy = (
         f"default-src 'none'; img-src data:; style-src '{_hash(style)}'; script-src '{_hash(script)}'; "
@@ -153,13 +153,13 @@ def filled(body: str, script: str, **parts: str) -> str:
     )
     given = {"policy": policy, "style": style, "script": script, **parts}
     # Substitute in one pass, so that double braces in a title or value are not treated as placeholders.
-    skeleton = asset("document.html").replace("{{body}}", asset(body))
+    skeleton = read_asset("document.html").replace("{{body}}", read_asset(body))
     text = re.sub(r"\{\{(\w+)\}\}", lambda found: given[found[1]], skeleton)
     return text.encode("ascii", "xmlcharrefreplace").decode("ascii")
 
 
 @cache
-def asset(name: str) -> str:
+def read_asset(name: str) -> str:
     """A file of `assets/`."""
     text = files("failsim.report.page").joinpath("assets", name).read_text(encoding="ascii")
     assert "</script" not in text or name.endswith(".html"), f"{name} must not contain '</script'"

@@ -14,7 +14,7 @@ _SUSPECT = re.compile(r"[^\x20-\x7e\xa1-\xac\xae-\u05ff]")
 """A fast filter: matches all but the common visible characters."""
 
 
-def legible(text: str) -> str:
+def escape_invisible(text: str) -> str:
     """Replace each invisible character with its code point."""
     return _SUSPECT.sub(_shown, text)
 

@@ -7,11 +7,11 @@ from typing import assert_never
 
 from failsim.history import events
 from failsim.history.events import AnyEvent, Change
-from failsim.judge.explain import of_misfit
+from failsim.judge.explain import describe_misfit
 from failsim.registry import as_typed
 
 
-class Group(StrEnum):
+class EventGroup(StrEnum):
     """The categories of the page's event filter, in display order."""
 
     COMMANDS = "commands"
@@ -24,12 +24,12 @@ class Group(StrEnum):
     ENGINE = "internal"
 
 
-def group(event: AnyEvent) -> Group:
+def event_group(event: AnyEvent) -> EventGroup:
     match event:
         case events.Command() | events.Completed() | events.PassedOver():
-            return Group.COMMANDS
+            return EventGroup.COMMANDS
         case events.Write():
-            return Group.WRITES
+            return EventGroup.WRITES
         case (
             events.Saved()
             | events.SaveFailed()
@@ -37,20 +37,20 @@ def group(event: AnyEvent) -> Group:
             | events.CheckpointAdded()
             | events.CheckpointRemoved()
         ):
-            return Group.SAVES
+            return EventGroup.SAVES
         case events.Restored() | events.RestoreFailed() | events.Merged() | events.Quarantined():
-            return Group.RESTORES
+            return EventGroup.RESTORES
         case events.Fault() | events.ImageDamaged() | events.HiveReverted():
-            return Group.FAULTS
+            return EventGroup.FAULTS
         case events.EventLog():
-            return Group.LOG
+            return EventGroup.LOG
         case events.Notified() | events.SaveStarted() | events.HiveFlushed() | events.Begin() | events.End():
-            return Group.ENGINE
+            return EventGroup.ENGINE
         case _:
-            return Group.STATES
+            return EventGroup.STATES
 
 
-def sentence(event: AnyEvent) -> str:
+def describe_event(event: AnyEvent) -> str:
     """Describe the event, without its time and node, which the page shows separately."""
     match event:
         case events.Begin(profile=profile, policy=policy):
@@ -90,7 +90,7 @@ def sentence(event: AnyEvent) -> str:
             return f"The {resource} process starts and reads this node's registry"
         case events.ProcessEnded(resource=resource, reason=reason, misfit=misfit):
             ends = {"stopped": "stops", "died": "crashes", "killed": "is killed", "terminated": "is terminated"}[reason]
-            because = "" if misfit is None else f" because of {of_misfit(misfit)}"
+            because = "" if misfit is None else f" because of {describe_misfit(misfit)}"
             return f"The {resource} process {ends}{because}"
         case events.ResourceCreated(resource=resource, group=name):
             return f"{resource} is created in {name}"

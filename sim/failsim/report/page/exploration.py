@@ -11,14 +11,14 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
-from failsim.report.check import bounds, heading
-from failsim.report.page.escaping import legible
-from failsim.report.regions import corners, window, words
+from failsim.report.check import describe_bounds, summarize_fates
+from failsim.report.page.escaping import escape_invisible
+from failsim.report.regions import corners, describe_region, window_name
 
 Document = Mapping[str, Any]
 
 
-def explored(document: Document, loss_map: Document | None, runs: Sequence[str]) -> dict[str, Any]:
+def exploration_data(document: Document, loss_map: Document | None, runs: Sequence[str]) -> dict[str, Any]:
     """Return the page data. `runs` are the replay tokens of the included runs, in order."""
     numbers = {token: number for number, token in enumerate(runs)}
     writes = document["writes"].items()
@@ -30,13 +30,13 @@ def explored(document: Document, loss_map: Document | None, runs: Sequence[str])
     told = _swept(document) if "seeds" in document else _checked(document)
     return {
         **told,
-        "left": [legible(line) for line in document.get("left", ())],
+        "left": [escape_invisible(line) for line in document.get("left", ())],
         "passed": document["passed"],
         "expected": document["expected"],
-        "failures": [legible(line) for line in document["failures"]],
+        "failures": [escape_invisible(line) for line in document["failures"]],
         "counterexample": numbers.get(document.get("counterexample") or ""),
         "tables": [
-            {"label": legible(label), "what": what, "outcomes": [*_outcomes(shares, numbers)]}
+            {"label": escape_invisible(label), "what": what, "outcomes": [*_outcomes(shares, numbers)]}
             for label, what, shares in tables
             if shares
         ],
@@ -55,11 +55,11 @@ def _checked(document: Document) -> dict[str, Any]:
         "unit": "schedule",
         "total": document["schedules"],
         "complete": complete,
-        "bounds": [legible(line) for line in bounds(document["bounds"])],
+        "bounds": [escape_invisible(line) for line in describe_bounds(document["bounds"])],
         "labels": [
             {
-                "label": legible(label),
-                "heading": heading(writes, complete=complete),
+                "label": escape_invisible(label),
+                "heading": summarize_fates(writes, complete=complete),
                 "fates": [*writes["fates"]],
                 "without": writes["without"],
             }
@@ -70,9 +70,13 @@ def _checked(document: Document) -> dict[str, Any]:
 
 def _outcomes(shares: Document, numbers: Mapping[str, int]) -> Iterator[dict[str, Any]]:
     for name, share in shares.items():
-        seen = {"name": legible(name), "run": numbers.get(share["replay"])}
+        seen = {"name": escape_invisible(name), "run": numbers.get(share["replay"])}
         if "schedules" in share:
-            yield {**seen, "count": share["schedules"], "departures": [legible(line) for line in share["departures"]]}
+            yield {
+                **seen,
+                "count": share["schedules"],
+                "departures": [escape_invisible(line) for line in share["departures"]],
+            }
         else:
             first = f"seed {share['first_seed']}"
             yield {
@@ -90,19 +94,19 @@ def _outcomes(shares: Document, numbers: Mapping[str, int]) -> Iterator[dict[str
 def _map(document: Document) -> dict[str, Any]:
     windows = document["windows"]
     named = document if "axes" in document else None  # a map saved by an earlier release has no names for its axes
-    names = {name: named["axes"][name]["name"] if named else window(name) for name in windows}
+    names = {name: named["axes"][name]["name"] if named else window_name(name) for name in windows}
     return {
-        "windows": [[legible(names[name]), *map(_micros, ends)] for name, ends in windows.items()],
+        "windows": [[escape_invisible(names[name]), *map(_micros, ends)] for name, ends in windows.items()],
         "complete": document["complete"],
-        "left": [legible(line) for line in document["left"]],
+        "left": [escape_invisible(line) for line in document["left"]],
         "regions": [
             {
-                "fates": {legible(label): fate for label, fate in region["fates"].items()},
+                "fates": {escape_invisible(label): fate for label, fate in region["fates"].items()},
                 "bounds": [[*map(_micros, region["bounds"][name])] for name in windows],
                 "difference": [*map(_micros, region.get("difference", ()))],
                 "sum": [*map(_micros, region.get("sum", ()))],
                 "outline": corners(region, [*windows]),
-                "words": legible(words(region, named)),
+                "words": escape_invisible(describe_region(region, named)),
             }
             for region in document["regions"]
         ],

@@ -11,9 +11,9 @@ from urllib.parse import quote
 
 from failsim.history.fates import Fate
 from failsim.judge.verdict import Verdict
-from failsim.report.failure_text import in_a_line
-from failsim.report.page.document import asset, filled
-from failsim.report.page.escaping import legible
+from failsim.report.failure_text import summarize_writes
+from failsim.report.page.document import fill_template, read_asset
+from failsim.report.page.escaping import escape_invisible
 
 
 def index(verdicts: Mapping[str, Verdict], reports: Mapping[str, Sequence[str]]) -> str:
@@ -22,9 +22,9 @@ def index(verdicts: Mapping[str, Verdict], reports: Mapping[str, Sequence[str]])
     undecided = sum(verdict.passed is None for verdict in verdicts.values())
     title = f"{len(verdicts)} scenario{'s' * (len(verdicts) != 1)}, {failed} failed"
     lines = sorted(verdicts.items(), key=lambda each: (False, None, True).index(each[1].passed))
-    return filled(
+    return fill_template(
         "index.html",
-        asset("index.js"),
+        read_asset("index.js"),
         title=f"{title}, {undecided} inconclusive" if undecided else title,
         rows="\n".join(_row(page, verdict, reports.get(page, ())) for page, verdict in lines),
     )
@@ -55,7 +55,7 @@ def _outcome(verdict: Verdict) -> tuple[str, str]:
 def _sentence(verdict: Verdict) -> str:
     """Return the first failure, or else a summary of the writes."""
     if not verdict.failures:
-        return in_a_line(verdict)
+        return summarize_writes(verdict)
     first, *more = verdict.failures
     return f"{first}{f'; and {len(more)} more' if more else ''}"
 
@@ -65,4 +65,4 @@ def _link(name: str, text: str) -> str:
 
 
 def _text(text: str) -> str:
-    return html.escape(legible(text))
+    return html.escape(escape_invisible(text))

@@ -14,9 +14,9 @@ from typing import Any
 
 from failsim.history import events
 from failsim.history.events import AnyEvent
-from failsim.judge.history_index import Reading
+from failsim.judge.history_index import HistoryIndex
 from failsim.registry import KeyPath
-from failsim.report.page.escaping import legible
+from failsim.report.page.escaping import escape_invisible
 
 NETWORK = "Network"
 
@@ -39,7 +39,7 @@ class RowKind(StrEnum):
     MEMBERS = "members"
 
 
-class Arrow(StrEnum):
+class ArrowKind(StrEnum):
     """The effect of one event on another."""
 
     SAVE = "save"
@@ -48,7 +48,7 @@ class Arrow(StrEnum):
     REPLACE = "replace"
 
 
-def lanes(reading: Reading) -> dict[str, Any]:
+def lanes(reading: HistoryIndex) -> dict[str, Any]:
     """Lanes, rows with spans, the row of every event, and the arrows, as plain data."""
     picture = _Picture(reading)
     return {
@@ -66,10 +66,14 @@ RowName = tuple[int, RowKind, str]
 class _Picture:
     """The diagram's rows. Events and arrows refer to them by number."""
 
-    def __init__(self, reading: Reading) -> None:
+    def __init__(self, reading: HistoryIndex) -> None:
         self.reading = reading
         self.nodes = reading.begin.nodes
-        self.lanes = [*map(legible, self.nodes), reading.begin.store.removeprefix("the ").capitalize(), NETWORK]
+        self.lanes = [
+            *map(escape_invisible, self.nodes),
+            reading.begin.store.removeprefix("the ").capitalize(),
+            NETWORK,
+        ]
         self.networks = tuple(reading.begin.networks) or ("",)
         self.quorum, self.network = len(self.nodes), len(self.nodes) + 1
         self.rows: list[dict[str, Any]] = []
@@ -99,8 +103,8 @@ class _Picture:
     def _row(self, name: RowName, label: str, spans: list[tuple[int, int, str]] | None = None) -> None:
         lane, kind, _ = name
         self._numbers[name] = len(self.rows)
-        shown = [[first, end, legible(text)] for first, end, text in spans or [] if text]
-        self.rows.append({"lane": lane, "kind": str(kind), "label": legible(label), "spans": shown})
+        shown = [[first, end, escape_invisible(text)] for first, end, text in spans or [] if text]
+        self.rows.append({"lane": lane, "kind": str(kind), "label": escape_invisible(label), "spans": shown})
 
     # --- spans ------------------------------------------------------------------------------------------------------
 
@@ -211,7 +215,7 @@ class _Picture:
         reading = self.reading
         made = {write: index for write, (index, _) in reading.writes.items()}
         rows = [self.row_of(event) for event in reading.history]
-        found: list[tuple[int, int, Arrow, int]] = []
+        found: list[tuple[int, int, ArrowKind, int]] = []
         origins: dict[int, int] = {}
         held: set[int] = set()
         images: dict[tuple[str, KeyPath, int], int] = {}
@@ -219,17 +223,19 @@ class _Picture:
             match event:
                 case events.Saved():
                     images[event.resource, event.key, event.version] = index
-                    found += [(made[write], index, Arrow.SAVE, write) for write in event.writes if write not in held]
+                    found += [
+                        (made[write], index, ArrowKind.SAVE, write) for write in event.writes if write not in held
+                    ]
                     held.update(event.writes)
                 case events.Restored(undone=undone):
                     saved = images.get((event.resource, event.key, event.version), 0)
                     origins[len(found)] = self._image_row(event.resource, event.key)
-                    found.append((saved, index, Arrow.RESTORE, 0))
-                    found += [(index, made[write], Arrow.UNDO, write) for write in undone]
+                    found.append((saved, index, ArrowKind.RESTORE, 0))
+                    found += [(index, made[write], ArrowKind.UNDO, write) for write in undone]
                 case events.HiveReverted(undone=undone):
-                    found += [(index, made[write], Arrow.UNDO, write) for write in undone]
+                    found += [(index, made[write], ArrowKind.UNDO, write) for write in undone]
                 case events.Write(replaced=replaced):
-                    found += [(index, made[write], Arrow.REPLACE, write) for write in replaced]
+                    found += [(index, made[write], ArrowKind.REPLACE, write) for write in replaced]
                 case _:
                     pass
         return [(*arrow, origins.get(number, rows[arrow[0]])) for number, arrow in enumerate(found)]

@@ -18,12 +18,12 @@ from failsim.judge.conditions import OwnerCondition
 from failsim.judge.result import Result, combined
 from failsim.judge.verdict import Verdict
 from failsim.report import account
-from failsim.report.ignored_sentences import NO_TALK, Talk
+from failsim.report.ignored_sentences import NO_IGNORED_TEXT, IgnoredText
 from failsim.report.page import document
-from failsim.report.page.escaping import legible
+from failsim.report.page.escaping import escape_invisible
 from failsim.report.result_lines import procedure_summary
 from failsim.report.runbook import without_advice
-from failsim.report.summary import WORDS
+from failsim.report.summary import RESULT_WORDS
 
 
 class _Mark(NamedTuple):
@@ -42,7 +42,7 @@ def procedure_page(
     text: str,
     corrected: str | None,
     rests_on: Iterable[str],
-    talk: Talk = NO_TALK,
+    talk: IgnoredText = NO_IGNORED_TEXT,
     *,
     proved: Result = True,
     conditions: Sequence[OwnerCondition] = (),
@@ -66,9 +66,9 @@ def procedure_page(
         guard = f"<pre>{_text(each.guard)}</pre>" if each.others else ""
         parts.append(
             f'<section class="panel"><h2>Owner of {_text(each.role)}</h2>'
-            f"<p>{_text(account.depends(each))}</p>{guard}</section>\n"
+            f"<p>{_text(account.describe_condition(each))}</p>{guard}</section>\n"
         )
-    rests_on = [*rests_on, *account.assumed(verdict.assumptions)]
+    rests_on = [*rests_on, *account.assumption_lines(verdict.assumptions)]
     if corrected is not None:
         made = "".join(_marked(lines, corrected.splitlines()))
         parts.append(
@@ -91,7 +91,7 @@ def procedure_page(
 
 def _headline(verdict: Verdict, conditions: Sequence[OwnerCondition], proved: Result) -> str:
     """The result that the exit code reports, with counts and any failures that are not about a single write."""
-    word = WORDS[combined(verdict.passed, proved)]
+    word = RESULT_WORDS[combined(verdict.passed, proved)]
     counts = "".join(f"<li><b>{count:,}</b> {what}</li>" for what, count in _counts(verdict).items())
     others = "".join(f"<li>{_text(str(each))}</li>" for each in verdict.failed if each.write is None)
     return (
@@ -147,7 +147,7 @@ def _reason(entry: Entry) -> str:
     return f"{entry.why}; {entry.remedy}" if entry.remedy else entry.why
 
 
-def _rows(lines: Sequence[str], told: dict[int, _Mark], talk: Talk) -> Iterator[str]:
+def _rows(lines: Sequence[str], told: dict[int, _Mark], talk: IgnoredText) -> Iterator[str]:
     for number, line in enumerate(lines, 1):
         kind, fate, why = told.get(number, _Mark("", "", ""))
         note = f'<span class="note">{_text(why)}</span>' if why else ""
@@ -170,4 +170,4 @@ def _marked(lines: Sequence[str], made: Sequence[str]) -> Iterator[str]:
 
 def _text(text: str) -> str:
     """Escaped text in which a registry path can wrap after a backslash."""
-    return html.escape(legible(text.expandtabs(4))).replace("\\", "\\<wbr>")
+    return html.escape(escape_invisible(text.expandtabs(4))).replace("\\", "\\<wbr>")

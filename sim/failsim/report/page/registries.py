@@ -17,23 +17,23 @@ from typing import Any
 from failsim.history import events
 from failsim.history.events import AnyEvent
 from failsim.history.ledger import DATABASE, Image, Ledger, Place, cell
-from failsim.judge.history_index import Reading
-from failsim.judge.wording import clock
+from failsim.judge.history_index import HistoryIndex
+from failsim.judge.wording import format_clock
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value, as_typed, diff, physical, type_name, upcase
-from failsim.report.page.escaping import legible
+from failsim.report.page.escaping import escape_invisible
 from failsim.report.page.interned import Interned
 
 ABSENT, PRESENT = 0, 1
 """The value numbers for a missing item and for an existing key."""
 
-FULL = 2_000
+MAX_VALUE_LENGTH = 2_000
 """The most characters of a value that the page includes. The history has all of them."""
 
 ImageName = tuple[str, KeyPath]
 Standing = tuple[int, ...]
 
 
-def registries(reading: Reading) -> dict[str, Any]:
+def registries(reading: HistoryIndex) -> dict[str, Any]:
     """Return the places, sections, cells, values, initial contents and deltas as plain data."""
     return _Fold(reading).folded()
 
@@ -41,12 +41,12 @@ def registries(reading: Reading) -> dict[str, Any]:
 class _Fold:
     """Replays the history into a private ledger and records the changes."""
 
-    def __init__(self, reading: Reading) -> None:
+    def __init__(self, reading: HistoryIndex) -> None:
         self.history: Sequence[AnyEvent] = reading.history
         self.ledger = Ledger(reading.begin)
         self.nodes = reading.begin.nodes
         self.images: list[ImageName] = list(dict.fromkeys((span.resource, span.key) for span in reading.spans))
-        self.roots = roots(reading)
+        self.roots = relevant_roots(reading)
         self.keys: Interned[str] = Interned()
         self.cells: dict[tuple[tuple[str, ...], str | None], int] = {}
         self.rows: list[tuple[int, str | None, int]] = []
@@ -86,9 +86,9 @@ class _Fold:
         }
 
     def _places(self) -> list[dict[str, Any]]:
-        nodes = [{"kind": "node", "name": legible(node)} for node in self.nodes]
+        nodes = [{"kind": "node", "name": escape_invisible(node)} for node in self.nodes]
         images = [
-            {"kind": "image", "name": legible(name), "at": legible(as_typed(physical(key)))}
+            {"kind": "image", "name": escape_invisible(name), "at": escape_invisible(as_typed(physical(key)))}
             for name, key in self.images
         ]
         return [*nodes, *images, {"kind": "database", "name": "quorum disk"}]
@@ -96,11 +96,11 @@ class _Fold:
     def _section(self, root: KeyPath) -> dict[str, Any]:
         if root.folded[:1] == (DATABASE,):
             return {
-                "key": legible(as_typed(root)),
+                "key": escape_invisible(as_typed(root)),
                 "places": [len(self.nodes) + len(self.images), *range(len(self.nodes))],
             }
         images = [len(self.nodes) + at for at, (_, key) in enumerate(self.images) if root.covers(physical(key))]
-        return {"key": legible(as_typed(root)), "places": [*images, *range(len(self.nodes))]}
+        return {"key": escape_invisible(as_typed(root)), "places": [*images, *range(len(self.nodes))]}
 
     # --- contents and deltas
 
@@ -166,8 +166,8 @@ class _Fold:
         if row is None:
             row = self.cells[at] = len(self.rows)
             section = next(number for number, root in enumerate(self.roots) if root.covers(path))
-            shown = None if name is None else legible(name) or "(default)"
-            self.rows.append((self.keys.number(legible(as_typed(path))), shown, section))
+            shown = None if name is None else escape_invisible(name) or "(default)"
+            self.rows.append((self.keys.number(escape_invisible(as_typed(path))), shown, section))
         return row
 
     # --- column headings
@@ -187,7 +187,7 @@ class _Fold:
 
     def _image_head(self, index: int, image: int, name: ImageName) -> None:
         found = self.ledger.newest.get(name)
-        at = clock(self.history[index].at)
+        at = format_clock(self.history[index].at)
         event = self.history[index]
         text = "not saved" if found is None else f"version {found.version}"
         if isinstance(event, events.ImageDamaged):
@@ -197,7 +197,7 @@ class _Fold:
         self.headings.append((index, len(self.nodes) + image, text))
 
 
-def roots(reading: Reading) -> list[KeyPath]:
+def relevant_roots(reading: HistoryIndex) -> list[KeyPath]:
     """Return the topmost keys that a checkpoint covers or a write touches."""
     wanted = {span.physical for span in reading.spans}
     wanted |= {event.key for _, event in reading.writes.values() if not event.rejected}
@@ -212,5 +212,5 @@ def _shown(value: Value | int) -> list[str]:
     """Return a value's type, its short form, and its long form if that differs."""
     if not isinstance(value, Value):
         return ["", "present" if value == PRESENT else "absent"]
-    short, whole = value.show(), value.show(FULL)
-    return [type_name(value.type), legible(short), *([legible(whole)] if whole != short else [])]
+    short, whole = value.show(), value.show(MAX_VALUE_LENGTH)
+    return [type_name(value.type), escape_invisible(short), *([escape_invisible(whole)] if whole != short else [])]

@@ -11,14 +11,14 @@ from collections import Counter
 from typing import Any
 
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.judge.wording import clock
-from failsim.report.page.escaping import legible
+from failsim.judge.wording import format_clock
+from failsim.report.page.escaping import escape_invisible
 from failsim.report.page.interned import Interned
 
-TOLD = 500
+MAX_EXPLAINED = 500
 """Up to this many writes are all explained."""
 
-OF_A_KIND = 20
+MAX_PER_KIND = 20
 """Above that limit, the number of explained writes per label, fate and cause."""
 
 
@@ -33,20 +33,20 @@ def stories(verdict: Verdict) -> dict[str, Any]:
             write.id,
             reading.writes[write.id][0],
             kinds.number((write.label or "", write.fate, write.cause or "")),
-            legible(_name(write, shared)),
+            escape_invisible(_name(write, shared)),
         ]
         for write in writes
     ]
     return {
         "writes": rows,
-        "kinds": [[legible(label), fate, cause] for label, fate, cause in kinds.all()],
+        "kinds": [[escape_invisible(label), fate, cause] for label, fate, cause in kinds.all()],
         "stories": {str(write.id): _story(write) for write in _told(writes)},
         "anomalies": [
-            {"kind": str(each.kind), "event": _event_at(verdict, each.at), "at": clock(each.at),
-             "node": legible(each.node or ""), "detail": legible(each.detail)}
+            {"kind": str(each.kind), "event": _event_at(verdict, each.at), "at": format_clock(each.at),
+             "node": escape_invisible(each.node or ""), "detail": escape_invisible(each.detail)}
             for each in verdict.anomalies
         ],
-        "failures": [legible(failure) for failure in verdict.failures],
+        "failures": [escape_invisible(failure) for failure in verdict.failures],
         **({"undecided": True} if verdict.undecided else {}),
         "expected": verdict.begin.expect != type(verdict.begin.expect)(),
     }  # fmt: skip
@@ -62,24 +62,24 @@ def _name(write: WriteVerdict, shared: Counter[str | None]) -> str:
 
 
 def _told(writes: tuple[WriteVerdict, ...]) -> list[WriteVerdict]:
-    if len(writes) <= TOLD:
+    if len(writes) <= MAX_EXPLAINED:
         return list(writes)
     seen: Counter[tuple[str | None, str, str | None]] = Counter()
     told = []
     for write in writes:
         kind = write.label, write.fate, write.cause
         seen[kind] += 1
-        if seen[kind] <= OF_A_KIND:
+        if seen[kind] <= MAX_PER_KIND:
             told.append(write)
     return told
 
 
 def _story(write: WriteVerdict) -> dict[str, Any]:
     return {
-        "why": [legible(sentence) for sentence in write.why],
-        "advice": [legible(line) for line in write.advice],
-        "heading": legible(write.advised.heading(write.fate)),
-        "command": legible(write.command),
+        "why": [escape_invisible(sentence) for sentence in write.why],
+        "advice": [escape_invisible(line) for line in write.advice],
+        "heading": escape_invisible(write.advised.heading(write.fate)),
+        "command": escape_invisible(write.command),
     }
 
 

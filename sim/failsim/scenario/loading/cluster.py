@@ -13,14 +13,14 @@ from failsim.cluster.plan import ClusterPlan, GroupPlan, Policy, QuorumPlan, Res
 from failsim.cluster.profile import COUNTS, PERIODS, Profile, Span, Window, release_of, timing
 from failsim.cluster.state import State
 from failsim.cluster.votes import Model
-from failsim.commands.arguments import find
+from failsim.commands.arguments import find_name
 from failsim.registry import KeyPath, Value
 from failsim.scenario.loading.source import Source, duplicate, entries, one_or_more, pairs
 from failsim.scenario.schema import RELEASES, release_in
-from failsim.syntax.yaml_document import Item, nearest, one_of, quoted
+from failsim.syntax.yaml_document import YamlNode, did_you_mean, one_of, quoted
 
 
-def cluster(source: Source, item: Item) -> ClusterPlan:
+def cluster(source: Source, item: YamlNode) -> ClusterPlan:
     """The cluster as it is set up when time starts."""
     profile, release = _version(source, item.get("profile"), item.get("release"))
     nodes = source.unique(item.value["nodes"], "node")
@@ -45,7 +45,7 @@ def cluster(source: Source, item: Item) -> ClusterPlan:
     )
 
 
-def _collected(source: Source, item: Item | None, nodes: tuple[str, ...]) -> dict[str, tuple[KeyPath, ...]]:
+def _collected(source: Source, item: YamlNode | None, nodes: tuple[str, ...]) -> dict[str, tuple[KeyPath, ...]]:
     """The keys that were read from each node. Nothing was read from a node that is not named."""
     if item is None:
         return {}
@@ -57,18 +57,20 @@ def _collected(source: Source, item: Item | None, nodes: tuple[str, ...]) -> dic
     return found
 
 
-def _groups(source: Source, item: Item, nodes: tuple[str, ...]) -> tuple[dict[str, GroupPlan], dict[str, ResourcePlan]]:
+def _groups(
+    source: Source, item: YamlNode, nodes: tuple[str, ...]
+) -> tuple[dict[str, GroupPlan], dict[str, ResourcePlan]]:
     """The groups and their resources, each by name."""
     groups: dict[str, GroupPlan] = {}
     resources: dict[str, ResourcePlan] = {}
     for name, group_item in pairs(item.get("groups")):
         place = item.value["groups"].keys[name]
-        if find(name, groups) is not None:
+        if find_name(name, groups) is not None:
             raise source.fail(place, duplicate("group", name))
         members = None if group_item.value is None else group_item.get("resources")
         for resource, resource_item in pairs(members):
             assert members is not None
-            if find(resource, resources) is not None:
+            if find_name(resource, resources) is not None:
                 problem = f"duplicate resource {quoted(resource)}; resource names must be unique in the cluster"
                 raise source.fail(members.keys[resource], problem)
             resources[resource] = _resource(
@@ -89,7 +91,7 @@ def _groups(source: Source, item: Item, nodes: tuple[str, ...]) -> tuple[dict[st
 
 
 def _resource(
-    source: Source, name: str, group: str, item: Item, siblings: list[str], nodes: tuple[str, ...]
+    source: Source, name: str, group: str, item: YamlNode, siblings: list[str], nodes: tuple[str, ...]
 ) -> ResourcePlan:
     if item.value is None:
         return ResourcePlan(name=name, group=group)
@@ -120,7 +122,7 @@ def _resource(
     )
 
 
-def _owners(source: Source, item: Item, nodes: tuple[str, ...]) -> tuple[str, ...]:
+def _owners(source: Source, item: YamlNode, nodes: tuple[str, ...]) -> tuple[str, ...]:
     listed = None if item.value is None else item.get("preferred_owners")
     if listed is None:
         return ()
@@ -128,14 +130,18 @@ def _owners(source: Source, item: Item, nodes: tuple[str, ...]) -> tuple[str, ..
     return tuple(source.known(each, nodes, "node") for each in listed.value)
 
 
-def _possible_owners(source: Source, item: Item, nodes: tuple[str, ...]) -> tuple[str, ...]:
+def _possible_owners(source: Source, item: YamlNode, nodes: tuple[str, ...]) -> tuple[str, ...]:
     source.unique(item, "possible owner")
     named = {source.known(each, nodes, "node") for each in item.value}
     return tuple(node for node in nodes if node in named)
 
 
 def _owned(
-    source: Source, members: Item | None, group: GroupPlan, resources: dict[str, ResourcePlan], nodes: tuple[str, ...]
+    source: Source,
+    members: YamlNode | None,
+    group: GroupPlan,
+    resources: dict[str, ResourcePlan],
+    nodes: tuple[str, ...],
 ) -> None:
     """The node that owns the group when time starts must be a possible owner of each of its resources."""
     owner = group.owner or (group.preferred_owners or nodes)[0]
@@ -147,15 +153,15 @@ def _owned(
             raise source.fail(members.value[name].value["possible_owners"], problem)
 
 
-def _dependency(source: Source, item: Item, name: str, siblings: list[str]) -> str:
-    found = find(item.value, siblings)
+def _dependency(source: Source, item: YamlNode, name: str, siblings: list[str]) -> str:
+    found = find_name(item.value, siblings)
     if found is None:
-        hint = nearest(item.value, siblings)
+        hint = did_you_mean(item.value, siblings)
         raise source.fail(item, f"unknown resource {quoted(item.value)} in the group of {quoted(name)}{hint}")
     return found
 
 
-def _no_circle(source: Source, members: Item | None, group: GroupPlan, resources: dict[str, ResourcePlan]) -> None:
+def _no_circle(source: Source, members: YamlNode | None, group: GroupPlan, resources: dict[str, ResourcePlan]) -> None:
     for name in group.resources:
         reached, pending = set(), list(resources[name].depends_on)
         while pending:
@@ -170,7 +176,7 @@ def _no_circle(source: Source, members: Item | None, group: GroupPlan, resources
                 pending += resources[each].depends_on
 
 
-def _supported(source: Source, members: Item | None, group: GroupPlan, resources: dict[str, ResourcePlan]) -> None:
+def _supported(source: Source, members: YamlNode | None, group: GroupPlan, resources: dict[str, ResourcePlan]) -> None:
     """What is online when time starts depends on nothing that is offline."""
     for name in group.resources:
         lacking = [each for each in resources[name].depends_on if not resources[each].online]
@@ -180,7 +186,7 @@ def _supported(source: Source, members: Item | None, group: GroupPlan, resources
             raise source.fail(members.keys[name], f"{problem}; add 'state: Offline' to {quoted(name)}")
 
 
-def _checkpoint_key(source: Source, item: Item) -> KeyPath:
+def _checkpoint_key(source: Source, item: YamlNode) -> KeyPath:
     """A checkpoint's key as it is specified: HKLM-relative, no leading backslash (fact 15)."""
     text = item.value
     if text.startswith("\\") or text.upper().split("\\")[0] in ("HKLM", "HKEY_LOCAL_MACHINE"):
@@ -195,7 +201,7 @@ def _checkpoint_key(source: Source, item: Item) -> KeyPath:
     return key
 
 
-def _needs(source: Source, item: Item | None) -> tuple[Need, ...]:
+def _needs(source: Source, item: YamlNode | None) -> tuple[Need, ...]:
     found = []
     for text, values in pairs(item):
         assert item is not None
@@ -205,7 +211,7 @@ def _needs(source: Source, item: Item | None) -> tuple[Need, ...]:
     return tuple(found)
 
 
-def _allowed(source: Source, item: Item) -> Between | OneOf:
+def _allowed(source: Source, item: YamlNode) -> Between | OneOf:
     if not isinstance(item.value, dict):
         return OneOf(tuple(each.value for each in one_or_more(item)))
     low, high = (each.value for each in item.value["between"].value)
@@ -214,28 +220,28 @@ def _allowed(source: Source, item: Item) -> Between | OneOf:
     return Between(low, high)
 
 
-def _properties(source: Source, item: Item, known: dict[str, str]) -> dict[str, Value]:
+def _properties(source: Source, item: YamlNode, known: dict[str, str]) -> dict[str, Value]:
     found = item.get("properties")
     return {name: _prop(source, item, name, value, known) for name, value in pairs(found)}
 
 
-def _with_parameters(source: Source, item: Item, properties: dict[str, Value]) -> dict[str, Value]:
+def _with_parameters(source: Source, item: YamlNode, properties: dict[str, Value]) -> dict[str, Value]:
     """A resource's `properties`, followed by its `parameters`: private properties of any name."""
     found = dict(properties)
     for name, value in pairs(item.get("parameters")):
         place = item.value["parameters"].keys[name]
-        if find(name, database.COMMON) is not None:
+        if find_name(name, database.COMMON) is not None:
             raise source.fail(place, f"{quoted(name)} is a common property; move it to 'properties'")
-        if find(name, found) is not None:
+        if find_name(name, found) is not None:
             raise source.fail(place, duplicate("parameter", name))
         found[name] = source.value(value)
     return found
 
 
-def _prop(source: Source, item: Item, name: str, value: Item, known: dict[str, str]) -> Value:
+def _prop(source: Source, item: YamlNode, name: str, value: YamlNode, known: dict[str, str]) -> Value:
     place = item.value["properties"].keys[name]
     if name not in known:
-        raise source.fail(place, f"unknown property {quoted(name)}{nearest(name, known)}")
+        raise source.fail(place, f"unknown property {quoted(name)}{did_you_mean(name, known)}")
     if isinstance(value.value, int) != (known[name] == "number"):
         wanted = "a number" if known[name] == "number" else "a string"
         raise source.fail(value, f"property '{name}' is {quoted(value.value)}; it must be {wanted}")
@@ -244,7 +250,7 @@ def _prop(source: Source, item: Item, name: str, value: Item, known: dict[str, s
     return source.value(value)
 
 
-def _quorum(source: Source, item: Item | None, nodes: tuple[str, ...]) -> QuorumPlan:
+def _quorum(source: Source, item: YamlNode | None, nodes: tuple[str, ...]) -> QuorumPlan:
     """How the cluster counts its votes. A scenario of `nt4` may say it for those who run it under `wsfc`."""
     if item is None:
         return QuorumPlan()
@@ -265,18 +271,18 @@ def _quorum(source: Source, item: Item | None, nodes: tuple[str, ...]) -> Quorum
         witness=None if "witness" not in stated else stated["witness"].value,
         dynamic=None if "dynamic" not in stated else stated["dynamic"].value,
         dynamic_witness=None if "dynamic_witness" not in stated else stated["dynamic_witness"].value,
-        without_vote=tuple(node for node in nodes if find(node, without) is not None),
+        without_vote=tuple(node for node in nodes if find_name(node, without) is not None),
         lower_priority=None if lower is None else source.known(lower, nodes, "node"),
     )
 
 
-def _networks(source: Source, item: Item | None) -> dict[str, Role]:
+def _networks(source: Source, item: YamlNode | None) -> dict[str, Role]:
     """The networks by name; at least one of them connects the nodes."""
     if item is None:
         return DEFAULT
     found: dict[str, Role] = {}
     for name, each in item.items():
-        if find(name, found) is not None:
+        if find_name(name, found) is not None:
             raise source.fail(item.keys[name], duplicate("network", name))
         found[name] = Role(each.value["role"].value)
     if not any(role.between_nodes for role in found.values()):
@@ -284,7 +290,7 @@ def _networks(source: Source, item: Item | None) -> dict[str, Role]:
     return found
 
 
-def _clocks(source: Source, item: Item | None, nodes: tuple[str, ...]) -> dict[str, NodeClock]:
+def _clocks(source: Source, item: YamlNode | None, nodes: tuple[str, ...]) -> dict[str, NodeClock]:
     found: dict[str, NodeClock] = {}
     for name, each in pairs(item):
         assert item is not None
@@ -297,7 +303,7 @@ def _clocks(source: Source, item: Item | None, nodes: tuple[str, ...]) -> dict[s
     return found
 
 
-def _version(source: Source, profile_item: Item | None, release_item: Item | None) -> tuple[Profile, str]:
+def _version(source: Source, profile_item: YamlNode | None, release_item: YamlNode | None) -> tuple[Profile, str]:
     """The profile and the release. A release alone implies its profile."""
     stated = None if profile_item is None else Profile(profile_item.value)
     if release_item is None:
@@ -314,11 +320,11 @@ def _version(source: Source, profile_item: Item | None, release_item: Item | Non
     return profile, release
 
 
-def _times(source: Source, item: Item | None) -> dict[str, Span]:
+def _times(source: Source, item: YamlNode | None) -> dict[str, Span]:
     return {name: each.value if name in COUNTS else _timer(source, name, each) for name, each in pairs(item)}
 
 
-def _timer(source: Source, name: str, item: Item) -> Span:
+def _timer(source: Source, name: str, item: YamlNode) -> Span:
     span = source.span(item)
     shortest = span.low if isinstance(span, Window) else span
     if name in PERIODS and shortest == 0:

@@ -9,19 +9,19 @@ import re
 
 from msgspec.structs import replace
 
-from failsim.commands.arguments import find
+from failsim.commands.arguments import find_name
 from failsim.history.expect import Expect, ExpectedResource, ExpectedValue, ExpectedWrite, Invariant
 from failsim.history.fates import AnomalyKind, Cause, Fate
 from failsim.registry import KeyPath, physical
 from failsim.scenario.loading.source import Source, invalid_key, one_or_more, pairs
 from failsim.scenario.loading.steps import Steps
 from failsim.scenario.model import App, Do, Step
-from failsim.syntax.yaml_document import Item, nearest, one_line, quoted
+from failsim.syntax.yaml_document import YamlNode, did_you_mean, one_line, quoted
 
 STATES = ("Online", "Offline", "Failed", "OnlinePending", "OfflinePending")
 
 
-def expect(source: Source, steps: Steps, item: Item | None) -> Expect:
+def expect(source: Source, steps: Steps, item: YamlNode | None) -> Expect:
     """What is expected of what the steps leave."""
     if item is None:
         return Expect()
@@ -48,11 +48,11 @@ def labelled(steps: tuple[Step, ...], expected: Expect) -> tuple[Step, ...]:
     )
 
 
-def _expected_write(source: Source, steps: Steps, item: Item, label: str, each: Item) -> ExpectedWrite:
+def _expected_write(source: Source, steps: Steps, item: YamlNode, label: str, each: YamlNode) -> ExpectedWrite:
     of_a_script = steps.scripts and re.match(r"lines? \d+", label)
     if label not in steps.labels and not of_a_script:
         place = item.value["writes"].keys[label]
-        hint = nearest(label, steps.labels) if steps.labels else f"; add 'as: {one_line(label)}' to a step"
+        hint = did_you_mean(label, steps.labels) if steps.labels else f"; add 'as: {one_line(label)}' to a step"
         raise source.fail(place, f"no step has the label {quoted(label)}{hint}")
     fate = each.value["fate"] if isinstance(each.value, dict) else each
     cause = each.get("cause") if isinstance(each.value, dict) else None
@@ -66,11 +66,13 @@ def _expected_write(source: Source, steps: Steps, item: Item, label: str, each: 
     return ExpectedWrite(fates, causes)
 
 
-def _expected_resource(source: Source, steps: Steps, item: Item, name: str, each: Item) -> tuple[str, ExpectedResource]:
+def _expected_resource(
+    source: Source, steps: Steps, item: YamlNode, name: str, each: YamlNode
+) -> tuple[str, ExpectedResource]:
     place = item.value["resources"].keys[name]
-    found = find(name, steps.resources)
+    found = find_name(name, steps.resources)
     if found is None:
-        raise source.fail(place, f"unknown resource {quoted(name)}{nearest(name, steps.resources)}")
+        raise source.fail(place, f"unknown resource {quoted(name)}{did_you_mean(name, steps.resources)}")
     state = each if isinstance(each.value, str) else each.get("state")
     node = None if isinstance(each.value, str) else each.get("node")
     return found, ExpectedResource(
@@ -79,13 +81,13 @@ def _expected_resource(source: Source, steps: Steps, item: Item, name: str, each
     )
 
 
-def _expected_values(source: Source, steps: Steps, item: Item | None) -> list[ExpectedValue]:
+def _expected_values(source: Source, steps: Steps, item: YamlNode | None) -> list[ExpectedValue]:
     found = []
     for name, keys in pairs(item):
         assert item is not None
-        node = find(name, steps.plan.nodes)
+        node = find_name(name, steps.plan.nodes)
         if node is None:
-            raise source.fail(item.keys[name], f"unknown node {quoted(name)}{nearest(name, steps.plan.nodes)}")
+            raise source.fail(item.keys[name], f"unknown node {quoted(name)}{did_you_mean(name, steps.plan.nodes)}")
         for text, values in keys.items():
             try:
                 key = physical(KeyPath.parse_hklm(text))
@@ -101,7 +103,7 @@ def _expected_values(source: Source, steps: Steps, item: Item | None) -> list[Ex
     return found
 
 
-def _expected_value(source: Source, steps: Steps, node: str, key: KeyPath, name: str, item: Item) -> ExpectedValue:
+def _expected_value(source: Source, steps: Steps, node: str, key: KeyPath, name: str, item: YamlNode) -> ExpectedValue:
     name = "" if name == "(default)" else name
     if item.value is None:
         return ExpectedValue(node, key, name, present=False)

@@ -11,7 +11,7 @@ from failsim.cluster.network import Loss
 from failsim.cluster.plan import ClusterPlan, guid
 from failsim.scenario.loading.source import Source
 from failsim.scenario.model import Fault, FaultKind
-from failsim.syntax.yaml_document import Item, quoted
+from failsim.syntax.yaml_document import YamlNode, quoted
 
 DATABASE_FILES = ("quolog.log", "chk.tmp")
 """What a fault may damage of the cluster database on the quorum disk: its log, and the checkpoint that counts."""
@@ -68,7 +68,7 @@ LASTING = (
 """The faults that may have `for:`."""
 
 
-def fault(source: Source, plan: ClusterPlan, resources: tuple[str, ...], item: Item) -> Fault:
+def fault(source: Source, plan: ClusterPlan, resources: tuple[str, ...], item: YamlNode) -> Fault:
     """A fault that is told what it needs, and nothing else."""
     kind_item = item.value["fault"]
     kind = FaultKind(kind_item.value)
@@ -103,7 +103,7 @@ def fault(source: Source, plan: ClusterPlan, resources: tuple[str, ...], item: I
     )
 
 
-def _sides(source: Source, nodes: tuple[str, ...], item: Item) -> tuple[tuple[str, ...], ...]:
+def _sides(source: Source, nodes: tuple[str, ...], item: YamlNode) -> tuple[tuple[str, ...], ...]:
     """The sides of a partition: at least two, and no node on two of them."""
     if len(item.value) < 2:
         raise source.fail(item, "a partition needs at least two sides; write them as [[NODE1], [NODE2]]")
@@ -117,7 +117,7 @@ def _sides(source: Source, nodes: tuple[str, ...], item: Item) -> tuple[tuple[st
     return tuple(tuple(source.known(each, nodes, "node") for each in side.value) for side in item.value)
 
 
-def _image_file(source: Source, plan: ClusterPlan, resources: tuple[str, ...], item: Item) -> str:
+def _image_file(source: Source, plan: ClusterPlan, resources: tuple[str, ...], item: YamlNode) -> str:
     """`Spooler\\00000001.CPT`, its folder the resource's name or GUID; or a file of the cluster database.
 
     The folder may be left out where one resource alone has checkpoints.

@@ -6,19 +6,19 @@ Errors: `ScenarioError`.
 from __future__ import annotations
 
 from failsim.cluster import database
-from failsim.cluster.application import misfit
+from failsim.cluster.application import first_unmet_need
 from failsim.cluster.plan import ClusterPlan
-from failsim.commands.arguments import find
+from failsim.commands.arguments import find_name
 from failsim.registry import EMPTY, HiveError, KeyPath, KeyTree, apply_reg, as_typed, in_view, physical, read_hive
 from failsim.registry.hive import SIGNATURE
 from failsim.scenario.loading.source import Source, duplicate, pairs
-from failsim.syntax.yaml_document import Item, nearest, quoted
+from failsim.syntax.yaml_document import YamlNode, did_you_mean, quoted
 
 
-def registry(source: Source, plan: ClusterPlan, item: Item | None) -> dict[str, KeyTree]:
+def registry(source: Source, plan: ClusterPlan, item: YamlNode | None) -> dict[str, KeyTree]:
     """The tree of each node: what all have, then what is its own."""
     trees = dict.fromkeys(plan.nodes, EMPTY)
-    own: dict[str, Item] = {}
+    own: dict[str, YamlNode] = {}
     keys = list(dict.fromkeys(physical(key) for resource in plan.resources.values() for key in resource.checkpoints))
     for name, each in pairs(item):
         assert item is not None
@@ -26,9 +26,9 @@ def registry(source: Source, plan: ClusterPlan, item: Item | None) -> dict[str, 
             for node in trees:
                 trees[node] = _keys(source, each, trees[node], keys)
         else:
-            found = find(name, plan.nodes)
+            found = find_name(name, plan.nodes)
             if found is None:
-                hint = nearest(name, ("all", *plan.nodes))
+                hint = did_you_mean(name, ("all", *plan.nodes))
                 raise source.fail(item.keys[name], f"unknown node {quoted(name)}{hint}")
             if found in own:
                 raise source.fail(item.keys[name], duplicate("node", name))
@@ -38,7 +38,7 @@ def registry(source: Source, plan: ClusterPlan, item: Item | None) -> dict[str, 
     return trees
 
 
-def _files(source: Source, item: Item) -> list[tuple[Item, KeyPath | None]]:
+def _files(source: Source, item: YamlNode) -> list[tuple[YamlNode, KeyPath | None]]:
     """The files that are named, with the key of each where it is said: one, a list, or a map from file to key."""
     if isinstance(item.value, list):
         return [pair for each in item.value for pair in _files(source, each)]
@@ -53,7 +53,7 @@ def _files(source: Source, item: Item) -> list[tuple[Item, KeyPath | None]]:
     return [(item, None)]
 
 
-def _taken(source: Source, name: Item, key: KeyPath | None, tree: KeyTree, checkpointed: list[KeyPath]) -> KeyTree:
+def _taken(source: Source, name: YamlNode, key: KeyPath | None, tree: KeyTree, checkpointed: list[KeyPath]) -> KeyTree:
     """The tree with what a `.reg` file or a hive holds. A hive does not say where it belongs: `key` does."""
     data = source.there(name, name.value)
     if data[:4] != SIGNATURE:
@@ -76,7 +76,7 @@ def _taken(source: Source, name: Item, key: KeyPath | None, tree: KeyTree, check
         raise source.fail(name, f"cannot read {quoted(name.value)} as a hive: {error}") from None
 
 
-def _keys(source: Source, item: Item, tree: KeyTree, checkpointed: list[KeyPath]) -> KeyTree:
+def _keys(source: Source, item: YamlNode, tree: KeyTree, checkpointed: list[KeyPath]) -> KeyTree:
     for text, each in item.items():
         if text == "file":
             for name, key in _files(source, each):
@@ -94,14 +94,14 @@ def _keys(source: Source, item: Item, tree: KeyTree, checkpointed: list[KeyPath]
         for name, value in stated.items():
             if name == "volatile" and isinstance(value.value, bool):
                 continue
-            if find(name, names) is not None:
+            if find_name(name, names) is not None:
                 raise source.fail(each.keys[name], duplicate("value", name))
             names.append(name)
             tree = tree.with_value(key, "" if name == "(default)" else name, source.value(value))
     return tree
 
 
-def checkpointed(source: Source, plan: ClusterPlan, cluster: Item, registry: dict[str, KeyTree]) -> None:
+def checkpointed(source: Source, plan: ClusterPlan, cluster: YamlNode, registry: dict[str, KeyTree]) -> None:
     """Every stated checkpoint needs its key on the node that owns it when time starts."""
     for resource in plan.resources.values():
         owner = plan.first_owner(resource.group)
@@ -116,11 +116,11 @@ def checkpointed(source: Source, plan: ClusterPlan, cluster: Item, registry: dic
                 raise source.fail(place, problem)
 
 
-def healthy(source: Source, plan: ClusterPlan, cluster: Item, registry: dict[str, KeyTree]) -> None:
+def healthy(source: Source, plan: ClusterPlan, cluster: YamlNode, registry: dict[str, KeyTree]) -> None:
     """The process of what is online when time starts must be able to live with its node's registry."""
     for resource in plan.resources.values():
         owner = plan.first_owner(resource.group)
-        found = misfit(resource.needs, registry[owner]) if resource.online else None
+        found = first_unmet_need(resource.needs, registry[owner]) if resource.online else None
         if found is not None:
             groups = cluster.value["groups"].value[resource.group].value["resources"].value[resource.name]
             shown = "missing" if found.found is None else found.found.show()

@@ -11,16 +11,16 @@ from pathlib import Path, PureWindowsPath
 
 from failsim.cluster import database
 from failsim.cluster.profile import Span, Window
-from failsim.commands.arguments import find
+from failsim.commands.arguments import find_name
 from failsim.overwrite_guard import protect
 from failsim.registry import KeyPath, Value, physical, upcase
 from failsim.registry.files import remarks_on
 from failsim.registry.reg_text import RegFile, RegTextError, import_reg
 from failsim.scenario.times import parse_time
-from failsim.shells.launch import ENDINGS
-from failsim.syntax.procedure_file import read_saved
-from failsim.syntax.yaml_document import Item, ScenarioError, nearest, quoted
-from failsim.text import WESTERN
+from failsim.shells.launch import SHELL_BY_SUFFIX
+from failsim.syntax.procedure_file import read_procedure_file
+from failsim.syntax.yaml_document import ScenarioError, YamlNode, did_you_mean, quoted
+from failsim.text import WESTERN_CODE_PAGE
 
 _OF_REG_FILE = re.compile(r"(dword|hex(\([0-9a-f]+\))?):[0-9a-f, ]*", re.IGNORECASE)
 
@@ -43,44 +43,44 @@ class Source:
         self.file = file
         self.folder = folder
         self.read = False
-        self.code_page = WESTERN
+        self.code_page = WESTERN_CODE_PAGE
         self.remarks: list[str] = []
 
-    def fail(self, item: Item, problem: str, offset: int = 0) -> ScenarioError:
+    def fail(self, item: YamlNode, problem: str, offset: int = 0) -> ScenarioError:
         """The error at an item, `offset` characters into it where its text stands there as it is."""
         return ScenarioError(self.file, *item.place(offset), problem)
 
-    def unique(self, item: Item, kind: str) -> tuple[str, ...]:
+    def unique(self, item: YamlNode, kind: str) -> tuple[str, ...]:
         """The names of a list, none of which stands twice."""
         names: list[str] = []
         for each in item.value:
-            if find(each.value, names) is not None:
+            if find_name(each.value, names) is not None:
                 raise self.fail(each, duplicate(kind, each.value))
             names.append(each.value)
         return tuple(names)
 
-    def known(self, item: Item, names: tuple[str, ...], kind: str) -> str:
+    def known(self, item: YamlNode, names: tuple[str, ...], kind: str) -> str:
         """The name that the item means. Raises ScenarioError with the nearest one."""
-        found = find(item.value, names)
+        found = find_name(item.value, names)
         if found is None:
-            raise self.fail(item, f"unknown {kind} {quoted(item.value)}{nearest(item.value, names)}")
+            raise self.fail(item, f"unknown {kind} {quoted(item.value)}{did_you_mean(item.value, names)}")
         return found
 
-    def path(self, item: Item, text: str) -> KeyPath:
+    def path(self, item: YamlNode, text: str) -> KeyPath:
         """A key, from names between backslashes."""
         try:
             return KeyPath.parse(text)
         except ValueError:
             raise self.fail(item, f"{quoted(text)} has an empty key name; remove the extra backslash") from None
 
-    def time(self, item: Item, text: str | None = None) -> int:
+    def time(self, item: YamlNode, text: str | None = None) -> int:
         """A time in microseconds."""
         try:
             return parse_time(item.value if text is None else text)
         except ValueError as error:
             raise self.fail(item, f"invalid time {quoted(item.value)}; {error}") from None
 
-    def span(self, item: Item) -> Span:
+    def span(self, item: YamlNode) -> Span:
         """A time or a window of times; where they count from (`+`) is the step's business."""
         if isinstance(item.value, str):
             return self.time(item, item.value.removeprefix("+"))
@@ -89,7 +89,7 @@ class Source:
             raise self.fail(item.value["between"], "the time range ends before it begins; put the earlier time first")
         return Window(low, high)
 
-    def hklm(self, item: Item, text: str) -> KeyPath:
+    def hklm(self, item: YamlNode, text: str) -> KeyPath:
         """A physical key, from `HKLM\\...`."""
         try:
             key = physical(KeyPath.parse_hklm(text))
@@ -101,7 +101,7 @@ class Source:
             raise self.fail(item, f"{quoted(text)} is in the cluster database, which failsim generates; remove it")
         return key
 
-    def value(self, item: Item) -> Value:
+    def value(self, item: YamlNode) -> Value:
         """A value of the registry, its type by how it is written."""
         if isinstance(item.value, str) and _OF_REG_FILE.fullmatch(item.value):
             right = "write a plain number for REG_DWORD, or {type: REG_BINARY, data: 01 02} for bytes"
@@ -118,11 +118,11 @@ class Source:
         except ValueError as error:
             raise self.fail(item, f"{error}") from None
 
-    def beside(self, item: Item, name: str) -> bytes | None:
+    def beside(self, item: YamlNode, name: str) -> bytes | None:
         """The bytes of a file beside the scenario, None where there is none. Raises ScenarioError for one elsewhere."""
         return self._bytes(item, name, is_input=True)
 
-    def _bytes(self, item: Item, name: str, *, is_input: bool) -> bytes | None:
+    def _bytes(self, item: YamlNode, name: str, *, is_input: bool) -> bytes | None:
         parts = PureWindowsPath(name)
         if parts.is_absolute() or parts.drive or parts.root or ".." in parts.parts or not parts.parts:
             raise self.fail(
@@ -163,28 +163,28 @@ class Source:
                 # A file `out` is no input of a script that only says `timeout`; a digit may come first, as in `%~dp0`.
                 is_input = re.search(rf"(?<![a-z]){re.escape(name.lower())}(?!\w)", said) is not None
                 is_new = name.lower() not in found
-                data = self._bytes(Item(name, 1, 1), name, is_input=is_input) if is_new or is_input else None
+                data = self._bytes(YamlNode(name, 1, 1), name, is_input=is_input) if is_new or is_input else None
                 if data is not None and is_new:
                     found[name.lower()] = data
-                    if PureWindowsPath(name).suffix.lower() in (*ENDINGS, ".psm1"):
+                    if PureWindowsPath(name).suffix.lower() in (*SHELL_BY_SUFFIX, ".psm1"):
                         texts.append(self._names_in(data, name))
         return found
 
     def _names_in(self, data: bytes, name: str) -> str:
         """A called script's text, to find file names in. If it cannot be decoded, the run reports that."""
         try:
-            return read_saved(data, name, self.code_page).text
+            return read_procedure_file(data, name, self.code_page).text
         except ScenarioError:
             return data.decode("utf-8", "replace")
 
-    def there(self, item: Item, name: str) -> bytes:
+    def there(self, item: YamlNode, name: str) -> bytes:
         """The bytes of a file beside the scenario that has to be there."""
         data = self.beside(item, name)
         if data is None:
             raise self.fail(item, f"file {quoted(name)} not found; put it in the same folder as the {self.kind}")
         return data
 
-    def reg_file(self, item: Item, name: str) -> RegFile:
+    def reg_file(self, item: YamlNode, name: str) -> RegFile:
         """A `.reg` file that has to be there."""
         return self.parsed(name, self.there(item, name))
 
@@ -236,20 +236,20 @@ class Beside(Source):
 
     kind = "script"
 
-    def beside(self, item: Item, name: str) -> bytes | None:
+    def beside(self, item: YamlNode, name: str) -> bytes | None:
         return super().beside(item, PureWindowsPath(name).name)
 
 
-def pairs(item: Item | None) -> list[tuple[str, Item]]:
+def pairs(item: YamlNode | None) -> list[tuple[str, YamlNode]]:
     """What is in a map; nothing where there is none."""
     return [] if item is None or item.value is None else list(item.items())
 
 
-def entries(item: Item | None) -> list[Item]:
+def entries(item: YamlNode | None) -> list[YamlNode]:
     """What is in a list; nothing where there is none."""
     return [] if item is None else list(item.value)
 
 
-def one_or_more(item: Item) -> list[Item]:
+def one_or_more(item: YamlNode) -> list[YamlNode]:
     """What may be written as a list or, where it is one, alone."""
     return list(item.value) if isinstance(item.value, list) else [item]

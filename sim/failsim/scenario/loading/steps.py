@@ -14,9 +14,9 @@ from msgspec.structs import replace
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import Window
 from failsim.cluster.reconfiguration import CreateGroup, CreateResource
-from failsim.commands.arguments import Code, MoreError
+from failsim.commands.arguments import CommandErrorCode, NeedsShellError
 from failsim.commands.hints import PROMPT
-from failsim.commands.parse import CommandError, Files, Names, parse_command
+from failsim.commands.parse import ClusterNames, CommandError, FileReaders, parse_command
 from failsim.commands.requests import (
     QUORUM,
     Command,
@@ -32,11 +32,11 @@ from failsim.registry.reg_text import RegFile
 from failsim.scenario.loading.faults import ABOUT_NETWORKS, fault
 from failsim.scenario.loading.source import Source, entries, one_or_more
 from failsim.scenario.model import After, App, At, Do, Fault, May, Place, Script, Step
-from failsim.shells.environment import Surroundings, names_of
-from failsim.shells.input_validation import KEYS, InputError, check_fit, supplied, with_inputs
-from failsim.shells.launch import SHELLS, start
-from failsim.syntax.errors import SyntaxProblem
-from failsim.syntax.yaml_document import Item, ScenarioError, quoted
+from failsim.shells.environment import ScriptEnvironment, names_of
+from failsim.shells.input_validation import INPUT_KEYS, InputError, check_inputs_for_shell, validate_inputs, with_inputs
+from failsim.shells.launch import SHELLS, start_script
+from failsim.syntax.errors import ParseError
+from failsim.syntax.yaml_document import ScenarioError, YamlNode, quoted
 
 _CONFIRM = re.compile(r"-Confirm(?::\s*\$false)?(?!\S)", re.IGNORECASE)
 
@@ -58,16 +58,16 @@ class Steps:
         self.plan = plan
         self.groups: tuple[str, ...] = tuple(plan.groups)
         self.resources: tuple[str, ...] = tuple(plan.resources)
-        self.labels: dict[str, Item] = {}
+        self.labels: dict[str, YamlNode] = {}
         self._written: set[str] = set()
         self._scripts: list[str] = []
         self.scripts = False
 
-    def steps(self, item: Item | None, until: int | None) -> tuple[Step, ...]:
+    def steps(self, item: YamlNode | None, until: int | None) -> tuple[Step, ...]:
         """All of `steps:`; none lies beyond `until` (microseconds)."""
         return tuple(self._step(each, number, until) for number, each in enumerate(entries(item)))
 
-    def _step(self, item: Item, number: int, until: int | None) -> Step:
+    def _step(self, item: YamlNode, number: int, until: int | None) -> Step:
         when = self._when(item.get("at"), number, until)
         label_item = item.get("as")
         label: str | None = None
@@ -76,7 +76,7 @@ class Steps:
             problem = f"the step has both '{kinds[0]}' and '{kinds[1]}'" if kinds else "the step has no action"
             raise self._source.fail(item, f"{problem}; use exactly one of 'do', 'script' or 'fault'")
         if "script" in item.value:
-            self._only(item, "script", ("at", "script", "shell", "on", "pace", "line", *KEYS))
+            self._only(item, "script", ("at", "script", "shell", "on", "pace", "line", *INPUT_KEYS))
             return Step(act=self._script(item), when=when, place=Place(item.line, item.column))
         if "fault" in item.value:
             self._only(item, "fault", ("at", *FAULT))
@@ -94,14 +94,14 @@ class Steps:
             self.labels[label] = label_item
         return Step(act=act, when=when, label=label, place=Place(item.line, item.column))
 
-    def _only(self, item: Item, kind: str, allowed: tuple[str, ...]) -> None:
+    def _only(self, item: YamlNode, kind: str, allowed: tuple[str, ...]) -> None:
         for key in item.value:
             if kind == "do" and key == "node":
                 raise self._source.fail(item.keys[key], "'node' is only for faults; use 'on' for a command's node")
             if key not in allowed:
                 raise self._source.fail(item.keys[key], f"'{key}' cannot be used with '{kind}'; remove it")
 
-    def _when(self, item: Item | None, number: int, until: int | None) -> At | After:
+    def _when(self, item: YamlNode | None, number: int, until: int | None) -> At | After:
         if item is None:
             return After(0)
         ends = [item] if isinstance(item.value, str) else item.value["between"].value
@@ -120,20 +120,20 @@ class Steps:
             raise self._source.fail(item, "the step is later than 'until'; move the step or increase 'until'")
         return At(span)
 
-    def _script(self, item: Item) -> Script:
+    def _script(self, item: YamlNode) -> Script:
         """A text that a shell runs; its writes are labelled by its lines."""
         text, on, shell, pace = item.value["script"], item.get("on"), item.get("shell"), item.get("pace")
         node = self.plan.nodes[0] if on is None else self._source.known(on, self.plan.nodes, "node")
         named = "powershell" if shell is None else self._source.known(shell, tuple(SHELLS), "shell")
-        around = Surroundings(names_of(self.plan), node)
+        around = ScriptEnvironment(names_of(self.plan), node)
         try:
-            inputs = supplied(**{key: _as_written(item.value[key]) for key in KEYS if key in item.value})
-            check_fit(inputs, named, around)
+            inputs = validate_inputs(**{key: _as_written(item.value[key]) for key in INPUT_KEYS if key in item.value})
+            check_inputs_for_shell(inputs, named, around)
         except InputError as error:
             raise self._source.fail(item.value[error.name], str(error)) from None
         try:
-            start(named, text.value, replace(around, inputs=inputs))
-        except SyntaxProblem as problem:
+            start_script(named, text.value, replace(around, inputs=inputs))
+        except ParseError as problem:
             line = text.value.count("\n", 0, problem.offset) + 1
             raise self._source.fail(text, f"line {line}: {problem.problem}") from None
         self.scripts = True
@@ -143,7 +143,7 @@ class Steps:
         whole = _lines_above(item) + text.value
         return Script(named, whole, node, "script", length, files, self._source.code_page, inputs)
 
-    def _typed(self, item: Item) -> Do | App | Script:
+    def _typed(self, item: YamlNode) -> Do | App | Script:
         """Plain commands are data; what says them in other words is taken apart, and what is more a shell runs."""
         there, lines = self._behind_prompts(one_or_more(item.value["do"]))
         text = "\n".join(line.value for line in lines)
@@ -153,7 +153,7 @@ class Steps:
         except ScenarioError as error:
             return self._in_other_words(item, lines, there, text if alone else None, error)
 
-    def _behind_prompts(self, lines: list[Item]) -> tuple[str | None, list[Item]]:
+    def _behind_prompts(self, lines: list[YamlNode]) -> tuple[str | None, list[YamlNode]]:
         """The node that a prompt names, and what stands behind the prompts."""
         found, there = [], None
         for each in lines:
@@ -167,20 +167,20 @@ class Steps:
         return there, found
 
     def _in_other_words(
-        self, item: Item, lines: list[Item], there: str | None, text: str | None, error: ScenarioError
+        self, item: YamlNode, lines: list[YamlNode], there: str | None, text: str | None, error: ScenarioError
     ) -> Do | App | Script:
         """The same commands as plain ones; or the script that they are, if `text` may be one. Raises ScenarioError."""
-        from failsim.shells.detect import shell_for  # noqa: PLC0415 - only where a line is no command
+        from failsim.shells.detect import shell_for_line  # noqa: PLC0415 - only where a line is no command
 
-        shell = "powershell" if any(shell_for(each.value) == "powershell" for each in lines) else "cmd"
+        shell = "powershell" if any(shell_for_line(each.value) == "powershell" for each in lines) else "cmd"
         node = there or self._node(item)
         apart = self._apart(lines, shell, node)
         if apart is not None:
             return self._act(item, apart[0], apart[1] or there)
         if text is not None and shell == "cmd":
-            from failsim.commands.transcript import as_in_a_file  # noqa: PLC0415 - as above
+            from failsim.commands.transcript import to_batch_syntax  # noqa: PLC0415 - as above
 
-            text = as_in_a_file(text)
+            text = to_batch_syntax(text)
         more = shell == "cmd" or isinstance(error, _MoreThanPlainError)
         if text is None or not more or not self._known(item, shell, text, node):
             raise error
@@ -188,14 +188,14 @@ class Steps:
         files = self._source.named_in(text)
         return Script(shell, text, node, text.partition("\n")[0], files=files, code_page=self._source.code_page)
 
-    def _apart(self, lines: list[Item], shell: str, node: str) -> tuple[list[Item], str | None] | None:
+    def _apart(self, lines: list[YamlNode], shell: str, node: str) -> tuple[list[YamlNode], str | None] | None:
         """The plain commands that the lines come to, and the node that they name; None: they come to more."""
-        from failsim.shells.lowering import pieces  # noqa: PLC0415 - as above
+        from failsim.shells.lowering import lower_line  # noqa: PLC0415 - as above
 
-        found: list[tuple[Item, str | None]] = []
+        found: list[tuple[YamlNode, str | None]] = []
         for each in lines:
             try:
-                apart = pieces(each.value, shell, self._names(), node)
+                apart = lower_line(each.value, shell, self._names(), node)
             except CommandError as error:
                 raise self._source.fail(each, error.problem, error.offset) from None
             if apart is None or any(piece.wait for piece in apart):
@@ -205,23 +205,23 @@ class Steps:
         same = [each.value for each, _ in found] == [each.value for each in lines]
         return None if len(nodes) != 1 or same else ([each for each, _ in found], nodes.pop())
 
-    def _node(self, item: Item) -> str:
+    def _node(self, item: YamlNode) -> str:
         """Where a script is typed."""
         on = item.get("on")
         return self.plan.nodes[0] if on is None else self._source.known(on, self.plan.nodes, "node")
 
-    def _known(self, item: Item, shell: str, text: str, node: str) -> bool:
+    def _known(self, item: YamlNode, shell: str, text: str, node: str) -> bool:
         """Whether a shell knows all that these lines come to. Raises ScenarioError."""
-        from failsim.shells.lowering import follows  # noqa: PLC0415 - as above
+        from failsim.shells.lowering import is_analyzable  # noqa: PLC0415 - as above
         from failsim.shells.powershell.self_contained import runs_alone  # noqa: PLC0415 - as above
 
-        around = Surroundings(self._names(), node, self._source.named_in(text))
+        around = ScriptEnvironment(self._names(), node, self._source.named_in(text))
         try:
-            return follows(shell, text, around) if shell == "cmd" else runs_alone(text)
+            return is_analyzable(shell, text, around) if shell == "cmd" else runs_alone(text)
         except CommandError as error:
             raise self._source.fail(item.value["do"], error.problem, error.offset) from None
 
-    def _act(self, item: Item, lines: list[Item], there: str | None = None) -> Do | App:
+    def _act(self, item: YamlNode, lines: list[YamlNode], there: str | None = None) -> Do | App:
         """Plain commands, typed `there` if they say so. Raises ScenarioError."""
         do, app, on, view = item.value["do"], item.get("app"), item.get("on"), item.get("view")
         if view is not None and app is None:
@@ -249,7 +249,7 @@ class Steps:
                 raise self._source.fail(each, "an 'app' step cannot write to another node; remove the node name")
         return App(resource, tuple(commands))
 
-    def _names(self) -> Names:
+    def _names(self) -> ClusterNames:
         return replace(names_of(self.plan), groups=self.groups, resources=self.resources)
 
     def _made(self, command: Command) -> None:
@@ -260,18 +260,20 @@ class Steps:
             case Reconfigure(change=CreateGroup(group=name)) if name not in self.groups:
                 self.groups = (*self.groups, name)
 
-    def _command(self, item: Item, names: Names, view: int) -> Command:
+    def _command(self, item: YamlNode, names: ClusterNames, view: int) -> Command:
         try:
             command = parse_command(item.value, names, self._files(item), view)
         except CommandError as error:
-            confirm = _CONFIRM.match(item.value, error.offset) if error.code is Code.UNKNOWN_PARAMETER else None
+            confirm = (
+                _CONFIRM.match(item.value, error.offset) if error.code is CommandErrorCode.UNKNOWN_PARAMETER else None
+            )
             if confirm is not None and self._stored:
                 place = ":".join(map(str, item.place(error.offset)))
                 note = "-Confirm is ignored; the cmdlet has no such parameter"
                 self._source.remark([f"{self._source.file}:{place}: {note}"])
                 without = _part(item, 0, text=item.value[: confirm.start()] + item.value[confirm.end() :])
                 return replace(self._command(without, names, view), text=item.value)
-            kind = _MoreThanPlainError if isinstance(error, MoreError) else ScenarioError
+            kind = _MoreThanPlainError if isinstance(error, NeedsShellError) else ScenarioError
             raise kind(self._source.file, *item.place(error.offset), error.problem) from None
         except ValueError as error:
             if isinstance(error, ScenarioError):
@@ -282,7 +284,7 @@ class Steps:
             self._written.add(_plain(command.request.file))  # one of the run's own, wherever it is said to lie
         return command
 
-    def _files(self, item: Item) -> Files:
+    def _files(self, item: YamlNode) -> FileReaders:
         """How the commands of one step read files: from beside the scenario, or from what an earlier step wrote."""
 
         def reg(name: str) -> RegFile | None:
@@ -303,16 +305,16 @@ class Steps:
                 problem = f"cannot read {quoted(name)} as a hive: {error}"
                 raise self._source.fail(item, problem) from None
 
-        return Files(reg, tree)
+        return FileReaders(reg, tree)
 
-    def _is_written(self, item: Item, name: str) -> bool:
+    def _is_written(self, item: YamlNode, name: str) -> bool:
         """Whether an earlier step writes such a file, or runs a script that names one which is not beside it."""
         if _plain(name) in self._written:
             return True
         named = any(_plain(name) in upcase(text) for text in self._scripts)
         return named and self._source.beside(item, PureWindowsPath(name).name) is None
 
-    def may(self, item: Item) -> May:
+    def may(self, item: YamlNode) -> May:
         """One entry of `may:`."""
         most = item.get("at_most")
         if ("do" in item.value) == ("fault" in item.value):
@@ -329,7 +331,7 @@ class Steps:
             place=Place(item.line, item.column),
         )
 
-    def _typed_meanwhile(self, item: Item) -> Do:
+    def _typed_meanwhile(self, item: YamlNode) -> Do:
         """What somebody else types: it has no label, and so no writes that anybody would follow."""
         act = self._typed(item)
         if not isinstance(act, Do) or any(
@@ -340,13 +342,13 @@ class Steps:
         return act
 
 
-def _lines_above(step: Item) -> str:
+def _lines_above(step: YamlNode) -> str:
     """Empty lines that give the step's text the line number that `line:` states."""
     line = step.get("line")
     return "" if line is None else "\n" * int(line.value - 1)
 
 
-def _as_written(item: Item) -> Any:
+def _as_written(item: YamlNode) -> Any:
     """The data of an item, with numbers as text: leading zeros matter in an argument."""
     if isinstance(item.value, dict):
         return {name: _as_written(each) for name, each in item.items()}
@@ -355,10 +357,10 @@ def _as_written(item: Item) -> Any:
     return item.padded or str(item.value)
 
 
-def _part(item: Item, start: int, end: int | None = None, *, text: str | None = None) -> Item:
+def _part(item: YamlNode, start: int, end: int | None = None, *, text: str | None = None) -> YamlNode:
     """What stands between two characters of an item; `text`: as it is typed, if that is known."""
     line, column = item.place(start)
-    return Item(item.value[start:end] if text is None else text, line, column, plain=item.plain or start > 0)
+    return YamlNode(item.value[start:end] if text is None else text, line, column, plain=item.plain or start > 0)
 
 
 def _plain(name: str) -> str:

@@ -13,9 +13,9 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from failsim.history.account import Entry, Location, Status
-from failsim.shells.batch.command_sites import Inventory, inventory_of, numbers_in, point_of
+from failsim.shells.batch.command_sites import SiteIndex, classify_site, index_sites, numbers_in
 from failsim.shells.reasons import Reason, code_of, remedy_of
-from failsim.syntax.batch import For, Node, Plain, commands_in
+from failsim.syntax.batch import For, Node, SimpleCommand, commands_in
 
 NO_EVIDENCE = "failsim did not run this command and could not determine why"
 ONLY_ROUTINES = Reason("the file defines subroutines but never calls them", "add a line that calls the subroutine")
@@ -26,7 +26,7 @@ Reasons = tuple[tuple[int, str, int], ...]
 """Sets of points, each with its reason and the line of the procedure that led to their file."""
 
 
-class Source(Struct, frozen=True):
+class BatchSource(Struct, frozen=True):
     """A text that cmd.exe runs. `file`: empty for the procedure itself. `line`: the line it is embedded in."""
 
     lines: tuple[str, ...]
@@ -34,10 +34,10 @@ class Source(Struct, frozen=True):
     line: int | None = None
 
     @property
-    def inventory(self) -> Inventory:
-        return inventory_of(self.lines)
+    def inventory(self) -> SiteIndex:
+        return index_sites(self.lines)
 
-    def points(self, command: Plain | For) -> int:
+    def points(self, command: SimpleCommand | For) -> int:
         """The point of a command as the interpreter has read it. Variables may have added commands to its line."""
         numbers = self.inventory.on_line.get(command.line if self.line is None else 1)
         return 1 << numbers[min(command.order, len(numbers) - 1)] if numbers else 0
@@ -66,16 +66,16 @@ class Evidence(Struct, frozen=True):
         return _union(self.missed) | _union(self.doubted) & ~self.executed
 
 
-class Account:
+class BatchAccount:
     """The evidence for every source that has begun to run and could change something."""
 
     __slots__ = ("_evidence",)
 
-    def __init__(self, evidence: dict[Source, Evidence] | None = None) -> None:
+    def __init__(self, evidence: dict[BatchSource, Evidence] | None = None) -> None:
         self._evidence = evidence or {}
 
-    def copy(self) -> Account:
-        return Account(dict(self._evidence))
+    def copy(self) -> BatchAccount:
+        return BatchAccount(dict(self._evidence))
 
     def key(self) -> object:
         """Return the state key. Executed versus skipped affects only warnings, so it is left out."""
@@ -87,14 +87,14 @@ class Account:
 
     # --- evidence
 
-    def open(self, source: Source, called_at: int) -> None:
+    def open(self, source: BatchSource, called_at: int) -> None:
         """A text begins to run."""
         if changes := source.inventory.changes:
             self._evidence[source] = replace(
                 self._evidence.get(source, Evidence(0)), ahead=changes, called_at=called_at
             )
 
-    def read(self, source: Source, after: int, last: int, node: Node) -> None:
+    def read(self, source: BatchSource, after: int, last: int, node: Node) -> None:
         """A statement was read from the lines after `after`, up to `last`. Each of its commands now needs evidence."""
         if (found := self._evidence.get(source)) is None:
             return
@@ -113,59 +113,59 @@ class Account:
                         source, 1 << number, "a variable expands to 'rem' or '::', which makes this line a comment"
                     )
 
-    def execute(self, source: Source, command: Plain | For) -> None:
+    def execute(self, source: BatchSource, command: SimpleCommand | For) -> None:
         """A command was modelled, reported on the spot, or found harmless with its actual arguments."""
         self._execute(source, source.points(command))
 
-    def _execute(self, source: Source, points: int) -> None:
+    def _execute(self, source: BatchSource, points: int) -> None:
         if (found := self._evidence.get(source)) is not None:
             self._evidence[source] = replace(found, pending=found.pending & ~points, executed=found.executed | points)
 
-    def skip(self, source: Source, nodes: Iterable[Node | None], why: str) -> None:
+    def skip(self, source: BatchSource, nodes: Iterable[Node | None], why: str) -> None:
         """These commands did not run, and would not have run on the real cluster either."""
         if source in self._evidence:
             self._skip(source, _points(source, (each for node in nodes for each in commands_in(node))), why)
 
-    def _skip(self, source: Source, points: int, why: str) -> None:
+    def _skip(self, source: BatchSource, points: int, why: str) -> None:
         found = self._skipped(source, points, why)
         self._evidence[source] = replace(found, pending=found.pending & ~points)
 
-    def _skipped(self, source: Source, points: int, why: str) -> Evidence:
+    def _skipped(self, source: BatchSource, points: int, why: str) -> Evidence:
         found, inventory = self._evidence[source], source.inventory
         if code_of(why) == GUESSED:
             changes = (points | inventory.behind(points)) & inventory.changes
             return replace(found, doubted=_with(found.doubted, changes, why, found.called_at))
         return replace(found, skipped=_with(found.skipped, points, why, found.called_at))
 
-    def miss(self, source: Source, nodes: Iterable[Node | None], why: str) -> None:
+    def miss(self, source: BatchSource, nodes: Iterable[Node | None], why: str) -> None:
         """These commands did not run, and nothing shows that this was meant."""
         if source not in self._evidence:
             return
         inventory = source.inventory
         for command in (each for node in nodes for each in commands_in(node)):
             points = source.points(command)
-            if point_of(command).kind == "change" or inventory.behind(points) & inventory.changes:
+            if classify_site(command).kind == "change" or inventory.behind(points) & inventory.changes:
                 self.miss_points(source, points, why)
             else:
                 self.execute(source, command)
 
-    def miss_points(self, source: Source, points: int, why: str) -> None:
+    def miss_points(self, source: BatchSource, points: int, why: str) -> None:
         if (found := self._evidence.get(source)) is not None:
             missed = _with(found.missed, points, why, found.called_at)
             self._evidence[source] = replace(found, pending=found.pending & ~points, missed=missed)
 
-    def jump(self, source: Source, after: int, last: int, why: str, *, routine: bool) -> None:
+    def jump(self, source: BatchSource, after: int, last: int, why: str, *, routine: bool) -> None:
         """Record a jump over the lines after `after`, up to `last`. Only a top-level jump clears `ahead`."""
         if source in self._evidence:
             over = source.inventory.between(after, last)
             found = self._skipped(source, over & source.inventory.following(after), why)
             self._evidence[source] = found if routine else replace(found, ahead=found.ahead & ~over)
 
-    def abandon(self, source: Source, after: int, why: str) -> None:
+    def abandon(self, source: BatchSource, after: int, why: str) -> None:
         """A failure keeps execution from going on after this line."""
         self.miss_points(source, source.inventory.following(after) & source.inventory.changes, why)
 
-    def fail(self, source: Source, why: str) -> None:
+    def fail(self, source: BatchSource, why: str) -> None:
         """The script has failed, so the changes that it has not made were not left out on purpose."""
         if (found := self._evidence.get(source)) is not None:
             left = (source.inventory.reachable(1) & ~found.executed) | found.pending
@@ -194,7 +194,7 @@ class Account:
                     yield Entry(status, location, point.text, str(why), remedy_of(why), code=code_of(why))
 
 
-def _outcome(source: Source, found: Evidence, number: int) -> tuple[Status, str, int] | None:
+def _outcome(source: BatchSource, found: Evidence, number: int) -> tuple[Status, str, int] | None:
     """The status of a point, its reason and the calling line; None if the account need not list it."""
     inventory, point = source.inventory, 1 << number
     if (missed := _reason(found.missed, point)) is not None:
@@ -220,7 +220,7 @@ def _outcome(source: Source, found: Evidence, number: int) -> tuple[Status, str,
     return Status.NOT_REACHED, f"no call or goto uses the label ':{label}'", found.called_at
 
 
-def _points(source: Source, commands: Iterable[Plain | For]) -> int:
+def _points(source: BatchSource, commands: Iterable[SimpleCommand | For]) -> int:
     return sum({source.points(command) for command in commands})
 
 

@@ -16,7 +16,7 @@ _LEVELS = (("|",), ("^",), ("&",), ("<<", ">>"), ("+", "-"), ("*", "/", "%"))
 _DEEPEST = 50
 
 
-class NumberError(ValueError):
+class ExpressionError(ValueError):
     """An expression that cmd.exe refuses."""
 
 
@@ -28,17 +28,17 @@ def evaluate(text: str, look: Callable[[str], str | None]) -> tuple[int, dict[st
     while at < len(text):
         found = _TOKEN.match(text, at)
         if found is None:
-            raise NumberError(f"invalid text {text[at:].strip()!r} in the expression")
+            raise ExpressionError(f"invalid text {text[at:].strip()!r} in the expression")
         tokens.append((found.lastgroup or "", found[found.lastgroup or 0]))
         at = found.end()
-    reader = _Reader(tokens, look)
+    reader = _Parser(tokens, look)
     value = reader.several()
     if reader.tokens:
-        raise NumberError(f"unexpected {reader.tokens[0][1]!r} in the expression")
+        raise ExpressionError(f"unexpected {reader.tokens[0][1]!r} in the expression")
     return value, reader.values
 
 
-def whole(text: str) -> int | None:
+def parse_integer(text: str) -> int | None:
     """Parse a decimal, hexadecimal (0x) or octal (leading 0) number; return None if it is invalid."""
     plain = text.strip()
     sign = -1 if plain.startswith("-") else 1
@@ -58,7 +58,7 @@ def _wrapped(number: int) -> int:
 def _divided(one: int, other: int) -> int:
     """Divide, truncating toward zero as in C."""
     if not other:
-        raise NumberError("division by zero")
+        raise ExpressionError("division by zero")
     found = abs(one) // abs(other)
     return found if (one < 0) == (other < 0) else -found
 
@@ -77,7 +77,7 @@ _OPERATIONS: dict[str, Callable[[int, int], int]] = {
 }
 
 
-class _Reader:
+class _Parser:
     """A recursive-descent evaluator. `values`: the assignments made so far."""
 
     def __init__(self, tokens: list[tuple[str, str]], look: Callable[[str], str | None]) -> None:
@@ -110,7 +110,7 @@ class _Reader:
     def deeper(self, read: Callable[[], int]) -> int:
         self.depth += 1
         if self.depth > _DEEPEST:
-            raise NumberError("the expression is nested more than 50 levels deep")
+            raise ExpressionError("the expression is nested more than 50 levels deep")
         value = read()
         self.depth -= 1
         return value
@@ -128,22 +128,22 @@ class _Reader:
         if sign == "(":
             value = self.deeper(self.several)
             if not self.next_is(")"):
-                raise NumberError("missing ')' in the expression")
+                raise ExpressionError("missing ')' in the expression")
             return value
         if sign:
             value = self.deeper(self.one)
             return _wrapped({"-": -value, "+": value, "~": ~value, "!": int(not value)}[sign])
         if not self.tokens or self.tokens[0][0] == "sign":
-            raise NumberError("missing operand in the expression")
+            raise ExpressionError("missing operand in the expression")
         kind, text = self.tokens.pop(0)
         if kind == "name":
             return self.value(text)
-        value_of = whole(text)
+        value_of = parse_integer(text)
         if value_of is None:
-            raise NumberError(f"invalid number {text!r}")
+            raise ExpressionError(f"invalid number {text!r}")
         return _wrapped(value_of)
 
     def value(self, name: str) -> int:
         """Return a variable's value; 0 if it is unset or not a number."""
         text = self.values.get(name) or self.look(name) or "0"
-        return _wrapped(whole(text) or 0)
+        return _wrapped(parse_integer(text) or 0)

@@ -13,47 +13,47 @@ from msgspec.structs import replace
 from failsim.history.account import Entry, Status
 from failsim.shells import tracing
 from failsim.shells.batch import arithmetic, expansion, loops, skipped, unknowns, variables
-from failsim.shells.batch.filters import missing
-from failsim.shells.batch.programs import carry, run_program
+from failsim.shells.batch.filters import missing_file_text
+from failsim.shells.batch.programs import run_program, transfer_files
 from failsim.shells.batch.state import (
     CONSOLE,
-    Letters,
-    Run,
-    Shell,
-    Text,
-    Unsure,
+    BatchState,
+    CommandTask,
+    LoopVariables,
+    ScriptFrame,
+    UnknownStatus,
     call_words,
+    env_remedy,
     file_name,
-    supply,
     words_of,
 )
-from failsim.shells.environment import CONFIRMS
-from failsim.shells.filesystem import Written
-from failsim.shells.protocol import Ask, Note
-from failsim.shells.reasons import Reason, may_not_exist, prefixed, stopped
-from failsim.syntax.batch import BLANK, DRIVE, If, Plain, Test, label_of
+from failsim.shells.environment import CONFIRMATION_PROMPT
+from failsim.shells.filesystem import WrittenFile
+from failsim.shells.protocol import Note, ShellRequest
+from failsim.shells.reasons import Reason, may_not_exist, prefix_reason, stopped_reason
+from failsim.syntax.batch import BLANK, DRIVE, If, IfCondition, SimpleCommand, label_of
 
-Inner = Callable[[Shell, str, int], "Ask | None"]
+Builtin = Callable[[BatchState, str, int], "ShellRequest | None"]
 
 
-def run(shell: Shell, text: str, node: Plain) -> Ask | None:
+def run(shell: BatchState, text: str, node: SimpleCommand) -> ShellRequest | None:
     """Run one command whose variables are already expanded."""
     text = text.lstrip(f"{BLANK}@")
     name = re.split(r"[\s.:/(]", text, maxsplit=1)[0]
-    tracing.ran(name, shell.node, lambda: (unknowns.shown(text), shell.out))
+    tracing.record_invocation(name, shell.node, lambda: (unknowns.display_text(text), shell.out))
     asked = _run(shell, text, node) if text.strip() else None
     if shell.current is not None:
-        shell.without_effect(harmless=not skipped.alters(shell, text.strip()))
+        shell.without_effect(harmless=not skipped.may_change_or_jump(shell, text.strip()))
     return asked
 
 
-def _run(shell: Shell, text: str, node: Plain) -> Ask | None:
-    if (reason := skipped.why(shell, text)) and skipped.alters(shell, text):
-        return shell.pass_over(node.line, unknowns.shown(text), prefixed("its effect", reason))
-    found = INNER_NAME.match(text)
+def _run(shell: BatchState, text: str, node: SimpleCommand) -> ShellRequest | None:
+    if (reason := skipped.unknown_reason(shell, text)) and skipped.may_change_or_jump(shell, text):
+        return shell.pass_over(node.line, unknowns.display_text(text), prefix_reason("its effect", reason))
+    found = BUILTIN_NAME.match(text)
     if found is not None:
         name, rest = found[1].lower(), text[found.end() :]
-        return INNER[name](shell, rest if name in _HAND_ON else unknowns.plain(rest), node.line)
+        return BUILTINS[name](shell, rest if name in _KEEP_PLACEHOLDERS else unknowns.decode_assumed(rest), node.line)
     if DRIVE.fullmatch(text):
         return None
     return run_program(shell, text.strip(), node.line)
@@ -62,13 +62,13 @@ def _run(shell: Shell, text: str, node: Plain) -> Ask | None:
 # --- output and variables ---
 
 
-def _echo(shell: Shell, rest: str, line: int) -> Ask | None:
+def _echo(shell: BatchState, rest: str, line: int) -> ShellRequest | None:
     if rest[:1] in ("", " ", "\t") and rest.strip().lower() in ("", "on", "off"):
         return None
     return shell.say(rest[1:], line, f"echo{rest}")
 
 
-def _set(shell: Shell, rest: str, line: int) -> Ask | None:
+def _set(shell: BatchState, rest: str, line: int) -> ShellRequest | None:
     shell.guess_kept = bool(shell.guess)
     rest = rest.lstrip(" \t")
     option = rest[:2].lower()
@@ -88,7 +88,7 @@ def _set(shell: Shell, rest: str, line: int) -> Ask | None:
     return None
 
 
-def _in_cmd_file(shell: Shell) -> bool:
+def _in_cmd_file(shell: BatchState) -> bool:
     """In a `.cmd`, unlike a `.bat`, `set` clears the error level (general knowledge)."""
     text = shell.text
     return text is not None and text.arguments[0].lower().endswith(".cmd")
@@ -99,28 +99,28 @@ def _unquoted(text: str) -> str:
     return text[1:].rpartition('"')[0] or text[1:] if text.startswith('"') else text
 
 
-def _calculate(shell: Shell, text: str, line: int) -> Ask | None:
+def _calculate(shell: BatchState, text: str, line: int) -> ShellRequest | None:
     marked = [text]
 
     def look(name: str) -> str | None:
         value = shell.look(name)
         marked.append(value or "")
-        return None if value is None else unknowns.plain(value)
+        return None if value is None else unknowns.decode_assumed(value)
 
     try:
-        value, found = arithmetic.evaluate(unknowns.UNKNOWN.sub("0", unknowns.plain(text)), look)
-    except arithmetic.NumberError as problem:
+        value, found = arithmetic.evaluate(unknowns.UNKNOWN.sub("0", unknowns.decode_assumed(text)), look)
+    except arithmetic.ExpressionError as problem:
         shell.status = 1
         return shell.say(f"{problem}", line, f"set /a{text}")
     doubtful = unknowns.UNKNOWN.search("".join(marked)) or unknowns.DOUBTFUL.search("".join(marked))
     for name, number in found.items():
-        shell.set(name, number if doubtful is None else unknowns.like(doubtful[0], number))
+        shell.set(name, number if doubtful is None else unknowns.derive_placeholder(doubtful[0], number))
     script = shell.text
     typed = script is not None and not script.batch
     return shell.say(str(value), line, f"set /a{text}") if typed else None
 
 
-def _ask(shell: Shell, text: str, line: int) -> Ask | None:
+def _ask(shell: BatchState, text: str, line: int) -> ShellRequest | None:
     name, _, prompt = text.partition("=")
     if shell.read is not None:
         first, _, shell.read = shell.read.partition("\n")
@@ -131,15 +131,15 @@ def _ask(shell: Shell, text: str, line: int) -> Ask | None:
     if (answer := shell.surroundings.inputs.environment.get(name.lower())) is not None:
         shell.set(name, answer)
         return Note(Entry(Status.ASSUMED, shell.location(line), f"set /p {text}", f"the user answers {answer!r}"))
-    if CONFIRMS.search(prompt):
+    if CONFIRMATION_PROMPT.search(prompt):
         shell.set(name, "Y")
         shell.guess, shell.guess_kept = f"the user answers 'Y' on line {line}", True
         return None
-    why = Reason(f"it prompts the user for %{name}%, and the answer is unknown", supply(name))
+    why = Reason(f"it prompts the user for %{name}%, and the answer is unknown", env_remedy(name))
     return shell.pass_over(line, f"set /p {text}", why)
 
 
-def _list_variables(shell: Shell, prefix: str, line: int) -> Ask | None:
+def _list_variables(shell: BatchState, prefix: str, line: int) -> ShellRequest | None:
     own = {name.lower(): name for name, _ in shell.variables.values()}
     names = {
         name: own.get(name, name.upper())
@@ -154,7 +154,7 @@ def _list_variables(shell: Shell, prefix: str, line: int) -> Ask | None:
     return shell.say("\n".join([*found, more]), line, f"set {prefix}") if found or shell.out != CONSOLE else None
 
 
-def _setlocal(shell: Shell, rest: str, _: int) -> Ask | None:
+def _setlocal(shell: BatchState, rest: str, _: int) -> ShellRequest | None:
     shell.locals = (*shell.locals, (shell.variables, shell.delayed))
     if "delayedexpansion" in rest.lower():
         shell.delayed = "enabledelayedexpansion" in rest.lower()
@@ -163,7 +163,7 @@ def _setlocal(shell: Shell, rest: str, _: int) -> Ask | None:
     return None
 
 
-def _endlocal(shell: Shell, _: str, __: int) -> Ask | None:
+def _endlocal(shell: BatchState, _: str, __: int) -> ShellRequest | None:
     text = shell.text
     if text is not None and len(shell.locals) > text.locals:
         shell.end_local()
@@ -173,7 +173,7 @@ def _endlocal(shell: Shell, _: str, __: int) -> Ask | None:
 # --- jumps and calls ------------------------------------------------------------------------------------------
 
 
-def _found(lines: tuple[str, ...], label: str, after: int) -> int | None:
+def _find_label(lines: tuple[str, ...], label: str, after: int) -> int | None:
     """Return the index of the next line with this label, wrapping around to the start."""
     places = [
         at for at, line in enumerate(lines) if line.lstrip(f"{BLANK}").startswith(":") and label_of(line) == label
@@ -181,7 +181,7 @@ def _found(lines: tuple[str, ...], label: str, after: int) -> int | None:
     return next((at for at in places if at >= after), places[0] if places else None)
 
 
-def _goto(shell: Shell, rest: str, line: int) -> Ask | None:
+def _goto(shell: BatchState, rest: str, line: int) -> ShellRequest | None:
     label, text = label_of(rest), shell.text
     if text is None:
         return None
@@ -190,7 +190,7 @@ def _goto(shell: Shell, rest: str, line: int) -> Ask | None:
         shell.unwind(why)
         shell.leave(text)
         return None
-    at = _found(text.lines, label, text.at)
+    at = _find_label(text.lines, label, text.at)
     if at is None:
         shell.executed()
         return shell.end(1, f"the script stops at line {text.at}: label ':{label}' not found")
@@ -204,18 +204,18 @@ def _goto(shell: Shell, rest: str, line: int) -> Ask | None:
     return None
 
 
-def _call(shell: Shell, rest: str, line: int) -> Ask | None:
+def _call(shell: BatchState, rest: str, line: int) -> ShellRequest | None:
     script = shell.text
     rest = rest.lstrip(BLANK)
     if script is not None:
-        rest = expansion.percent(rest, shell.look, script.arguments, batch=script.batch, given=script.given)
+        rest = expansion.expand_percent(rest, shell.look, script.arguments, batch=script.batch, given=script.given)
     words, given = call_words(rest)
     if not words:
         shell.executed()
         return None
     if rest.startswith(":") and script is not None:
         label = label_of(words[0])
-        at = len(script.lines) if label == "eof" else _found(script.lines, label, 0)
+        at = len(script.lines) if label == "eof" else _find_label(script.lines, label, 0)
         if at is None:
             shell.status = 1
             if shell.current is not None:
@@ -227,23 +227,25 @@ def _call(shell: Shell, rest: str, line: int) -> Ask | None:
         return None
     if shell.call_file(rest, line):
         return None
-    return run(shell, rest, Plain(rest, line))
+    return run(shell, rest, SimpleCommand(rest, line))
 
 
 _SUCCESS = (None, 0, 1641, 3010)
 """Exit codes that mean success. The last two mean success with a restart (Windows Installer)."""
 
 
-def _exit(shell: Shell, rest: str, line: int) -> Ask | None:
+def _exit(shell: BatchState, rest: str, line: int) -> ShellRequest | None:
     only_this = "/b" in rest.lower()
-    number = arithmetic.whole(rest.lower().replace("/b", ""))
+    number = arithmetic.parse_integer(rest.lower().replace("/b", ""))
     shell.status = shell.status if number is None else number
     why = f"line {line} ends the script with exit code {shell.status}"
-    left = skipped.next_change(shell, stopped(why), in_section=True) if shell.status else None
-    ended = next((task for task in reversed(shell.stack) if isinstance(task, Text) and (only_this or task.shell)), None)
+    left = skipped.next_change(shell, stopped_reason(why), in_section=True) if shell.status else None
+    ended = next(
+        (task for task in reversed(shell.stack) if isinstance(task, ScriptFrame) and (only_this or task.shell)), None
+    )
     if ended is not None and ended is not shell.stack[0]:
         why = f"line {line} returns with exit code {shell.status}"
-    why = why if number in _SUCCESS else stopped(why)
+    why = why if number in _SUCCESS else stopped_reason(why)
     if number not in _SUCCESS and ended is not None and ended is shell.stack[0]:
         shell.fail(why)
     text = shell.unwind(why, shell=not only_this, failed=number not in _SUCCESS)
@@ -252,12 +254,12 @@ def _exit(shell: Shell, rest: str, line: int) -> Ask | None:
     return left if shell.text is None else None
 
 
-def _shift(shell: Shell, rest: str, _: int) -> Ask | None:
-    first = arithmetic.whole(rest.strip().lstrip("/")) or 0
-    at = next((at for at, task in reversed(list(enumerate(shell.stack))) if isinstance(task, Text)), None)
+def _shift(shell: BatchState, rest: str, _: int) -> ShellRequest | None:
+    first = arithmetic.parse_integer(rest.strip().lstrip("/")) or 0
+    at = next((at for at, task in reversed(list(enumerate(shell.stack))) if isinstance(task, ScriptFrame)), None)
     if at is not None:
         text = shell.stack[at]
-        assert isinstance(text, Text)
+        assert isinstance(text, ScriptFrame)
         arguments = (*text.arguments[:first], *text.arguments[first + 1 :])
         shell.stack[at] = replace(text, arguments=arguments or ("",))
     return None
@@ -266,7 +268,7 @@ def _shift(shell: Shell, rest: str, _: int) -> Ask | None:
 # --- conditions -----------------------------------------------------------------------------------------------
 
 
-def decide(shell: Shell, node: If, letters: Letters) -> Ask | None:
+def run_if(shell: BatchState, node: If, letters: LoopVariables) -> ShellRequest | None:
     """Run what follows an `if`, or its `else`."""
     test = node.test
     left, right = shell.expand(test.left, letters), shell.expand(test.right, letters)
@@ -274,54 +276,54 @@ def decide(shell: Shell, node: If, letters: Letters) -> Ask | None:
     if isinstance(holds, str):
         guess = _holds(shell, test, left, right, alone=True)
         ways = (node.then, node.otherwise) if guess != test.negated else (node.otherwise, node.then)
-        if isinstance(guess, str) or not skipped.only_makes(shell, holds, *ways):
-            skipped.leave_out(shell, holds, node.then, node.otherwise)
+        if isinstance(guess, str) or not skipped.only_creates_key(shell, holds, *ways):
+            skipped.skip_branch(shell, holds, node.then, node.otherwise)
             return None
         holds = guess
     met = holds != test.negated
     chosen, other = (node.then, node.otherwise) if met else (node.otherwise, node.then)
     shell.skip(f"the condition on line {node.line} is {'true' if met else 'false'}", other)
     if chosen is not None:
-        shell.stack.append(Run(chosen, letters))
+        shell.stack.append(CommandTask(chosen, letters))
     return None
 
 
-def _holds(shell: Shell, test: Test, left: str, right: str, *, alone: bool = False) -> bool | str:
+def _holds(shell: BatchState, test: IfCondition, left: str, right: str, *, alone: bool = False) -> bool | str:
     """Evaluate a condition. If the result is unknown, return the placeholder that it depends on.
 
     `alone`: assume that only what the scenario lists exists.
     """
-    value = (shell.look(unknowns.plain(left)) or "") if test.what == "defined" else ""
-    status = shell.status.mark if isinstance(shell.status, Unsure) else str(shell.status)
+    value = (shell.look(unknowns.decode_assumed(left)) or "") if test.what == "defined" else ""
+    status = shell.status.mark if isinstance(shell.status, UnknownStatus) else str(shell.status)
     if alone:
-        left, right, value, status = (skipped.alone(shell, text) for text in (left, right, value, status))
+        left, right, value, status = (skipped.assume_closed_world(shell, text) for text in (left, right, value, status))
     if unknowns.UNKNOWN.search(left + right + value):
-        return skipped.mark_in(shell, left, right, value)
+        return skipped.placeholder_in(shell, left, right, value)
     match test.what:
         case "exist":
-            return _exists(shell, unknowns.plain(left).strip('"'))
+            return _exists(shell, unknowns.decode_assumed(left).strip('"'))
         case "defined":
             return bool(value)
         case "errorlevel":
             shell.consult_status()
-            number = arithmetic.whole(status)
-            return status if number is None else number >= (arithmetic.whole(left) or 0)
+            number = arithmetic.parse_integer(status)
+            return status if number is None else number >= (arithmetic.parse_integer(left) or 0)
         case "cmdextversion":
-            return (arithmetic.whole(left) or 0) <= 2
+            return (arithmetic.parse_integer(left) or 0) <= 2
     if test.folded:
         left, right = left.lower(), right.lower()
     same = unknowns.equal(left, right)
     if test.what == "==" and same is not None:
         return same
-    if mark := skipped.mark_in(shell, left, right):
+    if mark := skipped.placeholder_in(shell, left, right):
         return test.what == "neq" if same is False else mark
-    one, other = arithmetic.whole(left), arithmetic.whole(right)
+    one, other = arithmetic.parse_integer(left), arithmetic.parse_integer(right)
     order = (one > other) - (one < other) if one is not None and other is not None else (left > right) - (left < right)
     orders = {"equ": (0,), "neq": (-1, 1), "lss": (-1,), "leq": (-1, 0), "gtr": (1,), "geq": (0, 1)}
     return order in orders[test.what]
 
 
-def _exists(shell: Shell, path: str) -> bool | str:
+def _exists(shell: BatchState, path: str) -> bool | str:
     if file_name(path) == "nul":
         return True
     found = shell.surroundings.has(path, shell.disks, shell.node)
@@ -333,10 +335,10 @@ def _exists(shell: Shell, path: str) -> bool | str:
 # --- files ----------------------------------------------------------------------------------------------------
 
 
-def _type(shell: Shell, rest: str, line: int) -> Ask | None:
+def _type(shell: BatchState, rest: str, line: int) -> ShellRequest | None:
     names = words_of(rest)
-    texts = [text if (text := shell.content(name)) is not None else missing(shell, name) for name in names]
-    there = [_exists(shell, unknowns.plain(name)) for name in names]
+    texts = [text if (text := shell.content(name)) is not None else missing_file_text(shell, name) for name in names]
+    there = [_exists(shell, unknowns.decode_assumed(name)) for name in names]
     shell.status = int(not there or False in there)
     if mark := next((each for each in there if isinstance(each, str)), None):
         shell.unsure(mark)
@@ -345,16 +347,16 @@ def _type(shell: Shell, rest: str, line: int) -> Ask | None:
     return shell.say("\n".join(text.removesuffix("\n") for text in texts), line, f"type{rest}")
 
 
-def _carries(tool: str) -> Inner:
+def _file_builtin(tool: str) -> Builtin:
     """Return the handler for `copy`, `move`, `ren`, `del` or a synonym."""
 
-    def run(shell: Shell, rest: str, _: int) -> None:
-        carry(shell, tool, words_of(rest))
+    def run(shell: BatchState, rest: str, _: int) -> None:
+        transfer_files(shell, tool, words_of(rest))
 
     return run
 
 
-def _go_to(shell: Shell, rest: str, line: int) -> Ask | None:
+def _go_to(shell: BatchState, rest: str, line: int) -> ShellRequest | None:
     """Run `cd [/d]`. Without a folder, it prints the working directory."""
     shell.status = 0
     folder = re.sub(r"^\s*/d\b", "", rest, flags=re.IGNORECASE).strip(' "\t')
@@ -364,69 +366,69 @@ def _go_to(shell: Shell, rest: str, line: int) -> Ask | None:
     return None
 
 
-def _push(shell: Shell, rest: str, _: int) -> Ask | None:
+def _push(shell: BatchState, rest: str, _: int) -> ShellRequest | None:
     shell.status = 0
     shell.go_to(*shell.folders, shell.disks.whole(rest) if rest.strip() else shell.folders[-1])
     return None
 
 
-def _pop(shell: Shell, _: str, __: int) -> Ask | None:
+def _pop(shell: BatchState, _: str, __: int) -> ShellRequest | None:
     shell.status = 0
     shell.go_to(*(shell.folders[:-1] or ("",)))
     return None
 
 
-def _make_folder(shell: Shell, rest: str, _: int) -> Ask | None:
+def _make_folder(shell: BatchState, rest: str, _: int) -> ShellRequest | None:
     shell.status = 0
     for name in words_of(rest):
-        shell.disks = shell.disks.having(name, shell.node, Written(""))
+        shell.disks = shell.disks.having(name, shell.node, WrittenFile(""))
     return None
 
 
-def _nothing(shell: Shell, _: str, __: int) -> Ask | None:
+def _nothing(shell: BatchState, _: str, __: int) -> ShellRequest | None:
     """Succeed without a simulated effect."""
     shell.status = 0
     return None
 
 
-def _associate(name: str) -> Inner:
+def _associate(name: str) -> Builtin:
     """`assoc` and `ftype`, which write below `HKLM\\SOFTWARE\\Classes` when they are given a value."""
 
-    def run(shell: Shell, rest: str, line: int) -> Ask | None:
+    def run(shell: BatchState, rest: str, line: int) -> ShellRequest | None:
         shell.status = 0
         return shell.pass_over(line, f"{name}{rest}", "file associations are not supported") if "=" in rest else None
 
     return run
 
 
-def _silent(_: Shell, __: str, ___: int) -> Ask | None:
+def _silent(_: BatchState, __: str, ___: int) -> ShellRequest | None:
     """Do nothing, and keep the error level."""
     return None
 
 
-def _moment(name: str) -> Inner:
+def _clock_builtin(name: str) -> Builtin:
     """Return the handler for `date` or `time`."""
 
-    def run(shell: Shell, rest: str, line: int) -> Ask | None:
+    def run(shell: BatchState, rest: str, line: int) -> ShellRequest | None:
         shell.status = 0
         return shell.say(shell.look(name) or "", line, f"{name}{rest}")
 
     return run
 
 
-def _version(shell: Shell, rest: str, line: int) -> Ask | None:
+def _version(shell: BatchState, rest: str, line: int) -> ShellRequest | None:
     """Run `ver`. Its output matters only when redirected."""
     shell.status = 0
     version = shell.unknown("depends on the Windows version, which is unknown")
     return None if shell.out == CONSOLE else shell.say(f"\nMicrosoft Windows [Version {version}]", line, f"ver{rest}")
 
 
-def _directory(shell: Shell, rest: str, line: int) -> Ask | None:
+def _directory(shell: BatchState, rest: str, line: int) -> ShellRequest | None:
     """Run `dir` or `vol`, which fail for a missing path. `dir /b *.reg` lists file names."""
     words = words_of(rest)
     path = next((word for word in words if not word.startswith("/")), ".")
-    files = loops.files_of(shell, path) if set("*?") & set(path) else []
-    there = skipped.mark_in(shell, *files) or (bool(files) if set("*?") & set(path) else _exists(shell, path))
+    files = loops.matching_files(shell, path) if set("*?") & set(path) else []
+    there = skipped.placeholder_in(shell, *files) or (bool(files) if set("*?") & set(path) else _exists(shell, path))
     shell.status = int(there is False)
     if isinstance(there, str):
         shell.unsure(there)
@@ -437,7 +439,7 @@ def _directory(shell: Shell, rest: str, line: int) -> Ask | None:
     return shell.say("\n".join([*files, more] if more else files), line, f"dir{rest}")
 
 
-INNER: dict[str, Inner] = {
+BUILTINS: dict[str, Builtin] = {
     "echo": _echo,
     "set": _set,
     "setlocal": _setlocal,
@@ -447,9 +449,9 @@ INNER: dict[str, Inner] = {
     "exit": _exit,
     "shift": _shift,
     "type": _type,
-    **{tool: _carries(tool) for tool in ("del", "erase", "copy", "move", "ren", "rename")},
+    **{tool: _file_builtin(tool) for tool in ("del", "erase", "copy", "move", "ren", "rename")},
     **dict.fromkeys(("md", "mkdir"), _make_folder),
-    **{name: _moment(name) for name in ("date", "time")},
+    **{name: _clock_builtin(name) for name in ("date", "time")},
     "ver": _version,
     **dict.fromkeys(("dir", "vol"), _directory),
     **dict.fromkeys(("verify", "path", "prompt", "mklink"), _nothing),
@@ -461,8 +463,8 @@ INNER: dict[str, Inner] = {
     **dict.fromkeys(("title", "color", "cls", "pause", "break", "rem"), _silent),
 }
 
-_HAND_ON = ("echo", "set", "call")
+_KEEP_PLACEHOLDERS = ("echo", "set", "call")
 """Commands that pass their text on with its placeholders. The others get assumed text decoded."""
 
-_NAMES = "|".join(sorted(INNER, key=len, reverse=True))
-INNER_NAME = re.compile(rf"({_NAMES})(?=[\s.,:;=/\\+\[\](\"]|\Z)", re.IGNORECASE)
+_NAMES = "|".join(sorted(BUILTINS, key=len, reverse=True))
+BUILTIN_NAME = re.compile(rf"({_NAMES})(?=[\s.,:;=/\\+\[\](\"]|\Z)", re.IGNORECASE)

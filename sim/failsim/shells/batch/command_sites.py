@@ -10,36 +10,36 @@ from collections.abc import Iterable
 from functools import lru_cache
 from typing import Literal, NamedTuple
 
-from failsim.commands.arguments import CommandError, split
+from failsim.commands.arguments import CommandError, split_arguments
 from failsim.commands.side_effects import command_name, is_harmless, is_query
 from failsim.syntax.batch import (
     BLANK,
     DRIVE,
-    Block,
+    BatchSyntaxError,
+    CommandBlock,
+    CommandChain,
     For,
     If,
-    Joined,
     Node,
-    Plain,
-    UnexpectedError,
+    SimpleCommand,
     commands_in,
     label_of,
-    read,
+    parse_command,
 )
 
-Kind = Literal["change", "goto", "call", "exit", "harmless"]
+SiteKind = Literal["change", "goto", "call", "exit", "harmless"]
 
 
-class Point(NamedTuple):
+class CommandSite(NamedTuple):
     """One command as written. `label`: where a `goto` or `call` leads; None if a variable decides."""
 
     line: int
     text: str
-    kind: Kind
+    kind: SiteKind
     label: str | None = None
 
 
-class Inventory:
+class SiteIndex:
     """The points of one text. `changes` and `jumps` are sets of points; `on_line` numbers the points of each line.
 
     `stops`: the lines after which execution never continues with the next line. Lines count from 1.
@@ -48,7 +48,7 @@ class Inventory:
 
     def __init__(self, lines: tuple[str, ...]) -> None:
         self.lines = lines
-        self.points: list[Point] = []
+        self.points: list[CommandSite] = []
         self.on_line: dict[int, list[int]] = {}
         self.stops: set[int] = set()
         self.unparsed: set[int] = set()
@@ -63,22 +63,22 @@ class Inventory:
     def _read(self, at: int) -> int:
         """Add the statement that begins at this index. One that only parses after expansion could be anything."""
         try:
-            node, after = read(self.lines, at, _protected)
-        except (UnexpectedError, RecursionError):
-            self._add(Point(at + 1, self.lines[at].strip(), "change"))
+            node, after = parse_command(self.lines, at, _protected)
+        except (BatchSyntaxError, RecursionError):
+            self._add(CommandSite(at + 1, self.lines[at].strip(), "change"))
             self.unparsed.add(at + 1)
             return at + 1
         for command in commands_in(node):
-            self._add(point_of(command))
+            self._add(classify_site(command))
         if _always_jumps(node):
             self.stops.add(after)
         return max(after, at + 1)
 
-    def _add(self, point: Point) -> None:
+    def _add(self, point: CommandSite) -> None:
         self.on_line.setdefault(point.line, []).append(len(self.points))
         self.points.append(point)
 
-    def _of_kind(self, *kinds: Kind) -> int:
+    def _of_kind(self, *kinds: SiteKind) -> int:
         return _set_of(number for number, point in enumerate(self.points) if point.kind in kinds)
 
     def between(self, after: int, last: int) -> int:
@@ -123,9 +123,9 @@ class Inventory:
 
 
 @lru_cache(maxsize=256)
-def inventory_of(lines: tuple[str, ...]) -> Inventory:
+def index_sites(lines: tuple[str, ...]) -> SiteIndex:
     """The inventory of a text, which all runs share."""
-    return Inventory(lines)
+    return SiteIndex(lines)
 
 
 def numbers_in(points: int) -> list[int]:
@@ -155,24 +155,24 @@ def _protected(line: str) -> str:
     return _PERCENT.sub(lambda found: found[0][1:] if found["loop"] else found[0].translate(_HIDE), line)
 
 
-def point_of(command: Plain | For) -> Point:
+def classify_site(command: SimpleCommand | For) -> CommandSite:
     """Classify a command, or the command whose output a loop reads."""
-    if isinstance(command, Plain):
+    if isinstance(command, SimpleCommand):
         text = command.text.translate(_SHOW).strip(f"{BLANK}@")
-        return Point(command.line, text, *_classify(_VARIABLE.sub(_ANY, text)))
+        return CommandSite(command.line, text, *_classify(_VARIABLE.sub(_ANY, text)))
     text = command.command.translate(_SHOW)
     try:
-        inner = commands_in(read((text,), 0, _protected)[0])
-        changes = any(point_of(each).kind == "change" for each in inner)
-    except (UnexpectedError, RecursionError):
+        inner = commands_in(parse_command((text,), 0, _protected)[0])
+        changes = any(classify_site(each).kind == "change" for each in inner)
+    except (BatchSyntaxError, RecursionError):
         changes = True
-    return Point(command.line, text, "change" if changes else "harmless")
+    return CommandSite(command.line, text, "change" if changes else "harmless")
 
 
-def _classify(text: str) -> tuple[Kind, str | None]:
-    from failsim.shells.batch.builtins import INNER_NAME  # noqa: PLC0415 - it needs this
+def _classify(text: str) -> tuple[SiteKind, str | None]:
+    from failsim.shells.batch.builtins import BUILTIN_NAME  # noqa: PLC0415 - it needs this
 
-    builtin = INNER_NAME.match(text)
+    builtin = BUILTIN_NAME.match(text)
     if builtin is None:
         return "harmless" if _is_harmless_program(text) else "change", None
     name, rest = builtin[1].lower(), text[builtin.end() :].lstrip(BLANK)
@@ -188,7 +188,7 @@ def _classify(text: str) -> tuple[Kind, str | None]:
 
 def _is_harmless_program(text: str) -> bool:
     try:
-        words = [word.text for word in split(text)]
+        words = [word.text for word in split_arguments(text)]
     except CommandError:
         return False
     if not words or DRIVE.fullmatch(text):
@@ -199,9 +199,9 @@ def _is_harmless_program(text: str) -> bool:
 
 def _always_jumps(node: Node | None) -> bool:
     match node:
-        case Plain():
-            return point_of(node).kind in ("goto", "exit")
-        case Block(commands=inner) | Joined(by="&", commands=inner):
+        case SimpleCommand():
+            return classify_site(node).kind in ("goto", "exit")
+        case CommandBlock(commands=inner) | CommandChain(by="&", commands=inner):
             return any(map(_always_jumps, inner))
         case If(then=then, otherwise=otherwise):
             return _always_jumps(then) and _always_jumps(otherwise)

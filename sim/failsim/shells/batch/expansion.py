@@ -13,9 +13,9 @@ from collections.abc import Callable, Mapping
 from pathlib import PureWindowsPath
 
 from failsim.shells.batch import unknowns
-from failsim.shells.windows_defaults import FOLDER
+from failsim.shells.windows_defaults import SCRIPT_FOLDER
 
-LONGEST = 8191
+MAX_LINE_LENGTH = 8191
 """This also limits the length of a variable."""
 
 _ARGUMENT = re.compile(r"%(?:(?P<all>\*)|(?:~(?P<parts>[fdpnxsatz]*))?(?P<digit>\d))", re.IGNORECASE)
@@ -29,14 +29,16 @@ _TEST = re.compile(r"\bif\s+(?:/i\s+)?(?:not\s+)?\"?%~?[1-9]\"?\s*==\s*(?:\"[^\"
 _KEPT = re.compile(r"[\s@]*set\s+\"?(\w+)=\"?%~?[1-9]\"?\s*\Z", re.IGNORECASE)
 _GIVEN = re.compile(r"%(?:\*|(?:~[a-z]*)?[1-9])", re.IGNORECASE)
 
-Look = Callable[[str], "str | None"]
+VariableLookup = Callable[[str], "str | None"]
 
 
-class LengthError(ValueError):
+class LineTooLongError(ValueError):
     """A line exceeds cmd.exe's length limit."""
 
 
-def percent(line: str, look: Look, arguments: tuple[str, ...], *, batch: bool, given: str | None = None) -> str:
+def expand_percent(
+    line: str, look: VariableLookup, arguments: tuple[str, ...], *, batch: bool, given: str | None = None
+) -> str:
     """Expand variables and arguments in a line. `arguments[0]` is the script's name.
 
     `batch` False: interactive mode, which leaves `%%` and unset variables as they are.
@@ -67,7 +69,7 @@ def percent(line: str, look: Look, arguments: tuple[str, ...], *, batch: bool, g
             elif undefined and variable is not None:
                 at = variable.end() if variable["change"] is None else variable.start("change")
         else:
-            built.append(value if variable["change"] is None else changed(value, variable["change"]))
+            built.append(value if variable["change"] is None else apply_modifier(value, variable["change"]))
             at = variable.end()
     return _within(f"{''.join(built)}{line[at:]}")
 
@@ -93,8 +95,8 @@ def tests_arguments(line: str) -> bool:
 
 
 def _within(text: str) -> str:
-    if len(text) > LONGEST:
-        raise LengthError
+    if len(text) > MAX_LINE_LENGTH:
+        raise LineTooLongError
     return text
 
 
@@ -103,16 +105,16 @@ def _argument(found: re.Match[str], arguments: tuple[str, ...]) -> str:
         return " ".join(arguments[1:])
     digit = int(found["digit"])
     text = arguments[digit] if digit < len(arguments) else ""
-    return text if found["parts"] is None else parts_of(text, found["parts"])
+    return text if found["parts"] is None else path_parts(text, found["parts"])
 
 
-def parts_of(text: str, wanted: str) -> str:
+def path_parts(text: str, wanted: str) -> str:
     """Apply path modifiers, as in `%~dpnx1`. With none, only strip the quotes."""
     text = text.strip('"')
     wanted = wanted.lower()
     if not wanted or not text:
         return text
-    path = PureWindowsPath(FOLDER) / unknowns.plain(text)
+    path = PureWindowsPath(SCRIPT_FOLDER) / unknowns.decode_assumed(text)
     if "f" in wanted or not set(wanted) & set("dpnx"):
         return str(path)
     found = {
@@ -124,7 +126,7 @@ def parts_of(text: str, wanted: str) -> str:
     return "".join(part for letter, part in found.items() if letter in wanted)
 
 
-def changed(value: str, change: str) -> str:
+def apply_modifier(value: str, change: str) -> str:
     """Apply a substring (`%x:~2,3%`) or a case-insensitive replacement (`%x:old=new%`)."""
     mark = unknowns.UNKNOWN.search(value)
     if mark is not None:
@@ -139,7 +141,9 @@ def changed(value: str, change: str) -> str:
     old, equals, new = change.partition("=")
     if not equals or not old.strip("*"):
         return value
-    places = [found.span() for found in re.finditer(re.escape(old.lstrip("*")), unknowns.plain(value), re.IGNORECASE)]
+    places = [
+        found.span() for found in re.finditer(re.escape(old.lstrip("*")), unknowns.decode_assumed(value), re.IGNORECASE)
+    ]
     if old.startswith("*"):
         return new + value[places[0][1] :] if places else value
     built, at = "", 0
@@ -148,7 +152,7 @@ def changed(value: str, change: str) -> str:
     return built + value[at:]
 
 
-def letters(text: str, values: Mapping[str, str]) -> str:
+def expand_loop_variables(text: str, values: Mapping[str, str]) -> str:
     """Expand the variables of the enclosing loops (`%a`, `%~nxa`)."""
     if not values or "%" not in text:
         return text
@@ -166,14 +170,14 @@ def letters(text: str, values: Mapping[str, str]) -> str:
         while text[at : at + 1] == "~" and end > at + 1 and text[end : end + 1] not in values:
             end -= 1  # the last letter may be the loop's own
         if text[at : at + 1] == "~" and text[end : end + 1] in values:
-            built += parts_of(values[text[end]], text[at + 1 : end])
+            built += path_parts(values[text[end]], text[at + 1 : end])
             at = end + 1
         else:
             built += "%"
     return _within(built + text[at:])
 
 
-def delayed(text: str, look: Look) -> str:
+def expand_delayed(text: str, look: VariableLookup) -> str:
     """Expand `!x!` (`setlocal enabledelayedexpansion`). A caret escapes the next character."""
     if "!" not in text:
         return text
@@ -191,6 +195,6 @@ def delayed(text: str, look: Look) -> str:
             at += 1
         else:
             value = look(found["name"]) or ""
-            built += value if found["change"] is None else changed(value, found["change"])
+            built += value if found["change"] is None else apply_modifier(value, found["change"])
             at = found.end()
     return _within(built)

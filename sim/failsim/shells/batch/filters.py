@@ -9,11 +9,11 @@ import re
 from collections.abc import Callable
 
 from failsim.shells.batch import skipped, unknowns
-from failsim.shells.batch.state import Shell
+from failsim.shells.batch.state import BatchState
 from failsim.shells.reasons import not_supplied
-from failsim.shells.safe_patterns import PatternLimitError, compiled
+from failsim.shells.safe_patterns import PatternLimitError, compile_bounded
 
-Filter = Callable[[Shell, "list[str]"], "tuple[int, str]"]
+Filter = Callable[[BatchState, "list[str]"], "tuple[int, str]"]
 
 
 def _options(words: list[str]) -> tuple[str, list[str]]:
@@ -22,28 +22,30 @@ def _options(words: list[str]) -> tuple[str, list[str]]:
     return letters, [word for word in words if not word.startswith("/")]
 
 
-def _lines(shell: Shell, files: list[str]) -> list[str]:
+def _lines(shell: BatchState, files: list[str]) -> list[str]:
     """The lines of the files, or of what comes through a pipe."""
     texts = [shell.read or ""]
     if files:
-        texts = [known if (known := shell.content(file)) is not None else missing(shell, file) for file in files]
+        texts = [
+            known if (known := shell.content(file)) is not None else missing_file_text(shell, file) for file in files
+        ]
     return [line for text in texts for line in text.removesuffix("\n").split("\n")]
 
 
-def missing(shell: Shell, file: str) -> str:
+def missing_file_text(shell: BatchState, file: str) -> str:
     """Return the text of a file that was not supplied: empty if it cannot exist, otherwise unknown."""
-    file = unknowns.plain(file)
+    file = unknowns.decode_assumed(file)
     there = shell.surroundings.has(file, shell.disks, shell.node)
     return "" if there is False else shell.unknown(not_supplied(file))
 
 
-def _find(shell: Shell, words: list[str]) -> tuple[int, str]:
+def _find(shell: BatchState, words: list[str]) -> tuple[int, str]:
     letters, rest = _options(words)
     wanted = rest[0] if rest else ""
     return _matching(shell, re.escape(wanted), letters, rest[1:])
 
 
-def _findstr(shell: Shell, words: list[str]) -> tuple[int, str]:
+def _findstr(shell: BatchState, words: list[str]) -> tuple[int, str]:
     letters, rest = _options(words)
     stated = [word[3:] for word in words if word.lower().startswith("/c:")]
     patterns = stated or (rest.pop(0).split() if rest else [])
@@ -78,19 +80,19 @@ def _as_python(pattern: str) -> str:
     return built
 
 
-def _matching(shell: Shell, pattern: str, letters: str, files: list[str]) -> tuple[int, str]:
+def _matching(shell: BatchState, pattern: str, letters: str, files: list[str]) -> tuple[int, str]:
     """Filter lines by a pattern (`/v` inverts). If a match is unknown, so is the rest of the output."""
     found: list[tuple[int, str]] = []
-    unsure = skipped.mark_in(shell, pattern)
+    unsure = skipped.placeholder_in(shell, pattern)
     for number, line in enumerate(_lines(shell, files), 1):
         try:
-            matches = unknowns.found_in(compiled(pattern, re.IGNORECASE if "i" in letters else 0), line)
+            matches = unknowns.found_in(compile_bounded(pattern, re.IGNORECASE if "i" in letters else 0), line)
         except PatternLimitError as limit:
             unsure = shell.unknown(f"depends on {limit}")
             shell.unsure(unsure)
             return shell.status, unsure
         if matches is None:
-            unsure = unsure or skipped.mark_in(shell, line)
+            unsure = unsure or skipped.placeholder_in(shell, line)
         elif matches != ("v" in letters):
             found.append((number, line))
     if unsure and (not found or unknowns.DOUBTFUL.search(pattern)):
@@ -102,11 +104,11 @@ def _matching(shell: Shell, pattern: str, letters: str, files: list[str]) -> tup
     return int(not found), "\n".join([*lines, unsure] if unsure else lines)
 
 
-def _more(shell: Shell, words: list[str]) -> tuple[int, str]:
+def _more(shell: BatchState, words: list[str]) -> tuple[int, str]:
     return 0, "\n".join(_lines(shell, _options(words)[1]))
 
 
-def _sort(shell: Shell, words: list[str]) -> tuple[int, str]:
+def _sort(shell: BatchState, words: list[str]) -> tuple[int, str]:
     letters, files = _options(words)
     return 0, "\n".join(sorted(_lines(shell, files), key=str.lower, reverse="r" in letters))
 
@@ -117,7 +119,7 @@ Mandatory Label\High Mandatory Level  Label  S-1-16-12288
 """
 
 
-def _who(shell: Shell, words: list[str]) -> tuple[int, str]:
+def _who(shell: BatchState, words: list[str]) -> tuple[int, str]:
     """Run `whoami`. The user is assumed to be an elevated administrator, whose name is unknown."""
     name = f"{shell.look('userdomain')}\\{shell.look('username')}".lower()
     switches, _ = _options(words)

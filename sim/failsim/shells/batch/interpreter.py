@@ -19,33 +19,44 @@ from failsim.shells.batch.account import NO_EVIDENCE
 from failsim.shells.batch.state import (
     CONSOLE,
     NUL,
-    Apart,
-    Count,
-    Each,
-    Inner,
-    Letters,
-    Lines,
-    Next,
-    Piped,
-    Restore,
-    Run,
-    Shell,
-    Task,
-    Text,
-    Told,
-    Unsure,
-    joined_letters,
+    BatchState,
+    BatchTask,
+    ChainTask,
+    CommandTask,
+    ForCountTask,
+    ForEachTask,
+    ForOutputTask,
+    LoopVariables,
+    NestedShell,
+    PipeTask,
+    ResultTask,
+    SavedShell,
+    SavedStreams,
+    ScriptFrame,
+    UnknownStatus,
+    merge_loop_variables,
     words_of,
 )
-from failsim.shells.protocol import NOT_THERE, Answer, Ask, End, Enter, Look, Note, PassOver, Say, nested
-from failsim.shells.reasons import SUPPLY_FILE, Reason, prefixed
+from failsim.shells.protocol import (
+    NOT_FOUND_ERROR,
+    Answer,
+    End,
+    Execute,
+    Note,
+    Print,
+    Query,
+    ShellRequest,
+    Skipped,
+    relocate_request,
+)
+from failsim.shells.reasons import SUPPLY_FILE, Reason, prefix_reason
 from failsim.syntax import batch
-from failsim.syntax.batch import Block, For, If, Joined, Node, Plain
+from failsim.syntax.batch import CommandBlock, CommandChain, For, If, Node, SimpleCommand
 
-MOST_STEPS = 100_000
+MAX_STEPS = 100_000
 """The limit on interpreter steps between two requests."""
 
-MOST_ASKS = 5_000
+MAX_REQUESTS = 5_000
 """The limit on requests per script: enough to poll once a second for an hour."""
 
 
@@ -55,25 +66,25 @@ _NO_FILE = re.compile(r"[*?]|\d:\d\d:|\d/\d\d?/\d|\A/dev/null")
 _NO_ARGUMENTS = Reason("the script uses its arguments, but none were given", "pass the script's arguments after '--'")
 
 
-class Batch(Shell):
+class BatchInterpreter(BatchState):
     """A batch file in progress, or what is typed at cmd.exe."""
 
     __slots__ = ()
 
     def program(self, text: str, line: int) -> None:
         """Start one program for another shell, which has already read its command line."""
-        self.current = Plain(text, line)
+        self.current = SimpleCommand(text, line)
         first = programs.run_program(self, text, line)
-        asks: tuple[Ask, ...] = () if first is None else (first,)
-        if self.current is not None and programs.alters(self, text):
+        asks: tuple[ShellRequest, ...] = () if first is None else (first,)
+        if self.current is not None and programs.may_change(self, text):
             asks = (*asks, Note(Entry(Status.UNRESOLVED, Location(line), text, NO_EVIDENCE)))
         self.current, self.waiting = None, (*asks, *self.waiting)
 
-    def resume(self, answer: Answer | None) -> Ask:
+    def resume(self, answer: Answer | None) -> ShellRequest:
         """Run until the script asks for something. Before its end come the entries of its account."""
         if not self.closing:
             asked = self._declared(self._next(answer))
-            if isinstance(asked, PassOver) and asked.location is not None:
+            if isinstance(asked, Skipped) and asked.location is not None:
                 self.account.report(asked.location)
             if not isinstance(asked, End):
                 return asked
@@ -82,9 +93,9 @@ class Batch(Shell):
         first, self.closing = self.closing[0], self.closing[1:]
         return first
 
-    def _declared(self, asked: Ask) -> Ask:
+    def _declared(self, asked: ShellRequest) -> ShellRequest:
         """An unresolved command becomes an assumption if the user has declared it harmless."""
-        if isinstance(asked, PassOver):
+        if isinstance(asked, Skipped):
             text, location = asked.text, asked.location or Location(asked.line)
         elif isinstance(asked, Note) and asked.entry.status is Status.UNRESOLVED:
             text, location = asked.entry.text, asked.entry.location
@@ -95,27 +106,27 @@ class Batch(Shell):
             return Note(Entry(Status.ASSUMED, location, text, DECLARED))
         return asked
 
-    def _next(self, answer: Answer | None) -> Ask:
+    def _next(self, answer: Answer | None) -> ShellRequest:
         """Return the next request. A script that did nothing for lack of arguments is reported at its end."""
         asked = self._resume(answer)
-        if isinstance(asked, Enter):
+        if isinstance(asked, Execute):
             self.untold = None
-            job = next((task.job for task in self.stack if isinstance(task, Apart) and task.job), 0)
+            job = next((task.job for task in self.stack if isinstance(task, SavedShell) and task.job), 0)
             asked = replace(asked, job=job or asked.job)
         elif isinstance(asked, End) and self.untold is not None:
             told, self.untold, self.waiting = self.untold, None, (asked,)
             return told
         return asked
 
-    def _resume(self, answer: Answer | None) -> Ask:
+    def _resume(self, answer: Answer | None) -> ShellRequest:
         self.answer, self.jumps = answer or Answer(), {}
         self.go_to(*self.folders)
         self.asks += 1
-        if self.asks > MOST_ASKS:
+        if self.asks > MAX_REQUESTS:
             self.asks = 0  # the final reports are requests too
-            return self.cut_off(1, f"the script did not finish within {MOST_ASKS:,} steps (commands and waits)")
+            return self.cut_off(1, f"the script did not finish within {MAX_REQUESTS:,} steps (commands and waits)")
         try:
-            for _ in range(MOST_STEPS):
+            for _ in range(MAX_STEPS):
                 if self.waiting:
                     first, *rest = self.waiting
                     self.waiting = tuple(rest)
@@ -128,57 +139,62 @@ class Batch(Shell):
                     asked = self._go_on(self.stack.pop())
                 if asked is not None:
                     return asked
-        except batch.UnexpectedError as problem:
+        except batch.BatchSyntaxError as problem:
             text, line = self.text, self.line
             asked = self.end(255, f"the script stops at a syntax error on line {line}: {problem}")
             if not isinstance(asked, End) or text is None:
                 return asked
             self.waiting = (asked,)
-            return PassOver(line, text.lines[text.at - 1].strip(), asked.why, text.location(line))
-        except expansion.LengthError:
-            return self.end(255, f"line {self.line} exceeds cmd's limit of {expansion.LONGEST:,} characters")
+            return Skipped(line, text.lines[text.at - 1].strip(), asked.why, text.location(line))
+        except expansion.LineTooLongError:
+            return self.end(255, f"line {self.line} exceeds cmd's limit of {expansion.MAX_LINE_LENGTH:,} characters")
         except (RecursionError, MemoryError, OverflowError):
             return self.cut_off(255, f"line {self.line} exceeds failsim's limit on data size or nesting")
         return self.cut_off(1, f"the script appears to loop forever at line {self.line}")
 
     # --- the stack
 
-    def _go_on(self, task: Task) -> Ask | None:
+    def _go_on(self, task: BatchTask) -> ShellRequest | None:
         match task:
-            case Text():
+            case ScriptFrame():
                 self._read(task)
-            case Run(node=node, letters=letters):
+            case CommandTask(node=node, letters=letters):
                 return self._run(node, letters)
-            case Next(by=by, commands=commands, letters=letters) if by != "&" and isinstance(self.status, Unsure):
-                runs = skipped.alone(self, self.status.mark) == ("0" if by == "&&" else "1")
-                if runs and skipped.only_makes(self, self.status.mark, Block(commands)):
+            case ChainTask(by=by, commands=commands, letters=letters) if by != "&" and isinstance(
+                self.status, UnknownStatus
+            ):
+                runs = skipped.assume_closed_world(self, self.status.mark) == ("0" if by == "&&" else "1")
+                if runs and skipped.only_creates_key(self, self.status.mark, CommandBlock(commands)):
                     self._in_turn(by, commands, letters)
                 else:
-                    skipped.leave_out(self, self.status.mark, *commands)
-            case Next(by=by, commands=commands, letters=letters):
+                    skipped.skip_branch(self, self.status.mark, *commands)
+            case ChainTask(by=by, commands=commands, letters=letters):
                 if by != "&":
                     self.consult_status()
                 if by == "&" or (by == "&&") == (self.status == 0):
                     self._in_turn(by, commands, letters)
                 else:
                     self.skip(f"the command before '{by}' {'fails' if self.status else 'succeeds'}", *commands)
-            case Restore() | Apart():
+            case SavedStreams() | SavedShell():
                 self.put_back(task)
-            case Piped(commands=commands, letters=letters, before=before):
+            case PipeTask(commands=commands, letters=letters, before=before):
                 self._pipe_on(commands, letters, before)
-            case Each(loop=loop, rounds=rounds, letters=letters) if rounds:
-                self.stack += [Each(loop, rounds[1:], letters), Run(loop.body, joined_letters(letters, rounds[0]))]
-            case Count():
+            case ForEachTask(loop=loop, rounds=rounds, letters=letters) if rounds:
+                self.stack += [
+                    ForEachTask(loop, rounds[1:], letters),
+                    CommandTask(loop.body, merge_loop_variables(letters, rounds[0])),
+                ]
+            case ForCountTask():
                 self._count(task)
-            case Lines(loop=loop, letters=letters, before=before, status=status):
+            case ForOutputTask(loop=loop, letters=letters, before=before, status=status):
                 text, self.status = self.take_text(), status
                 self.put_back(before)
-                loops.over_text(self, loop, text, letters)
-            case Told():
+                loops.loop_over_text(self, loop, text, letters)
+            case ResultTask():
                 return self._told(task, self.answer or Answer())
         return None
 
-    def _told(self, task: Told, answer: Answer) -> Ask | None:
+    def _told(self, task: ResultTask, answer: Answer) -> ShellRequest | None:
         """Apply the exit code and output of a command that has returned."""
         answer = replace(answer, output=task.says) if task.says and not answer.error else answer
         if answer.output == CANCELLED and not (self.read or "").strip().lower().startswith("n"):
@@ -187,7 +203,7 @@ class Batch(Shell):
         output, where = answer.output, self.errors if answer.error else self.out
         if output.endswith(": 4  RUNNING"):  # `sc query | find "STOP"` finds this
             output += f"\n{'':32}(STOPPABLE, NOT_PAUSABLE, ACCEPTS_SHUTDOWN)"
-        if task.asked is not None and answer.error in (None, NOT_THERE):
+        if task.asked is not None and answer.error in (None, NOT_FOUND_ERROR):
             output, where = self._found(task.asked, answer)
         if where != CONSOLE and output:
             self.write(output, where)
@@ -208,7 +224,7 @@ class Batch(Shell):
             return answer.output, self.errors if answer.error else self.out
         return f"\n{'' if answer.error else answer.output}\n{mark}", self.out
 
-    def _read(self, text: Text) -> None:
+    def _read(self, text: ScriptFrame) -> None:
         """Read the script's next statement. At the end of the script, close its `setlocal` scopes."""
         if text.at >= len(text.lines):
             self.leave(text)
@@ -217,21 +233,21 @@ class Batch(Shell):
         self.guess = self.guess if self.guess_kept else ""
 
         def expand(line: str) -> str:
-            return expansion.percent(line, self.look, text.arguments, batch=text.batch, given=text.given)
+            return expansion.expand_percent(line, self.look, text.arguments, batch=text.batch, given=text.given)
 
-        node, after = batch.read(text.lines, text.at, expand, text.line)
+        node, after = batch.parse_command(text.lines, text.at, expand, text.line)
         self.stack[-1] = replace(text, at=after)
         self.account.read(text.source, text.at, after, node)
         if text.batch and not (text.prefix or text.routine or text.given) and len(text.arguments) == 1:
             self._miss_arguments(text, after)
         if node is not batch.NOTHING:
-            self.stack.append(Run(node))
+            self.stack.append(CommandTask(node))
 
-    def _miss_arguments(self, text: Text, after: int) -> None:
+    def _miss_arguments(self, text: ScriptFrame, after: int) -> None:
         """Report, once, that a line needs arguments that the script was not given."""
         for at in range(text.at, min(after, len(text.lines))):
             line = text.line or at + 1
-            told = PassOver(line, text.lines[at].strip(), _NO_ARGUMENTS, text.location(line))
+            told = Skipped(line, text.lines[at].strip(), _NO_ARGUMENTS, text.location(line))
             asks = expansion.tests_arguments(text.lines[at]) or expansion.has_default(text.lines[at], text.lines)
             if expansion.needs_arguments(text.lines[at]) and not expansion.has_default(text.lines[at], text.lines):
                 self.waiting = (*self.waiting, told)
@@ -241,16 +257,18 @@ class Batch(Shell):
             if asks:
                 self.untold = self.untold or told
 
-    def _count(self, task: Count) -> None:
+    def _count(self, task: ForCountTask) -> None:
         if (task.number > task.last) if task.step >= 0 else (task.number < task.last):
             return
         self.stack.append(replace(task, number=task.number + task.step))
-        self.stack.append(Run(task.loop.body, joined_letters(task.letters, ((task.loop.letter, str(task.number)),))))
+        self.stack.append(
+            CommandTask(task.loop.body, merge_loop_variables(task.letters, ((task.loop.letter, str(task.number)),)))
+        )
 
-    def _inner(self, machine: Inner) -> Ask | None:
+    def _inner(self, machine: NestedShell) -> ShellRequest | None:
         """Resume a nested shell. All its requests are attributed to the line that started it."""
         machine.disks = self.disks
-        asked = nested(self._in_file(machine.resume(self.answer), machine), self.location(self.inner_line))
+        asked = relocate_request(self._in_file(machine.resume(self.answer), machine), self.location(self.inner_line))
         self.disks = machine.disks
         label = self.label(self.inner_line)
         match asked:
@@ -265,23 +283,23 @@ class Batch(Shell):
                 said = [machine.written(), self.unknown(hidden) if hidden else ""]
                 if self.out != CONSOLE and any(said):
                     self.write("\n".join(filter(None, said)), self.out)
-                return Say("powershell", why, label) if why else None
-            case Say(output=output, status=status) if self.out != CONSOLE:
+                return Print("powershell", why, label) if why else None
+            case Print(output=output, status=status) if self.out != CONSOLE:
                 if not status:
                     self.write(output, self.out)
                 self.answer = Answer()
                 return None
-            case Say():
+            case Print():
                 return replace(asked, label=label)
-            case Enter():
+            case Execute():
                 return replace(asked, label=label, node=asked.node or self.node)
-            case Look():
+            case Query():
                 return replace(asked, node=asked.node or self.node)
-            case PassOver():
+            case Skipped():
                 return replace(asked, line=self.inner_line)
         return asked
 
-    def _in_file(self, asked: Ask, machine: Inner) -> Ask:
+    def _in_file(self, asked: ShellRequest, machine: NestedShell) -> ShellRequest:
         """Add the nested script's file name to the location of its request."""
 
         def named(location: Location) -> Location:
@@ -290,17 +308,17 @@ class Batch(Shell):
         match asked:
             case Note(entry=entry):
                 return Note(replace(entry, location=named(entry.location)))
-            case Enter():
+            case Execute():
                 return replace(asked, location=named(asked.location or Location(machine.reached)))
-            case PassOver():
+            case Skipped():
                 return replace(asked, location=named(asked.location or Location(asked.line)))
         return asked
 
     # --- commands
 
-    def _run(self, node: Node, letters: Letters) -> Ask | None:
+    def _run(self, node: Node, letters: LoopVariables) -> ShellRequest | None:
         match node:
-            case Plain():
+            case SimpleCommand():
                 self.reached = node.line
                 if self._redirect(node, letters):
                     self.current = node
@@ -308,33 +326,33 @@ class Batch(Shell):
                     self.current = None
                     return asked
                 self.status = 1
-            case Block(commands=inner):
+            case CommandBlock(commands=inner):
                 if self._redirect(node, letters):
                     self._in_turn("&", inner, letters)
-            case Joined(by="|", commands=inner):
+            case CommandChain(by="|", commands=inner):
                 self._pipe_on(inner, letters, None)
-            case Joined(by=by, commands=inner):
+            case CommandChain(by=by, commands=inner):
                 self._in_turn(by, inner, letters)
             case If():
-                return builtins.decide(self, node, letters)
+                return builtins.run_if(self, node, letters)
             case For():
-                return loops.begin(self, node, letters)
+                return loops.start_loop(self, node, letters)
         return None
 
-    def _in_turn(self, by: str, inner: tuple[Node, ...], letters: Letters) -> None:
+    def _in_turn(self, by: str, inner: tuple[Node, ...], letters: LoopVariables) -> None:
         if len(inner) > 1:
-            self.stack.append(Next(by, inner[1:], letters))
+            self.stack.append(ChainTask(by, inner[1:], letters))
         if inner:
-            self.stack.append(Run(inner[0], letters))
+            self.stack.append(CommandTask(inner[0], letters))
 
-    def _redirect(self, node: Plain | Block, letters: Letters) -> bool:
+    def _redirect(self, node: SimpleCommand | CommandBlock, letters: LoopVariables) -> bool:
         """Apply a command's redirections until it ends. Return whether the files can be opened."""
         if not node.redirects:
             return True
-        self.stack.append(Restore(self.out, self.errors, self.read))
+        self.stack.append(SavedStreams(self.out, self.errors, self.read))
         for each in node.redirects:
             marked = self.expand(each.target, letters)
-            target = unknowns.plain(marked)
+            target = unknowns.decode_assumed(marked)
             if each.same is not None:
                 where = self.out if each.same == 1 else self.errors
             elif target.lower() == NUL:
@@ -342,8 +360,8 @@ class Batch(Shell):
             else:
                 where = f"file {target}"
                 if each.handle and (why := self._unopened(marked)):
-                    reason = prefixed(f"depends on the output file '{target}', which cmd cannot open because", why)
-                    skipped.leave_out(self, self.unknown(reason), node)
+                    reason = prefix_reason(f"depends on the output file '{target}', which cmd cannot open because", why)
+                    skipped.skip_branch(self, self.unknown(reason), node)
                     return False
             if each.handle == 0:
                 self.read = "" if where == NUL else self.content(target)
@@ -360,21 +378,21 @@ class Batch(Shell):
 
     def _unopened(self, name: str) -> str:
         """Return why an output file cannot be opened, which stops its command; empty if it can."""
-        if f"file {unknowns.plain(name)}".lower() in (self.out.lower(), self.errors.lower()):
+        if f"file {unknowns.decode_assumed(name)}".lower() in (self.out.lower(), self.errors.lower()):
             return Reason("it is already open", "use 2>&1 to send output and errors to one file")
-        invalid = not name.strip('"') or _NO_FILE.search(unknowns.plain(name))
+        invalid = not name.strip('"') or _NO_FILE.search(unknowns.decode_assumed(name))
         return Reason("the file name is invalid", "correct the file name") if invalid else ""
 
-    def _pipe_on(self, inner: tuple[Node, ...], letters: Letters, before: Restore | None) -> None:
+    def _pipe_on(self, inner: tuple[Node, ...], letters: LoopVariables, before: SavedStreams | None) -> None:
         """Run the next stage of a pipeline, with the previous stage's output as its input."""
-        here = Restore(self.out, self.errors, self.read) if before is None else before
+        here = SavedStreams(self.out, self.errors, self.read) if before is None else before
         if before is not None:
             self.read = self.take_text()
         self.out = here.out
         if len(inner) > 1:
-            self.stack += [Piped(inner[1:], letters, here)]
+            self.stack += [PipeTask(inner[1:], letters, here)]
             self.texts += ("",)
             self.out = f"text {len(self.texts) - 1}"
         else:
             self.stack.append(here)
-        self.stack += [self.apart(), Run(inner[0], letters)]
+        self.stack += [self.apart(), CommandTask(inner[0], letters)]

@@ -9,33 +9,33 @@ import fnmatch
 import re
 
 from failsim.shells.batch import skipped, unknowns
-from failsim.shells.batch.arithmetic import whole
-from failsim.shells.batch.filters import missing
-from failsim.shells.batch.state import Count, Letters, Shell, no_rounds, words_of
-from failsim.shells.protocol import Ask
+from failsim.shells.batch.arithmetic import parse_integer
+from failsim.shells.batch.filters import missing_file_text
+from failsim.shells.batch.state import BatchState, ForCountTask, LoopVariables, empty_loop_reason, words_of
+from failsim.shells.protocol import ShellRequest
 from failsim.shells.reasons import SUPPLY_FILE, Reason
 from failsim.syntax.batch import For
 
 _OTHER = r"\s+(?=(?:tokens|skip|eol|usebackq|delims)\b)"
 
 
-def begin(shell: Shell, loop: For, letters: Letters) -> Ask | None:
+def start_loop(shell: BatchState, loop: For, letters: LoopVariables) -> ShellRequest | None:
     over = shell.expand(loop.over, letters)
     match loop.kind:
         case "l" if unknowns.DOUBTFUL.search(over):
-            skipped.leave_out(shell, skipped.mark_in(shell, over), loop.body)
+            skipped.skip_branch(shell, skipped.placeholder_in(shell, over), loop.body)
         case "l":
-            start, step, last = ([whole(part) or 0 for part in words_of(over)] + [0, 0, 0])[:3]
+            start, step, last = ([parse_integer(part) or 0 for part in words_of(over)] + [0, 0, 0])[:3]
             if (start > last) if step >= 0 else (start < last):
-                shell.miss(no_rounds(loop), loop.body)
-            shell.stack.append(Count(loop, start, step, last, letters))
+                shell.miss(empty_loop_reason(loop), loop.body)
+            shell.stack.append(ForCountTask(loop, start, step, last, letters))
         case "f":
             _over_lines(shell, loop, letters, over.strip())
         case "":
             items = _items(shell, over)
             mark = unknowns.UNKNOWN.search(" ".join(items))
             if mark is not None:
-                skipped.leave_out(shell, mark[0], loop.body)
+                skipped.skip_branch(shell, mark[0], loop.body)
             else:
                 shell.each(loop, tuple(((loop.letter, item),) for item in items), letters)
         case _:
@@ -45,14 +45,14 @@ def begin(shell: Shell, loop: For, letters: Letters) -> Ask | None:
     return None
 
 
-def _items(shell: Shell, over: str) -> list[str]:
+def _items(shell: BatchState, over: str) -> list[str]:
     """Return the loop's items, with wildcards expanded to file names."""
     words = words_of(over)
-    return [item for word in words for item in (files_of(shell, word) if set("*?") & set(word) else [word])]
+    return [item for word in words for item in (matching_files(shell, word) if set("*?") & set(word) else [word])]
 
 
-def files_of(shell: Shell, path: str) -> list[str]:
-    path = unknowns.plain(path)
+def matching_files(shell: BatchState, path: str) -> list[str]:
+    path = unknowns.decode_assumed(path)
     pattern = path.strip('"').replace("/", "\\").rpartition("\\")[2].lower()
     files = {*shell.surroundings.files, *map(str.lower, shell.disks.below(path, shell.node))}
     known = sorted(name for name in files if fnmatch.fnmatchcase(name, pattern))
@@ -61,36 +61,37 @@ def files_of(shell: Shell, path: str) -> list[str]:
     return known
 
 
-def _over_lines(shell: Shell, loop: For, letters: Letters, over: str) -> None:
+def _over_lines(shell: BatchState, loop: For, letters: LoopVariables, over: str) -> None:
     back = "usebackq" in loop.options.lower()
     quote = over[:1]
     text = over[1:-1] if len(over) > 1 and over[-1:] == quote else over
     if quote == ("`" if back else "'"):
         shell.collect(loop, letters, text)
     elif quote == ("'" if back else '"'):
-        over_text(shell, loop, text, letters)
+        loop_over_text(shell, loop, text, letters)
     else:
         contents = [shell.content(name) for name in words_of(over)]
         shell.status = 1 if None in contents else shell.status
         texts = [
-            missing(shell, name) if text is None else text for name, text in zip(words_of(over), contents, strict=True)
+            missing_file_text(shell, name) if text is None else text
+            for name, text in zip(words_of(over), contents, strict=True)
         ]
         if None in contents and not any(texts):
-            absent = unknowns.plain(words_of(over)[contents.index(None)]).strip('"')
+            absent = unknowns.decode_assumed(words_of(over)[contents.index(None)]).strip('"')
             shell.miss(Reason(f"input file {absent} not found", SUPPLY_FILE), loop.body)
-        over_text(shell, loop, "\n".join(texts), letters)
+        loop_over_text(shell, loop, "\n".join(texts), letters)
 
 
-def over_text(shell: Shell, loop: For, text: str, letters: Letters) -> None:
+def loop_over_text(shell: BatchState, loop: For, text: str, letters: LoopVariables) -> None:
     """Loop over the lines of a text. If any of it is unknown, so is the line count, and the body is skipped."""
     mark = unknowns.UNKNOWN.search(text)
     if mark is not None:
-        skipped.leave_out(shell, mark[0], loop.body)
+        skipped.skip_branch(shell, mark[0], loop.body)
     else:
         shell.each(loop, _rounds(loop, text), letters)
 
 
-def _rounds(loop: For, text: str) -> tuple[Letters, ...]:
+def _rounds(loop: For, text: str) -> tuple[LoopVariables, ...]:
     """Return the loop variables for each line that has a requested token."""
     options = loop.options.strip().strip('"')
     skip = re.search(r"skip=(\d+)", options, re.IGNORECASE)
@@ -110,7 +111,7 @@ def _rounds(loop: For, text: str) -> tuple[Letters, ...]:
 
 def _wanted(line: str, tokens: str, delims: str) -> list[str] | None:
     """Return the fields that `tokens=` selects, each once; `*` is the rest of the line. None if it has none."""
-    parts = re.finditer(f"[^{re.escape(delims)}]+", unknowns.plain(line)) if delims else ()
+    parts = re.finditer(f"[^{re.escape(delims)}]+", unknowns.decode_assumed(line)) if delims else ()
     places = [part.span() for part in parts] if delims else [(0, len(line))]
     numbers: set[int] = set()
     for part in tokens.replace("*", "").split(","):

@@ -16,8 +16,16 @@ from pathlib import PureWindowsPath
 from msgspec.structs import replace
 
 from failsim.cluster.generation import SECOND
-from failsim.commands.arguments import Code, CommandError, Files, Names, Word, find, split
-from failsim.commands.parse import PROGRAMS, program, tool_of
+from failsim.commands.arguments import (
+    ClusterNames,
+    CommandError,
+    CommandErrorCode,
+    FileReaders,
+    Word,
+    find_name,
+    split_arguments,
+)
+from failsim.commands.parse import PROGRAMS, parse_program, tool_of
 from failsim.commands.requests import (
     CANCELLED,
     FOREVER,
@@ -41,29 +49,29 @@ from failsim.commands.requests import (
     Shutdown,
 )
 from failsim.commands.requests import Shell as Tool
-from failsim.commands.side_effects import ASKING, is_harmless, is_query, only_reads
-from failsim.scenario.unsupported import explained
+from failsim.commands.side_effects import QUERY_PROGRAMS, is_harmless, is_query, is_read_only
+from failsim.commands.unsupported import explain_unsupported
 from failsim.shells.batch import skipped, unknowns
 from failsim.shells.batch.filters import FILTERS
-from failsim.shells.batch.state import CONSOLE, Shell, Told
-from failsim.shells.file_commands import TOOLS, carried
-from failsim.shells.protocol import Ask, Look, Pause
-from failsim.shells.reasons import CORRECT_NAME, Reason, needs_edit, rejected
-from failsim.shells.restarts import BOOT
-from failsim.shells.windows_defaults import BITS_32, has_users_key
+from failsim.shells.batch.state import CONSOLE, BatchState, ResultTask
+from failsim.shells.file_commands import FILE_TOOLS, run_file_command
+from failsim.shells.protocol import Pause, Query, ShellRequest
+from failsim.shells.reasons import CORRECT_NAME, Reason, needs_edit, rejected_reason
+from failsim.shells.restarts import BOOT_TIME
+from failsim.shells.windows_defaults import UNSUPPORTED_32_BIT, has_users_key
 
 
-def run_program(shell: Shell, text: str, line: int) -> Ask | None:
+def run_program(shell: BatchState, text: str, line: int) -> ShellRequest | None:
     """Run a command that is not built into cmd.exe."""
-    marked, text = text, unknowns.shown(text)
+    marked, text = text, unknowns.display_text(text)
     try:
-        words = split(text)
+        words = split_arguments(text)
     except CommandError as error:
         return shell.pass_over(line, text, error.problem, 1)
     if not words:
         return None
     tool = tool_of(words[0]).removesuffix(".com")
-    path = unknowns.plain(shell.look("path") or "")
+    path = unknowns.decode_assumed(shell.look("path") or "")
     if tool in PROGRAMS and "\\" not in words[0].text and "system32" not in path.lower():
         fix = "use a variable name other than PATH"
         why = needs_edit(f"{tool} is not found because the script sets PATH to '{path}'", fix)
@@ -72,24 +80,24 @@ def run_program(shell: Shell, text: str, line: int) -> Ask | None:
         why = needs_edit("sc does not accept the display name 'Cluster Service'", "use the service name, clussvc")
         return shell.pass_over(line, text, why, 1060)
     if tool in ("cmd", "powershell") and "\\syswow64\\" in words[0].text.lower():
-        return shell.pass_over(line, text, BITS_32)
+        return shell.pass_over(line, text, UNSUPPORTED_32_BIT)
     if tool in PROGRAMS:
-        return _known(shell, text, words, line)
-    if tool in STARTERS:
-        return STARTERS[tool](shell, text, words[1:], line)
+        return _run_modelled(shell, text, words, line)
+    if tool in PROGRAM_HANDLERS:
+        return PROGRAM_HANDLERS[tool](shell, text, words[1:], line)
     if tool == "find" and '"' not in text:
         return shell.pass_over(
             line, text, needs_edit("find requires quotes around the search text", 'write find "TEXT"'), 2
         )
     if tool in FILTERS:
-        shell.status, output = FILTERS[tool](shell, [word.text for word in split(marked)[1:]])
+        shell.status, output = FILTERS[tool](shell, [word.text for word in split_arguments(marked)[1:]])
         return shell.say(output, line, text) if output else None
-    if tool in TOOLS:
-        carry(shell, tool, [word.text for word in words[1:]])
+    if tool in FILE_TOOLS:
+        transfer_files(shell, tool, [word.text for word in words[1:]])
         return None
     if shell.call_file(marked, line, comes_back=False):
         return None
-    _look(shell, tool)
+    _assume_unmodelled(shell, tool)
     if _is_allowed(shell, marked):
         return None
     is_script = tool.endswith((".bat", ".cmd", ".ps1"))
@@ -97,90 +105,96 @@ def run_program(shell: Shell, text: str, line: int) -> Ask | None:
     return shell.pass_over(line, text, missing or _unsupported(text))
 
 
-def carry(shell: Shell, tool: str, words: list[str]) -> None:
+def transfer_files(shell: BatchState, tool: str, words: list[str]) -> None:
     """Copy, move or delete files. Most files are not simulated, so the exit code is assumed."""
-    shell.disks, status = carried(tool, words, shell.surroundings, shell.disks, shell.node)
+    shell.disks, status = run_file_command(tool, words, shell.surroundings, shell.disks, shell.node)
     shell.assume(status, f"{tool} ends with exit code {status}")
 
 
 def _unsupported(text: str, why: str = "") -> Reason:
     """The reason for a program that failsim does not model. `why` replaces the general reason."""
-    tool = tool_of(split(text)[0])
-    general, remedy = explained(tool, f"the program '{tool}' is not supported")
+    tool = tool_of(split_arguments(text)[0])
+    general, remedy = explain_unsupported(tool, f"the program '{tool}' is not supported")
     return Reason(why or general, remedy)
 
 
-def _is_allowed(shell: Shell, text: str) -> bool:
+def _is_allowed(shell: BatchState, text: str) -> bool:
     """Whether the allow-list has this command with its arguments."""
     name, *arguments = (
-        None if unknowns.UNKNOWN.search(word.text) else unknowns.plain(word.text) for word in split(text)
+        None if unknowns.UNKNOWN.search(word.text) else unknowns.decode_assumed(word.text)
+        for word in split_arguments(text)
     )
     return name is not None and is_harmless(name, arguments, piped=shell.read is not None)
 
 
-def _look(shell: Shell, tool: str, *, asks: bool = False) -> None:
+def _assume_unmodelled(shell: BatchState, tool: str, *, asks: bool = False) -> None:
     """Give a program that is not simulated unknown output, and assume success. `asks`: its exit code is unknown too."""
     shell.assume(0, f"{tool} succeeds")
     mark = shell.unknown(f"depends on the result of '{tool}', which is unknown")
     if shell.out != CONSOLE:
         shell.write(mark, shell.out)
-    if asks or tool in ASKING:
+    if asks or tool in QUERY_PROGRAMS:
         shell.unsure(mark)
 
 
-def alters(shell: Shell, text: str) -> bool:
+def may_change(shell: BatchState, text: str) -> bool:
     """Whether a program may change a registry, a service or the cluster."""
     words: list[Word] = []
     try:
-        words = split(unknowns.shown(text))
+        words = split_arguments(unknowns.display_text(text))
         if not words:
             return False
         tool = tool_of(words[0]).removesuffix(".com")
         if tool in PROGRAMS:
-            return not only_reads(program(text, words, shell.surroundings.names, _files(shell), answered=True))
+            return not is_read_only(parse_program(text, words, shell.surroundings.names, _files(shell), answered=True))
     except CommandError as error:
-        return not words or not _asks_for_more(words, error)
+        return not words or not _queries_unlisted(words, error)
     return not _is_allowed(shell, text)
 
 
-def request(shell: Shell, text: str) -> Request | None:
+def parse_request(shell: BatchState, text: str) -> Request | None:
     """Parse a command of a modelled program; return None for another program or invalid syntax."""
     try:
-        words = split(unknowns.shown(text))
+        words = split_arguments(unknowns.display_text(text))
         known = tool_of(words[0]) in PROGRAMS
-        return program(text, words, shell.surroundings.names, _files(shell)).request if known else None
+        return parse_program(text, words, shell.surroundings.names, _files(shell)).request if known else None
     except CommandError:
         return None
 
 
-_NOT_LISTED = (Code.OTHER_HIVE, Code.CORE_OBJECT, Code.UNCLUSTERED_SERVICE, Code.UNCERTAIN_SERVICE)
+_NOT_LISTED = (
+    CommandErrorCode.OTHER_HIVE,
+    CommandErrorCode.CORE_OBJECT,
+    CommandErrorCode.UNCLUSTERED_SERVICE,
+    CommandErrorCode.UNCERTAIN_SERVICE,
+)
 
 
-def _asks_for_more(words: list[Word], error: CommandError) -> bool:
+def _queries_unlisted(words: list[Word], error: CommandError) -> bool:
     """Whether a command only reads something that a server may have and that the scenario does not list."""
     return error.code in _NOT_LISTED and is_query(words[0].text, [word.text for word in words[1:]])
 
 
-def _ask_elsewhere(shell: Shell, words: list[Word]) -> None:
+def _ask_elsewhere(shell: BatchState, words: list[Word]) -> None:
     """Run `sc query` for an unlisted service, or `reg query` for a user key."""
     texts = [word.text for word in words]
     key = next((text for text in texts[2:3] if tool_of(words[0]) == "reg"), "")
-    _look(shell, " ".join((tool_of(words[0]), *texts[1:3])), asks=not has_users_key(key) or "/v" in texts)
+    _assume_unmodelled(shell, " ".join((tool_of(words[0]), *texts[1:3])), asks=not has_users_key(key) or "/v" in texts)
 
 
-def _known(shell: Shell, text: str, words: list[Word], line: int) -> Ask | None:
+def _run_modelled(shell: BatchState, text: str, words: list[Word], line: int) -> ShellRequest | None:
     """`reg`, `cluster`, `net`, `sc`, `regedit`."""
     answered = shell.answered if shell.read is None else shell.read.strip().lower().startswith("y")
     names = shell.surroundings.names
     try:
-        command = program(text, words, names, _files(shell), answered=answered)
+        command = parse_program(text, words, names, _files(shell), answered=answered)
     except CommandError as error:
-        if _asks_for_more(words, error):
+        if _queries_unlisted(words, error):
             _ask_elsewhere(shell, words)
             return None
         # A valid command that is not modelled would succeed.
-        succeeds = error.code in (Code.NOT_MODELLED, Code.OTHER_HIVE)
-        return shell.pass_over(line, text, rejected(error), int(not succeeds))
+        succeeds = error.code in (CommandErrorCode.NOT_MODELLED, CommandErrorCode.OTHER_HIVE)
+        return shell.pass_over(line, text, rejected_reason(error), int(not succeeds))
     if isinstance(command.request, ImportFile | RestoreKey | ExportKey | SaveKey):
         request = replace(command.request, file=shell.disks.whole(command.request.file))
         command = replace(command, request=request)
@@ -190,46 +204,48 @@ def _known(shell: Shell, text: str, words: list[Word], line: int) -> Ask | None:
     if isinstance(command.request, Nothing):
         if tool_of(words[0]) == "net":
             given = [word.text for word in words[1:]]
-            shell.disks, _ = carried("net", given, shell.surroundings, shell.disks, shell.node)
+            shell.disks, _ = run_file_command("net", given, shell.surroundings, shell.disks, shell.node)
         if command.request.output == CANCELLED and not (shell.read or "").strip().lower().startswith("n"):
             return shell.pass_over(line, text, UNANSWERED)
         shell.status = 0
         shell.executed()
         if command.request.output:
             return shell.say(command.request.output, line, text)
-        _look(shell, f"{tool_of(words[0])} {words[1].text}", asks=_asks_for_one([word.text for word in words], names))
+        _assume_unmodelled(
+            shell, f"{tool_of(words[0])} {words[1].text}", asks=_asks_for_one([word.text for word in words], names)
+        )
         return None
-    if shell.out != CONSOLE and only_reads(command) and not isinstance(command.request, ExportKey | SaveKey):
+    if shell.out != CONSOLE and is_read_only(command) and not isinstance(command.request, ExportKey | SaveKey):
         if isinstance(command.request, OnCluster) and command.request.verb is not ClusterVerb.QUORUM:
-            _look(shell, "cluster /list")  # prints the cluster name and the Windows version
+            _assume_unmodelled(shell, "cluster /list")  # prints the cluster name and the Windows version
             return None
         asked = command.request if isinstance(command.request, QueryKey | CompareKeys) else None
-        shell.stack.append(Told(asked=asked))
-        return Look(command, shell.node)
+        shell.stack.append(ResultTask(asked=asked))
+        return Query(command, shell.node)
     return shell.enter(command, line)
 
 
-def _asks_for_one(words: list[str], names: Names) -> bool:
+def _asks_for_one(words: list[str], names: ClusterNames) -> bool:
     """Whether `net user NAME`, `sc qc SERVICE` and their like look for something that may not be there."""
     if tool_of(Word(words[0], 0)) == "sc":
-        return len(words) > 2 and find(words[-1], ("clussvc", *names.services)) is None
+        return len(words) > 2 and find_name(words[-1], ("clussvc", *names.services)) is None
     names_one = len(words) == 3 and not words[2].startswith("/")
     return names_one and words[1].lower() in ("user", "localgroup", "group", "view", "use")
 
 
-def _has(shell: Shell, request: ImportFile | RestoreKey) -> bool:
+def _has(shell: BatchState, request: ImportFile | RestoreKey) -> bool:
     """Return whether the file exists. Files on the quorum resource are assumed to."""
     held = shell.surroundings.held(request.file, shell.disks, shell.node)
     return held is not None or request.file.upper().startswith(QUORUM)
 
 
-def _files(shell: Shell) -> Files:
+def _files(shell: BatchState) -> FileReaders:
     return shell.surroundings.readers(shell.disks, shell.node)
 
 
 # --- programs that start other commands ---
 
-Starter = Callable[[Shell, str, "list[Word]", int], "Ask | None"]
+ProgramHandler = Callable[[BatchState, str, "list[Word]", int], "ShellRequest | None"]
 
 
 def _rest(text: str, words: list[Word], at: int) -> str:
@@ -243,7 +259,7 @@ def _within(text: str) -> str:
     return text[1:].rpartition('"')[0] if text.startswith('"') and text.endswith('"') and len(text) > 1 else text
 
 
-def _cmd(shell: Shell, text: str, words: list[Word], line: int) -> Ask | None:
+def _cmd(shell: BatchState, text: str, words: list[Word], line: int) -> ShellRequest | None:
     at = next((at for at, word in enumerate(words) if word.text.lower()[:2] in ("/c", "/k", "/r")), None)
     if at is None:
         if shell.read:
@@ -254,7 +270,7 @@ def _cmd(shell: Shell, text: str, words: list[Word], line: int) -> Ask | None:
     return None
 
 
-def _start(shell: Shell, text: str, words: list[Word], line: int) -> Ask | None:
+def _start(shell: BatchState, text: str, words: list[Word], line: int) -> ShellRequest | None:
     """`start ["title"] [/wait] ... COMMAND`: the first word in quotes is the title, also behind a switch."""
     at, titled = 0, False
     while at < len(words) and (words[at].text.startswith("/") or (not titled and text[words[at].offset] == '"')):
@@ -269,7 +285,7 @@ def _start(shell: Shell, text: str, words: list[Word], line: int) -> Ask | None:
 _WITH_VALUE = ("-u", "-p", "-n", "-w", "-a", "-r", "-g")
 
 
-def _psexec(shell: Shell, text: str, words: list[Word], line: int) -> Ask | None:
+def _psexec(shell: BatchState, text: str, words: list[Word], line: int) -> ShellRequest | None:
     r"""`psexec \\NODE1,NODE2 [-s] [-u USER] COMMAND`: runs on those nodes, where prompts are not answered."""
     nodes: list[str] = []
     at = 0
@@ -287,7 +303,7 @@ def _psexec(shell: Shell, text: str, words: list[Word], line: int) -> Ask | None
     return _elsewhere(shell, _rest(text, words, at), nodes or [shell.node], line, text)
 
 
-def _winrs(shell: Shell, text: str, words: list[Word], line: int) -> Ask | None:
+def _winrs(shell: BatchState, text: str, words: list[Word], line: int) -> ShellRequest | None:
     """`winrs -r:NODE COMMAND`."""
     node, at = shell.node, 0
     while at < len(words) and words[at].text.startswith(("-", "/")):
@@ -298,7 +314,7 @@ def _winrs(shell: Shell, text: str, words: list[Word], line: int) -> Ask | None:
     return _elsewhere(shell, _rest(text, words, at), [node], line, text)
 
 
-def _elsewhere(shell: Shell, command: str, nodes: list[str], line: int, text: str) -> Ask | None:
+def _elsewhere(shell: BatchState, command: str, nodes: list[str], line: int, text: str) -> ShellRequest | None:
     """Run a command on each of these nodes."""
     known = [_node(shell, node) for node in nodes]
     if None in known:
@@ -308,39 +324,39 @@ def _elsewhere(shell: Shell, command: str, nodes: list[str], line: int, text: st
     return None
 
 
-def _node(shell: Shell, name: str) -> str | None:
+def _node(shell: BatchState, name: str) -> str | None:
     return shell.disks.machine(name, shell.node)
 
 
 # --- programs that wait, restart or kill ---
 
 
-def _wait(shell: Shell, seconds: int) -> Ask | None:
+def _wait(shell: BatchState, seconds: int) -> ShellRequest | None:
     shell.status = 0
     return Pause(seconds * SECOND) if seconds > 0 else None
 
 
-def _timeout(shell: Shell, text: str, _: list[Word], __: int) -> Ask | None:
+def _timeout(shell: BatchState, text: str, _: list[Word], __: int) -> ShellRequest | None:
     found = re.search(r"\s(\d{1,6})\b", text)
     return _wait(shell, int(found[1]) if found else 0)
 
 
-def _ping(shell: Shell, text: str, words: list[Word], _: int) -> Ask | None:
+def _ping(shell: BatchState, text: str, words: list[Word], _: int) -> ShellRequest | None:
     """Wait a second between echoes (four by default), and report whether a cluster node is up."""
     found = re.search(r"\s[-/]n\s+(\d{1,6})\b", text, re.IGNORECASE)
     seconds = (int(found[1]) if found else 4) - 1
     node = next((node for word in words if (node := _node(shell, word.text)) is not None), None)
     waits = Pause(seconds * SECOND) if seconds > 0 else None
     if node is None:
-        _look(shell, "ping")
+        _assume_unmodelled(shell, "ping")
         return waits
-    shell.stack.append(Told(says=f"Reply from {node}: bytes=32 time<1ms TTL=128"))
-    asked = Look(Command("", Tool.NET, Nothing()), node)
+    shell.stack.append(ResultTask(says=f"Reply from {node}: bytes=32 time<1ms TTL=128"))
+    asked = Query(Command("", Tool.NET, Nothing()), node)
     shell.waiting = () if waits is None else (asked,)
     return waits or asked
 
 
-def _choice(shell: Shell, text: str, _: list[Word], __: int) -> Ask | None:
+def _choice(shell: BatchState, text: str, _: list[Word], __: int) -> ShellRequest | None:
     """A confirmation is answered with yes (assumed). What is chosen from a menu is not known."""
     listed = re.search(r"/c(?!s\b)[:\s]*(\w+)", text, re.IGNORECASE)
     keys = listed[1].upper() if listed else "YN"
@@ -352,7 +368,7 @@ def _choice(shell: Shell, text: str, _: list[Word], __: int) -> Ask | None:
     return None
 
 
-def _shutdown(shell: Shell, text: str, words: list[Word], line: int) -> Ask | None:
+def _shutdown(shell: BatchState, text: str, words: list[Word], line: int) -> ShellRequest | None:
     r"""`shutdown /r [/m \\NODE]`: the node leaves the cluster gracefully, and comes back after a while.
 
     For another node it returns at once (see `failsim.shells.restarts`); the documented default delay is 30 s.
@@ -377,7 +393,7 @@ def _shutdown(shell: Shell, text: str, words: list[Word], line: int) -> Ask | No
     return shell.enter(replace(stop, shutdown=Shutdown(restarts, int(seconds) * SECOND)), line)
 
 
-def _shut_down_here(shell: Shell, stop: Command, line: int, *, restarts: bool) -> Ask:
+def _shut_down_here(shell: BatchState, stop: Command, line: int, *, restarts: bool) -> ShellRequest:
     """The script ends with the node that it runs on."""
     node, here = shell.node, shell.location(line)
     why = f"the script shuts down its own node, {node}, so the remaining commands do not run"
@@ -385,26 +401,26 @@ def _shut_down_here(shell: Shell, stop: Command, line: int, *, restarts: bool) -
     shell.executed()
     shell.end(0, why)
     start = Command(f"{node} starts again", Tool.NET, OnNode(NodeVerb.START, node, FOREVER))
-    back = (Pause(BOOT), replace(shell.enter(start, line), location=here)) if restarts else ()
+    back = (Pause(BOOT_TIME), replace(shell.enter(start, line), location=here)) if restarts else ()
     shell.waiting = back if left is None else (left, *back)
     return replace(shell.enter(stop, line), location=here)
 
 
-def _taskkill(shell: Shell, text: str, words: list[Word], line: int) -> Ask | None:
+def _taskkill(shell: BatchState, text: str, words: list[Word], line: int) -> ShellRequest | None:
     """Kill a process. For a resource's process, the cluster sees a resource failure."""
     options = [word.text for word in words]
     names = [options[at + 1] for at, word in enumerate(options[:-1]) if word.lower() in ("/im", "-im", "/fi", "-im")]
     for name in names:
         plain = PureWindowsPath(name.lower()).stem
         service = {"spoolsv": "spooler", "sqlservr": "mssqlserver", "sqlagent": "sqlserveragent"}.get(plain, plain)
-        found = find(service, shell.surroundings.names.services)
+        found = find_name(service, shell.surroundings.names.services)
         if found is not None:
             resource = shell.surroundings.names.services[found]
             return shell.enter(Command(text, Tool.CLUSTER, OnResource(ResourceVerb.FAIL, resource)), line)
     return shell.pass_over(line, text, _unsupported(text, "failsim cannot match this process to a cluster resource"))
 
 
-def _wmic(shell: Shell, text: str, _: list[Word], line: int) -> Ask | None:
+def _wmic(shell: BatchState, text: str, _: list[Word], line: int) -> ShellRequest | None:
     """Translate a `wmic` call to the equivalent command."""
     node = re.search(r"/node:\"?([\w.-]+)", text, re.IGNORECASE)
     there = re.search(r"process\s+call\s+create\s+(.*)", text, re.IGNORECASE)
@@ -416,46 +432,46 @@ def _wmic(shell: Shell, text: str, _: list[Word], line: int) -> Ask | None:
         machine = f"\\\\{node[1]} " if node else ""
         return run_program(shell, f'sc {machine}{service[2]} "{service[1]}"', line)
     if _is_allowed(shell, text):
-        _look(shell, "wmic")
+        _assume_unmodelled(shell, "wmic")
         return None
     return shell.pass_over(line, text, _unsupported(text, "this wmic operation is not supported"))
 
 
-def _schtasks(shell: Shell, text: str, _: list[Word], line: int) -> Ask | None:
+def _schtasks(shell: BatchState, text: str, _: list[Word], line: int) -> ShellRequest | None:
     """To switch a task on or off changes nothing by itself."""
     if not _is_allowed(shell, text):
         return shell.pass_over(line, text, _unsupported(text, "scheduled tasks are not analyzed"))
-    _look(shell, "schtasks", asks=re.search(r"/query\b.*/tn\b", text, re.IGNORECASE) is not None)
+    _assume_unmodelled(shell, "schtasks", asks=re.search(r"/query\b.*/tn\b", text, re.IGNORECASE) is not None)
     return None
 
 
-def _netsh(shell: Shell, text: str, _: list[Word], line: int) -> Ask | None:
+def _netsh(shell: BatchState, text: str, _: list[Word], line: int) -> ShellRequest | None:
     if not _is_allowed(shell, text):
         return shell.pass_over(line, text, _unsupported(text, "network changes made with netsh are not simulated"))
-    _look(shell, "netsh")
+    _assume_unmodelled(shell, "netsh")
     return None
 
 
 _IIS = ("W3SVC", "WAS", "IISADMIN", "FTPSVC", "MSFTPSVC", "SMTPSVC")
 
 
-def _iisreset(shell: Shell, text: str, _: list[Word], line: int) -> Ask | None:
+def _iisreset(shell: BatchState, text: str, _: list[Word], line: int) -> ShellRequest | None:
     """It restarts the services of IIS, which matters if one of them is a resource."""
-    service = next((name for name in _IIS if find(name, shell.surroundings.names.services) is not None), None)
+    service = next((name for name in _IIS if find_name(name, shell.surroundings.names.services) is not None), None)
     if service is not None and not _is_allowed(shell, text):
         why = f"iisreset is not supported when {service} is a cluster resource"
         return shell.pass_over(line, text, needs_edit(why, "stop and start it with 'cluster resource'"))
-    _look(shell, "iisreset")
+    _assume_unmodelled(shell, "iisreset")
     shell.executed()
     return None
 
 
-def _sqlcmd(shell: Shell, text: str, _: list[Word], line: int) -> Ask | None:
+def _sqlcmd(shell: BatchState, text: str, _: list[Word], line: int) -> ShellRequest | None:
     if not _is_allowed(shell, text):
         return shell.pass_over(
             line, text, _unsupported(text, "SQL statements that can change the server are not simulated")
         )
-    _look(shell, "sqlcmd")
+    _assume_unmodelled(shell, "sqlcmd")
     return None
 
 
@@ -463,7 +479,7 @@ _TAKES = ("ex", "ep", "ve", "w", "in", "if", "of", "o", "ps", "con", "wo")
 """Prefixes of the powershell.exe switches that take a value, other than those that give the code to run."""
 
 
-def _powershell(shell: Shell, text: str, words: list[Word], line: int) -> Ask | None:
+def _powershell(shell: BatchState, text: str, words: list[Word], line: int) -> ShellRequest | None:
     """`powershell -Command "..."`, `-File x.ps1` and `-EncodedCommand`: the other shell runs it, on this line."""
     at, code, file = 0, None, ""
     arguments: tuple[str, ...] = ()
@@ -501,7 +517,7 @@ def _decoded(text: str) -> str:
         return ""
 
 
-STARTERS: dict[str, Starter] = {
+PROGRAM_HANDLERS: dict[str, ProgramHandler] = {
     "cmd": _cmd,
     "start": _start,
     **dict.fromkeys(("psexec", "psexec64"), _psexec),

@@ -14,22 +14,22 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from failsim.commands.requests import Command, CompareKeys, QueryKey
-from failsim.commands.side_effects import only_reads
+from failsim.commands.side_effects import is_read_only
 from failsim.history.account import Entry, Location, Status
 from failsim.shells.batch import expansion, unknowns, variables
-from failsim.shells.batch.account import GUESSED, NO_EVIDENCE, Account, Source
-from failsim.shells.environment import Surroundings
-from failsim.shells.filesystem import MOST_TEXT, Beside, Disks, Written, text_of, unreadable
+from failsim.shells.batch.account import GUESSED, NO_EVIDENCE, BatchAccount, BatchSource
+from failsim.shells.environment import ScriptEnvironment
+from failsim.shells.filesystem import MAX_WRITTEN_CHARS, FileSystem, SuppliedFile, WrittenFile, text_of, unreadable_file
 from failsim.shells.inputs import Inputs
-from failsim.shells.protocol import Answer, Ask, End, Enter, Machine, Note, PassOver, Say
-from failsim.shells.reasons import DESCRIBE_INPUT, Reason, stopped
-from failsim.syntax.batch import BLANK, For, Node, Plain
+from failsim.shells.protocol import Answer, End, Execute, Note, Print, ScriptMachine, ShellRequest, Skipped
+from failsim.shells.reasons import DESCRIBE_INPUT, Reason, stopped_reason
+from failsim.syntax.batch import BLANK, For, Node, SimpleCommand
 from failsim.syntax.batch_encoding import console_text
 from failsim.text import TextError
 
-DEEPEST = 200
+MAX_CALL_DEPTH = 200
 
-Letters = tuple[tuple[str, str], ...]
+LoopVariables = tuple[tuple[str, str], ...]
 """The variables of the enclosing `for` loops, as (letter, value) pairs."""
 
 CONSOLE, NUL = "console", "nul"
@@ -39,7 +39,7 @@ CONSOLE, NUL = "console", "nul"
 # --- tasks ---
 
 
-class Text(Struct, frozen=True):
+class ScriptFrame(Struct, frozen=True):
     """A call frame: a script and its next line `at` (from 0). `arguments[0]` is the script's name.
 
     `line`: the line it is embedded in; None for a file. `prefix`: the label of the calling line in another file.
@@ -61,30 +61,30 @@ class Text(Struct, frozen=True):
     routine: bool = False
 
     @property
-    def source(self) -> Source:
+    def source(self) -> BatchSource:
         """The identity of this text in the account."""
-        return Source(self.lines, self.file, self.line)
+        return BatchSource(self.lines, self.file, self.line)
 
     def location(self, line: int) -> Location:
         return Location(line, self.file, self.called_at)
 
 
-class Run(Struct, frozen=True):
+class CommandTask(Struct, frozen=True):
     """A command to run, with its loop variables."""
 
     node: Node
-    letters: Letters = ()
+    letters: LoopVariables = ()
 
 
-class Next(Struct, frozen=True):
+class ChainTask(Struct, frozen=True):
     """The commands after `&`, `&&` or `||` (`by`), to run when the previous command ends."""
 
     by: str
     commands: tuple[Node, ...]
-    letters: Letters
+    letters: LoopVariables
 
 
-class Restore(Struct, frozen=True):
+class SavedStreams(Struct, frozen=True):
     """The streams to restore after a redirection."""
 
     out: str
@@ -92,15 +92,15 @@ class Restore(Struct, frozen=True):
     read: str | None
 
 
-class Piped(Struct, frozen=True):
+class PipeTask(Struct, frozen=True):
     """The remaining stages of a pipeline. Each has its own variables."""
 
     commands: tuple[Node, ...]
-    letters: Letters
-    before: Restore
+    letters: LoopVariables
+    before: SavedStreams
 
 
-class Apart(Struct, frozen=True):
+class SavedShell(Struct, frozen=True):
     """The parent shell's state, restored when a child shell ends. `job`: nonzero if the child is not awaited."""
 
     variables: Any
@@ -112,34 +112,34 @@ class Apart(Struct, frozen=True):
     job: int = 0
 
 
-class Each(Struct, frozen=True):
+class ForEachTask(Struct, frozen=True):
     """The remaining iterations of a loop, as the loop variables of each."""
 
     loop: For
-    rounds: tuple[Letters, ...]
-    letters: Letters
+    rounds: tuple[LoopVariables, ...]
+    letters: LoopVariables
 
 
-class Count(Struct, frozen=True):
+class ForCountTask(Struct, frozen=True):
     """A `for /l` loop; `number` is its next value."""
 
     loop: For
     number: int
     step: int
     last: int
-    letters: Letters
+    letters: LoopVariables
 
 
-class Lines(Struct, frozen=True):
+class ForOutputTask(Struct, frozen=True):
     """A `for /f` loop that waits for its command's output. The error level stays `status`."""
 
     loop: For
-    letters: Letters
-    before: Restore
+    letters: LoopVariables
+    before: SavedStreams
     status: int
 
 
-class Told(Struct, frozen=True):
+class ResultTask(Struct, frozen=True):
     """A task that takes a command's exit code and output when it returns.
 
     `asked`: set for `reg compare`, and for `reg query`, whose output starts with an empty line (from Vista on;
@@ -153,25 +153,36 @@ class Told(Struct, frozen=True):
     says: str = ""
 
 
-Task = Text | Run | Next | Restore | Piped | Apart | Each | Count | Lines | Told
+BatchTask = (
+    ScriptFrame
+    | CommandTask
+    | ChainTask
+    | SavedStreams
+    | PipeTask
+    | SavedShell
+    | ForEachTask
+    | ForCountTask
+    | ForOutputTask
+    | ResultTask
+)
 
 
-class Unsure(int):
+class UnknownStatus(int):
     """An unknown exit code; `mark` is its placeholder in strings."""
 
     mark = ""
 
 
-class Guessed(int):
+class AssumedStatus(int):
     """An assumed exit code; `what` describes the assumption."""
 
     what = ""
 
 
-class Inner(Machine, Protocol):
+class NestedShell(ScriptMachine, Protocol):
     """A script of another shell, which returns its output at its end."""
 
-    def copy(self) -> Inner: ...
+    def copy(self) -> NestedShell: ...
 
     def written(self) -> str: ...
 
@@ -180,7 +191,7 @@ class Inner(Machine, Protocol):
     def unsure(self) -> str: ...
 
 
-class Shell:
+class BatchState:
     """The state of a running batch file or interactive cmd.exe session (`typed`).
 
     `jumps`: the state at the last jump to each line since the last answer, for detecting infinite loops.
@@ -224,7 +235,7 @@ class Shell:
     def __init__(
         self,
         text: str,
-        surroundings: Surroundings,
+        surroundings: ScriptEnvironment,
         *,
         name: str = "change.cmd",
         typed: bool = False,
@@ -235,20 +246,22 @@ class Shell:
         self.node = surroundings.node
         inputs = surroundings.inputs
         given = "" if typed else " ".join(map(_quoted, inputs.arguments))
-        script = Text(lines_of(text), 0, (name, *words_of(given)), 0, line, batch=not typed, shell=True, given=given)
-        self.stack: list[Task] = [script]
-        self.account = Account()
+        script = ScriptFrame(
+            lines_of(text), 0, (name, *words_of(given)), 0, line, batch=not typed, shell=True, given=given
+        )
+        self.stack: list[BatchTask] = [script]
+        self.account = BatchAccount()
         self.account.open(script.source, 0)
-        self.current: Plain | For | None = None
-        self.closing: tuple[Ask, ...] = ()
+        self.current: SimpleCommand | For | None = None
+        self.closing: tuple[ShellRequest, ...] = ()
         self.inner_file = self.guess = ""
         self.guess_kept = False
         self.variables = {name.lower(): (name.upper(), value) for name, value in inputs.environment.items()}
         self.locals: tuple[tuple[dict[str, tuple[str, str]], bool], ...] = ()
-        self.disks = Disks(surroundings.names.nodes)
+        self.disks = FileSystem(surroundings.names.nodes)
         self.folders: tuple[str, ...] = ("",)
         self.texts: tuple[str, ...] = ()
-        self.unknowns: tuple[unknowns.Doubtful, ...] = ()
+        self.unknowns: tuple[unknowns.UnknownOrigin, ...] = ()
         self.delayed = False
         self.answered = True
         self.out = self.errors = CONSOLE
@@ -256,30 +269,30 @@ class Shell:
         self.status = 0
         self.asks = 0
         self.answer: Answer | None = Answer()
-        self.inner: Inner | None = None
+        self.inner: NestedShell | None = None
         self.jumps: dict[int, Any] = {}
         self.inner_line = self.reached = 1
-        self.untold: PassOver | None = None
-        self.waiting: tuple[Ask, ...] = ()
+        self.untold: Skipped | None = None
+        self.waiting: tuple[ShellRequest, ...] = ()
 
     def copy(self) -> Self:
         other = object.__new__(type(self))
-        for name in Shell.__slots__:
+        for name in BatchState.__slots__:
             setattr(other, name, getattr(self, name))
         other.stack = list(self.stack)
         other.account = self.account.copy()
         other.inner = None if self.inner is None else self.inner.copy()
         return other
 
-    def follow(self, before: Machine) -> None:
+    def follow(self, before: ScriptMachine) -> None:
         """Inherit the variables and working directory of earlier lines in the same session."""
-        assert isinstance(before, Shell)
+        assert isinstance(before, BatchState)
         self.variables, self.folders = before.variables, before.folders
 
     def key(self) -> object:
         inner = None if self.inner is None else self.inner.key()
         variables = tuple(sorted(self.variables.items()))
-        unsure = self.status.mark if isinstance(self.status, Unsure) else ""
+        unsure = self.status.mark if isinstance(self.status, UnknownStatus) else ""
         shells = tuple((tuple(sorted(values.items())), delayed) for values, delayed in self.locals)
         state = (self.node, self.delayed, self.answered, self.out, self.errors, self.read, self.status, self.answer)
         return (
@@ -295,14 +308,14 @@ class Shell:
             self.waiting,
             self.untold,
             self.account.key(),
-            (bool(self.guess), self.guess_kept, isinstance(self.status, Guessed)),
+            (bool(self.guess), self.guess_kept, isinstance(self.status, AssumedStatus)),
         )
 
-    def end(self, status: int, why: str = "") -> Ask:
+    def end(self, status: int, why: str = "") -> ShellRequest:
         """End the script, possibly early. The first change that it does not reach is reported first."""
         from failsim.shells.batch.skipped import next_change  # noqa: PLC0415 - it needs this
 
-        reason = stopped(why)
+        reason = stopped_reason(why)
         left = next_change(self, reason) if status else None
         self.current = None
         self.fail(reason)
@@ -312,7 +325,7 @@ class Shell:
         self.inner = None
         return End(status, why) if left is None else left
 
-    def cut_off(self, status: int, why: str) -> Ask:
+    def cut_off(self, status: int, why: str) -> ShellRequest:
         """End a script that has reached a limit of the interpreter. It is unresolved even if no change follows."""
         text, line = self.text, self.line
         asked = self.end(status, why)
@@ -325,12 +338,12 @@ class Shell:
 
     def assume(self, status: int, what: str) -> None:
         """The last command is assumed to have ended with this status."""
-        self.status = Guessed(status)
+        self.status = AssumedStatus(status)
         self.status.what = what
 
     def consult_status(self) -> None:
         """The current statement depends on the error level."""
-        if isinstance(self.status, Guessed):
+        if isinstance(self.status, AssumedStatus):
             self.guess = self.guess or self.status.what
 
     def _unless_guessed(self, why: str) -> str:
@@ -367,12 +380,12 @@ class Shell:
 
     def fail(self, why: str) -> None:
         """The whole script ends in a failure."""
-        if self.stack and isinstance(script := self.stack[0], Text):
+        if self.stack and isinstance(script := self.stack[0], ScriptFrame):
             self.account.fail(script.source, why)
 
-    def _give_up(self, task: Task, why: str, *, failed: bool) -> None:
+    def _give_up(self, task: BatchTask, why: str, *, failed: bool) -> None:
         """Account for what a task on the stack would still have done."""
-        if isinstance(task, Text):
+        if isinstance(task, ScriptFrame):
             if failed:
                 self.account.abandon(task.source, task.at, why)
             self.account.jump(task.source, task.at, len(task.lines), self._unless_guessed(why), routine=task.routine)
@@ -382,9 +395,9 @@ class Shell:
     # --- position and variables ---
 
     @property
-    def text(self) -> Text | None:
+    def text(self) -> ScriptFrame | None:
         """The script that runs now."""
-        return next((task for task in reversed(self.stack) if isinstance(task, Text)), None)
+        return next((task for task in reversed(self.stack) if isinstance(task, ScriptFrame)), None)
 
     @property
     def line(self) -> int:
@@ -408,49 +421,49 @@ class Shell:
             return self.variables[folded][1] or None
         if folded == "errorlevel":
             self.consult_status()
-            return self.status.mark if isinstance(self.status, Unsure) else str(self.status)
+            return self.status.mark if isinstance(self.status, UnknownStatus) else str(self.status)
         if folded == "cd" and self.folders[-1]:
             return self.folders[-1]
         if folded == "computername":
             return self.node
         if folded in variables.ASSUMED:
             value, why = variables.ASSUMED[folded]
-            return unknowns.assumed(value, self._number(unknowns.Doubtful(Reason(why, supply(name)))))
+            return unknowns.assumed(value, self._number(unknowns.UnknownOrigin(Reason(why, env_remedy(name)))))
         known = variables.KNOWN.get(folded)
-        scripts = tuple(task.lines for task in self.stack if isinstance(task, Text))
-        if known is not None or variables.is_own(folded, scripts) or _NAME.fullmatch(folded) is None:
+        scripts = tuple(task.lines for task in self.stack if isinstance(task, ScriptFrame))
+        if known is not None or variables.is_set_by_script(folded, scripts) or _NAME.fullmatch(folded) is None:
             return known
-        why = Reason(f"depends on %{name}%, which the script does not set", supply(name))
-        return unknowns.nothing(self._number(unknowns.Doubtful(why, "")))
+        why = Reason(f"depends on %{name}%, which the script does not set", env_remedy(name))
+        return unknowns.unset_placeholder(self._number(unknowns.UnknownOrigin(why, "")))
 
     def set(self, name: str, value: str) -> None:
         """Set a variable; an empty value unsets it."""
-        if len(value) > expansion.LONGEST:
-            raise expansion.LengthError
+        if len(value) > expansion.MAX_LINE_LENGTH:
+            raise expansion.LineTooLongError
         self.variables = {**self.variables, name.lower(): (name, value)}
 
-    def expand(self, text: str, letters: Letters) -> str:
+    def expand(self, text: str, letters: LoopVariables) -> str:
         """Apply run-time expansion: loop variables and `!x!`."""
-        text = expansion.letters(text, dict(letters))
-        return expansion.delayed(text, self.look) if self.delayed else text
+        text = expansion.expand_loop_variables(text, dict(letters))
+        return expansion.expand_delayed(text, self.look) if self.delayed else text
 
     def unknown(self, why: str, alone: str | None = None, about: str = "") -> str:
         """Return a placeholder character for an unknown value. `why` starts with "depends on"."""
-        return unknowns.unknown(self._number(unknowns.Doubtful(why, alone, about)))
+        return unknowns.unknown(self._number(unknowns.UnknownOrigin(why, alone, about)))
 
-    def _number(self, doubtful: unknowns.Doubtful) -> int:
+    def _number(self, doubtful: unknowns.UnknownOrigin) -> int:
         if doubtful not in self.unknowns:
             self.unknowns = (*self.unknowns, doubtful)
         return self.unknowns.index(doubtful)
 
     def unsure(self, mark: str) -> None:
         """Make the last command's exit code unknown."""
-        self.status = Unsure(0)
+        self.status = UnknownStatus(0)
         self.status.mark = mark
 
     # --- the stack
 
-    def leave(self, text: Text) -> None:
+    def leave(self, text: ScriptFrame) -> None:
         """Close the `setlocal` scopes of a script that has ended."""
         while len(self.locals) > text.locals:
             self.end_local()
@@ -459,7 +472,9 @@ class Shell:
         """`endlocal`: the variables are what they were."""
         (self.variables, self.delayed), self.locals = self.locals[-1], self.locals[:-1]
 
-    def unwind(self, why: str, *, shell: bool = False, failed: bool = False, to: int | None = None) -> Text | None:
+    def unwind(
+        self, why: str, *, shell: bool = False, failed: bool = False, to: int | None = None
+    ) -> ScriptFrame | None:
         """Pop the stack through the current script's frame, or with `shell` through the current shell's.
 
         `setlocal` scopes stay open until `leave`. `why`: the reason for the commands that are dropped.
@@ -468,26 +483,26 @@ class Shell:
         self.executed()
         while self.stack:
             task = self.stack.pop()
-            if isinstance(task, Text) and to is not None:
+            if isinstance(task, ScriptFrame) and to is not None:
                 self.account.jump(task.source, task.at, to, self._unless_guessed(why), routine=task.routine)
             else:
                 self._give_up(task, why, failed=failed)
-            if isinstance(task, Restore | Apart):
+            if isinstance(task, SavedStreams | SavedShell):
                 self.put_back(task)
-            elif isinstance(task, Piped | Lines):
+            elif isinstance(task, PipeTask | ForOutputTask):
                 self.take_text()
                 self.put_back(task.before)
-            elif isinstance(task, Text) and (task.shell or not shell):
+            elif isinstance(task, ScriptFrame) and (task.shell or not shell):
                 return task
         return None
 
-    def apart(self) -> Apart:
+    def apart(self) -> SavedShell:
         """Save the state that a child shell cannot change."""
-        return Apart(self.variables, self.locals, self.delayed, self.node, self.answered, self.folders)
+        return SavedShell(self.variables, self.locals, self.delayed, self.node, self.answered, self.folders)
 
-    def put_back(self, task: Restore | Apart) -> None:
+    def put_back(self, task: SavedStreams | SavedShell) -> None:
         """Restore the state saved before a redirection or a child shell."""
-        if isinstance(task, Restore):
+        if isinstance(task, SavedStreams):
             self.out, self.errors, self.read = task.out, task.errors, task.read
             return
         self.variables, self.locals, self.delayed = task.variables, task.locals, task.delayed
@@ -503,7 +518,7 @@ class Shell:
         """Run a text from this line in a child cmd.exe, optionally on another node."""
         prefix, here = "" if self.text is None else self.text.prefix, self.location(line)
         self.stack.append(self.apart())
-        started = Text((text,), 0, ("",), len(self.locals), line, prefix, batch=False, shell=True)
+        started = ScriptFrame((text,), 0, ("",), len(self.locals), line, prefix, batch=False, shell=True)
         self.call(replace(started, file=here.file, called_at=here.called_at))
         if node is not None:
             self.variables = self.variables if node == self.node else {}
@@ -526,9 +541,9 @@ class Shell:
         self.answer = None
         self.executed()
 
-    def call(self, text: Text) -> None:
+    def call(self, text: ScriptFrame) -> None:
         """Call a part of the script, or another one."""
-        if sum(isinstance(task, Text) for task in self.stack) > DEEPEST:
+        if sum(isinstance(task, ScriptFrame) for task in self.stack) > MAX_CALL_DEPTH:
             raise RecursionError
         self.executed()
         self.stack.append(text)
@@ -538,14 +553,16 @@ class Shell:
     def call_file(self, command: str, line: int, *, comes_back: bool = True) -> bool:
         """Call a supplied batch file; return whether it exists. Without `call`, the caller never resumes."""
         words, given = call_words(command)
-        path = unknowns.plain(words[0]).strip('"') if words else ""
+        path = unknowns.decode_assumed(words[0]).strip('"') if words else ""
         for each in [path] if path.lower().endswith((".cmd", ".bat")) else [f"{path}.cmd", f"{path}.bat"]:
             content = self.content(each)
             if content is not None:
                 prefix = f"{self.label(line)}, {file_name(each)} "
                 if not comes_back:
                     self._leave_behind(path)
-                called = Text(lines_of(content), 0, (each, *words[1:]), len(self.locals), prefix=prefix, given=given)
+                called = ScriptFrame(
+                    lines_of(content), 0, (each, *words[1:]), len(self.locals), prefix=prefix, given=given
+                )
                 self.call(replace(called, file=PureWindowsPath(each).name, called_at=self.location(line).main_line))
                 return True
         return False
@@ -554,9 +571,9 @@ class Shell:
         """Abandon the current batch file, if any, and report its next change."""
         from failsim.shells.batch.skipped import next_change  # noqa: PLC0415 - it needs this
 
-        at = next((at for at in reversed(range(len(self.stack))) if isinstance(self.stack[at], Text)), None)
+        at = next((at for at in reversed(range(len(self.stack))) if isinstance(self.stack[at], ScriptFrame)), None)
         script = None if at is None else self.stack[at]
-        if at is None or not isinstance(script, Text) or not script.batch:
+        if at is None or not isinstance(script, ScriptFrame) or not script.batch:
             return
         why = f"{started} is started without 'call', so cmd never returns to this script; write 'call {started}'"
         left = next_change(self, why, here=True, in_section=script.routine)
@@ -565,15 +582,15 @@ class Shell:
         if left is not None:
             self.waiting = (*self.waiting, left)
 
-    def each(self, loop: For, rounds: tuple[Letters, ...], letters: Letters) -> None:
+    def each(self, loop: For, rounds: tuple[LoopVariables, ...], letters: LoopVariables) -> None:
         """Run a loop once for each of these."""
         if not rounds:
-            self.miss(no_rounds(loop), loop.body)
-        self.stack.append(Each(loop, rounds, letters))
+            self.miss(empty_loop_reason(loop), loop.body)
+        self.stack.append(ForEachTask(loop, rounds, letters))
 
-    def collect(self, loop: For, letters: Letters, text: str) -> None:
+    def collect(self, loop: For, letters: LoopVariables, text: str) -> None:
         """Run the command of `for /f`, then loop over its output."""
-        self.stack.append(Lines(loop, letters, Restore(self.out, self.errors, self.read), self.status))
+        self.stack.append(ForOutputTask(loop, letters, SavedStreams(self.out, self.errors, self.read), self.status))
         self.texts += ("",)
         self.out = f"text {len(self.texts) - 1}"
         self.current = loop
@@ -587,10 +604,10 @@ class Shell:
 
     # --- output and files
 
-    def say(self, text: str, line: int, command: str) -> Ask | None:
+    def say(self, text: str, line: int, command: str) -> ShellRequest | None:
         """Print a line."""
         if self.out == CONSOLE:
-            return Say(unknowns.shown(command.strip()), unknowns.shown(text), self.label(line))
+            return Print(unknowns.display_text(command.strip()), unknowns.display_text(text), self.label(line))
         self.write(text, self.out)
         return None
 
@@ -601,75 +618,77 @@ class Shell:
             self.texts = (*self.texts[:at], f"{self.texts[at]}{text}\n", *self.texts[at + 1 :])
         elif where.startswith("file "):
             self.keep(where[5:], f"{text}\n", adds=True)
-        if sum(map(len, self.texts)) > MOST_TEXT:
+        if sum(map(len, self.texts)) > MAX_WRITTEN_CHARS:
             raise MemoryError
 
     def keep(self, name: str, text: str, *, adds: bool = False) -> None:
         """Write a file, or append to it if `adds`."""
-        from failsim.shells.batch.skipped import why  # noqa: PLC0415 - it needs this
+        from failsim.shells.batch.skipped import unknown_reason  # noqa: PLC0415 - it needs this
 
         held = text_of(self.surroundings.held(name, self.disks, self.node)) if adds else None
-        before = held or Written("")
-        written = Written(before.text + unknowns.plain(text), before.unknown or str(why(self, text)))
+        before = held or WrittenFile("")
+        written = WrittenFile(
+            before.text + unknowns.decode_assumed(text), before.unknown or str(unknown_reason(self, text))
+        )
         self.disks = self.disks.having(name, self.node, written)
 
     def content(self, name: str) -> str | None:
         """Return the text of a written or supplied file, a placeholder if unreadable, or None if missing."""
-        name = unknowns.plain(name)
+        name = unknowns.decode_assumed(name)
         held = self.surroundings.held(name, self.disks, self.node)
         text = text_of(held)
-        if isinstance(held, Beside) and not name.strip('"').lower().endswith(".ps1"):
-            above = [line for task in self.stack if isinstance(task, Text) for line in task.lines[: task.at]]
+        if isinstance(held, SuppliedFile) and not name.strip('"').lower().endswith(".ps1"):
+            above = [line for task in self.stack if isinstance(task, ScriptFrame) for line in task.lines[: task.at]]
             try:
-                text = Written(console_text(held.data, name.strip('"'), held.code_page, above))
+                text = WrittenFile(console_text(held.data, name.strip('"'), held.code_page, above))
             except TextError as error:
-                text = unreadable(error)
+                text = unreadable_file(error)
         if text is None:
             return None if held is None else self.unknown(f"depends on {name}, which is not a text file")
         return self.unknown(text.unknown) if text.unknown else text.text
 
     # --- requests ---
 
-    def enter(self, command: Command, line: int, always: int | None = None) -> Enter:
+    def enter(self, command: Command, line: int, always: int | None = None) -> Execute:
         """Return a request to run a command on the current node."""
         asked = command.request if isinstance(command.request, QueryKey | CompareKeys) else None
-        self.stack.append(Told(always, asked, line, command.text))
+        self.stack.append(ResultTask(always, asked, line, command.text))
         self.executed()
-        if not only_reads(command):
+        if not is_read_only(command):
             self.guess, self.guess_kept = "", False
-        return Enter(command, self.label(line), self.node, location=self.location(line))
+        return Execute(command, self.label(line), self.node, location=self.location(line))
 
-    def pass_over(self, line: int, text: str, why: str, status: int = 0) -> Ask:
+    def pass_over(self, line: int, text: str, why: str, status: int = 0) -> ShellRequest:
         """Skip a line and report it."""
         self.status = status
         self.executed()
-        return PassOver(line, text.strip(), why, self.location(line))
+        return Skipped(line, text.strip(), why, self.location(line))
 
 
 _NAME = re.compile(r"[a-z_][\w.()-]*")
 """A plausible variable name; `5% or 6%` contains none."""
 
 
-def _left_of(task: Task) -> tuple[Node, ...]:
+def _left_of(task: BatchTask) -> tuple[Node, ...]:
     """The commands that a task would still run."""
     match task:
-        case Run(node=node):
+        case CommandTask(node=node):
             return (node,)
-        case Next(commands=commands) | Piped(commands=commands):
+        case ChainTask(commands=commands) | PipeTask(commands=commands):
             return commands
-        case Each(rounds=()):
+        case ForEachTask(rounds=()):
             return ()
-        case Each(loop=loop) | Count(loop=loop) | Lines(loop=loop):
+        case ForEachTask(loop=loop) | ForCountTask(loop=loop) | ForOutputTask(loop=loop):
             return (loop.body,)
     return ()
 
 
-def no_rounds(loop: For) -> str:
+def empty_loop_reason(loop: For) -> str:
     """The reason for the commands in a loop that has nothing to go over."""
     return Reason(f"the loop on line {loop.line} ran zero times", DESCRIBE_INPUT)
 
 
-def supply(variable: str) -> str:
+def env_remedy(variable: str) -> str:
     """The remedy for a variable whose value is not known."""
     return f"set it with --env {variable.upper()}=VALUE"
 
@@ -703,7 +722,7 @@ def file_name(path: str) -> str:
     return path.strip('" ').replace("/", "\\").rpartition("\\")[2].lower()
 
 
-def joined_letters(letters: Letters, more: Letters) -> Letters:
+def merge_loop_variables(letters: LoopVariables, more: LoopVariables) -> LoopVariables:
     """Merge the variables of nested loops; inner ones shadow outer ones."""
     new = {name for name, _ in more}
     return (*(pair for pair in letters if pair[0] not in new), *more)

@@ -17,7 +17,7 @@ from msgspec import Struct
 from failsim.shells.safe_patterns import Pattern
 
 
-class Doubtful(Struct, frozen=True):
+class UnknownOrigin(Struct, frozen=True):
     """The origin of a placeholder. `why`: the reason to report. `alone`: its value if only what is listed exists.
 
     `about`: the key whose existence is in question.
@@ -42,22 +42,22 @@ def unknown(number: int) -> str:
     return chr(_UNKNOWN + min(number, _MOST))
 
 
-def nothing(number: int) -> str:
+def unset_placeholder(number: int) -> str:
     """Return the placeholder for a variable that is unset as far as is known."""
     return chr(_NOTHING + min(number, _MOST))
 
 
 def assumed(text: str, number: int) -> str:
     """Encode a text as an assumed value."""
-    return "".join(chr(_ASSUMED + (min(number, _MOST) << 8) + (ord(char) & 0xFF)) for char in plain(text))
+    return "".join(chr(_ASSUMED + (min(number, _MOST) << 8) + (ord(char) & 0xFF)) for char in decode_assumed(text))
 
 
-def serves(text: str) -> bool:
+def is_only_assumed(text: str) -> bool:
     """Return whether a text has assumed values but no unknown ones, so that any real value would also work."""
     return UNKNOWN.search(text) is None and DOUBTFUL.search(text) is not None
 
 
-def like(mark: str, text: str) -> str:
+def derive_placeholder(mark: str, text: str) -> str:
     """Encode `text` as derived from `mark`: unknown or assumed, as `mark` is."""
     return unknown(number_of(mark)) if UNKNOWN.match(mark) else assumed(text, number_of(mark))
 
@@ -68,14 +68,18 @@ def number_of(mark: str) -> int:
     return (code - _ASSUMED) >> 8 if code >= _ASSUMED else (code - _UNKNOWN) & 0xFF
 
 
-def plain(text: str) -> str:
+def decode_assumed(text: str) -> str:
     """Decode assumed values to their stand-in characters."""
     return text if text.isascii() else _LETTER.sub(lambda found: chr(ord(found[0]) & 0xFF), text)
 
 
-def shown(text: str) -> str:
+def display_text(text: str) -> str:
     """Format a text for display, with `?` for unknown values."""
-    return text if text.isascii() else UNKNOWN.sub(lambda found: "?" if found[0] < chr(_NOTHING) else "", plain(text))
+    return (
+        text
+        if text.isascii()
+        else UNKNOWN.sub(lambda found: "?" if found[0] < chr(_NOTHING) else "", decode_assumed(text))
+    )
 
 
 _LETTER = re.compile("[\U000f0000-\U000fffff]")

@@ -9,9 +9,9 @@ import re
 from functools import lru_cache
 
 from failsim.shells.safe_patterns import wildcard
-from failsim.shells.windows_defaults import ENVIRONMENT, FOLDER, OTHERWISE, UNSET, otherwise
+from failsim.shells.windows_defaults import ENVIRONMENT, SCRIPT_FOLDER, SERVER_SPECIFIC, UNSET, server_specific_reason
 
-KNOWN = {**ENVIRONMENT, "cd": FOLDER, "cmdcmdline": "cmd.exe", "cmdextversion": "2"}
+KNOWN = {**ENVIRONMENT, "cd": SCRIPT_FOLDER, "cmdcmdline": "cmd.exe", "cmdextversion": "2"}
 """Variables with the same value on every server, by lowercase name."""
 
 _MOMENTS = {
@@ -19,7 +19,7 @@ _MOMENTS = {
     "time": ("22:00:00.00", "depends on the current time, which is unknown"),
     "random": ("4711", "depends on a random number"),
 }
-ASSUMED = {**{name: (value, otherwise(name)) for name, value in OTHERWISE.items()}, **_MOMENTS}
+ASSUMED = {**{name: (value, server_specific_reason(name)) for name, value in SERVER_SPECIFIC.items()}, **_MOMENTS}
 """Variables whose values vary: a stand-in value, and the reason to report for commands that depend on it."""
 
 _SET = re.compile(r'\bset\s+(?:/[ap]\s+)?"?(?P<names>[^&|<>\r\n]*?)\s*[-+*/%^]?=', re.IGNORECASE)
@@ -27,7 +27,7 @@ _ALSO = re.compile(r",\s*(\w+)\s*[-+*/%^]?=")
 _ANYTHING = re.compile(r"%%~?\w|%~?\w*\d|%[^%\s]+%|![^!\s]+!")
 
 
-def is_own(name: str, scripts: tuple[tuple[str, ...], ...]) -> bool:
+def is_set_by_script(name: str, scripts: tuple[tuple[str, ...], ...]) -> bool:
     """Return whether any of the scripts sets the variable. If so, it is assumed to be unset before that."""
     return name in UNSET or any(_sets(lines).fullmatch(name) is not None for lines in scripts)
 

@@ -4,17 +4,17 @@ from __future__ import annotations
 
 from typing import Any
 
-from failsim.shells.environment import Surroundings
+from failsim.shells.environment import ScriptEnvironment
 from failsim.shells.powershell.library import skipped
 from failsim.shells.powershell.runtime.compiler import Compiler
-from failsim.shells.powershell.runtime.frames import Then, compared, copied
+from failsim.shells.powershell.runtime.frames import Continuation, deep_copy, state_key
 from failsim.shells.powershell.runtime.state import Shell
 from failsim.shells.powershell.runtime.values import Unknown, text_of
-from failsim.shells.powershell.vm.interpreter import Running
+from failsim.shells.powershell.vm.interpreter import PowerShellVM
 from failsim.shells.powershell.vm.startup import launch
-from failsim.shells.protocol import Answer, Ask, Machine, PassOver
+from failsim.shells.protocol import Answer, ScriptMachine, ShellRequest, Skipped
 from failsim.shells.reasons import needs_edit
-from failsim.syntax.powershell.parser import Reader, version_of
+from failsim.syntax.powershell.parser import Parser, required_version
 
 
 class Script:
@@ -22,16 +22,16 @@ class Script:
 
     __slots__ = ("_key", "_shared", "_state", "disks")
 
-    def __init__(self, state: Running) -> None:
+    def __init__(self, state: PowerShellVM) -> None:
         self._state = state
         self.disks = state.disks
         self._shared = False
         self._key: object = None
 
-    def resume(self, answer: Answer | None) -> Ask:
+    def resume(self, answer: Answer | None) -> ShellRequest:
         """Run until the script's next request."""
         if self._shared:
-            self._state, self._shared = copied(self._state, {}), False
+            self._state, self._shared = deep_copy(self._state, {}), False
         self._key = None
         self._state.disks = self.disks
         asked = self._state.go_on(answer)
@@ -56,13 +56,13 @@ class Script:
             counted = tuple(getattr(state, name) for name in Shell.__slots__ if name not in _NOT_COUNTED)
             own, *others = state.evidence.values()
             evidence = own.key(), tuple((each.source.identity, each.key()) for each in others if each.is_open())
-            self._key = compared((counted, evidence), {}, _leaf)
+            self._key = state_key((counted, evidence), {}, _leaf)
         return self._key
 
-    def follow(self, before: Machine) -> None:
+    def follow(self, before: ScriptMachine) -> None:
         """Inherit the variables and functions of an earlier script in the same console."""
         assert isinstance(before, Script)
-        ended, state = copied(before._state, {}), self._state
+        ended, state = deep_copy(before._state, {}), self._state
         for name in ("variables", "kinds", "functions"):
             getattr(state.root, name).update(getattr(ended.root, name))
         state.processes, state.jobs = ended.processes, ended.jobs
@@ -91,24 +91,22 @@ def _leaf(value: Any) -> Any:
     return value
 
 
-def script(text: str, surroundings: Surroundings, *, collects: bool = False) -> Script:
+def script(text: str, surroundings: ScriptEnvironment, *, collects: bool = False) -> Script:
     """Compile a script and prepare it to run. Raises ParseError."""
-    reader, compiler = Reader(text), Compiler(text)
-    shell = Running(compiler.script(reader.whole()), surroundings, collects=collects)
+    reader, compiler = Parser(text), Compiler(text)
+    shell = PowerShellVM(compiler.script(reader.whole()), surroundings, collects=collects)
     launch(shell)
-    if reader.newer is not None and version_of(text) < 7:
+    if reader.newer is not None and required_version(text) < 7:
         line = compiler.line(reader.newer[1])
-        told = PassOver(
-            line, text.split("\n")[line - 1].strip(), needs_edit(_NEWER.format(reader.newer[0]), _REQUIRE_7)
-        )
-        shell.frames.append(Then("nothing", [], told))
+        told = Skipped(line, text.split("\n")[line - 1].strip(), needs_edit(_NEWER.format(reader.newer[0]), _REQUIRE_7))
+        shell.frames.append(Continuation("nothing", [], told))
     return Script(shell)
 
 
-def changes(text: str, surroundings: Surroundings) -> list[tuple[int, str]]:
+def changes(text: str, surroundings: ScriptEnvironment) -> list[tuple[int, str]]:
     """Return the line and text of each command that could change something, reached or not. Raises ParseError."""
-    shell = Running(Compiler(text).script(Reader(text).whole()), surroundings)
-    found = skipped.Survey(shell, shell.root).of(shell.code.whole)
+    shell = PowerShellVM(Compiler(text).script(Parser(text).whole()), surroundings)
+    found = skipped.EffectAnalysis(shell, shell.root).of(shell.code.whole)
     return sorted(found.changes)
 
 

@@ -8,17 +8,17 @@ from failsim.commands.arguments import CommandError, Word
 from failsim.commands.cmdlet_specs import ALIASES
 from failsim.commands.parse import PROGRAMS, tool_of
 from failsim.shells.powershell.library.table import CMDLETS
-from failsim.shells.powershell.runtime.automatic import AUTOMATIC, environment
-from failsim.syntax.errors import SyntaxProblem
+from failsim.shells.powershell.runtime.automatic import AUTOMATIC, default_env_var
+from failsim.syntax.errors import ParseError
 from failsim.syntax.powershell.lexer import Node
-from failsim.syntax.powershell.parser import read
+from failsim.syntax.powershell.parser import parse_script
 
 
 def knows(text: str) -> bool:
     """Return whether a text parses as a script with only known commands, which rules out prose."""
     try:
-        script = read(text)
-    except SyntaxProblem:
+        script = parse_script(text)
+    except ParseError:
         return False
     found = _Found()
     found.read(script)
@@ -29,7 +29,7 @@ def runs_alone(text: str) -> bool:
     """Return whether a known script sets no state for later lines. Raises CommandError for an unset variable."""
     if not knows(text):
         return False
-    script = read(text)
+    script = parse_script(text)
     found = _Found()
     found.read(script)
     if found.variable:
@@ -83,7 +83,7 @@ class _Found:
     def _variable(self, name: str) -> None:
         space, _, plain = name.rpartition(":")
         known = (
-            (environment(plain) is not None or plain == "computername")
+            (default_env_var(plain) is not None or plain == "computername")
             if space == "env"
             else plain in self.sets | {*AUTOMATIC}
         )

@@ -9,8 +9,8 @@ from __future__ import annotations
 import re
 
 from failsim.commands.harmless_methods import OBJECTS
-from failsim.shells.powershell.runtime.enumerations import KNOWN
-from failsim.syntax.powershell.expressions import Expressions, has_calls
+from failsim.shells.powershell.runtime.enumerations import KNOWN_ENUMS
+from failsim.syntax.powershell.expressions import ExpressionParser, has_calls
 from failsim.syntax.powershell.lexer import BREAKS, SEPARATORS, VARIABLE, Node, unsupported
 
 _ATTRIBUTE = re.compile(r"\[\s*[\w.]+\s*\(")
@@ -22,7 +22,7 @@ _RESOURCE = re.compile(
 """`Registry Port { Key = ...`: a resource type, an optional name, and a block that starts like a hashtable."""
 
 _TYPES = (
-    *KNOWN,
+    *KNOWN_ENUMS,
     *(f"System.{name}" for name in OBJECTS),
     *("Microsoft.Win32.Registry", "Microsoft.Win32.RegistryKey", "System.IO.Path", "System.IO.File"),
     *("System.IO.Directory", "System.Security.Principal.WindowsIdentity", "System.Security.Principal.WindowsPrincipal"),
@@ -35,7 +35,7 @@ def short_names(namespace: str) -> dict[str, str]:
     return {name.lower(): f"{space}.{name}" for space, _, name in split if space.lower() == namespace.lower()}
 
 
-class Declarations(Expressions):
+class DeclarationParser(ExpressionParser):
     """The parser layer for declarations. Attribute arguments that contain commands are collected in `not_run`."""
 
     def attribute(self) -> bool:

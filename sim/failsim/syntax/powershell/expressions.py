@@ -15,10 +15,10 @@ from failsim.syntax.powershell.lexer import (
     COMPARISONS,
     DASH,
     DOUBLE,
+    DRIVE_COLON,
     END_OF_NUMBER,
     END_OF_WORD,
     LOGIC,
-    NO_VARIABLE,
     NUMBER,
     OPERATOR,
     SEPARATORS,
@@ -27,18 +27,18 @@ from failsim.syntax.powershell.lexer import (
     VARIABLE,
     Node,
     Scanner,
-    parts_of,
+    walk_tree,
 )
 
-CHANGEABLE = ("var", "member", "index", "call")
-CHANGES = re.compile(r"[ \t]*(\+\+|--)")
+INCREMENTABLE = ("var", "member", "index", "call")
+INCREMENT = re.compile(r"[ \t]*(\+\+|--)")
 MEMBER = re.compile(r"\w+")
 TYPE_ARGUMENTS = re.compile(r"\[[A-Za-z][\w.,\[\] ]*\](?=\()")
 _AFTER_TYPE = "\r\n;|&)]},=>*/%?"
 """No value starts with one of these, so a type in front of it is not a cast."""
 
 
-class Expressions(Scanner):
+class ExpressionParser(Scanner):
     """The parser layer for expressions. Nested statements and script blocks are left to `parser`."""
 
     def expression(self, *, one: bool = False) -> Node:
@@ -88,7 +88,7 @@ class Expressions(Scanner):
                     break
                 self.breaks()
                 rest += operator, self.binary(current + 1, one=one)
-            left = chained("logic" if current == 0 else "binary", begin, left, rest)
+            left = chain_node("logic" if current == 0 else "binary", begin, left, rest)
         return left
 
     def _operator(self, level: int) -> str | None:
@@ -221,7 +221,7 @@ class Expressions(Scanner):
                 self.breaks()
                 self.needs("]", "an index")
                 value = "index", begin, value, index
-            elif not in_command and value[0] in CHANGEABLE and (change := CHANGES.match(self.text, self.at)):
+            elif not in_command and value[0] in INCREMENTABLE and (change := INCREMENT.match(self.text, self.at)):
                 self.at = change.end()
                 return "change", begin, as_target(value), 1 if change[1] == "++" else -1, True
             else:
@@ -316,7 +316,7 @@ class Expressions(Scanner):
 
     def _variable(self, found: re.Match[str], begin: int) -> Node:
         name = found["braced"] or found["plain"]
-        if found["plain"] and name not in "?$^" and NO_VARIABLE.match(self.text, found.end()):
+        if found["plain"] and name not in "?$^" and DRIVE_COLON.match(self.text, found.end()):
             right = f"write '${{{name}}}:' for a variable followed by a colon"
             raise self.problem(f"invalid variable reference '${name}:'; {right}", begin)
         return "var", begin, re.sub("`(.)", r"\1", name) if found["braced"] else name
@@ -363,19 +363,19 @@ class Expressions(Scanner):
         raise NotImplementedError
 
 
-def chained(kind: str, begin: int, first: Node, rest: list[Any]) -> Node:
+def chain_node(kind: str, begin: int, first: Node, rest: list[Any]) -> Node:
     """The node for `a + b - c` is `(kind, begin, "+", a, b, "-", c)`. `rest`: operators and operands in turn."""
     return (kind, begin, rest[0], first, *rest[1:]) if rest else first
 
 
-def links(parts: Sequence[Any]) -> Iterator[tuple[str, Node]]:
+def chain_links(parts: Sequence[Any]) -> Iterator[tuple[str, Node]]:
     """Yield each operator of a `chain_node` with its right operand."""
     return zip((parts[0], *parts[3::2]), parts[2::2], strict=True)
 
 
 def has_calls(node: Any) -> bool:
     """Whether a part of the tree contains a command or a method call."""
-    return any(part[:1] in (("command",), ("call",)) for part, _ in parts_of(node))
+    return any(part[:1] in (("command",), ("call",)) for part, _ in walk_tree(node))
 
 
 def as_target(value: Node) -> Node:

@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-from failsim.syntax.errors import SyntaxProblem
+from failsim.syntax.errors import ParseError
 
 Node = tuple[Any, ...]
 """A syntax tree node: `(kind, offset, *parts)`."""
@@ -28,7 +28,7 @@ NUMBER = re.compile(
 )
 VARIABLE = re.compile(r"\$(?:\{(?P<braced>(?:`.|[^}`])+)\}|(?P<plain>\w[\w?]*(?::[\w?](?:[\w?]|:(?!:))*)?|[?$^]))")
 """`$name`, `$scope:name` or `${name}`. `?` can be part of a name: `"$port?"` uses the variable `port?`."""
-NO_VARIABLE = re.compile(r":(?!:)")
+DRIVE_COLON = re.compile(r":(?!:)")
 """A colon after a variable without braces makes it a drive name: `"$node: up"` is an error."""
 PARAMETER = re.compile(
     rf"[{DASH}](?P<name>[A-Za-z_?][^\s:.;|&(){{}},\[{SINGLE}{DOUBLE}]*+)(?![{SINGLE}{DOUBLE}])(?P<colon>:)?"
@@ -36,7 +36,7 @@ PARAMETER = re.compile(
 OPERATOR = re.compile(rf"[{DASH}](?P<name>[A-Za-z]+)")
 ASSIGNS = re.compile(rf"\?\?=|[{DASH}+*/%]?=")
 END_OF_WORD = re.compile(r"[\s;|&(){},]|\Z")
-GOES_ON = re.compile(rf"{END_OF_WORD.pattern}|[.\[=]|::")
+AFTER_VARIABLE = re.compile(rf"{END_OF_WORD.pattern}|[.\[=]|::")
 """Matches after a variable that is an argument by itself, rather than the start of a longer word."""
 END_OF_NUMBER = re.compile(rf"[{DASH}\s;|&(){{}},\[\]=+*/%<>.!#]|\Z")
 REDIRECTION = re.compile(r"(?:[1-6*]?>>?(?:&[12])?|<)")
@@ -52,15 +52,15 @@ COMPARISONS = frozenset(
 UNARY = {"not": "not", "bnot": "bnot", "join": "join", "split": "split", "isplit": "split", "csplit": "csplit"}
 ESCAPES = {"n": "\n", "t": "\t", "r": "\r", "0": "\0", "a": "\a", "b": "\b", "f": "\f", "v": "\v", "e": "\x1b"}
 UNITS = {"kb": 2**10, "mb": 2**20, "gb": 2**30, "tb": 2**40, "pb": 2**50}
-HERE = re.compile(rf"@([{SINGLE}{DOUBLE}])[ \t]*(\r?\n)")
-CLOSES = re.compile(rf"\r?\n[{SINGLE}]@"), re.compile(rf"\r?\n[{DOUBLE}]@")
+HERE_STRING_START = re.compile(rf"@([{SINGLE}{DOUBLE}])[ \t]*(\r?\n)")
+HERE_STRING_END = re.compile(rf"\r?\n[{SINGLE}]@"), re.compile(rf"\r?\n[{DOUBLE}]@")
 """The terminators of single-quoted and double-quoted here-strings."""
 _VERBATIM = re.compile(f"((?:[^{SINGLE}]+|[{SINGLE}]{{2}})*+)[{SINGLE}]")
 _ORDINARY = re.compile(f"[^{DOUBLE}`$\r\n]+")
 NEVER_CLOSED = "unterminated here-string; the closing quote and '@' must be at the start of a line"
-DEEPEST = 80
+MAX_DEPTH = 80
 """The limit for the nesting of blocks, pipelines and operands. A pair of brackets usually counts twice."""
-HIGHEST = 200
+MAX_TREE_HEIGHT = 200
 """The maximum height of a syntax tree, in nested tuples and lists, so that tree walkers can recurse safely."""
 TOO_DEEP = "this statement is nested too deeply to analyze; split it into several statements"
 
@@ -68,7 +68,7 @@ TOO_DEEP = "this statement is nested too deeply to analyze; split it into severa
 _ENUM = re.compile(r"(?:^|[];}])[ \t]*enum\s+(\w+)\s*(?::\s*\w+\s*)?\{([^{}]*)(?=\})", re.IGNORECASE | re.MULTILINE)
 
 
-def defined(text: str) -> Iterator[tuple[str, str]]:
+def defined_enums(text: str) -> Iterator[tuple[str, str]]:
     """Yield the enums that a script defines, in the form `enumerations` expects. They exist before it starts."""
     for name, body in _ENUM.findall(text):
         members = re.sub(r"#.*|[^\S\n]", "", body).replace(";", "\n").split()
@@ -84,12 +84,12 @@ class Scanner:
         self.depth = 0
         self.newer: tuple[str, int] | None = None
         self.to_file: Node | None = None
-        self.kinds = dict(defined(text))
+        self.kinds = dict(defined_enums(text))
         self.not_run: list[Node] = []  # `unsupported` nodes for the enclosing body
         self.within = ""  # the keyword of the enclosing function, workflow or configuration
 
-    def problem(self, problem: str, offset: int | None = None) -> SyntaxProblem:
-        return SyntaxProblem(problem, self.at if offset is None else offset)
+    def problem(self, problem: str, offset: int | None = None) -> ParseError:
+        return ParseError(problem, self.at if offset is None else offset)
 
     def skip(self, what: re.Pattern[str]) -> bool:
         found = what.match(self.text, self.at)
@@ -131,7 +131,7 @@ class Scanner:
 
     def deeper(self) -> None:
         self.depth += 1
-        if self.depth > DEEPEST:
+        if self.depth > MAX_DEPTH:
             raise self.problem(TOO_DEEP)
 
     def type_name(self) -> str:
@@ -163,7 +163,7 @@ class Scanner:
 
     def string(self) -> Node:
         begin = self.at
-        here = HERE.match(self.text, self.at)
+        here = HERE_STRING_START.match(self.text, self.at)
         if here is not None:
             return self._lines(begin, here)
         char = self.text[self.at]
@@ -176,18 +176,18 @@ class Scanner:
                 raise self.problem("missing closing quote (')", begin)
             self.at = found.end()
             return "const", begin, re.sub(f"([{SINGLE}])[{SINGLE}]", r"\1", found[1])
-        return joined(begin, self._expandable(begin))
+        return string_node(begin, self._expandable(begin))
 
     def _lines(self, begin: int, here: re.Match[str]) -> Node:
         """Scan a here-string. The first and last line breaks are not part of its value."""
-        start, closes = here.end(), CLOSES[here[1] in DOUBLE]
+        start, closes = here.end(), HERE_STRING_END[here[1] in DOUBLE]
         self.at = start
         empty = closes.match(self.text, start - len(here[2]))
         if empty is not None:
             self.at = empty.end()
             return "const", begin, ""
         if here[1] in DOUBLE:
-            return joined(begin, self._expandable(begin, closes))
+            return string_node(begin, self._expandable(begin, closes))
         end = closes.search(self.text, start)
         if end is None:
             raise self.problem(NEVER_CLOSED, begin)
@@ -236,7 +236,7 @@ class Scanner:
         raise NotImplementedError
 
 
-def parts_of(tree: Any) -> Iterator[tuple[Sequence[Any], int]]:
+def walk_tree(tree: Any) -> Iterator[tuple[Sequence[Any], int]]:
     """All tuples and lists in a syntax tree, each with its depth. This does not recurse."""
     waiting = [(tree, 0)]
     while waiting:
@@ -252,7 +252,7 @@ def unsupported(begin: int, what: str, statements: list[Node]) -> Node:
     return "unsupported", begin, what, statements
 
 
-def joined(begin: int, parts: Sequence[Any]) -> Node:
+def string_node(begin: int, parts: Sequence[Any]) -> Node:
     """Build a string node from parts. Without variables, it is a constant."""
     kept: list[Any] = []
     for part in parts:

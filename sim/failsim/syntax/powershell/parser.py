@@ -15,17 +15,17 @@ from typing import Any
 
 from failsim.shells.powershell.runtime.command_sites import is_node
 from failsim.shells.powershell.runtime.values import Unknown
-from failsim.syntax.powershell.declarations import Declarations, short_names
-from failsim.syntax.powershell.expressions import as_target, chained, has_calls
+from failsim.syntax.powershell.declarations import DeclarationParser, short_names
+from failsim.syntax.powershell.expressions import as_target, chain_node, has_calls
 from failsim.syntax.powershell.lexer import (
+    AFTER_VARIABLE,
     ASSIGNS,
     DASH,
     DOUBLE,
     END_OF_NUMBER,
     END_OF_WORD,
-    GOES_ON,
-    HIGHEST,
     LABEL,
+    MAX_TREE_HEIGHT,
     NUMBER,
     OPERATOR,
     PARAMETER,
@@ -37,24 +37,24 @@ from failsim.syntax.powershell.lexer import (
     UNARY,
     VARIABLE,
     Node,
-    joined,
-    parts_of,
+    string_node,
     unsupported,
+    walk_tree,
 )
 
 
-def version_of(text: str) -> int:
+def required_version(text: str) -> int:
     """Return the major version in `#Requires -Version`, or 5 by default."""
     required = REQUIRES.search(text)
     return int(required[1]) if required else 5
 
 
-def read(text: str) -> Node:
+def parse_script(text: str) -> Node:
     """Return the syntax tree of a script. Raises ParseError."""
-    return Reader(text).whole()
+    return Parser(text).whole()
 
 
-class Reader(Declarations):
+class Parser(DeclarationParser):
     """The parser for scripts, statements and commands."""
 
     def whole(self) -> Node:
@@ -63,8 +63,8 @@ class Reader(Declarations):
             script = self.script(0)
         except RecursionError:  # only if the caller has already used much of Python's stack
             raise self.problem(TOO_DEEP) from None
-        for part, depth in parts_of(script):
-            if depth > HIGHEST and is_node(part):
+        for part, depth in walk_tree(script):
+            if depth > MAX_TREE_HEIGHT and is_node(part):
                 raise self.problem(TOO_DEEP, part[1])
         self.breaks()
         if self.at < len(self.text):
@@ -402,7 +402,7 @@ class Reader(Declarations):
             operator = next((each for each in ("&&", "||") if self.sees(each)), None)
             if operator is None:
                 self.at = back
-                return chained("chain", begin, first, rest)
+                return chain_node("chain", begin, first, rest)
             self.is_newer(f"'{operator}'")
             self.at += 2
             self.breaks()
@@ -468,7 +468,7 @@ class Reader(Declarations):
                 return "command", begin, ".", block, [], back
             return value
         value = as_target(value)
-        if not _holds(value):
+        if not _is_assignable(value):
             raise self.problem("invalid assignment; the left side must be a variable, property or index", begin)
         self.at = assigned.end()
         self.breaks()
@@ -566,7 +566,7 @@ class Reader(Declarations):
             return self.postfix(self.string(), in_command=True)
         if char == "$":
             variable = VARIABLE.match(self.text, self.at)
-            if variable is not None and GOES_ON.match(self.text, variable.end()):
+            if variable is not None and AFTER_VARIABLE.match(self.text, variable.end()):
                 self.at = variable.end()
                 return self.postfix(self._variable(variable, begin), in_command=True)
         number = NUMBER.match(self.text, self.at + (char in DASH and bool(char)))
@@ -626,14 +626,14 @@ class Reader(Declarations):
         if self.at == begin:
             found = repr(self.text[self.at]) if self.at < len(self.text) else "the end of the input"
             raise self.problem(f"expected a command or an argument, found {found}")
-        return joined(begin, parts)
+        return string_node(begin, parts)
 
 
-def _holds(value: Node) -> bool:
+def _is_assignable(value: Node) -> bool:
     kind, _, *parts = value
     if kind == "array":
-        return all(map(_holds, parts[0]))
-    return kind in ("var", "index", "member") or (kind in ("cast", "paren") and _holds(parts[-1]))
+        return all(map(_is_assignable, parts[0]))
+    return kind in ("var", "index", "member") or (kind in ("cast", "paren") and _is_assignable(parts[-1]))
 
 
 SPLAT = re.compile(r"@(\w+(?::\w+)*)")

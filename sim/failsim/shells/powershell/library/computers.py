@@ -16,8 +16,8 @@ from failsim.shells.powershell.library import failover
 from failsim.shells.powershell.runtime.binding import cmdlet
 from failsim.shells.powershell.runtime.frames import Stage
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import NOTHING, as_number, each, text_of
-from failsim.shells.restarts import BOOT
+from failsim.shells.powershell.runtime.values import NOTHING, as_number, text_of, unroll
+from failsim.shells.restarts import BOOT_TIME
 
 DELAY = 10 * SECOND
 
@@ -34,12 +34,12 @@ def _shut_down(shell: Shell, stage: Stage, item: Any) -> None:
     from failsim.shells.powershell.library import skipped  # noqa: PLC0415 - it needs all cmdlets
 
     line, text, here = stage.call.line, stage.call.text, shell.surroundings.node
-    named = [text_of(one) for one in each(stage.given.get("ComputerName", shell.here if item is NOTHING else item))]
+    named = [text_of(one) for one in unroll(stage.given.get("ComputerName", shell.here if item is NOTHING else item))]
     nodes = {name: shell.disks.machine(name, shell.here) if name else None for name in named}
     if here in nodes.values():
-        skipped.end_here(shell, f"the script shuts down its own node, {here}, so the remaining commands do not run")
+        skipped.stop_script(shell, f"the script shuts down its own node, {here}, so the remaining commands do not run")
     timeout = as_number(stage.given.get("Timeout", -1))
-    waits = bool(stage.given.get("Wait")) and timeout is not None and not 0 <= timeout * SECOND < BOOT
+    waits = bool(stage.given.get("Wait")) and timeout is not None and not 0 <= timeout * SECOND < BOOT_TIME
     last = True  # frames run in reverse order, and all nodes restart together
     for name, node in reversed(nodes.items()):
         if node is None:
@@ -47,7 +47,7 @@ def _shut_down(shell: Shell, stage: Stage, item: Any) -> None:
             continue
         shutdown = Shutdown(stage.does == "Restart-Computer", DELAY, last and (waits or here in nodes.values()))
         command = Command(text, Tool.POWERSHELL, OnNode(NodeVerb.STOP, node, FOREVER), shutdown=shutdown)
-        failover.enter(shell, stage, command, writes=False)
+        failover.send_command(shell, stage, command, writes=False)
         last = False
 
 

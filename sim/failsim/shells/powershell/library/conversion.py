@@ -14,21 +14,21 @@ from typing import Any
 from failsim.shells.powershell.library import files
 from failsim.shells.powershell.runtime.binding import cmdlet
 from failsim.shells.powershell.runtime.frames import Stage
-from failsim.shells.powershell.runtime.operators import matched
+from failsim.shells.powershell.runtime.operators import regex_search
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.statics import match
+from failsim.shells.powershell.runtime.statics import match_object
 from failsim.shells.powershell.runtime.values import (
     CUSTOM,
     NOTHING,
     Array,
+    Hashtable,
     Int64,
-    Table,
-    Thing,
-    Trouble,
-    Unclear,
+    PSObject,
+    ScriptError,
     Unknown,
-    each,
+    UnknownValueError,
     text_of,
+    unroll,
 )
 
 CMDLETS = (
@@ -48,7 +48,7 @@ CMDLETS = (
 
 def _take(_: Shell, stage: Stage, item: Any) -> None:
     given = stage.given.get("InputObject", stage.given.get("StringData")) if item is NOTHING else item
-    stage.kept += [one if type(one) is Unknown else text_of(one) for one in each(given)] if given is not None else []
+    stage.kept += [one if type(one) is Unknown else text_of(one) for one in unroll(given)] if given is not None else []
 
 
 def _keep(_: Shell, stage: Stage, item: Any) -> None:
@@ -56,7 +56,7 @@ def _keep(_: Shell, stage: Stage, item: Any) -> None:
     stage.kept.append(stage.given.get("InputObject") if item is NOTHING else item)
 
 
-def _whole(shell: Shell, stage: Stage) -> str | None:
+def _joined_input(shell: Shell, stage: Stage) -> str | None:
     """Return the buffered input as one string. If any of it is unknown, output Unknown and return None."""
     unknown = next((one for one in stage.kept if type(one) is Unknown), None)
     if unknown is not None:
@@ -68,7 +68,7 @@ def _whole(shell: Shell, stage: Stage) -> str | None:
 def _import(shell: Shell, stage: Stage, item: Any) -> None:
     """Run `Import-Csv` on a file in the script's folder."""
     path = stage.given.get("Path", stage.given.get("LiteralPath", None if item is NOTHING else item))
-    for name in each(path):
+    for name in unroll(path):
         text = files.read(shell, stage, text_of(name))
         if type(text) is Unknown:
             shell.write([text], stage.out)
@@ -77,7 +77,7 @@ def _import(shell: Shell, stage: Stage, item: Any) -> None:
 
 
 def _end_csv(shell: Shell, stage: Stage) -> None:
-    text = _whole(shell, stage)
+    text = _joined_input(shell, stage)
     if text is not None:
         _write_rows(shell, stage, text)
 
@@ -87,20 +87,20 @@ def _write_rows(shell: Shell, stage: Stage, text: str) -> None:
     lines = [line for line in text.splitlines(keepends=True) if line.strip() and not line.startswith("#TYPE")]
     cells = csv.reader(lines, delimiter=delimiter[0], skipinitialspace=True)
     rows = [[cell.strip(" ") for cell in row] for row in cells]
-    header = [text_of(name) for name in each(stage.given.get("Header"))] if "Header" in stage.given else None
+    header = [text_of(name) for name in unroll(stage.given.get("Header"))] if "Header" in stage.given else None
     names = header or (rows.pop(0) if rows else [])
-    things = [Thing(CUSTOM, zip(names, [*row, *[None] * len(names)], strict=False)) for row in rows]
+    things = [PSObject(CUSTOM, zip(names, [*row, *[None] * len(names)], strict=False)) for row in rows]
     shell.write(things, stage.out)
 
 
 def _end_json(shell: Shell, stage: Stage) -> None:
-    text = _whole(shell, stage)
+    text = _joined_input(shell, stage)
     if text is None:
         return
     try:
         found = json.loads(text)
     except (ValueError, RecursionError):
-        raise Trouble("ArgumentException", "Invalid JSON primitive.", "System.ArgumentException") from None
+        raise ScriptError("ArgumentException", "Invalid JSON primitive.", "System.ArgumentException") from None
     shell.write([_of_json(found)], stage.out)
 
 
@@ -115,7 +115,7 @@ def _end_to_json(shell: Shell, stage: Stage) -> None:
         return
     try:
         found = [_as_json(one, depth) for one in stage.kept]
-    except Unclear as unclear:
+    except UnknownValueError as unclear:
         shell.write([unclear.value], stage.out)
         return
     whole = found[0] if len(found) == 1 and not stage.given.get("AsArray") else found
@@ -133,16 +133,16 @@ def _as_json(value: Any, depth: int) -> Any:
             return float(value)
         case list() if depth >= 0:
             return [_as_json(one, depth - 1) for one in value]
-        case Table() if depth >= 0:
+        case Hashtable() if depth >= 0:
             return {text_of(key): _as_json(held, depth - 1) for key, held in value.pairs()}
-        case Thing() if depth >= 0:
+        case PSObject() if depth >= 0:
             return {name: _as_json(held, depth - 1) for name, held in value.pairs()}
     return text_of(value)
 
 
 def _of_json(found: Any) -> Any:
     if isinstance(found, dict):
-        return Thing(CUSTOM, ((name, _of_json(value)) for name, value in found.items()))
+        return PSObject(CUSTOM, ((name, _of_json(value)) for name, value in found.items()))
     if isinstance(found, list):
         return Array(map(_of_json, found))
     if type(found) is int and not -(2**31) <= found < 2**31:
@@ -152,36 +152,38 @@ def _of_json(found: Any) -> Any:
 
 def _end_data(shell: Shell, stage: Stage) -> None:
     """Parse one `Name = Value` per line, with backslash escapes."""
-    for text in stage.kept if _whole(shell, stage) is not None else ():
+    for text in stage.kept if _joined_input(shell, stage) is not None else ():
         lines = [line.strip() for line in text.splitlines() if line.strip() and not line.lstrip().startswith("#")]
         pairs = [line.partition("=")[::2] for line in lines]
-        shell.write([Table((name.strip(), _unescaped(value.strip())) for name, value in pairs)], stage.out)
+        shell.write([Hashtable((name.strip(), _unescaped(value.strip())) for name, value in pairs)], stage.out)
 
 
-def _find(shell: Shell, stage: Stage, item: Any) -> None:
+def _select_string(shell: Shell, stage: Stage, item: Any) -> None:
     """Run `Select-String` on pipeline input or on files."""
     given = stage.given
     lines = [given.get("InputObject")] if item is NOTHING else [item]
     if item is NOTHING and (paths := given.get("Path", given.get("LiteralPath"))) is not None:
-        texts = [files.read(shell, stage, text_of(path)) for path in each(paths)]
+        texts = [files.read(shell, stage, text_of(path)) for path in unroll(paths)]
         lines = [
             line
             for text in texts
             if text is not None
             for line in ([text] if type(text) is Unknown else text.splitlines())
         ]
-    patterns = [text_of(one) for one in each(given.get("Pattern"))]
+    patterns = [text_of(one) for one in unroll(given.get("Pattern"))]
     if given.get("SimpleMatch"):
         patterns = list(map(re.escape, patterns))
     for line in lines:
         if type(line) is Unknown:
             shell.write([line], stage.out)
             continue
-        found = next((hit for one in patterns if (hit := matched(line, one, bool(given.get("CaseSensitive"))))), None)
+        found = next(
+            (hit for one in patterns if (hit := regex_search(line, one, bool(given.get("CaseSensitive"))))), None
+        )
         if (found is None) == bool(given.get("NotMatch")) and not (given.get("Quiet") and stage.kept):
             stage.kept.append(True)
-            said = (("Line", text_of(line)), ("Pattern", patterns[0]), ("Matches", Array([match(found)])))
-            info = Thing("Microsoft.PowerShell.Commands.MatchInfo", said, text_of(line))
+            said = (("Line", text_of(line)), ("Pattern", patterns[0]), ("Matches", Array([match_object(found)])))
+            info = PSObject("Microsoft.PowerShell.Commands.MatchInfo", said, text_of(line))
             shell.write([True if given.get("Quiet") else info], stage.out)
 
 
@@ -196,7 +198,7 @@ def _unescaped(text: str) -> str:
 
 TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
     "Import-Csv": _import,
-    "Select-String": _find,
+    "Select-String": _select_string,
     "ConvertTo-Json": _keep,
     **dict.fromkeys(("ConvertFrom-Csv", "ConvertFrom-Json", "ConvertFrom-StringData"), _take),
 }

@@ -11,37 +11,51 @@ from typing import Any
 from failsim.commands.requests import CreateKey, DeleteKey, DeleteValue, Listing, QueryKey, Request, SetValue
 from failsim.registry import NATIVE, WOW, KeyPath, physical
 from failsim.shells import protocol
-from failsim.shells.powershell.library.paths import absent, around, below, hidden, is_placeholder_key, peek, target
-from failsim.shells.powershell.library.registry_values import KINDS, by_itself, data, in_kind, key_thing
+from failsim.shells.powershell.library.paths import (
+    environment_on,
+    is_placeholder_key,
+    normalize_key,
+    peek_key,
+    target,
+    undescribed,
+    unlisted_key_exists,
+)
+from failsim.shells.powershell.library.registry_values import (
+    KINDS,
+    infer_value,
+    key_object,
+    to_ps_data,
+    to_registry_type,
+)
 from failsim.shells.powershell.library.remoting import node_of
-from failsim.shells.powershell.library.requests import enter, look
+from failsim.shells.powershell.library.requests import send_change, send_query
 from failsim.shells.powershell.runtime import builtin_methods, members
-from failsim.shells.powershell.runtime.frames import Run, Stage
+from failsim.shells.powershell.runtime.frames import CallFrame, Stage
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import NOTHING, Thing, Trouble, Unknown, text_of, truth
-from failsim.shells.protocol import NOT_THERE
+from failsim.shells.powershell.runtime.values import NOTHING, PSObject, ScriptError, Unknown, text_of, truth
+from failsim.shells.protocol import NOT_FOUND_ERROR
 from failsim.shells.reasons import MARK_HARMLESS, Reason
 
 
-def registry_call(shell: Shell, frame: Run, name: str, given: list[Any], text: str) -> None:
+def registry_call(shell: Shell, frame: CallFrame, name: str, given: list[Any], text: str) -> None:
     """Call `[Microsoft.Win32.Registry]::SetValue(KEY, NAME, DATA, KIND)` or `GetValue`. Raises ScriptError."""
     key = text_of(given[0]) if given else ""
     if not key.lower().startswith("hkey_"):
         text = "Registry key name must start with a valid base key name."
-        raise Trouble("ArgumentException", text, "System.ArgumentException")
+        raise ScriptError("ArgumentException", text, "System.ArgumentException")
     if not key.lower().startswith("hkey_local_machine"):
         why = f"depends on {key}, which is outside HKLM and is not simulated"
         frame.values.append(Unknown(why) if name.lower() == "getvalue" else NOTHING)
         if name.lower() == "setvalue" and not key.lower().startswith(("hkey_current_user", "hkey_users")):
             shell.pass_over(shell.line(), text, f"its effect {why}")  # these roots are views of the machine's keys
         return
-    path = below(key.partition("\\")[2])
+    path = normalize_key(key.partition("\\")[2])
     value_name = text_of(given[1]) if len(given) > 1 else ""
     if name.lower() == "setvalue" and len(given) > 2:
         _write_value(shell, path, value_name, given[2:], text)
         frame.values.append(NOTHING)
         return
-    look(
+    send_query(
         shell,
         QueryKey(target(path), listing=Listing.VALUES),
         "value of",
@@ -52,47 +66,49 @@ def registry_call(shell: Shell, frame: Run, name: str, given: list[Any], text: s
 def _write_value(shell: Shell, key: KeyPath, name: str, given: list[Any], text: str, node: str | None = None) -> None:
     if not given:
         overload = 'Cannot find an overload for "SetValue" and the argument count: "1".'
-        raise Trouble("MethodCountCouldNotFindBest", overload, "System.Management.Automation.MethodException")
+        raise ScriptError("MethodCountCouldNotFindBest", overload, "System.Management.Automation.MethodException")
     kind = KINDS.get(text_of(given[1]).lower()) if len(given) > 1 else None
-    value = by_itself(given[0]) if kind is None else in_kind(given[0], None, kind)
+    value = infer_value(given[0]) if kind is None else to_registry_type(given[0], None, kind)
     if value is None:
-        raise Trouble(
+        raise ScriptError(
             "ArgumentException",
             "The type of the value object did not match the specified RegistryValueKind.",
             "System.ArgumentException",
         )
     stage = Stage(None, None)
-    enter(shell, text, SetValue(target(key, node), name, value), shell.line(), "done", [stage, None])
+    send_change(shell, text, SetValue(target(key, node), name, value), shell.line(), "done", [stage, None])
 
 
-def _value_of_then(shell: Shell, frame: Run, key: KeyPath, name: str, default: Any) -> None:
+def _value_of_then(shell: Shell, frame: CallFrame, key: KeyPath, name: str, default: Any) -> None:
     answer = shell.answer
-    if answer is not None and (around(shell).has_more(key) if answer.things else absent(shell, key)):
-        default = hidden(shell, key, name)
+    if answer is not None and (
+        environment_on(shell).has_more(key) if answer.things else unlisted_key_exists(shell, key)
+    ):
+        default = undescribed(shell, key, name)
     found = answer.things[0].properties["Values"] if answer is not None and answer.things else None
     held = {} if found is None else {each_name.lower(): value for each_name, value in found.items()}
     nothing = default if type(default) is Unknown or found is not None else None
-    frame.values.append(data(held[name.lower()]) if name.lower() in held else nothing)
+    frame.values.append(to_ps_data(held[name.lower()]) if name.lower() in held else nothing)
 
 
-def opened(shell: Shell, name: str, given: list[Any]) -> Thing:
+def open_base_key(shell: Shell, name: str, given: list[Any]) -> PSObject:
     """Call `RegistryKey.OpenRemoteBaseKey(HIVE, MACHINE)` or `OpenBaseKey(HIVE, VIEW)`. Raises ScriptError."""
     words = [text_of(each_one).lower() for each_one in given]
     elsewhere = name.lower() == "openremotebasekey"
     if name.lower() not in ("openremotebasekey", "openbasekey") or words[:1] != ["localmachine"]:
         why = f"method {name}() is not supported with these arguments"
-        raise Trouble("MethodNotFound", f"{name}() is not supported with these arguments.", why=why)
+        raise ScriptError("MethodNotFound", f"{name}() is not supported with these arguments.", why=why)
     node = node_of(shell, words[1]) if elsewhere and len(words) > 1 else None
     if elsewhere and node is None:
         why = shell.surroundings.astray(text_of(given[1])) if len(given) > 1 else ""
-        raise Trouble("IOException", "The network path was not found.", "System.IO.IOException", why)
+        raise ScriptError("IOException", "The network path was not found.", "System.IO.IOException", why)
     return members.base_key(node, WOW if "registry32" in words else NATIVE)
 
 
 _READS = ("getvalue", "getvaluekind", "getvaluenames", "getsubkeynames")
 
 
-def asks(of: Thing, method: str) -> bool:
+def needs_registry(of: PSObject, method: str) -> bool:
     """Return whether a method of a key accesses the registry."""
     return of.kind == members.KEY and method in (
         *_READS,
@@ -105,25 +121,27 @@ def asks(of: Thing, method: str) -> bool:
     )
 
 
-def key_call(shell: Shell, frame: Run, of: Thing, method: str, given: list[Any], text: str) -> None:
+def key_call(shell: Shell, frame: CallFrame, of: PSObject, method: str, given: list[Any], text: str) -> None:
     """Call a method of an open key, such as `$key.SetValue(NAME, DATA, KIND)`. Raises ScriptError."""
-    key, node = below(text_of(of.get("Name")).partition("\\")[2]), of.get(members.NODE)
+    key, node = normalize_key(text_of(of.get("Name")).partition("\\")[2]), of.get(members.NODE)
     name = text_of(given[0]) if given else ""
-    under = physical(KeyPath((*key.names, *below(name).names)), of.get(members.VIEW) or NATIVE)
+    under = physical(KeyPath((*key.names, *normalize_key(name).names)), of.get(members.VIEW) or NATIVE)
     if method in _READS:
         frame.values.append(None)
-        look(shell, QueryKey(target(key, node), listing=Listing.VALUES), "read anew", [frame, of, method, given])
+        send_query(shell, QueryKey(target(key, node), listing=Listing.VALUES), "read anew", [frame, of, method, given])
         return
     if method == "opensubkey":
         writable = len(given) > 1 and text_of(given[1]).lower() in ("true", "1", "2", "readwritesubtree")
         frame.values.append(None)
-        look(shell, QueryKey(target(under, node), listing=Listing.VALUES), "opened", [frame, under, node, writable])
+        send_query(
+            shell, QueryKey(target(under, node), listing=Listing.VALUES), "opened", [frame, under, node, writable]
+        )
         return
     if not of.get(members.WRITABLE):
-        raise Trouble("KeyNotWritable", "Cannot write to the registry key.", "System.UnauthorizedAccessException")
+        raise ScriptError("KeyNotWritable", "Cannot write to the registry key.", "System.UnauthorizedAccessException")
     frame.values.append(NOTHING)
     if method == "createsubkey":  # returns the new key
-        look(shell, QueryKey(target(under, node), listing=Listing.VALUES), "opened", [frame, under, node, True])
+        send_query(shell, QueryKey(target(under, node), listing=Listing.VALUES), "opened", [frame, under, node, True])
     if method == "setvalue":
         _write_value(shell, key, name, given[1:], text, node)
         return
@@ -133,54 +151,54 @@ def key_call(shell: Shell, frame: Run, of: Thing, method: str, given: list[Any],
     elif method != "deletevalue":
         request = DeleteKey(target(under, node), recurse=method == "deletesubkeytree")
     if isinstance(request, DeleteValue | DeleteKey) and len(given) > 1 and not truth(given[1]):
-        peek(shell, request.target, "delete if there", [text, request])
+        peek_key(shell, request.target, "delete if there", [text, request])
     else:
-        enter(shell, text, request, shell.line(), "done", [Stage(None, None), None])
+        send_change(shell, text, request, shell.line(), "done", [Stage(None, None), None])
 
 
 def _delete_if_there_then(shell: Shell, text: str, request: DeleteValue | DeleteKey) -> None:
     """Delete with `throwOnMissing` false. A missing name is no error, but is unresolved: it may be a typo."""
     answer, at = shell.answer, request.target
     assert answer is not None
-    there = answer.error != NOT_THERE
+    there = answer.error != NOT_FOUND_ERROR
     if answer.things and isinstance(request, DeleteValue):
         there = request.name.lower() in map(str.lower, answer.things[0].properties["Values"])
-    if there or around(shell, at.node).has_more(at.key):
-        enter(shell, text, request, shell.line(), "done", [Stage(None, None), None])
+    if there or environment_on(shell, at.node).has_more(at.key):
+        send_change(shell, text, request, shell.line(), "done", [Stage(None, None), None])
     else:
         shell.pass_over(shell.line(), text, Reason("the key or value to delete does not exist", MARK_HARMLESS))
 
 
-def _opened_then(shell: Shell, frame: Run, key: KeyPath, node: str | None, writable: bool) -> None:
+def _opened_then(shell: Shell, frame: CallFrame, key: KeyPath, node: str | None, writable: bool) -> None:
     answer = shell.answer
     assert answer is not None
-    if answer.error is not None and answer.error != NOT_THERE:
-        raise Trouble("IOException", answer.output or str(answer.error), "System.IO.IOException")
-    known = around(shell, node)
+    if answer.error is not None and answer.error != NOT_FOUND_ERROR:
+        raise ScriptError("IOException", answer.output or str(answer.error), "System.IO.IOException")
+    known = environment_on(shell, node)
     if answer.things and not is_placeholder_key(shell, answer.things[0], node):
-        frame.values[-1] = key_thing(answer.things[0], known, node)
+        frame.values[-1] = key_object(answer.things[0], known, node)
         frame.values[-1].put(members.WRITABLE, writable)
-    elif answer.things or absent(shell, key, node):
-        frame.values[-1] = unknown = hidden(shell, key, node=node)
+    elif answer.things or unlisted_key_exists(shell, key, node):
+        frame.values[-1] = unknown = undescribed(shell, key, node=node)
         if writable and (answer.things or known.described().is_left_out(key)):
-            empty = protocol.Thing("RegistryKey", {"Path": str(key), "Values": {}, "Keys": ()})
-            unknown.among = None, key_thing(empty, known, node)
+            empty = protocol.CmdletObject("RegistryKey", {"Path": str(key), "Values": {}, "Keys": ()})
+            unknown.among = None, key_object(empty, known, node)
             unknown.among[1].put(members.WRITABLE, writable)
     else:
         frame.values[-1] = None
 
 
-def written_to(of: Any, method: str) -> Any:
+def resolve_receiver(of: Any, method: str) -> Any:
     """Return the receiver of a method call. A key that may not exist is assumed to exist if the method writes."""
     if type(of) is Unknown and method in ("setvalue", "createsubkey"):
-        return next((case for case in of.among if isinstance(case, Thing) and case.kind == members.KEY), of)
+        return next((case for case in of.among if isinstance(case, PSObject) and case.kind == members.KEY), of)
     return of
 
 
-def _read_anew_then(shell: Shell, frame: Run, of: Thing, method: str, given: list[Any]) -> None:
+def _reread_then(shell: Shell, frame: CallFrame, of: PSObject, method: str, given: list[Any]) -> None:
     """Read from an open key, which reflects the current state of the registry."""
     things = shell.answer.things if shell.answer is not None else ()
-    now = key_thing(things[0], around(shell, of.get(members.NODE))) if things else of
+    now = key_object(things[0], environment_on(shell, of.get(members.NODE))) if things else of
     frame.values[-1] = builtin_methods.call(now, method, given)
 
 
@@ -188,5 +206,5 @@ THEN: dict[str, Callable[..., None]] = {
     "value of": _value_of_then,
     "delete if there": _delete_if_there_then,
     "opened": _opened_then,
-    "read anew": _read_anew_then,
+    "read anew": _reread_then,
 }

@@ -16,10 +16,20 @@ from failsim.cluster.database import COMMON
 from failsim.cluster.plan import ResourceType
 from failsim.cluster.reconfiguration import CreateGroup, CreateResource
 from failsim.commands import cmdlets as requests
-from failsim.commands.arguments import CORE_OBJECTS, Code, CommandError, Names, Word, find, has_wildcards, named, show
+from failsim.commands.arguments import (
+    CORE_OBJECTS,
+    ClusterNames,
+    CommandError,
+    CommandErrorCode,
+    Word,
+    find_name,
+    has_wildcards,
+    resolve_name,
+    show,
+)
 from failsim.commands.cluster_exe import property_value
-from failsim.commands.cluster_names import NAME_IT, PLACEHOLDER
-from failsim.commands.cmdlet_specs import FOLLOWED, of_cluster
+from failsim.commands.cluster_names import OTHER_CLUSTER_REMEDY, PLACEHOLDER
+from failsim.commands.cmdlet_specs import SUPPORTED_CMDLETS, cluster_cmdlet
 from failsim.commands.requests import (
     FOREVER,
     AddCheckpoints,
@@ -40,37 +50,37 @@ from failsim.commands.requests import Shell as Tool
 from failsim.registry import Value
 from failsim.shells import protocol
 from failsim.shells.addressing import OTHER_CLUSTER
-from failsim.shells.powershell.library.native import pass_over
-from failsim.shells.powershell.library.registry_values import data
-from failsim.shells.powershell.library.requests import typed
+from failsim.shells.powershell.library.native import report_skipped
+from failsim.shells.powershell.library.registry_values import to_ps_data
+from failsim.shells.powershell.library.requests import format_command
 from failsim.shells.powershell.runtime import enumerations, members, operators
 from failsim.shells.powershell.runtime.binding import BINDING, Cmdlet, cmdlet
-from failsim.shells.powershell.runtime.frames import Run, Stage, Then
+from failsim.shells.powershell.runtime.frames import CallFrame, Continuation, Stage
 from failsim.shells.powershell.runtime.state import Shell
 from failsim.shells.powershell.runtime.values import (
     NOTHING,
     Array,
     Assumed,
-    Table,
-    Thing,
-    Trouble,
-    Unclear,
+    Hashtable,
+    PSObject,
+    ScriptError,
     Unknown,
-    each,
+    UnknownValueError,
     text_of,
+    unroll,
 )
-from failsim.shells.protocol import Enter, Look
-from failsim.shells.reasons import Reason, needs_edit, prefixed, rejected
+from failsim.shells.protocol import Execute, Query
+from failsim.shells.reasons import Reason, needs_edit, prefix_reason, rejected_reason
 
-SPACE = "Microsoft.FailoverClusters.PowerShell"
+NAMESPACE = "Microsoft.FailoverClusters.PowerShell"
 
 CMDLETS: tuple[Cmdlet, ...] = (
-    *(known for name, known in FOLLOWED.items() if "Cluster" in name),
+    *(known for name, known in SUPPORTED_CMDLETS.items() if "Cluster" in name),
     cmdlet("Get-Cluster", "[string]Name", "", "Name", others="Domain"),
     cmdlet("Stop-Cluster", "[string]Cluster|Name InputObject", "Force Confirm", "Cluster", others="Wait"),
     cmdlet("Start-Cluster", "[string]Cluster|Name", "", "Cluster", others="Wait IgnorePersistentState|IPS"),
     # The role's network name, addresses and storage are not created: none of them has a checkpoint of the service.
-    of_cluster(
+    cluster_cmdlet(
         "Add-ClusterGenericServiceRole",
         "[string]ServiceName [string]Name CheckpointKey StaticAddress IgnoreNetwork Storage",
         "",
@@ -116,33 +126,33 @@ Filter = tuple[str, str] | None
 def _property(kind: str, name: str, value: Any) -> Any:
     """Convert a property. A state becomes an enum member; a name or id that the scenario lacks becomes Assumed."""
     if name == "State":
-        return enumerations.member(f"{SPACE}.{kind}State", value) or value
+        return enumerations.member(f"{NAMESPACE}.{kind}State", value) or value
     if (kind, name) == ("ClusterResource", "Id") or (kind, name, value) == ("Cluster", "Name", PLACEHOLDER):
         return Assumed(value, f"depends on the {name} property of a {kind} object, which is unknown")
-    return handed(value)
+    return to_ps_value(value)
 
 
-def handed(value: Any) -> Any:
+def to_ps_value(value: Any) -> Any:
     """Convert a value from the simulator to a PowerShell value."""
-    if isinstance(value, protocol.Thing):
+    if isinstance(value, protocol.CmdletObject):
         text = value.properties.get("Name")
         properties = ((name, _property(value.kind, name, inner)) for name, inner in value.properties.items())
-        return Thing(f"{SPACE}.{value.kind}", properties, None if text is None else str(text))
+        return PSObject(f"{NAMESPACE}.{value.kind}", properties, None if text is None else str(text))
     if isinstance(value, Value):
-        return data(value)
-    return Array(map(handed, value)) if isinstance(value, tuple) else value
+        return to_ps_data(value)
+    return Array(map(to_ps_value, value)) if isinstance(value, tuple) else value
 
 
 def _kind(value: Any) -> str:
     """Return the type of a cluster object without its namespace, or "" for any other value."""
-    return value.kind.rpartition(".")[2] if isinstance(value, Thing) and value.kind.startswith(SPACE) else ""
+    return value.kind.rpartition(".")[2] if isinstance(value, PSObject) and value.kind.startswith(NAMESPACE) else ""
 
 
-def _unclear(what: str) -> Unclear:
-    return Unclear(Unknown(f"depends on {what}, which is not supported"))
+def _unclear(what: str) -> UnknownValueError:
+    return UnknownValueError(Unknown(f"depends on {what}, which is not supported"))
 
 
-def take(shell: Shell, stage: Stage, item: Any) -> None:
+def process_input(shell: Shell, stage: Stage, item: Any) -> None:
     """Run the cmdlet for a piped object, each `-InputObject`, or no input. Raises ScriptError and UnknownValueError."""
     for name, value in stage.given.items():
         if name not in _MAY_BE_NULL and value in (None, "", []):
@@ -151,7 +161,7 @@ def take(shell: Shell, stage: Stage, item: Any) -> None:
     if isinstance(given.get("InputObject"), str) and stage.does.endswith("-ClusterParameter"):
         items = [item]  # a resource by its name, as a plain line may give it
     else:
-        items = each(given.pop("InputObject")) if item is NOTHING and "InputObject" in given else [item]
+        items = unroll(given.pop("InputObject")) if item is NOTHING and "InputObject" in given else [item]
     for one in reversed(items):
         arguments, only = (given, None) if one is NOTHING else _with_input(stage.does, given, one)
         if stage.does.startswith("Get-"):
@@ -179,8 +189,8 @@ def _command(text: str, request: Request, given: dict[str, Any]) -> Command:
     return Command(text, Tool.POWERSHELL, request, text_of(given.get("Cluster")))
 
 
-def _failure(name: str, text: str) -> Trouble:
-    return Trouble(name, text, f"{SPACE}.ClusterCmdletException")
+def _failure(name: str, text: str) -> ScriptError:
+    return ScriptError(name, text, f"{NAMESPACE}.ClusterCmdletException")
 
 
 # --- queries ---
@@ -209,15 +219,17 @@ def _look(shell: Shell, stage: Stage, given: dict[str, Any], only: Filter) -> No
             asked = [_query(shell, stage, given)]
     if has_wildcards(text_of(given.get("Cluster"))):
         raise _unclear("a wildcard in a cluster name")
-    patterns = None if wanted is None else [text_of(name) for name in each(wanted)]
+    patterns = None if wanted is None else [text_of(name) for name in unroll(wanted)]
     for request in reversed(asked):
-        shell.frames.append(Then("looked", [stage, patterns, only], Look(_command("", request, given), shell.node)))
+        shell.frames.append(
+            Continuation("looked", [stage, patterns, only], Query(_command("", request, given), shell.node))
+        )
 
 
 def _expanded(patterns: Any, known: tuple[str, ...]) -> list[str]:
     """Replace each pattern with the known names that it matches."""
     found: list[str] = []
-    for pattern in map(text_of, each(patterns)):
+    for pattern in map(text_of, unroll(patterns)):
         found += filter(operators.wildcard(pattern).fullmatch, known) if has_wildcards(pattern) else [pattern]
     return found
 
@@ -227,7 +239,7 @@ def _query(shell: Shell, stage: Stage, given: dict[str, Any]) -> Request:
     try:
         return _request(stage.does, given, shell.surroundings.names)
     except CommandError as error:
-        if error.code is Code.CORE_OBJECT:
+        if error.code is CommandErrorCode.CORE_OBJECT:
             raise _unclear("a query for a core cluster group or resource") from None
         raise _failure("ClusterObjectNotFound", f"{stage.does}: {error.problem}") from None
 
@@ -239,13 +251,13 @@ def _looked_then(shell: Shell, stage: Stage, patterns: list[str] | None, only: F
     answer, noun = shell.answer, stage.does.partition("-")[2]
     assert answer is not None
     if answer.error == OTHER_CLUSTER:
-        why = Reason(f"depends on a cluster that may not be the simulated one: {answer.output}", NAME_IT)
+        why = Reason(f"depends on a cluster that may not be the simulated one: {answer.output}", OTHER_CLUSTER_REMEDY)
         shell.write([Unknown(why)], stage.out)
         return
     if answer.error:
         shell.complain(_failure("ClusterCommandFailed", answer.output or answer.error), stage.action)
         return
-    things = [handed(thing) for thing in answer.things]
+    things = [to_ps_value(thing) for thing in answer.things]
     whole = shell.surroundings.registry is None
     if whole:
         for thing in things:
@@ -264,7 +276,7 @@ def _looked_then(shell: Shell, stage: Stage, patterns: list[str] | None, only: F
                 why = Reason("depends on resource parameters that are not listed in the cluster file", _LIST_PARAMETER)
                 found.append(Unknown(why))
         elif not here and CORE_OBJECTS.get(pattern.lower()) == _NOUNS[noun]:
-            found.append(Thing(f"{SPACE}.{noun}", (("Name", pattern),), pattern))
+            found.append(PSObject(f"{NAMESPACE}.{noun}", (("Name", pattern),), pattern))
         elif not here and not has_wildcards(pattern):
             text = f"The cluster {_NOUNS[noun]} '{pattern}' was not found."
             shell.complain(_failure("ClusterObjectNotFound", text), stage.action)
@@ -277,15 +289,15 @@ _LIST_PARAMETER = "query the parameter by name, and add it to the resource's 'pa
 # --- changes ---
 
 
-def _request(name: str, given: dict[str, Any], names: Names) -> Request:
+def _request(name: str, given: dict[str, Any], names: ClusterNames) -> Request:
     """Return the request for a cmdlet, omitting switches that are off. Raises CommandError."""
-    entry = FOLLOWED[name]
+    entry = SUPPORTED_CMDLETS[name]
     words = {
         parameter: Word(_written(value), 0, bare=not isinstance(value, str))
         for parameter, value in given.items()
         if (parameter in entry.values and value is not None) or (parameter in entry.switches and value)
     }
-    return requests.request_of(name, words, names)
+    return requests.build_request(name, words, names)
 
 
 def _written(value: Any) -> str:
@@ -295,11 +307,11 @@ def _written(value: Any) -> str:
 def _change_each(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
     """Make one change per name in a list, or per entry of `Set-ClusterParameter -Multiple`."""
     table = given.get("Multiple", given.get("Name"))
-    if stage.does == "Set-ClusterParameter" and isinstance(table, Table):
+    if stage.does == "Set-ClusterParameter" and isinstance(table, Hashtable):
         others = {name: value for name, value in given.items() if name != "Multiple"}
         changes = [{**others, "Name": text_of(key), "Value": value} for key, value in table.pairs()]
     else:
-        changes = [{**given, "Name": name} for name in each(given["Name"])] if "Name" in given else [given]
+        changes = [{**given, "Name": name} for name in unroll(given["Name"])] if "Name" in given else [given]
     for arguments in reversed(changes):
         change(shell, stage, arguments)
 
@@ -313,17 +325,17 @@ def _remove_checkpoint(shell: Shell, stage: Stage, given: dict[str, Any]) -> Non
         change(shell, stage, given)
         return
     query = _command("", OnResource(ResourceVerb.CHECKPOINTS, None, name=key), given)
-    shell.frames.append(Then("checkpoint to remove", [stage, given], Look(query, shell.node, instant=True)))
+    shell.frames.append(Continuation("checkpoint to remove", [stage, given], Query(query, shell.node, instant=True)))
 
 
 def _remove_checkpoint_then(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
     answer = shell.answer
     assert answer is not None
     if len(answer.things) == 1:
-        change(shell, stage, _with_input(stage.does, given, handed(answer.things[0]))[0])
+        change(shell, stage, _with_input(stage.does, given, to_ps_value(answer.things[0]))[0])
         return
     why = needs_edit(f"{len(answer.things)} resources have a checkpoint with this name", "add -ResourceName")
-    pass_over(shell, stage.call.text, answer.output if answer.error else why, stage.call.line)
+    report_skipped(shell, stage.call.text, answer.output if answer.error else why, stage.call.line)
 
 
 def change(shell: Shell, stage: Stage, given: dict[str, Any], *, writes: bool = True) -> None:
@@ -333,22 +345,24 @@ def change(shell: Shell, stage: Stage, given: dict[str, Any], *, writes: bool = 
     hidden = ("ErrorAction", "WarningAction", "Confirm", "WhatIf")
     shown = [(name, value) for name, value in given.items() if not name.startswith("*") and name not in hidden]
     off = [f"-{name}:$false" for name, value in shown if value is False and name != "Value"]
-    text = " ".join([typed(stage.does, *(each for each in shown if each[1] is not False or each[0] == "Value")), *off])
+    text = " ".join(
+        [format_command(stage.does, *(each for each in shown if each[1] is not False or each[0] == "Value")), *off]
+    )
     try:
         request = _request(stage.does, given, shell.surroundings.names)
     except CommandError as error:
-        pass_over(shell, stage.call.text, rejected(error), stage.call.line)
+        report_skipped(shell, stage.call.text, rejected_reason(error), stage.call.line)
         shell.complain(_failure("ClusterObjectNotFound", f"{stage.does}: {error.problem}"), stage.action, shown=True)
         return
-    enter(shell, stage, _command(text, request, given), writes=writes)
+    send_command(shell, stage, _command(text, request, given), writes=writes)
 
 
-def enter(shell: Shell, stage: Stage, command: Command, *, writes: bool = True) -> None:
+def send_command(shell: Shell, stage: Stage, command: Command, *, writes: bool = True) -> None:
     """Send a command. `writes`: output the changed object afterwards."""
     node, line = shell.node, stage.call.line
     label = f"line {line}" + (f" on {node}" if node else "")
     shell.frames.append(
-        Then("changed", [stage, command, writes and stage.out is not None], Enter(command, label, node))
+        Continuation("changed", [stage, command, writes and stage.out is not None], Execute(command, label, node))
     )
 
 
@@ -376,7 +390,7 @@ def _changed_then(shell: Shell, stage: Stage, command: Command, writes: bool) ->
     shell.surroundings = replace(shell.surroundings, names=names)
     if writes and again is not None:
         shell.frames.append(
-            Then("looked", [stage, None, None], Look(replace(command, text="", request=again), shell.node))
+            Continuation("looked", [stage, None, None], Query(replace(command, text="", request=again), shell.node))
         )
     elif writes and not isinstance(command.request, SetParameters):
         shell.write([Unknown(f"depends on the output of {stage.does}, which is not simulated")], stage.out)
@@ -389,13 +403,13 @@ def _cluster(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
     """Stop or start the cluster service on every node."""
     verb = NodeVerb.STOP if stage.does == "Stop-Cluster" else NodeVerb.START
     for node in reversed(shell.surroundings.names.nodes):
-        enter(shell, stage, _command(f"{stage.does} ({node})", OnNode(verb, node, FOREVER), given))
+        send_command(shell, stage, _command(f"{stage.does} ({node})", OnNode(verb, node, FOREVER), given))
 
 
 def _role(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
     """Run `Add-ClusterGenericServiceRole`: create a group with the service as its resource, and bring it online."""
     if "ServiceName" not in given:
-        raise Trouble("MissingMandatoryParameter", f"{stage.does} requires -ServiceName.", BINDING)
+        raise ScriptError("MissingMandatoryParameter", f"{stage.does} requires -ServiceName.", BINDING)
     service = text_of(given["ServiceName"])
     group = text_of(given.get("Name") or service)
     keys = given.get("CheckpointKey")
@@ -406,11 +420,11 @@ def _role(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
         Reconfigure(CreateGroup(group)),
         Reconfigure(CreateResource(service, group, ResourceType.GENERIC_SERVICE)),
         SetParameters(service, (("ServiceName", Value.sz(service)),)),
-        *([AddCheckpoints(service, tuple(map(text_of, each(keys))))] if keys is not None else []),
+        *([AddCheckpoints(service, tuple(map(text_of, unroll(keys))))] if keys is not None else []),
         OnGroup(GroupVerb.ONLINE, group, wait=FOREVER),
     ]
     for request in reversed(steps):
-        enter(shell, stage, _command(stage.call.text, request, given), writes=request is steps[-1])
+        send_command(shell, stage, _command(stage.call.text, request, given), writes=request is steps[-1])
 
 
 _CHANGES = {
@@ -424,12 +438,12 @@ _CHANGES = {
 # --- properties fetched on demand ---
 
 
-def ask_for(shell: Shell, frame: Run, of: Any, name: str) -> bool:
+def fetch_property(shell: Shell, frame: CallFrame, of: Any, name: str) -> bool:
     """Query the cluster for a property that the object's snapshot lacks. Return False if no query is sent."""
-    if not isinstance(of, Thing) or not of.kind.startswith(SPACE) or of.has(name):
+    if not isinstance(of, PSObject) or not of.kind.startswith(NAMESPACE) or of.has(name):
         return False
     kind, names = of.kind.rpartition(".")[2], shell.surroundings.names
-    common = find(name, tuple(COMMON))
+    common = find_name(name, tuple(COMMON))
     if kind == "ClusterResource" and common not in (None, "Description") and text_of(of) in names.resources:
         request: Request = OnResource(ResourceVerb.COMMON, text_of(of), name=common)
     elif kind == "ClusterGroup" and text_of(of) in names.groups and not of.has("State"):
@@ -439,59 +453,61 @@ def ask_for(shell: Shell, frame: Run, of: Any, name: str) -> bool:
     else:
         return False
     frame.values.append(None)
-    ask = Look(Command("", Tool.POWERSHELL, request), shell.node)
-    shell.frames.append(Then("property of", [frame, name], ask))
+    ask = Query(Command("", Tool.POWERSHELL, request), shell.node)
+    shell.frames.append(Continuation("property of", [frame, name], ask))
     return True
 
 
-def _property_then(shell: Shell, frame: Run, name: str) -> None:
+def _property_then(shell: Shell, frame: CallFrame, name: str) -> None:
     answer = shell.answer
     assert answer is not None
     if not answer.things:
         frame.values[-1] = Unknown(f"depends on the {name} property of a cluster object that could not be queried")
         return
-    found = handed(answer.things[0])
+    found = to_ps_value(answer.things[0])
     frame.values[-1] = found.get("Value") if found.kind.endswith("ClusterParameter") else members.get(found, name)
 
 
 # --- properties that can be set -----------------------------------------------------------------------------
 
 
-def sets(of: Any, name: str) -> bool:
+def is_cluster_property(of: Any, name: str) -> bool:
     """Return whether `$of.name = value` changes the cluster, rather than a property that the script added."""
-    return bool(_kind(of)) and (not of.has(name) or name.lower() in _HANDED_ON)
+    return bool(_kind(of)) and (not of.has(name) or name.lower() in _BUILTIN_PROPERTIES)
 
 
-_HANDED_ON = frozenset(map(str.lower, (*requests.NODE_PROPERTIES, *requests.CLUSTER_PROPERTIES, "OwnerNode", "Value")))
+_BUILTIN_PROPERTIES = frozenset(
+    map(str.lower, (*requests.NODE_PROPERTIES, *requests.CLUSTER_PROPERTIES, "OwnerNode", "Value"))
+)
 
 
-def set_property(shell: Shell, of: Thing, name: str, value: Any, text: str) -> None:
+def set_property(shell: Shell, of: PSObject, name: str, value: Any, text: str) -> None:
     """Change a common property of a node, a resource or the cluster; any other is unresolved."""
     kind, names = _kind(of), shell.surroundings.names
-    known = find(name, _SETTABLE.get(kind, ()))
+    known = find_name(name, _SETTABLE.get(kind, ()))
     if known is None or type(value) is Unknown:
         why = (
             value.why
             if type(value) is Unknown
             else f"depends on the {name} property of a {kind}, which is not simulated"
         )
-        shell.pass_over(shell.line(), text, prefixed("its effect", why))
+        shell.pass_over(shell.line(), text, prefix_reason("its effect", why))
         return
     word, subject = Word(text_of(value), 0), Word(text_of(of), 0)
     try:
         if kind == "ClusterResource":
             values = ((known, property_value(known, word, COMMON)),)
-            request: Request = SetParameters(named(subject, names.resources, "resource"), values, common=True)
+            request: Request = SetParameters(resolve_name(subject, names.resources, "resource"), values, common=True)
         else:
-            request = requests.assigned(subject.text if kind == "ClusterNode" else None, known, word, names)
+            request = requests.parse_assignment(subject.text if kind == "ClusterNode" else None, known, word, names)
     except CommandError as error:
-        shell.pass_over(shell.line(), text, rejected(error))
+        shell.pass_over(shell.line(), text, rejected_reason(error))
         return
     if of.has(known):
         of.put(known, value)
     command = Command(text, Tool.POWERSHELL, request)
-    ask = Enter(command, f"line {shell.line()}", shell.node)
-    shell.frames.append(Then("changed", [Stage(None, None), command, False], ask))
+    ask = Execute(command, f"line {shell.line()}", shell.node)
+    shell.frames.append(Continuation("changed", [Stage(None, None), command, False], ask))
 
 
 _SETTABLE = {
@@ -500,7 +516,7 @@ _SETTABLE = {
     "Cluster": ("DynamicQuorum", "LowerQuorumPriorityNodeID"),
 }
 
-TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {known.name: take for known in CMDLETS}
+TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {known.name: process_input for known in CMDLETS}
 THEN: dict[str, Callable[..., None]] = {
     "looked": _looked_then,
     "changed": _changed_then,

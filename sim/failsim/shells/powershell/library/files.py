@@ -10,9 +10,9 @@ import re
 from collections.abc import Callable
 from typing import Any
 
-from failsim.commands.arguments import Files
+from failsim.commands.arguments import FileReaders
 from failsim.shells import filesystem
-from failsim.shells.file_commands import copied, removed
+from failsim.shells.file_commands import copy_files, remove_files
 from failsim.shells.powershell.runtime import values
 from failsim.shells.powershell.runtime.binding import cmdlet
 from failsim.shells.powershell.runtime.frames import Stage
@@ -21,13 +21,13 @@ from failsim.shells.powershell.runtime.values import (
     NOTHING,
     OPAQUE,
     Array,
-    Table,
-    Thing,
-    Trouble,
-    Unclear,
+    Hashtable,
+    PSObject,
+    ScriptError,
     Unknown,
-    each,
+    UnknownValueError,
     text_of,
+    unroll,
 )
 from failsim.shells.reasons import may_not_exist, not_supplied
 
@@ -51,7 +51,7 @@ CMDLETS = (
 )
 
 
-def text(shell: Shell, name: str) -> Any:
+def file_text(shell: Shell, name: str) -> Any:
     """Return a file's text on the current node, Unknown if it is not known, or None if there is no such file."""
     held = shell.surroundings.held(name, shell.disks, shell.here)
     found = filesystem.text_of(held)
@@ -62,26 +62,26 @@ def text(shell: Shell, name: str) -> Any:
 
 def read(shell: Shell, stage: Stage, name: str) -> Any:
     """Return a file's text for a cmdlet, or Unknown. If the file is known to be gone, report it and return None."""
-    found = text(shell, name)
+    found = file_text(shell, name)
     if found is None and not shell.disks.is_gone(name, shell.here):
         return Unknown(not_supplied(name))
     if found is None:
         said = f"Cannot find path '{name}' because it does not exist."
         shell.complain(
-            Trouble("PathNotFound", said, "System.Management.Automation.ItemNotFoundException"), stage.action
+            ScriptError("PathNotFound", said, "System.Management.Automation.ItemNotFoundException"), stage.action
         )
     return found
 
 
-def readers(shell: Shell) -> Files:
+def readers(shell: Shell) -> FileReaders:
     """Return the file readers for the current node."""
     return shell.surroundings.readers(shell.disks, shell.here)
 
 
-def keep(shell: Shell, name: Any, there: bool = True) -> None:
+def mark_unknown(shell: Shell, name: Any, there: bool = True) -> None:
     """Record that the script created a file or folder with unknown contents, or removed it (`there=False`)."""
     content = (
-        filesystem.Written(
+        filesystem.WrittenFile(
             "", f"depends on the contents of {text_of(name)}, which the script creates but failsim does not simulate"
         )
         if there
@@ -98,10 +98,10 @@ def exists(shell: Shell, name: Any) -> Any:
     return Unknown(why) if found is None else found
 
 
-def take(shell: Shell, stage: Stage, item: Any) -> None:
+def process_input(shell: Shell, stage: Stage, item: Any) -> None:
     """Buffer content from the pipeline or the arguments. An unmodelled parameter makes the file unknown."""
     given = stage.given.get("Value", stage.given.get("InputObject")) if item is NOTHING else item
-    items = each(given) if given is not None else []
+    items = unroll(given) if given is not None else []
     stage.kept += [*items, stage.given.pop("*")] if "*" in stage.given else items
     if stage.given.get("PassThru"):
         shell.write(items, stage.out)
@@ -113,9 +113,9 @@ _OTHER_DRIVE = re.compile(r"(?:env|variable|function|alias|hklm|hkcu):|(?:[\w.]+
 def _paths(stage: Stage) -> list[str]:
     """Return the known paths that a cmdlet writes. Raises ScriptError for a path that is not a file."""
     given = stage.given
-    paths = each(given.get("FilePath", given.get("Path", given.get("LiteralPath"))))
+    paths = unroll(given.get("FilePath", given.get("Path", given.get("LiteralPath"))))
     if any(_OTHER_DRIVE.match(path.begins if type(path) is Unknown else text_of(path)) for path in paths):
-        raise Trouble("NotFollowed", f"{stage.does} is supported only for files")
+        raise ScriptError("NotFollowed", f"{stage.does} is supported only for files")
     return [] if given.get("WhatIf") else [text_of(path) for path in paths if type(path) is not Unknown]
 
 
@@ -123,7 +123,7 @@ def finish(shell: Shell, stage: Stage) -> None:
     """Write the buffered content to the file."""
     given = stage.given
     unknown = next((one for one in stage.kept if type(one) is Unknown), None)
-    objects = [one for one in stage.kept if isinstance(one, Thing | Table)]
+    objects = [one for one in stage.kept if isinstance(one, PSObject | Hashtable)]
     if unknown is None and objects and (stage.does == "Out-File" or any(one.has(OPAQUE) for one in objects)):
         unknown = Unknown("depends on how PowerShell formats objects as text, which is not simulated")
     lines = [] if unknown is not None else list(map(text_of, stage.kept))
@@ -131,12 +131,12 @@ def finish(shell: Shell, stage: Stage) -> None:
     for name in _paths(stage):
         held = shell.surroundings.held(name, shell.disks, shell.here)
         adds = given.get("Append") or stage.does == "Add-Content"
-        before = (filesystem.text_of(held) if adds else None) or filesystem.Written("")
+        before = (filesystem.text_of(held) if adds else None) or filesystem.WrittenFile("")
         why = before.unknown or (unknown.why if unknown is not None else "")
-        shell.disks = shell.disks.having(name, shell.here, filesystem.Written(before.text + text, why))
+        shell.disks = shell.disks.having(name, shell.here, filesystem.WrittenFile(before.text + text, why))
 
 
-def static(shell: Shell, name: str, given: list[Any]) -> Any:
+def call_static(shell: Shell, name: str, given: list[Any]) -> Any:
     """Call a static method such as `[IO.File]::WriteAllText(PATH, TEXT)`. Raises ScriptError."""
     path, value = (text_of(given[0]) if given else ""), (given[1] if len(given) > 1 else None)
     if name == "exists":
@@ -144,55 +144,59 @@ def static(shell: Shell, name: str, given: list[Any]) -> Any:
     if name.startswith(("get", "enumerate", "readallbytes")):
         return Unknown(f"depends on the contents or properties of {path or 'a folder'}, which are unknown")
     if name == "createdirectory":
-        keep(shell, path)
+        mark_unknown(shell, path)
         return Unknown(f"depends on the folder {path}, which is not simulated")
     if name in ("readalltext", "readalllines") and path:
-        found = text(shell, path)
+        found = file_text(shell, path)
         if found is None and shell.disks.is_gone(path, shell.here):
-            raise Trouble("FileNotFoundException", f"Could not find file '{path}'.", "System.IO.FileNotFoundException")
+            raise ScriptError(
+                "FileNotFoundException", f"Could not find file '{path}'.", "System.IO.FileNotFoundException"
+            )
         if found is None:
             return Unknown(not_supplied(path))
         return Array(found.splitlines()) if name == "readalllines" and type(found) is not Unknown else found
     if name == "delete":
-        shell.disks = removed(path, shell.disks, shell.here)
+        shell.disks = remove_files(path, shell.disks, shell.here)
     elif name in ("copy", "move") and value is not None:
-        done = copied(path, text_of(value), shell.surroundings, shell.disks, shell.here)
+        done = copy_files(path, text_of(value), shell.surroundings, shell.disks, shell.here)
         if done is None:
-            raise Trouble("FileNotFoundException", f"Could not find file '{path}'.", "System.IO.FileNotFoundException")
-        shell.disks = removed(path, done, shell.here) if name == "move" else done
+            raise ScriptError(
+                "FileNotFoundException", f"Could not find file '{path}'.", "System.IO.FileNotFoundException"
+            )
+        shell.disks = remove_files(path, done, shell.here) if name == "move" else done
     elif name in ("writealltext", "appendalltext", "writealllines", "appendalllines") and len(given) > 1:
-        lines = "".join(f"{text_of(one)}\n" for one in each(value)) if name.endswith("lines") else text_of(value)
+        lines = "".join(f"{text_of(one)}\n" for one in unroll(value)) if name.endswith("lines") else text_of(value)
         held = shell.surroundings.held(path, shell.disks, shell.here) if name.startswith("append") else None
-        before = filesystem.text_of(held) or filesystem.Written("")
-        shell.disks = shell.disks.having(path, shell.here, filesystem.Written(before.text + lines, before.unknown))
+        before = filesystem.text_of(held) or filesystem.WrittenFile("")
+        shell.disks = shell.disks.having(path, shell.here, filesystem.WrittenFile(before.text + lines, before.unknown))
     else:
         why = f"file method {name}() is not supported with these arguments"
-        raise Trouble("MethodNotFound", f"File method {name}() is not supported with these arguments.", why=why)
+        raise ScriptError("MethodNotFound", f"File method {name}() is not supported with these arguments.", why=why)
     return NOTHING
 
 
-def carry(shell: Shell, stage: Stage, path: str) -> None:
+def transfer(shell: Shell, stage: Stage, path: str) -> None:
     """Copy, move, rename or remove files. Supports `-ToSession` and `-FromSession`."""
     given, here = stage.given, shell.here
     goal = given.get("Destination", "." if stage.does == "Copy-Item" else None)
     if given.get("NewName") is not None:
         goal = ntpath.join(ntpath.dirname(path), text_of(given["NewName"]))
     there, source = (_node_of(shell, given.get(name)) for name in ("ToSession", "FromSession"))
-    found: filesystem.Disks | None = shell.disks
+    found: filesystem.FileSystem | None = shell.disks
     if goal is not None:
         folder = bool(given.get("Recurse"))
-        found = copied(path, text_of(goal), shell.surroundings, shell.disks, source, there, folder=folder)
+        found = copy_files(path, text_of(goal), shell.surroundings, shell.disks, source, there, folder=folder)
     if found is None:
         said = f"Cannot find path '{path}' because it does not exist."
-        trouble = Trouble("PathNotFound", said, "System.Management.Automation.ItemNotFoundException")
+        trouble = ScriptError("PathNotFound", said, "System.Management.Automation.ItemNotFoundException")
         shell.complain(trouble, stage.action)
         return
-    shell.disks = found if stage.does == "Copy-Item" else removed(path, found, here)
+    shell.disks = found if stage.does == "Copy-Item" else remove_files(path, found, here)
 
 
 def _node_of(shell: Shell, session: Any) -> str:
     """Return the node of a session, or the current node if there is no session."""
-    name = text_of(session.get("ComputerName")) if isinstance(session, Thing) else "."
+    name = text_of(session.get("ComputerName")) if isinstance(session, PSObject) else "."
     return shell.disks.machine(name, shell.here) or name
 
 
@@ -201,23 +205,23 @@ def _node_of(shell: Shell, session: Any) -> str:
 
 def _export(shell: Shell, stage: Stage) -> None:
     """Write a snapshot of the objects for `Export-Clixml` or `Export-Csv`."""
-    given, written = stage.given, filesystem.Written("")
+    given, written = stage.given, filesystem.WrittenFile("")
     try:
         if stage.does == "Export-Clixml":
-            written = filesystem.Written("", objects=tuple(map(_frozen, stage.kept)))
+            written = filesystem.WrittenFile("", objects=tuple(map(_serialize, stage.kept)))
         else:
-            written = filesystem.Written(_table(stage.kept, text_of(given.get("Delimiter")) or ","))
-    except Unclear as unclear:
-        written = filesystem.Written("", unclear.value.why)
+            written = filesystem.WrittenFile(_table(stage.kept, text_of(given.get("Delimiter")) or ","))
+    except UnknownValueError as unclear:
+        written = filesystem.WrittenFile("", unclear.value.why)
     for name in _paths(stage):
         shell.disks = shell.disks.having(name, shell.here, written)
 
 
 def _table(items: list[Any], delimiter: str) -> str:
     """Format objects as CSV, using the first object's properties as columns. Raises UnknownValueError."""
-    things = [item for item in items if isinstance(item, Thing)]
+    things = [item for item in items if isinstance(item, PSObject)]
     if len(things) < len(items):
-        raise Unclear(
+        raise UnknownValueError(
             next(
                 (item for item in items if type(item) is Unknown),
                 Unknown("depends on CSV output for values without properties, which is not supported"),
@@ -228,25 +232,25 @@ def _table(items: list[Any], delimiter: str) -> str:
     return "".join(delimiter.join(f'"{cell.replace(chr(34), chr(34) * 2)}"' for cell in row) + "\n" for row in rows)
 
 
-def _frozen(value: Any) -> Any:
+def _serialize(value: Any) -> Any:
     """Serialize a value as immutable data. Raises UnknownValueError for an unknown or unsupported value."""
     if type(value) in _PLAIN:
         return value
     match value:
-        case Thing():
-            members = tuple((name, _frozen(values.plain(held))) for name, held in value.members.values())
+        case PSObject():
+            members = tuple((name, _serialize(values.or_null(held))) for name, held in value.members.values())
             return "thing", value.kind, members, value.text
-        case Table():
-            return "table", tuple((_frozen(key), _frozen(held)) for key, held in value.pairs())
+        case Hashtable():
+            return "table", tuple((_serialize(key), _serialize(held)) for key, held in value.pairs())
         case list():
-            return "list", tuple(map(_frozen, value))
+            return "list", tuple(map(_serialize, value))
         case str():
             return "of", type(value).__name__, str(value)
         case int():
             return "of", type(value).__name__, int(value)
         case float():
             return "of", type(value).__name__, float(value)
-    raise Unclear(
+    raise UnknownValueError(
         value if type(value) is Unknown else Unknown("depends on exporting an object whose type is not supported")
     )
 
@@ -254,15 +258,15 @@ def _frozen(value: Any) -> Any:
 _PLAIN = (bool, int, float, str, type(None))
 
 
-def _thawed(data: Any) -> Any:
+def _deserialize(data: Any) -> Any:
     match data:
         case ("thing", str(kind), members, text):
             kind = kind if kind.startswith("Deserialized.") else f"Deserialized.{kind}"
-            return Thing(kind, ((name, _thawed(held)) for name, held in members), text)
+            return PSObject(kind, ((name, _deserialize(held)) for name, held in members), text)
         case ("table", pairs):
-            return Table((_thawed(key), _thawed(held)) for key, held in pairs)
+            return Hashtable((_deserialize(key), _deserialize(held)) for key, held in pairs)
         case ("list", items):
-            return Array(map(_thawed, items))
+            return Array(map(_deserialize, items))
         case ("of", str(kind), plain):
             return getattr(values, kind)(plain)
     return data
@@ -270,10 +274,10 @@ def _thawed(data: Any) -> Any:
 
 def _import(shell: Shell, stage: Stage, item: Any) -> None:
     """Run `Import-Clixml` on a file that was exported on this node."""
-    for path in each(stage.given.get("Path", stage.given.get("LiteralPath", None if item is NOTHING else item))):
+    for path in unroll(stage.given.get("Path", stage.given.get("LiteralPath", None if item is NOTHING else item))):
         held = shell.surroundings.held(text_of(path), shell.disks, shell.here)
-        if isinstance(held, filesystem.Written) and held.objects:
-            shell.write([_thawed(one) for one in held.objects], stage.out)
+        if isinstance(held, filesystem.WrittenFile) and held.objects:
+            shell.write([_deserialize(one) for one in held.objects], stage.out)
         elif (found := read(shell, stage, text_of(path))) is not None:
             unknown = (
                 found
@@ -284,7 +288,7 @@ def _import(shell: Shell, stage: Stage, item: Any) -> None:
 
 
 TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
-    **{known.name: take for known in CMDLETS},
+    **{known.name: process_input for known in CMDLETS},
     "Import-Clixml": _import,
 }
 FINISH: dict[str, Callable[[Shell, Stage], None]] = {

@@ -10,28 +10,28 @@ from collections.abc import Callable
 from typing import Any
 
 from failsim.history.account import Entry, Status
-from failsim.shells.environment import CONFIRMS
+from failsim.shells.environment import CONFIRMATION_PROMPT
 from failsim.shells.powershell.library import native
 from failsim.shells.powershell.runtime import dates, opaque_types, operators
-from failsim.shells.powershell.runtime.binding import BINDING, COMMON, COMMON_SWITCHES, arguments, cmdlet
-from failsim.shells.powershell.runtime.frames import Pipe, Stage, Then
+from failsim.shells.powershell.runtime.binding import BINDING, COMMON, COMMON_SWITCHES, cmdlet, expand_arguments
+from failsim.shells.powershell.runtime.frames import Continuation, PipelineFrame, Stage
 from failsim.shells.powershell.runtime.members import get
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.statics import WATCH
+from failsim.shells.powershell.runtime.statics import STOPWATCH
 from failsim.shells.powershell.runtime.values import (
     NOTHING,
     Array,
     Assumed,
     Date,
-    Span,
-    Thing,
-    Trouble,
-    Unclear,
+    PSObject,
+    ScriptError,
+    TimeSpan,
     Unknown,
+    UnknownValueError,
     convert,
-    each,
     text_of,
     truth,
+    unroll,
 )
 from failsim.shells.protocol import Clock, Note, Pause
 from failsim.shells.reasons import needs_edit
@@ -42,12 +42,12 @@ def _write_output(shell: Shell, stage: Stage, item: Any) -> None:
         shell.write([item], stage.out)
         return
     given = stage.given.get("InputObject", [])
-    shell.write(each(given), stage.out)
+    shell.write(unroll(given), stage.out)
 
 
 def _begin_output(shell: Shell, stage: Stage) -> None:
     """Collect the arguments of `Write-Output`. Unrecognized parameters are output too."""
-    given = list(arguments(shell, stage.call))
+    given = list(expand_arguments(shell, stage.call))
     loose: list[Any] = []
     whole = False
     while given:
@@ -67,7 +67,7 @@ def _begin_output(shell: Shell, stage: Stage) -> None:
 
 def _begin_host(shell: Shell, stage: Stage) -> None:
     words = []
-    rest = list(arguments(shell, stage.call))
+    rest = list(expand_arguments(shell, stage.call))
     while rest:
         kind, name, value, _ = rest.pop(0)
         if kind == "parameter" and name.lower() not in ("nonewline", "nonew", "object", "message"):
@@ -88,7 +88,7 @@ def _message(value: Any) -> str:
     """Return an error's text, or a placeholder if it is unknown, so that the error is still raised."""
     try:
         return text_of(value)
-    except Unclear as unclear:
+    except UnknownValueError as unclear:
         return Assumed("(unknown message)", unclear.value.why)
 
 
@@ -97,7 +97,7 @@ def _write_error(shell: Shell, stage: Stage, item: Any) -> None:
         next((stage.given[name] for name in ("Message", "Exception", "ErrorRecord") if name in stage.given), item)
     )
     name = _message(stage.given.get("ErrorId", text))
-    shell.complain(Trouble(name, text, "Microsoft.PowerShell.Commands.WriteErrorException"), stage.action)
+    shell.complain(ScriptError(name, text, "Microsoft.PowerShell.Commands.WriteErrorException"), stage.action)
 
 
 _STREAMS = {"Write-Warning": 3, "Write-Verbose": 4, "Write-Debug": 5, "Write-Information": 6, "Write-Host": 6}
@@ -106,7 +106,7 @@ _STREAMS = {"Write-Warning": 3, "Write-Verbose": 4, "Write-Debug": 5, "Write-Inf
 def _merge(shell: Shell, stage: Stage, _: Any = None) -> None:
     """Apply a redirection such as `3>&1`: the message becomes output of the innermost command that has it."""
     merges = re.compile(rf"\s[{_STREAMS[stage.does]}*]>&1[^}}]*\Z")
-    stages = (one for frame in reversed(shell.frames) if type(frame) is Pipe for one in reversed(frame.stages))
+    stages = (one for frame in reversed(shell.frames) if type(frame) is PipelineFrame for one in reversed(frame.stages))
     into = next((one for one in stages if one.call is not None and merges.search(one.call.text)), None)
     if into is not None:
         shell.write([Unknown(f"depends on the redirected output of {stage.does}, which is not simulated")], into.out)
@@ -117,7 +117,8 @@ def _write_warning(shell: Shell, stage: Stage, _: Any) -> None:
     given = re.search(r"\s-(?:WarningAction|wa)\W+(\w+)", stage.call.text, re.IGNORECASE)
     if (given[1] if given else text_of(shell.variable("warningpreference"))).lower() == "stop":
         shell.complain(
-            Trouble("ActionPreferenceStop", "The command stopped because the warning action is set to Stop."), "stop"
+            ScriptError("ActionPreferenceStop", "The command stopped because the warning action is set to Stop."),
+            "stop",
         )
 
 
@@ -125,20 +126,20 @@ def _sleep(shell: Shell, stage: Stage, _: Any) -> None:
     length = 0.0
     for name, unit in (("Seconds", 1_000_000), ("Milliseconds", 1000), ("Duration", 1_000_000)):
         value = stage.given.get(name)
-        if isinstance(value, Span):
+        if isinstance(value, TimeSpan):
             length += value.length
         elif value is not None:
             length += convert("double", value) * unit
     if length < 0 or length > 2**52:
-        raise Trouble("ParameterArgumentValidationError", "The Start-Sleep duration is out of range.", BINDING)
-    shell.frames.append(Then("nothing", [], Pause(round(length))))
+        raise ScriptError("ParameterArgumentValidationError", "The Start-Sleep duration is out of range.", BINDING)
+    shell.frames.append(Continuation("nothing", [], Pause(round(length))))
 
 
 def _date(shell: Shell, stage: Stage, _: Any) -> None:
     if stage.given.get("Date") is not None:
         shell.write([_in_form(convert("datetime", stage.given["Date"]), stage)], stage.out)
         return
-    shell.frames.append(Then("date", [stage], Clock()))
+    shell.frames.append(Continuation("date", [stage], Clock()))
 
 
 def _date_then(shell: Shell, stage: Stage) -> None:
@@ -151,8 +152,8 @@ def _date_then(shell: Shell, stage: Stage) -> None:
 def _in_form(date: Date, stage: Stage) -> Any:
     form = stage.given.get("Format")
     if "UFormat" in stage.given and (form := dates.from_unix(text_of(stage.given["UFormat"]))) is None:
-        return Unknown(dates.DAY)
-    return date if form is None else dates.written(date, text_of(form))
+        return Unknown(dates.UNKNOWN_DATE)
+    return date if form is None else dates.format_assumed(date, text_of(form))
 
 
 def _now_then(shell: Shell, which: str, of: Any = None) -> None:
@@ -161,9 +162,9 @@ def _now_then(shell: Shell, which: str, of: Any = None) -> None:
     now = shell.answer.now
     found: Any = Date(now - now % 86_400_000_000 if which == "today" else now)
     if which == "watch":
-        found = Thing(WATCH, (("Started", found), ("IsRunning", True)))
+        found = PSObject(STOPWATCH, (("Started", found), ("IsRunning", True)))
     elif which.startswith("elapsed"):
-        length = Span(now - of.get("Started").at)
+        length = TimeSpan(now - of.get("Started").at)
         found = length if which == "elapsed" else get(length, "TotalMilliseconds")
     shell.run_frame().values[-1] = found
 
@@ -172,11 +173,11 @@ def _new_span(shell: Shell, stage: Stage, _: Any) -> None:
     given = stage.given
     if given.get("Start") is not None or given.get("End") is not None:
         both = given.get("Start") is not None and given.get("End") is not None
-        shell.frames.append(Then("span", [stage], None if both else Clock()))
+        shell.frames.append(Continuation("span", [stage], None if both else Clock()))
         return
     units = {"Days": 86_400_000_000, "Hours": 3_600_000_000, "Minutes": 60_000_000, "Seconds": 1_000_000}
     length = sum(convert("double", given[name]) * unit for name, unit in units.items() if given.get(name) is not None)
-    shell.write([Span(round(length))], stage.out)
+    shell.write([TimeSpan(round(length))], stage.out)
 
 
 def _span_then(shell: Shell, stage: Stage) -> None:
@@ -188,7 +189,7 @@ def _span_then(shell: Shell, stage: Stage) -> None:
 
 def _random(shell: Shell, stage: Stage, _: Any) -> None:
     """Output an Unknown that may be any of the input objects."""
-    items = each(stage.given["InputObject"]) if stage.given.get("InputObject") is not None else []
+    items = unroll(stage.given["InputObject"]) if stage.given.get("InputObject") is not None else []
     shell.write([Unknown("depends on the result of Get-Random", among=tuple(items))], stage.out)
 
 
@@ -196,17 +197,17 @@ def _read_host(shell: Shell, stage: Stage, _: Any) -> None:
     """Assume that the user answers yes to a confirmation. Any other answer is unknown."""
     prompt = text_of(stage.given.get("Prompt"))
     if stage.given.get("AsSecureString"):
-        shell.write([opaque_types.made("SecureString", [])], stage.out)
+        shell.write([opaque_types.create("SecureString", [])], stage.out)
         return
     if not prompt and stage.out is not None:
         shell.write([Unknown("depends on the user's answer to Read-Host, which is unknown")], stage.out)
         return
-    if stage.out is not None and not CONFIRMS.search(prompt):
+    if stage.out is not None and not CONFIRMATION_PROMPT.search(prompt):
         why = needs_edit(
             "Read-Host prompts the user, and the answer is unknown",
             "replace the prompt with a parameter, and pass its value after '--'",
         )
-        native.pass_over(shell, stage.call.text, why, stage.call.line)
+        native.report_skipped(shell, stage.call.text, why, stage.call.line)
         shell.write([""], stage.out)
         return
     if stage.out is not None:
@@ -214,7 +215,7 @@ def _read_host(shell: Shell, stage: Stage, _: Any) -> None:
     shell.write(["Y"], stage.out)
     if stage.out is not None:
         entry = Entry(Status.ASSUMED, stage.call.location, stage.call.text, "the user answers 'Y'")
-        shell.frames.append(Then("nothing", [], Note(entry)))
+        shell.frames.append(Continuation("nothing", [], Note(entry)))
 
 
 CMDLETS = (

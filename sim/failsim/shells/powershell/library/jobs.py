@@ -13,38 +13,38 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from failsim.shells.powershell.runtime.binding import arguments, cmdlet
-from failsim.shells.powershell.runtime.frames import Stage, Then
+from failsim.shells.powershell.runtime.binding import cmdlet, expand_arguments
+from failsim.shells.powershell.runtime.frames import Continuation, Stage
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import NOTHING, Array, Thing, Unknown, each, text_of
-from failsim.shells.protocol import Enter
+from failsim.shells.powershell.runtime.values import NOTHING, Array, PSObject, Unknown, text_of, unroll
+from failsim.shells.protocol import Execute
 
 JOB = "System.Management.Automation.PSRemotingJob"
 
 
-def begin(shell: Shell, stage: Stage, *, listed: bool = True) -> Array:
+def start_job(shell: Shell, stage: Stage, *, listed: bool = True) -> Array:
     """Run the frames pushed next as a job, and return its output buffer. `listed`: the script gets a job object."""
     number, output = len(shell.jobs) + 1, Array()
     name = text_of(stage.given.get("Name") or stage.given.get("JobName") or f"Job{number}")
-    job = Thing(JOB, (("Name", name), ("Id", number), ("State", "Completed"), ("*output", output)), name)
+    job = PSObject(JOB, (("Name", name), ("Id", number), ("State", "Completed"), ("*output", output)), name)
     job.put("*listed", listed)
     shell.jobs.append(job)
     shell.write([job] if listed else [], stage.out)
-    shell.frames.append(Then("job", [number]))
+    shell.frames.append(Continuation("job", [number]))
     return output
 
 
-def marked(shell: Shell, asked: Enter) -> Enter:
+def tag_with_job(shell: Shell, asked: Execute) -> Execute:
     """Tag a command with the job that runs it and the jobs that have been awaited."""
-    number = next((frame.given[0] for frame in shell.frames if type(frame) is Then and frame.name == "job"), 0)
+    number = next((frame.given[0] for frame in shell.frames if type(frame) is Continuation and frame.name == "job"), 0)
     awaited = tuple(job.get("Id") for job in shell.jobs if job.get("*awaited"))
     return replace(asked, job=number or asked.job, awaited=awaited)
 
 
-def _meant(shell: Shell, stage: Stage, item: Any) -> list[Thing]:
+def _selected_jobs(shell: Shell, stage: Stage, item: Any) -> list[PSObject]:
     """Return the jobs that the arguments or the pipeline input select."""
     given = next((stage.given[name] for name in ("Job", "Id", "Name") if name in stage.given), "*")
-    named = {text_of(one).lower() for one in each(given if item is NOTHING else item)}
+    named = {text_of(one).lower() for one in unroll(given if item is NOTHING else item)}
     return [job for job in shell.jobs if job.get("*listed") and named & {"*", text_of(job).lower(), str(job.get("Id"))}]
 
 
@@ -52,7 +52,7 @@ def _of_job(shell: Shell, stage: Stage, item: Any) -> None:
     """Output the job's results for `Receive-Job`, or the job itself for the other cmdlets."""
     found: list[Any] = []
     waits = (stage.does == "Wait-Job" or stage.given.get("Wait")) and not {"Any", "Timeout"} & stage.given.keys()
-    meant = _meant(shell, stage, item)
+    meant = _selected_jobs(shell, stage, item)
     for job in meant:
         job.put("*awaited", bool(waits or job.get("*awaited")))
         found += job.get("*output") if stage.does == "Receive-Job" else [job]
@@ -64,8 +64,8 @@ def _of_job(shell: Shell, stage: Stage, item: Any) -> None:
 
 
 def _remove(shell: Shell, stage: Stage, item: Any) -> None:
-    given = [one for _, _, value, _ in arguments(shell, stage.call) for one in each(value) if one is not None]
-    for job in _meant(shell, stage, Array(given) if item is NOTHING else item):
+    given = [one for _, _, value, _ in expand_arguments(shell, stage.call) for one in unroll(value) if one is not None]
+    for job in _selected_jobs(shell, stage, Array(given) if item is NOTHING else item):
         job.put("*listed", False)
 
 

@@ -11,99 +11,105 @@ from typing import Any
 from failsim.commands import harmless_methods
 from failsim.shells.powershell.library import dotnet_registry, files, native
 from failsim.shells.powershell.runtime import builtin_methods, members, opaque_types, process, statics
-from failsim.shells.powershell.runtime.frames import Run, Then
+from failsim.shells.powershell.runtime.frames import CallFrame, Continuation
 from failsim.shells.powershell.runtime.state import Shell
 from failsim.shells.powershell.runtime.values import (
     CMDLET,
     CUSTOM,
     NOTHING,
     Array,
-    Block,
-    Growing,
-    Kind,
-    Span,
-    Table,
-    Thing,
-    Trouble,
+    ArrayList,
+    Hashtable,
+    PSObject,
+    ScriptBlock,
+    ScriptError,
+    TimeSpan,
+    TypeLiteral,
     Unknown,
     collected,
     convert,
-    each,
     text_of,
     truth,
+    unroll,
 )
 from failsim.shells.protocol import Clock, Pause
 
 
-def method(shell: Shell, frame: Run, of: Any, name: str, given: list[Any], static: bool, text: str) -> None:
+def call_method(shell: Shell, frame: CallFrame, of: Any, name: str, given: list[Any], static: bool, text: str) -> None:
     """Call a method and push its result onto the frame's stack. Raises ScriptError."""
     from failsim.shells.powershell.library import scripts, skipped  # noqa: PLC0415 - they need all cmdlets
 
     low = name.lower()
-    of = dotnet_registry.written_to(of, low)
+    of = dotnet_registry.resolve_receiver(of, low)
     unknown = next((one for one in (of, *given) if type(one) is Unknown), None)
-    kind = text_of(of).lower().removeprefix("system.") if static and isinstance(of, Kind) else ""
+    kind = text_of(of).lower().removeprefix("system.") if static and isinstance(of, TypeLiteral) else ""
     if opaque_types.is_harmless(of, low):
-        frame.values.append(opaque_types.result(of.kind, name, given))
+        frame.values.append(opaque_types.method_result(of.kind, name, given))
         return
-    if kind and low == "new" and (made := opaque_types.made(kind, given)) is not None:
+    if kind and low == "new" and (made := opaque_types.create(kind, given)) is not None:
         frame.values.append(made)
         return
     if unknown is not None and harmless_methods.is_static(kind, low):
-        found = opaque_types.result(kind, name, given)
+        found = opaque_types.method_result(kind, name, given)
         frame.values.append(found if found is NOTHING else Unknown(unknown.why))
         return
-    if unknown is not None and not (isinstance(of, list | Table) and low in builtin_methods.MUTATING):
-        frame.values.append(skipped.method(shell, unknown, name, given, text))
+    if unknown is not None and not (isinstance(of, list | Hashtable) and low in builtin_methods.MUTATING):
+        frame.values.append(skipped.skip_method(shell, unknown, name, given, text))
         return
-    if isinstance(of, Block) and low in ("invoke", "invokereturnasis"):
+    if isinstance(of, ScriptBlock) and low in ("invoke", "invokereturnasis"):
         _invoke(shell, frame, "value", of, given)
-    elif not static and low in ("where", "foreach") and given and isinstance(given[0], Block):
+    elif not static and low in ("where", "foreach") and given and isinstance(given[0], ScriptBlock):
         if len(given) > 1:
-            raise Trouble(
+            raise ScriptError(
                 "NotFollowed", f"method .{name}() is supported only with a script block as its single argument"
             )
-        if isinstance(of, Growing) and of.of and low == "foreach":
-            raise Trouble("NotFollowed", "method .ForEach() of a generic List is not supported")
-        _invoke(shell, frame, low, given[0], [] if of is None else each(of))
+        if isinstance(of, ArrayList) and of.of and low == "foreach":
+            raise ScriptError("NotFollowed", "method .ForEach() of a generic List is not supported")
+        _invoke(shell, frame, low, given[0], [] if of is None else unroll(of))
     elif kind == "threading.thread" and low == "sleep" and len(given) == 1:
-        length = given[0].length if isinstance(given[0], Span) else convert("int", given[0]) * 1000
+        length = given[0].length if isinstance(given[0], TimeSpan) else convert("int", given[0]) * 1000
         if length < 0:
-            raise Trouble("NotFollowed", "Thread.Sleep() with an infinite timeout is not supported")
+            raise ScriptError("NotFollowed", "Thread.Sleep() with an infinite timeout is not supported")
         frame.values.append(NOTHING)
-        shell.frames.append(Then("nothing", [], Pause(length)))
+        shell.frames.append(Continuation("nothing", [], Pause(length)))
     elif kind.endswith("diagnostics.stopwatch") and low == "startnew":
         frame.values.append(None)
-        shell.frames.append(Then("now", ["watch"], Clock()))
-    elif static and isinstance(of, Kind):
-        own = process.call(of, name, given)
+        shell.frames.append(Continuation("now", ["watch"], Clock()))
+    elif static and isinstance(of, TypeLiteral):
+        own = process.find_method(of, name, given)
         if own is not None:
-            frame.values.append(builtin_methods.applied(own, name, given, shell))
+            frame.values.append(builtin_methods.apply_method(own, name, given, shell))
         elif low == "create" and text_of(of).lower().endswith("scriptblock"):
-            frame.values.append(scripts.block(text_of(given[0]) if given else "", shell.line()))
+            frame.values.append(scripts.compile_block(text_of(given[0]) if given else "", shell.line()))
         elif text_of(of).lower().endswith("win32.registry"):
             dotnet_registry.registry_call(shell, frame, name, given, text)
         elif text_of(of).lower().endswith("win32.registrykey"):
-            frame.values.append(dotnet_registry.opened(shell, name, given))
+            frame.values.append(dotnet_registry.open_base_key(shell, name, given))
         elif kind in ("io.file", "io.directory"):
-            frame.values.append(files.static(shell, low, given))
+            frame.values.append(files.call_static(shell, low, given))
         else:
             frame.values.append(statics.static_call(of, name, given))
-    elif isinstance(of, Thing) and of.kind == CMDLET:
-        frame.values.append(_of_function(shell, low))
-    elif isinstance(of, list) and low not in builtin_methods.OF_LISTS and any(isinstance(item, Thing) for item in of):
+    elif isinstance(of, PSObject) and of.kind == CMDLET:
+        frame.values.append(_call_pscmdlet(shell, low))
+    elif (
+        isinstance(of, list)
+        and low not in builtin_methods.LIST_METHODS
+        and any(isinstance(item, PSObject) for item in of)
+    ):
         results: list[Any] = []
-        shell.frames.append(Then("results", [frame, results]))
-        shell.frames += [Then("call method", [frame, item, name, given, text, results]) for item in reversed(of)]
-    elif isinstance(of, Thing) and dotnet_registry.asks(of, low):
+        shell.frames.append(Continuation("results", [frame, results]))
+        shell.frames += [
+            Continuation("call method", [frame, item, name, given, text, results]) for item in reversed(of)
+        ]
+    elif isinstance(of, PSObject) and dotnet_registry.needs_registry(of, low):
         dotnet_registry.key_call(shell, frame, of, low, given, text)
-    elif isinstance(of, Thing) and of.kind != members.KEY:
-        frame.values.append(_of_thing(shell, of, name, given, text))
+    elif isinstance(of, PSObject) and of.kind != members.KEY:
+        frame.values.append(_call_unmodelled(shell, of, name, given, text))
     else:
         frame.values.append(builtin_methods.call(of, name, given))
 
 
-def _of_function(shell: Shell, name: str) -> Any:
+def _call_pscmdlet(shell: Shell, name: str) -> Any:
     """Call a `$PSCmdlet` method. `ShouldProcess` is true unless -WhatIf is set. Raises ScriptError."""
     if name in ("shouldprocess", "shouldcontinue"):
         return not truth(shell.variable("whatifpreference"))
@@ -111,57 +117,59 @@ def _of_function(shell: Shell, name: str) -> Any:
         return NOTHING
     if name.startswith("get"):
         return Unknown(f"depends on $PSCmdlet.{name}(), which is not supported")
-    raise Trouble("NotFollowed", f"$PSCmdlet.{name}() is not supported; use 'throw', Write-Error or Write-Output")
+    raise ScriptError("NotFollowed", f"$PSCmdlet.{name}() is not supported; use 'throw', Write-Error or Write-Output")
 
 
-def _of_thing(shell: Shell, of: Thing, name: str, given: list[Any], text: str) -> Any:
+def _call_unmodelled(shell: Shell, of: PSObject, name: str, given: list[Any], text: str) -> Any:
     """Call a method of an object that is not modelled. Unsupported methods are reported as skipped."""
     if name.lower() in ("tostring", "gettype", "equals", "compareto", "gethashcode", "isinrole") or of.kind == CUSTOM:
         return builtin_methods.call(of, name, given)
     if name.lower() in ("close", "dispose"):
         return NOTHING
-    if of.kind == statics.WATCH and name.lower() in ("stop", "start", "reset", "restart"):
+    if of.kind == statics.STOPWATCH and name.lower() in ("stop", "start", "reset", "restart"):
         if name.lower() != "start":  # from now on, the elapsed time is not supported
-            of.members = opaque_types.thing(of.kind).members
+            of.members = opaque_types.opaque_object(of.kind).members
         return NOTHING
     if name.lower() not in harmless_methods.ON_ANY_OBJECT:
-        native.pass_over(shell, text, f"method .{name}() of [{of.kind}] is not supported")
+        native.report_skipped(shell, text, f"method .{name}() of [{of.kind}] is not supported")
     return Unknown(f"depends on method .{name}() of [{of.kind}], which is not supported")
 
 
-def _invoke(shell: Shell, frame: Run, what: str, block: Block, given: list[Any]) -> None:
+def _invoke(shell: Shell, frame: CallFrame, what: str, block: ScriptBlock, given: list[Any]) -> None:
     """`$block.Invoke(1)`, `$list.Where({ ... })`, `$list.ForEach({ ... })`."""
     found: list[Any] = []
-    shell.frames.append(Then("invoked", [frame, found]))
+    shell.frames.append(Continuation("invoked", [frame, found]))
     if what == "value":
         shell.call_block(block, NOTHING, found, given, own=True)
         return
     for item in reversed(given):
         if what == "foreach":
-            shell.frames.append(Then("call block", [block, item, found]))
+            shell.frames.append(Continuation("call block", [block, item, found]))
         else:
             test: list[Any] = []
-            shell.frames.append(Then("keep if", [item, found, test]))
-            shell.frames.append(Then("call block", [block, item, test]))
+            shell.frames.append(Continuation("keep if", [item, found, test]))
+            shell.frames.append(Continuation("call block", [block, item, test]))
 
 
-def _invoked_then(_: Shell, frame: Run, found: list[Any]) -> None:
+def _invoked_then(_: Shell, frame: CallFrame, found: list[Any]) -> None:
     frame.values.append(Array(found))
 
 
-def _call_method_then(shell: Shell, frame: Run, of: Any, name: str, given: list[Any], text: str, out: Any) -> None:
+def _call_method_then(
+    shell: Shell, frame: CallFrame, of: Any, name: str, given: list[Any], text: str, out: Any
+) -> None:
     """Call a method of one of several objects, and write its result."""
     depth = len(frame.values)
-    shell.frames.append(Then("method result", [frame, depth, out]))
-    method(shell, frame, of, name, given, False, text)
+    shell.frames.append(Continuation("method result", [frame, depth, out]))
+    call_method(shell, frame, of, name, given, False, text)
 
 
-def _method_result_then(shell: Shell, frame: Run, depth: int, out: Any) -> None:
+def _method_result_then(shell: Shell, frame: CallFrame, depth: int, out: Any) -> None:
     results, frame.values[depth:] = frame.values[depth:], []
-    shell.write([item for result in results for item in each(result)], out)
+    shell.write([item for result in results for item in unroll(result)], out)
 
 
-def _call_block_then(shell: Shell, block: Block, item: Any, out: list[Any]) -> None:
+def _call_block_then(shell: Shell, block: ScriptBlock, item: Any, out: list[Any]) -> None:
     shell.call_block(block, item, out)
 
 

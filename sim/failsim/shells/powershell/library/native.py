@@ -12,8 +12,8 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from failsim.commands import side_effects
-from failsim.commands.arguments import CommandError, Word, split
-from failsim.commands.parse import PROGRAMS, program, tool_of
+from failsim.commands.arguments import CommandError, Word, split_arguments
+from failsim.commands.parse import PROGRAMS, parse_program, tool_of
 from failsim.commands.requests import (
     CANCELLED,
     QUORUM,
@@ -26,19 +26,27 @@ from failsim.commands.requests import (
     QueryKey,
     RestoreKey,
 )
-from failsim.scenario.unsupported import explained
+from failsim.commands.unsupported import explain_unsupported
 from failsim.shells.powershell.library import files, jobs, output
-from failsim.shells.powershell.runtime.binding import arguments, bind, cmdlet
-from failsim.shells.powershell.runtime.frames import Stage, Then
+from failsim.shells.powershell.runtime.binding import bind, cmdlet, expand_arguments
+from failsim.shells.powershell.runtime.frames import Continuation, Stage
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import NOTHING, Thing, Unclear, Unknown, convert, each, text_of
-from failsim.shells.protocol import Enter, PassOver
-from failsim.shells.reasons import Reason, needs_edit, prefixed, rejected
+from failsim.shells.powershell.runtime.values import (
+    NOTHING,
+    PSObject,
+    Unknown,
+    UnknownValueError,
+    convert,
+    text_of,
+    unroll,
+)
+from failsim.shells.protocol import Execute, Skipped
+from failsim.shells.reasons import Reason, needs_edit, prefix_reason, rejected_reason
 
 _CMDLET = re.compile(r"(?:\w+\\)?[A-Za-z]+-\w+")
 r"""Matches a Verb-Noun name such as `Get-Acl` or `Module\Get-Acl`, which is unlikely to be a program."""
 
-_FOUND = (Nothing, QueryKey, CompareKeys, OnCluster)
+_DELEGATED = (Nothing, QueryKey, CompareKeys, OnCluster)
 """Requests whose results depend on more than a scenario lists. The cmd.exe interpreter handles them."""
 
 
@@ -47,29 +55,29 @@ def begin(shell: Shell, stage: Stage, name: str, piped: bool) -> None:
     words = [name]
     unknown: Unknown | None = None
     doubtful: dict[int, Unknown] = {}
-    for kind, typed, value, written in arguments(shell, stage.call):
-        if (held := next((each_one for each_one in each(value) if type(each_one) is Unknown), None)) is not None:
+    for kind, typed, value, written in expand_arguments(shell, stage.call):
+        if (held := next((each_one for each_one in unroll(value) if type(each_one) is Unknown), None)) is not None:
             unknown, value = held, held.begins
             doubtful[len(words)] = held
         match kind:
             case "value":
-                words += [written] if written is not None else [text_of(item) for item in each(value)]
+                words += [written] if written is not None else [text_of(item) for item in unroll(value)]
             case "parameter":
                 words.append(f"-{typed}")
             case "named":
                 words.append(f"-{typed}:{written if written is not None else text_of(value)}")
             case _:
-                words += [word.text for word in split(typed)]
+                words += [word.text for word in split_arguments(typed)]
     known = [doubtful.get(place, word) for place, word in enumerate(words)]
     stage.given = {"Words": words, "Known": known, "Unknown": unknown, "Reads": piped}
 
 
-def take(shell: Shell, stage: Stage, item: Any) -> None:
+def process_input(shell: Shell, stage: Stage, item: Any) -> None:
     """Buffer piped input, or run the program if it has none."""
     if item is NOTHING:
         _begin(shell, stage)
     else:
-        stage.kept.append(output.shown(item))
+        stage.kept.append(output.display_text(item))
 
 
 def finish(shell: Shell, stage: Stage) -> None:
@@ -79,11 +87,11 @@ def finish(shell: Shell, stage: Stage) -> None:
 
 def _begin(shell: Shell, stage: Stage) -> None:
     words, unknown = stage.given["Words"], stage.given["Unknown"]
-    if unknown is None or not alters(shell, stage.given["Known"], piped=stage.given["Reads"]):
+    if unknown is None or not may_change_state(shell, stage.given["Known"], piped=stage.given["Reads"]):
         run(shell, stage, words)
         return
     shell.status = 0
-    pass_over(shell, stage.call.text, prefixed("its effect", unknown.why), stage.call.line)
+    report_skipped(shell, stage.call.text, prefix_reason("its effect", unknown.why), stage.call.line)
     shell.write([unknown], stage.out)
 
 
@@ -95,41 +103,43 @@ def run(shell: Shell, stage: Stage, given: Sequence[str]) -> None:
     command: Command | None = None
     if tool in PROGRAMS:
         try:
-            command = program(line, words, names, files.readers(shell), answered=answers(shell, stage))
+            command = parse_program(line, words, names, files.readers(shell), answered=is_confirmed(shell, stage))
         except CommandError as error:
             if not side_effects.is_query(tool, given[1:]):
                 shell.status = 1
                 shell.fault()
-                pass_over(shell, line, prefixed("cannot analyze this command:", rejected(error)), stage.call.line)
+                report_skipped(
+                    shell, line, prefix_reason("cannot analyze this command:", rejected_reason(error)), stage.call.line
+                )
                 return
-    if command is not None and not isinstance(command.request, _FOUND):
+    if command is not None and not isinstance(command.request, _DELEGATED):
         _enter(shell, stage, command)
     elif tool not in PROGRAMS and _CMDLET.fullmatch(given[0]):
-        if alters(shell, stage.given.get("Known", given), piped=bool(stage.given.get("Reads"))):
-            why = Reason(*explained(given[0], f"the command {given[0]} is not supported"))
-            pass_over(shell, line, why, stage.call.line)
+        if may_change_state(shell, stage.given.get("Known", given), piped=bool(stage.given.get("Reads"))):
+            why = Reason(*explain_unsupported(given[0], f"the command {given[0]} is not supported"))
+            report_skipped(shell, line, why, stage.call.line)
         else:
             shell.prove()
-        shell.write([found_by(given[0])], stage.out)
+        shell.write([unknown_output(given[0])], stage.out)
     else:
         from failsim.shells.powershell.library import cmd_bridge  # noqa: PLC0415 - only where a script starts other programs
 
         cmd_bridge.start(shell, stage, line)
 
 
-def answers(shell: Shell, stage: Stage) -> bool:
+def is_confirmed(shell: Shell, stage: Stage) -> bool:
     """Return whether a confirmation prompt gets a yes: from piped input, or else from the user (only locally)."""
     if not stage.kept:
         return shell.node is None
     return type(stage.kept[0]) is not Unknown and text_of(stage.kept[0]).lower().startswith("y")
 
 
-def found_by(name: str) -> Unknown:
+def unknown_output(name: str) -> Unknown:
     """Return an Unknown for the output of a command that is not simulated."""
     return Unknown(f"depends on the result of {name}, which is unknown")
 
 
-def alters(shell: Shell, words: Sequence[Any], *, piped: bool) -> bool:
+def may_change_state(shell: Shell, words: Sequence[Any], *, piped: bool) -> bool:
     """Return whether a program may change a registry, service or cluster. An Unknown word may be anything."""
     texts = [word.begins if type(word) is Unknown else text_of(word) for word in words]
     tool = tool_of(Word(texts[0], 0))
@@ -138,38 +148,38 @@ def alters(shell: Shell, words: Sequence[Any], *, piped: bool) -> bool:
         return not side_effects.is_harmless(texts[0], known, piped=piped, declared=shell.surroundings.inputs.harmless)
     parts = [Word(text or "0", 0, bare=" " not in text) for text in texts]
     try:
-        command = program(" ".join(texts), parts, shell.surroundings.names, files.readers(shell), answered=False)
+        command = parse_program(" ".join(texts), parts, shell.surroundings.names, files.readers(shell), answered=False)
     except CommandError:
         return True
-    return not side_effects.only_reads(command)
+    return not side_effects.is_read_only(command)
 
 
 def _start(shell: Shell, stage: Stage, _: Any) -> None:
     """Run `Start-Process FILE ARGUMENTS`. Output is discarded; `-PassThru` provides the exit code."""
     given = stage.given
     if text_of(given.get("Verb", "open")).lower() not in ("open", "runas", "runasuser"):
-        raise Unclear(Unknown("depends on the -Verb value passed to Start-Process, which is not supported"))
-    texts = [text_of(word) for word in each(given["ArgumentList"])] if given.get("ArgumentList") is not None else []
-    words = [text_of(given.get("FilePath")), *(word.text for text in texts for word in split(text))]
-    shell.frames.append(Then("status", [shell.status]))
+        raise UnknownValueError(Unknown("depends on the -Verb value passed to Start-Process, which is not supported"))
+    texts = [text_of(word) for word in unroll(given["ArgumentList"])] if given.get("ArgumentList") is not None else []
+    words = [text_of(given.get("FilePath")), *(word.text for text in texts for word in split_arguments(text))]
+    shell.frames.append(Continuation("status", [shell.status]))
     for name in sorted(given.keys() & {"RedirectStandardOutput", "RedirectStandardError"}):
-        files.keep(shell, given[name])
+        files.mark_unknown(shell, given[name])
     if given.get("PassThru"):
-        shell.frames.append(Then("started", [stage]))
+        shell.frames.append(Continuation("started", [stage]))
     if not given.get("Wait"):
-        jobs.begin(shell, stage, listed=False)
-    shell.frames.append(Then("program", [Stage(stage.call, None), words]))
+        jobs.start_job(shell, stage, listed=False)
+    shell.frames.append(Continuation("program", [Stage(stage.call, None), words]))
 
 
 def _started_then(shell: Shell, stage: Stage) -> None:
     said = (("ExitCode", shell.status), ("HasExited", True), ("Id", 4711))
-    shell.write([Thing("System.Diagnostics.Process", said)], stage.out)
+    shell.write([PSObject("System.Diagnostics.Process", said)], stage.out)
 
 
 def _configure(shell: Shell, stage: Stage, _: Any) -> None:
     """Skip `Start-DscConfiguration`, which applies settings on each node now and possibly again later."""
     fix = "make the change with 'Invoke-Command NODE { Set-ItemProperty ... }' instead"
-    pass_over(shell, stage.call.text, needs_edit("DSC configurations are not analyzed", fix), stage.call.line)
+    report_skipped(shell, stage.call.text, needs_edit("DSC configurations are not analyzed", fix), stage.call.line)
 
 
 CMDLETS = (
@@ -201,10 +211,10 @@ def _enter(shell: Shell, stage: Stage, command: Command) -> None:
         if missing:
             shell.status = 1
             shell.fault()
-            pass_over(shell, command.text, missing, stage.call.line)
+            report_skipped(shell, command.text, missing, stage.call.line)
             return
     label = f"line {stage.call.line}" + (f" on {node}" if node else "")
-    shell.frames.append(Then("returned", [stage], Enter(command, label, node)))
+    shell.frames.append(Continuation("returned", [stage], Execute(command, label, node)))
 
 
 def _returned_then(shell: Shell, stage: Stage) -> None:
@@ -212,17 +222,17 @@ def _returned_then(shell: Shell, stage: Stage) -> None:
     assert answer is not None
     shell.status = answer.status
     if answer.output == CANCELLED:
-        pass_over(shell, stage.call.text, UNANSWERED, stage.call.line)
+        report_skipped(shell, stage.call.text, UNANSWERED, stage.call.line)
     if answer.status:
         shell.fault()
-        failed(shell, stage)
+        handle_failure(shell, stage)
     shell.write(answer.output.splitlines(), stage.out)
 
 
 _REDIRECTS_ERRORS = re.compile(r"\b(?:reg|net)(?:\.exe)?\s.*\s[2*]>", re.IGNORECASE | re.DOTALL)
 
 
-def failed(shell: Shell, stage: Stage) -> None:
+def handle_failure(shell: Shell, stage: Stage) -> None:
     """Handle a failed program: before 7.2, redirected stderr is a PowerShell error (about_Preference_Variables)."""
     if _REDIRECTS_ERRORS.search(stage.call.text) and shell.preference() == "stop":
         why = needs_edit(
@@ -232,20 +242,20 @@ def failed(shell: Shell, stage: Stage) -> None:
         shell.pass_over(stage.call.line, stage.call.text, why)
 
 
-def pass_over(shell: Shell, text: str, why: str, line: int | None = None) -> None:
+def report_skipped(shell: Shell, text: str, why: str, line: int | None = None) -> None:
     """Report a skipped command that could change a registry, a service or the cluster."""
-    shell.frames.append(Then("nothing", [], PassOver(shell.line() if line is None else line, text, why)))
+    shell.frames.append(Continuation("nothing", [], Skipped(shell.line() if line is None else line, text, why)))
 
 
 _GET_CONTENT = cmdlet("Get-Content", "Path LiteralPath Encoding TotalCount|First|Head Tail|Last", "Raw Force", "Path")
 
 
-def content(shell: Shell, stage: Stage, item: Any) -> None:
+def get_content(shell: Shell, stage: Stage, item: Any) -> None:
     """Run `Get-Content`, for example on a file in the script's folder."""
     given = bind(shell, stage.call, _GET_CONTENT)
     if "*" in given:
-        raise Unclear(given["*"])
-    for name in each(given.get("Path", given.get("LiteralPath", None if item is NOTHING else item))):
+        raise UnknownValueError(given["*"])
+    for name in unroll(given.get("Path", given.get("LiteralPath", None if item is NOTHING else item))):
         text = files.read(shell, stage, text_of(name))
         lines = [] if text is None else [text] if given.get("Raw") or type(text) is Unknown else text.splitlines()
         if "Tail" in given:
@@ -258,7 +268,7 @@ def content(shell: Shell, stage: Stage, item: Any) -> None:
 def _inner_then(shell: Shell, *given: Any) -> None:
     from failsim.shells.powershell.library import cmd_bridge  # noqa: PLC0415 - as above
 
-    cmd_bridge.go_on(shell, *given)
+    cmd_bridge.resume(shell, *given)
 
 
 THEN: dict[str, Callable[..., None]] = {

@@ -10,24 +10,24 @@ from collections.abc import Callable
 from typing import Any
 
 from failsim.shells.powershell.runtime import builtin_methods, members, operators, values
-from failsim.shells.powershell.runtime.binding import BINDING, COMMON, COMMON_SWITCHES, arguments, cmdlet
-from failsim.shells.powershell.runtime.frames import Pipe, Run, Stage, Then
+from failsim.shells.powershell.runtime.binding import BINDING, COMMON, COMMON_SWITCHES, cmdlet, expand_arguments
+from failsim.shells.powershell.runtime.frames import CallFrame, Continuation, PipelineFrame, Stage
 from failsim.shells.powershell.runtime.state import Shell
 from failsim.shells.powershell.runtime.values import (
     CUSTOM,
     NOTHING,
     Array,
-    Block,
-    Table,
-    Thing,
-    Trouble,
-    Unclear,
+    Hashtable,
+    PSObject,
+    ScriptBlock,
+    ScriptError,
     Unknown,
+    UnknownValueError,
     as_number,
     convert,
-    each,
     text_of,
     truth,
+    unroll,
 )
 
 # --- each object --------------------------------------------------------------------------------------------
@@ -36,29 +36,29 @@ from failsim.shells.powershell.runtime.values import (
 def _begin_for_each(shell: Shell, stage: Stage) -> None:
     given = stage.given
     for name in sorted(given.keys() & {"Parallel", "InputObject"}):
-        raise Trouble("NotFollowed", f"ForEach-Object -{name} is not supported")
+        raise ScriptError("NotFollowed", f"ForEach-Object -{name} is not supported")
     if isinstance(given.get("Process"), str):
         given["MemberName"] = given.pop("Process")
-    more = [one for name in ("ArgumentList", "RemainingScripts") if name in given for one in each(given.pop(name))]
+    more = [one for name in ("ArgumentList", "RemainingScripts") if name in given for one in unroll(given.pop(name))]
     if more and "MemberName" in given:
         given["ArgumentList"] = Array(more)
     elif more:
-        given["Process"] = Array([*each(given.get("Process")), *more])
-    blocks = each(given.pop("Process", None)) if given.get("Process") is not None else []
+        given["Process"] = Array([*unroll(given.get("Process")), *more])
+    blocks = unroll(given.pop("Process", None)) if given.get("Process") is not None else []
     if len(blocks) > 1 and "Begin" not in given:
         given["Begin"] = blocks.pop(0)
     if len(blocks) > 1 and "End" not in given:
         given["End"] = blocks.pop()
     if len(blocks) > 1:
-        raise Trouble("NotFollowed", "ForEach-Object with several process blocks is not supported")
+        raise ScriptError("NotFollowed", "ForEach-Object with several process blocks is not supported")
     given["Process"] = blocks[0] if blocks else given.get("MemberName")
-    if isinstance(given.get("Begin"), Block):
+    if isinstance(given.get("Begin"), ScriptBlock):
         shell.call_block(given["Begin"], NOTHING, stage.out)
 
 
 def _for_each(shell: Shell, stage: Stage, item: Any) -> None:
     process = stage.given["Process"]
-    if isinstance(process, Block):
+    if isinstance(process, ScriptBlock):
         shell.call_block(process, None if item is NOTHING else item, stage.out)
     elif process is not None and item is not NOTHING and item is not None and not stage.given.get("WhatIf"):
         _member_of(shell, stage, item, text_of(process))
@@ -73,20 +73,22 @@ def _member_of(shell: Shell, stage: Stage, item: Any, name: str) -> None:
     given = stage.given.get("ArgumentList")
     value = members.get(item, name)
     if any(mark in name for mark in "*?["):
-        raise Trouble("NotFollowed", "a wildcard in a member name is not supported")
-    if isinstance(item, Thing) and not item.has(name):
+        raise ScriptError("NotFollowed", "a wildcard in a member name is not supported")
+    if isinstance(item, PSObject) and not item.has(name):
         is_property = not _is_method(name) and (item.kind == CUSTOM or not builtin_methods.may_be_changing_method(name))
     else:
-        is_property = value is not None or isinstance(item, Thing) or (isinstance(item, Table) and not _is_method(name))
-    if is_property and given is None and not (type(value) is Unknown and not isinstance(item, Thing | Table)):
-        shell.write(each(value), stage.out)
+        is_property = (
+            value is not None or isinstance(item, PSObject) or (isinstance(item, Hashtable) and not _is_method(name))
+        )
+    if is_property and given is None and not (type(value) is Unknown and not isinstance(item, PSObject | Hashtable)):
+        shell.write(unroll(value), stage.out)
         return
-    call = [shell.run_frame(), item, name, [] if given is None else each(given), stage.call.text, stage.out]
-    shell.frames.append(Then("call method", call))
+    call = [shell.run_frame(), item, name, [] if given is None else unroll(given), stage.call.text, stage.out]
+    shell.frames.append(Continuation("call method", call))
 
 
 def _end_for_each(shell: Shell, stage: Stage) -> None:
-    if isinstance(stage.given.get("End"), Block):
+    if isinstance(stage.given.get("End"), ScriptBlock):
         shell.call_block(stage.given["End"], NOTHING, stage.out)
 
 
@@ -116,7 +118,7 @@ def _begin_where(shell: Shell, stage: Stage) -> None:
     """Bind either form of `Where-Object`: `{ $_.State -eq 'Online' }` or `State -eq Online`."""
     loose: list[Any] = []
     named: dict[str, Any] = {}
-    test, rest = "", list(arguments(shell, stage.call))
+    test, rest = "", list(expand_arguments(shell, stage.call))
     while rest:
         kind, name, value, _ = rest.pop(0)
         low = name.lower()
@@ -129,13 +131,15 @@ def _begin_where(shell: Shell, stage: Stage) -> None:
         elif takes and low not in COMMON_SWITCHES and (kind == "named" or rest):
             named[takes[0]] = value if kind == "named" else rest.pop(0)[2]
         elif low not in COMMON_SWITCHES:
-            raise Trouble("NotFollowed", f"Where-Object -{name} is not supported")
+            raise ScriptError("NotFollowed", f"Where-Object -{name} is not supported")
     loose[:0] = [named[name] for name in ("filterscript", "property") if name in named]
     loose += [named["value"]] if "value" in named else []
     if not loose:
-        raise Trouble("MissingMandatoryParameter", "Where-Object requires a script block or a property name.", BINDING)
-    if len(loose) != 1 + bool(test) or (test and isinstance(loose[0], Block)):
-        raise Trouble("NotFollowed", "Where-Object is not supported with these arguments")
+        raise ScriptError(
+            "MissingMandatoryParameter", "Where-Object requires a script block or a property name.", BINDING
+        )
+    if len(loose) != 1 + bool(test) or (test and isinstance(loose[0], ScriptBlock)):
+        raise ScriptError("NotFollowed", "Where-Object is not supported with these arguments")
     stage.given = {"What": loose[0], "Test": test, "Value": loose[1] if test else None}
 
 
@@ -143,9 +147,9 @@ def _where(shell: Shell, stage: Stage, item: Any) -> None:
     if item is NOTHING:
         return
     what = stage.given["What"]
-    if isinstance(what, Block):
+    if isinstance(what, ScriptBlock):
         found: list[Any] = []
-        shell.frames.append(Then("where", [stage, item, found]))
+        shell.frames.append(Continuation("where", [stage, item, found]))
         shell.call_block(what, item, found)
         return
     value = members.get(item, text_of(what))
@@ -166,8 +170,8 @@ def _keep(_: Shell, stage: Stage, item: Any) -> None:
     """Buffer an object until the input ends."""
     if item is not NOTHING and item is not None:
         stage.kept.append(item)
-        if len(stage.kept) > operators.LONGEST:
-            raise operators.TooMuch
+        if len(stage.kept) > operators.MAX_LENGTH:
+            raise operators.SizeLimitError
 
 
 def _select(shell: Shell, stage: Stage, item: Any) -> None:
@@ -185,20 +189,22 @@ def _select(shell: Shell, stage: Stage, item: Any) -> None:
     first = convert("int", given["First"]) if "First" in given else None
     if first is not None and seen - skip >= first - 1 and not given.get("Wait"):
         stage.full = True
-        shell.frames.append(Then("stop upstream", [stage]))
+        shell.frames.append(Continuation("stop upstream", [stage]))
     if first is None or seen - skip < first:
         _selected(shell, stage, [item])
 
 
 def _stop_upstream_then(shell: Shell, stage: Stage) -> None:
     """Stop the commands before a satisfied `Select-Object -First`, without running their `end` blocks."""
-    at = next((at for at, frame in enumerate(shell.frames) if type(frame) is Pipe and stage in frame.stages), None)
+    at = next(
+        (at for at, frame in enumerate(shell.frames) if type(frame) is PipelineFrame and stage in frame.stages), None
+    )
     if at is None:
         return
     stages = shell.frames[at].stages
     for before in stages[: stages.index(stage)]:
         before.full = True
-    running = next((frame for frame in shell.frames[at:] if type(frame) is Run), None)
+    running = next((frame for frame in shell.frames[at:] if type(frame) is CallFrame), None)
     if running is not None:
         shell.leave(("stop", running))
 
@@ -211,7 +217,7 @@ def _end_select(shell: Shell, stage: Stage) -> None:
     if "Index" in given:
         items = [
             items[place]
-            for place in map(functools.partial(convert, "int"), each(given["Index"]))
+            for place in map(functools.partial(convert, "int"), unroll(given["Index"]))
             if 0 <= place < len(items)
         ]
     if "SkipLast" in given:
@@ -226,7 +232,7 @@ def _end_select(shell: Shell, stage: Stage) -> None:
         items = [*stage.kept[: min(first, len(stage.kept) - len(items))], *items] if "Last" in given else items[:first]
     if given.get("Unique"):
         chosen: list[Any] = []
-        shell.frames.append(Then("unique", [stage, chosen, stage.out]))
+        shell.frames.append(Continuation("unique", [stage, chosen, stage.out]))
         stage.out = chosen
     _selected(shell, stage, items)
 
@@ -245,7 +251,7 @@ def _unique_then(shell: Shell, stage: Stage, chosen: list[Any], out: Any) -> Non
 
 
 def _same(one: Any, other: Any, *, whole: bool) -> bool:
-    if isinstance(one, Thing) and isinstance(other, Thing):
+    if isinstance(one, PSObject) and isinstance(other, PSObject):
         return text_of(one) == text_of(other) if whole else one.text == other.text
     return type(one) is type(other) and operators.equal(one, other, True)
 
@@ -256,64 +262,70 @@ def _selected(shell: Shell, stage: Stage, items: list[Any]) -> None:
     if "ExpandProperty" in given:
         name = text_of(given["ExpandProperty"])
         if "Property" in given or "*" in name:
-            raise Unclear(Unknown("depends on -ExpandProperty with -Property or a wildcard, which is not supported"))
+            raise UnknownValueError(
+                Unknown("depends on -ExpandProperty with -Property or a wildcard, which is not supported")
+            )
         found: list[Any] = []
         for item in items:
             value = members.get(item, name)
-            own = isinstance(item, Thing | Table) and item.has(name)
-            if own or (value is not None and (name.lower() != "count" or isinstance(item, list | Table))):
-                found += each(value)
+            own = isinstance(item, PSObject | Hashtable) and item.has(name)
+            if own or (value is not None and (name.lower() != "count" or isinstance(item, list | Hashtable))):
+                found += unroll(value)
             else:
-                shell.complain(Trouble("ExpandPropertyNotFound", f'Property "{name}" cannot be found.'), stage.action)
+                shell.complain(
+                    ScriptError("ExpandPropertyNotFound", f'Property "{name}" cannot be found.'), stage.action
+                )
         shell.write(found, stage.out)
         return
-    wanted = each(given["Property"]) if "Property" in given else []
+    wanted = unroll(given["Property"]) if "Property" in given else []
     if not wanted:
         shell.write(items, stage.out)
         return
     made: list[Any] = []
-    shell.frames.append(Then("write", [made, stage.out]))  # runs after the calculated properties are filled in
+    shell.frames.append(Continuation("write", [made, stage.out]))  # runs after the calculated properties are filled in
     made += [_with_properties(shell, item, wanted) for item in items]
 
 
-def _with_properties(shell: Shell, item: Any, wanted: list[Any]) -> Thing:
-    made = Thing(CUSTOM)
+def _with_properties(shell: Shell, item: Any, wanted: list[Any]) -> PSObject:
+    made = PSObject(CUSTOM)
     for name in wanted:
-        if isinstance(name, Table | Block):
+        if isinstance(name, Hashtable | ScriptBlock):
             label, what = _calculated(name)
-            made.put(label, None if isinstance(what, Block) else members.get(item, text_of(what)))
-            if isinstance(what, Block):
+            made.put(label, None if isinstance(what, ScriptBlock) else members.get(item, text_of(what)))
+            if isinstance(what, ScriptBlock):
                 found: list[Any] = []
-                shell.frames.append(Then("property", [made, label, found]))
+                shell.frames.append(Continuation("property", [made, label, found]))
                 shell.call_block(what, item, found, own=True)
                 # An error ends only the expression.
                 shell.frames[-1].open.append(("try", len(shell.frames[-1].code.steps), 0, 1, None))
         elif "*" not in text_of(name):
             made.put(text_of(name), members.get(item, text_of(name)))
         else:
-            for known, value in item.pairs() if isinstance(item, Thing) else ():
+            for known, value in item.pairs() if isinstance(item, PSObject) else ():
                 if operators.wildcard(text_of(name)).fullmatch(known):
                     made.put(known, value)
-            if not (isinstance(item, Thing) and members.lacks(item, text_of(name))):
-                made.put(members.MORE, (isinstance(item, Thing) and item.get(members.MORE)) or values.type_name(item))
+            if not (isinstance(item, PSObject) and members.lacks(item, text_of(name))):
+                made.put(
+                    members.MORE, (isinstance(item, PSObject) and item.get(members.MORE)) or values.type_name(item)
+                )
     return made
 
 
-def _calculated(wanted: Table | Block) -> tuple[str, Any]:
+def _calculated(wanted: Hashtable | ScriptBlock) -> tuple[str, Any]:
     """Return the name and expression of a calculated property. Its keys may be abbreviated."""
-    pairs = wanted.pairs() if isinstance(wanted, Table) else [("e", wanted)]
+    pairs = wanted.pairs() if isinstance(wanted, Hashtable) else [("e", wanted)]
     parts = {text_of(key).lower()[:1]: value for key, value in pairs}
     return text_of(parts.get("n", parts.get("l", parts.get("e")))), parts.get("e")
 
 
-def _property_then(_: Shell, made: Thing, name: str, found: list[Any]) -> None:
+def _property_then(_: Shell, made: PSObject, name: str, found: list[Any]) -> None:
     made.put(name, values.collected(found) if found else None)
 
 
 def _end_measure(shell: Shell, stage: Stage) -> None:
     try:
-        found = Thing("Microsoft.PowerShell.Commands.GenericMeasureInfo", _measured(stage.kept, stage.given))
-    except Unclear as unclear:
+        found = PSObject("Microsoft.PowerShell.Commands.GenericMeasureInfo", _measured(stage.kept, stage.given))
+    except UnknownValueError as unclear:
         shell.write([unclear.value], stage.out)
     else:
         shell.write([found], stage.out)
@@ -322,19 +334,19 @@ def _end_measure(shell: Shell, stage: Stage) -> None:
 def _measured(items: list[Any], given: dict[str, Any]) -> list[tuple[str, Any]]:
     """Raises ScriptError and UnknownValueError."""
     name = given.get("Property")
-    if isinstance(name, list | Block) or "*" in text_of(name):
-        raise Unclear(
+    if isinstance(name, list | ScriptBlock) or "*" in text_of(name):
+        raise UnknownValueError(
             Unknown("depends on a list, script block or wildcard in Measure-Object -Property, which is not supported")
         )
     items = items if name is None else [members.get(item, text_of(name)) for item in items]
     items = [item for item in items if item is not None]
     result: list[tuple[str, Any]] = [("Count", len(items))]
     if any(given.get(each) for each in ("Sum", "Average", "Maximum", "Minimum")):
-        if any(type(item) is str and values.number_of_text(item) is None for item in items):
-            raise Unclear(Unknown("depends on Measure-Object with text input, which is not supported"))
+        if any(type(item) is str and values.parse_number(item) is None for item in items):
+            raise UnknownValueError(Unknown("depends on Measure-Object with text input, which is not supported"))
         numbers = [as_number(item) for item in items]
         if None in numbers:
-            raise Trouble("NotFollowed", "Measure-Object is supported only for numbers")
+            raise ScriptError("NotFollowed", "Measure-Object is supported only for numbers")
         result += [
             ("Average", sum(numbers) / len(numbers) if numbers and given.get("Average") else None),
             ("Sum", float(sum(numbers)) if given.get("Sum") else None),

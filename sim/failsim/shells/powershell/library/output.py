@@ -9,10 +9,10 @@ from collections.abc import Callable
 from typing import Any
 
 from failsim.shells.powershell.library import files
-from failsim.shells.powershell.runtime.binding import arguments
+from failsim.shells.powershell.runtime.binding import expand_arguments
 from failsim.shells.powershell.runtime.frames import Stage
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import NOTHING, Table, Thing, Unknown, collected, each, text_of
+from failsim.shells.powershell.runtime.values import NOTHING, Hashtable, PSObject, Unknown, collected, text_of, unroll
 from failsim.shells.reasons import Reason
 
 _LAYOUT = Reason(
@@ -21,16 +21,18 @@ _LAYOUT = Reason(
 )
 
 
-def shown(item: Any) -> Any:
+def display_text(item: Any) -> Any:
     """Return the text that the console would show for an object, or Unknown."""
-    if isinstance(item, Table) or (isinstance(item, Thing) and not item.kind.endswith(("MatchInfo", "ErrorRecord"))):
+    if isinstance(item, Hashtable) or (
+        isinstance(item, PSObject) and not item.kind.endswith(("MatchInfo", "ErrorRecord"))
+    ):
         return Unknown(_LAYOUT)
     return item if type(item) is Unknown else text_of(item)
 
 
 def _given(shell: Shell, stage: Stage, name: str) -> list[Any]:
     """Return a parameter's value in a list, which is empty if it is absent. An empty name means position 0."""
-    given = [*arguments(shell, stage.call), ("", "", None, None)]
+    given = [*expand_arguments(shell, stage.call), ("", "", None, None)]
     for at, (kind, typed, value, _) in enumerate(given):
         if (typed and name.startswith(typed.lower())) or (not name and not at and kind == "value"):
             return [given[at + 1][2] if kind == "parameter" else value]
@@ -39,7 +41,7 @@ def _given(shell: Shell, stage: Stage, name: str) -> list[Any]:
 
 def _keep(shell: Shell, stage: Stage, item: Any) -> None:
     items = (
-        [item] if item is not NOTHING else [one for all_ in _given(shell, stage, "inputobject") for one in each(all_)]
+        [item] if item is not NOTHING else [one for all_ in _given(shell, stage, "inputobject") for one in unroll(all_)]
     )
     stage.kept += items
     shell.write(items if stage.does == "Tee-Object" else [], stage.out)
@@ -51,14 +53,14 @@ def _grid(shell: Shell, stage: Stage) -> None:
 
 
 def _out_string(shell: Shell, stage: Stage) -> None:
-    lines = [shown(item) for item in stage.kept if item is not None]
+    lines = [display_text(item) for item in stage.kept if item is not None]
     unknown = [line for line in lines if type(line) is Unknown]
-    streams = any(name.lower().startswith("s") for _, name, _, _ in arguments(shell, stage.call))
+    streams = any(name.lower().startswith("s") for _, name, _, _ in expand_arguments(shell, stage.call))
     shell.write(unknown[:1] or (lines if streams else ["".join(f"{line}\r\n" for line in lines)]), stage.out)
 
 
 def _format(shell: Shell, stage: Stage) -> None:
-    shell.write([shown(item) for item in stage.kept], stage.out)
+    shell.write([display_text(item) for item in stage.kept], stage.out)
 
 
 def _tee(shell: Shell, stage: Stage) -> None:
@@ -66,7 +68,7 @@ def _tee(shell: Shell, stage: Stage) -> None:
         shell.assign(text_of(name), collected(stage.kept))
     for path in (one for name in ("", "filepath", "literalpath") for one in _given(shell, stage, name)):
         if type(path) is not Unknown:
-            files.keep(shell, path)
+            files.mark_unknown(shell, path)
 
 
 FINISH: dict[str, Callable[[Shell, Stage], None]] = {

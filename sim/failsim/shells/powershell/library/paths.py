@@ -16,28 +16,46 @@ from failsim.commands.requests import Shell as Tool
 from failsim.registry import KeyPath, physical
 from failsim.registry.placeholders import NOT_COLLECTED
 from failsim.shells import protocol
-from failsim.shells.environment import OTHER_PROVIDER, Surroundings
-from failsim.shells.powershell.library.requests import look
+from failsim.shells.environment import OTHER_PROVIDER, ScriptEnvironment
+from failsim.shells.powershell.library.requests import send_query
 from failsim.shells.powershell.library.wildcards import is_pattern, query
 from failsim.shells.powershell.runtime.binding import cmdlet
-from failsim.shells.powershell.runtime.frames import Stage, Then
+from failsim.shells.powershell.runtime.frames import Continuation, Stage
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import NOTHING, Assumed, Thing, Trouble, Unclear, Unknown, each, text_of
-from failsim.shells.protocol import Look
-from failsim.shells.windows_defaults import FOLDER
+from failsim.shells.powershell.runtime.values import (
+    NOTHING,
+    Assumed,
+    PSObject,
+    ScriptError,
+    Unknown,
+    UnknownValueError,
+    text_of,
+    unroll,
+)
+from failsim.shells.protocol import Query
+from failsim.shells.windows_defaults import SCRIPT_FOLDER
 
 NOT_FOUND = "System.Management.Automation.ItemNotFoundException"
 ABSOLUTE = re.compile(r"[^\\]*:|[\w.]+\\\w+::|\\\\")
 
-_OTHERS = ("hkcu", "hkey_current_user", "hkcr", "hkey_classes_root", "hku", "hkey_users", "hkcc", "hkey_current_config")
+_OTHER_ROOTS = (
+    "hkcu",
+    "hkey_current_user",
+    "hkcr",
+    "hkey_classes_root",
+    "hku",
+    "hkey_users",
+    "hkcc",
+    "hkey_current_config",
+)
 
 
 # --- paths --------------------------------------------------------------------------------------------------
 
 
-def key_of(shell: Shell, path: Any) -> KeyPath | None:
+def resolve_key(shell: Shell, path: Any) -> KeyPath | None:
     """Return the key below HKEY_LOCAL_MACHINE that a path names, or None for a file or another root."""
-    if isinstance(path, Thing):
+    if isinstance(path, PSObject):
         path = path.get("PSPath") or path.get("Name")
     text = text_of(path).replace("/", "\\").strip()
     for prefix in ("microsoft.powershell.core\\registry::", "registry::"):
@@ -45,24 +63,24 @@ def key_of(shell: Shell, path: Any) -> KeyPath | None:
             text = text[len(prefix) :]
             if not text.lower().startswith(("hkey_local_machine", "hklm")):
                 return None
-            return below(text.partition("\\")[2])
+            return normalize_key(text.partition("\\")[2])
     head, _, rest = text.partition("\\")
     if head.lower().startswith("hklm:"):
-        return below("\\".join(part for part in (head[5:], rest) if part))
+        return normalize_key("\\".join(part for part in (head[5:], rest) if part))
     drive, colon, _ = head.partition(":")
     if colon and drive.lower() in shell.process.drives:
-        return below(f"{shell.process.drives[drive.lower()]}\\{text.partition(':')[2]}")
+        return normalize_key(f"{shell.process.drives[drive.lower()]}\\{text.partition(':')[2]}")
     if ":" in head or text.startswith("\\\\"):
         return None
     if shell.process.location[-1] == text:
         return None
-    here = key_of(shell, shell.process.location[-1])
+    here = resolve_key(shell, shell.process.location[-1])
     if here is None or text in (".", ""):
         return here
-    return below(f"{here}\\{text.removeprefix('.' + chr(92))}")
+    return normalize_key(f"{here}\\{text.removeprefix('.' + chr(92))}")
 
 
-def below(text: str) -> KeyPath:
+def normalize_key(text: str) -> KeyPath:
     names: list[str] = []
     for name in text.split("\\"):
         if name == ".." and names:
@@ -75,46 +93,48 @@ def below(text: str) -> KeyPath:
 def is_other_root(path: Any) -> bool:
     """Return whether a path is under a registry root other than HKLM, such as HKCU."""
     text = text_of(path).lower().removeprefix("microsoft.powershell.core\\").removeprefix("registry::")
-    return text.startswith(_OTHERS)
+    return text.startswith(_OTHER_ROOTS)
 
 
 def target(key: KeyPath, node: str | None = None) -> Target:
     return Target(physical(key), node)
 
 
-def absent(shell: Shell, key: KeyPath, node: str | None = None) -> Any:
+def unlisted_key_exists(shell: Shell, key: KeyPath, node: str | None = None) -> Any:
     """Return whether a real server has this key, which the simulated registry lacks; Unknown if we cannot tell."""
     found = shell.surroundings.has_key(key, node or shell.here)
     if found is None:
-        return Unknown(hidden(shell, key, node=node).why, among=(False, True), about=str(key).lower())
+        return Unknown(undescribed(shell, key, node=node).why, among=(False, True), about=str(key).lower())
     return found
 
 
-def is_placeholder_key(shell: Shell, found: protocol.Thing, node: str | None = None) -> bool:
+def is_placeholder_key(shell: Shell, found: protocol.CmdletObject, node: str | None = None) -> bool:
     """Return whether the real node may lack a key that the simulated one has."""
     key, values = KeyPath.parse(found.properties["Path"]), found.properties["Values"].values()
-    return all(value.plain() == NOT_COLLECTED for value in values) and around(shell, node).described().may_lack(key)
+    return all(value.plain() == NOT_COLLECTED for value in values) and environment_on(shell, node).described().may_lack(
+        key
+    )
 
 
-def hidden(shell: Shell, key: KeyPath, name: str = "", node: str | None = None) -> Unknown:
+def undescribed(shell: Shell, key: KeyPath, name: str = "", node: str | None = None) -> Unknown:
     """Return an Unknown for the parts of a key, or for one value, that the scenario does not describe."""
-    return Unknown(around(shell, node).described().reason(physical(key), name))
+    return Unknown(environment_on(shell, node).described().reason(physical(key), name))
 
 
-def around(shell: Shell, node: str | None = None) -> Surroundings:
+def environment_on(shell: Shell, node: str | None = None) -> ScriptEnvironment:
     """Return the script's environment on a node (default: the node where commands currently run)."""
     return replace(shell.surroundings, node=node or shell.here)
 
 
-def not_modelled(path: str) -> Unknown:
+def unknown_drive_item(path: str) -> Unknown:
     """Return an Unknown for the contents of a drive such as `Cert:`."""
     return Unknown(f"depends on {path}, which is on a PowerShell drive that is not simulated")
 
 
-def peek(shell: Shell, at: Target, then: str, given: list[Any]) -> None:
+def peek_key(shell: Shell, at: Target, then: str, given: list[Any]) -> None:
     """Query a key in zero simulated time, then run the continuation `then`."""
     command = Command("", Tool.POWERSHELL, QueryKey(at, listing=Listing.VALUES))
-    shell.frames.append(Then(then, given, Look(command, shell.node, instant=True)))
+    shell.frames.append(Continuation(then, given, Query(command, shell.node, instant=True)))
 
 
 def paths_of(stage: Stage, item: Any) -> list[Any]:
@@ -122,11 +142,11 @@ def paths_of(stage: Stage, item: Any) -> list[Any]:
     given = stage.given.get("LiteralPath", stage.given.get("Path"))
     if given is None and ("LiteralPath" in stage.given or "Path" in stage.given):
         text = "Cannot bind argument to parameter 'Path' because it is null."
-        raise Trouble("NullPath", text, "System.Management.Automation.ParameterBindingValidationException")
+        raise ScriptError("NullPath", text, "System.Management.Automation.ParameterBindingValidationException")
     if given is not None:
-        return each(given)
-    if isinstance(item, Thing) and item.has("Path") and not item.has("PSPath"):
-        return each(item.get("Path"))  # bound by property name
+        return unroll(given)
+    if isinstance(item, PSObject) and item.has("Path") and not item.has("PSPath"):
+        return unroll(item.get("Path"))  # bound by property name
     return [] if item is NOTHING else [item]
 
 
@@ -135,7 +155,7 @@ def paths_of(stage: Stage, item: Any) -> list[Any]:
 
 def _join_path(shell: Shell, stage: Stage, item: Any) -> None:
     parts = [
-        text_of(part) for part in (stage.given.get("ChildPath"), *each(stage.given.get("AdditionalChildPath") or []))
+        text_of(part) for part in (stage.given.get("ChildPath"), *unroll(stage.given.get("AdditionalChildPath") or []))
     ]
     for path in paths_of(stage, item):
         joined = text_of(path)
@@ -155,10 +175,10 @@ def _split_path(shell: Shell, stage: Stage, item: Any) -> None:
             shell.write([leaf if stage.given.get("Leaf") else parent], stage.out)
 
 
-MOVES = ("Set-Location", "Push-Location", "Pop-Location")
+LOCATION_CMDLETS = ("Set-Location", "Push-Location", "Pop-Location")
 
 
-def in_registry(shell: Shell) -> bool:
+def is_in_registry(shell: Shell) -> bool:
     """Return whether the current location, or one on a location stack, is a registry key."""
     process = shell.process
     places = (*process.location, *(place for stack in process.stacks.values() for place in stack))
@@ -167,7 +187,7 @@ def in_registry(shell: Shell) -> bool:
 
 def forget_location(shell: Shell, why: str) -> None:
     """Mark the location as unknown after a skipped change of location, until the script uses a full path."""
-    process, unknown = shell.process, Assumed(FOLDER, why)
+    process, unknown = shell.process, Assumed(SCRIPT_FOLDER, why)
     process.location = [unknown] * len(process.location)
     process.stacks = {name: (unknown,) * len(stack) for name, stack in process.stacks.items()}
 
@@ -175,24 +195,28 @@ def forget_location(shell: Shell, why: str) -> None:
 def _move(shell: Shell, stage: Stage, item: Any) -> None:
     """Run `Set-Location` or `Push-Location`, checking first that a key exists. Raises UnknownValueError."""
     paths = paths_of(stage, item)
-    key = key_of(shell, paths[0]) if paths else None
+    key = resolve_key(shell, paths[0]) if paths else None
     if key is None:
         _location(shell, stage, item)
     elif is_pattern(stage, paths[0], key):
-        raise Unclear(Unknown(f"depends on a wildcard in {stage.does}, which is not supported"))
+        raise UnknownValueError(Unknown(f"depends on a wildcard in {stage.does}, which is not supported"))
     else:
-        peek(shell, target(key), "move", [stage, item, key])
+        peek_key(shell, target(key), "move", [stage, item, key])
 
 
 def _move_then(shell: Shell, stage: Stage, item: Any, key: KeyPath) -> None:
-    if shell.answer is not None and shell.answer.error == protocol.NOT_THERE and absent(shell, key) is False:
-        shell.complain(no_path(key), stage.action)
+    if (
+        shell.answer is not None
+        and shell.answer.error == protocol.NOT_FOUND_ERROR
+        and unlisted_key_exists(shell, key) is False
+    ):
+        shell.complain(path_not_found(key), stage.action)
     else:
         _location(shell, stage, item)
 
 
-def no_path(key: KeyPath) -> Trouble:
-    return Trouble("PathNotFound", f"Cannot find path 'HKLM:\\{key}' because it does not exist.", NOT_FOUND)
+def path_not_found(key: KeyPath) -> ScriptError:
+    return ScriptError("PathNotFound", f"Cannot find path 'HKLM:\\{key}' because it does not exist.", NOT_FOUND)
 
 
 def _location(shell: Shell, stage: Stage, item: Any) -> None:
@@ -201,7 +225,7 @@ def _location(shell: Shell, stage: Stage, item: Any) -> None:
     saved = process.stacks.get(name, ())
     match stage.does:
         case "Pop-Location" | "Set-Location" if name and not saved and "StackName" in stage.given:
-            raise Trouble("Argument", f"Cannot find location stack '{name}'.", "System.ArgumentException")
+            raise ScriptError("Argument", f"Cannot find location stack '{name}'.", "System.ArgumentException")
         case "Set-Location" if "StackName" in stage.given:
             process.stack = name
         case "Pop-Location" if name:
@@ -209,22 +233,22 @@ def _location(shell: Shell, stage: Stage, item: Any) -> None:
             process.location[-1], process.stacks = saved[-1], {**process.stacks, name: saved[:-1]}
         case "Push-Location" if name:
             process.stacks = {**process.stacks, name: (*saved, process.location[-1])}
-            process.location[-1] = _whole_path(shell, paths[0]) if paths else process.location[-1]
+            process.location[-1] = _full_path(shell, paths[0]) if paths else process.location[-1]
         case "Get-Location":
             shell.write([path_info(shell.process.location[-1])], stage.out)
         case "Pop-Location":
             if len(shell.process.location) > 1:
                 shell.process.location.pop()
         case "Push-Location":
-            shell.process.location.append(_whole_path(shell, paths[0]) if paths else shell.process.location[-1])
+            shell.process.location.append(_full_path(shell, paths[0]) if paths else shell.process.location[-1])
         case _:
-            shell.process.location[-1] = _whole_path(shell, paths[0]) if paths else shell.process.location[-1]
+            shell.process.location[-1] = _full_path(shell, paths[0]) if paths else shell.process.location[-1]
     if stage.given.get("PassThru"):
         shell.write([path_info(shell.process.location[-1])], stage.out)
 
 
-def _whole_path(shell: Shell, path: Any) -> str:
-    key, here = key_of(shell, path), shell.process.location[-1]
+def _full_path(shell: Shell, path: Any) -> str:
+    key, here = resolve_key(shell, path), shell.process.location[-1]
     if type(here) is Assumed and not ABSOLUTE.match(text_of(path)):
         return here
     return text_of(path) if key is None else f"HKLM:\\{key}"
@@ -232,36 +256,36 @@ def _whole_path(shell: Shell, path: Any) -> str:
 
 def _resolve_path(shell: Shell, stage: Stage, item: Any) -> None:
     for path in reversed(paths_of(stage, item)):
-        key = key_of(shell, path)
+        key = resolve_key(shell, path)
         if key is not None and is_pattern(stage, path, key):
-            look(shell, query(key), "wildcard", [stage, key, "resolved"])
+            send_query(shell, query(key), "wildcard", [stage, key, "resolved"])
             continue
         if key is not None:
-            peek(shell, target(key), "resolved", [stage, key, None])
+            peek_key(shell, target(key), "resolved", [stage, key, None])
             continue
         text = text_of(path)
-        found = not_modelled(text) if OTHER_PROVIDER.match(text) else path_info(text)
-        shell.frames.append(Then("write", [[found], stage.out]))
+        found = unknown_drive_item(text) if OTHER_PROVIDER.match(text) else path_info(text)
+        shell.frames.append(Continuation("write", [[found], stage.out]))
 
 
-def path_info(path: str) -> Thing:
+def path_info(path: str) -> PSObject:
     """Return the object that `Resolve-Path` and `Get-Location` output."""
-    return Thing("PathInfo", (("Path", path), ("ProviderPath", path)), path)
+    return PSObject("PathInfo", (("Path", path), ("ProviderPath", path)), path)
 
 
 def _drive(shell: Shell, stage: Stage, item: Any) -> None:
     r"""Add or remove a drive, as in `New-PSDrive App -PSProvider Registry -Root HKLM:\SOFTWARE\App`."""
-    for name in each(stage.given.get("Name", None if item is NOTHING else item)):
+    for name in unroll(stage.given.get("Name", None if item is NOTHING else item)):
         share = text_of(stage.given.get("Root"))
         bare = ":" not in share and text_of(stage.given.get("PSProvider")).lower().endswith("registry")
-        root = None if stage.does == "Remove-PSDrive" else key_of(shell, f"Registry::{share}" if bare else share)
+        root = None if stage.does == "Remove-PSDrive" else resolve_key(shell, f"Registry::{share}" if bare else share)
         drives = {known: key for known, key in shell.process.drives.items() if known != text_of(name).lower()}
         if root is None and share.startswith("\\\\"):
             shell.disks = shell.disks.connected(f"{text_of(name)}:", share, shell.here)
         shell.process.drives = drives if root is None else {**drives, text_of(name).lower(): str(root)}
         if stage.does == "New-PSDrive":
             shell.write(
-                [Thing("PSDriveInfo", (("Name", name), ("Root", stage.given.get("Root"))), text_of(name))], stage.out
+                [PSObject("PSDriveInfo", (("Name", name), ("Root", stage.given.get("Root"))), text_of(name))], stage.out
             )
 
 

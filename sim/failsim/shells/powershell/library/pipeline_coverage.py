@@ -10,11 +10,11 @@ from collections.abc import Callable
 
 from failsim.shells.powershell.library import side_effects
 from failsim.shells.powershell.library.requests import NO_TARGET
-from failsim.shells.powershell.runtime.binding import arguments
+from failsim.shells.powershell.runtime.binding import expand_arguments
 from failsim.shells.powershell.runtime.compiler import Code
-from failsim.shells.powershell.runtime.frames import Stage, Then
+from failsim.shells.powershell.runtime.frames import Continuation, Stage
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import Block, Table, each
+from failsim.shells.powershell.runtime.values import Hashtable, ScriptBlock, unroll
 from failsim.shells.reasons import DESCRIBE_INPUT, Reason
 
 NO_INPUT = Reason("the command received no pipeline input", DESCRIBE_INPUT)
@@ -27,18 +27,18 @@ def begin(shell: Shell, stage: Stage) -> None:
 
 
 def _blocks(shell: Shell, stage: Stage) -> tuple[Code, ...]:
-    values = (one for _, _, value, _ in arguments(shell, stage.call) for one in each(value))
+    values = (one for _, _, value, _ in expand_arguments(shell, stage.call) for one in unroll(value))
     # A hashtable may be a calculated property, as in `Format-Table @{ Expression = { ... } }`.
     inner = (
-        one for value in values for one in ([v for _, v in value.pairs()] if isinstance(value, Table) else [value])
+        one for value in values for one in ([v for _, v in value.pairs()] if isinstance(value, Hashtable) else [value])
     )
-    return tuple(value.code for value in inner if isinstance(value, Block))
+    return tuple(value.code for value in inner if isinstance(value, ScriptBlock))
 
 
 def expect_proof(shell: Shell, stage: Stage) -> None:
     """Require the frames pushed next to prove that the command was modelled."""
     stage.proved, stage.harmless, stage.failed = False, False, ""
-    shell.frames.append(Then("settle", [stage]))
+    shell.frames.append(Continuation("settle", [stage]))
 
 
 def _settle(shell: Shell, stage: Stage) -> None:
@@ -64,7 +64,7 @@ def miss_blocks(shell: Shell, stage: Stage, codes: tuple[Code, ...], why: str) -
 
 def finish(shell: Shell, stage: Stage) -> None:
     """Account for the command at the end of its input, after the frames pushed next have run."""
-    shell.frames.append(Then("finished", [stage]))
+    shell.frames.append(Continuation("finished", [stage]))
 
 
 def _finished(shell: Shell, stage: Stage) -> None:
@@ -80,7 +80,7 @@ def _finished(shell: Shell, stage: Stage) -> None:
         evidence.miss(point, NO_INPUT)
         miss_blocks(shell, stage, stage.waiting, NO_INPUT)
     else:
-        if stage.does != "program" and not side_effects.must_prove(stage.does):
+        if stage.does != "program" and not side_effects.needs_proof(stage.does):
             evidence.execute(point)
         for code in stage.waiting:
             owner = shell.evidence_of(code.whole.source)

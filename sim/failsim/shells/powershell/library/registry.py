@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import Any
 
-from failsim.commands.cmdlet_specs import FOLLOWED
+from failsim.commands.cmdlet_specs import SUPPORTED_CMDLETS
 from failsim.commands.requests import (
     ClearValue,
     CopyItem,
@@ -30,38 +30,54 @@ from failsim.shells import protocol
 from failsim.shells.powershell.library import drives, wildcards
 from failsim.shells.powershell.library.paths import (
     NOT_FOUND,
-    absent,
-    around,
-    below,
-    hidden,
+    environment_on,
     is_placeholder_key,
-    key_of,
-    no_path,
+    normalize_key,
     path_info,
+    path_not_found,
     paths_of,
+    resolve_key,
     target,
+    undescribed,
+    unlisted_key_exists,
 )
 from failsim.shells.powershell.library.registry_values import (
     NAMES,
-    by_itself,
-    data,
-    key_thing,
+    infer_value,
+    key_object,
     name_of,
-    value_for,
-    values_thing,
+    to_ps_data,
+    value_from_args,
+    values_object,
 )
-from failsim.shells.powershell.library.requests import complain_of_answer, enter, look, miss_target, typed, what_if
+from failsim.shells.powershell.library.requests import (
+    format_command,
+    is_what_if,
+    miss_target,
+    report_result,
+    send_change,
+    send_query,
+)
 from failsim.shells.powershell.library.wildcards import has_wildcards
 from failsim.shells.powershell.runtime import operators
 from failsim.shells.powershell.runtime.binding import cmdlet
-from failsim.shells.powershell.runtime.frames import Stage, Then
+from failsim.shells.powershell.runtime.frames import Continuation, Stage
 from failsim.shells.powershell.runtime.members import MORE
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import CUSTOM, NOTHING, Thing, Trouble, Unclear, Unknown, each, text_of
-from failsim.shells.reasons import Reason, prefixed, remedy_of
+from failsim.shells.powershell.runtime.values import (
+    CUSTOM,
+    NOTHING,
+    PSObject,
+    ScriptError,
+    Unknown,
+    UnknownValueError,
+    text_of,
+    unroll,
+)
+from failsim.shells.reasons import Reason, prefix_reason, remedy_of
 
 CMDLETS = (
-    *(known for name, known in FOLLOWED.items() if "Item" in name),
+    *(known for name, known in SUPPORTED_CMDLETS.items() if "Item" in name),
     cmdlet("Set-Item", "Path LiteralPath|PSPath Value", "Force PassThru", "Path Value"),
     cmdlet("Test-Path", "Path LiteralPath|PSPath PathType|Type", "", "Path"),
 )
@@ -75,11 +91,11 @@ def _at_keys(shell: Shell, stage: Stage, item: Any, then: str) -> None:
     for path in reversed(paths_of(stage, item)):
         key = _key(shell, stage, path)
         if key is None:
-            (drives.read if _reads(stage) else drives.change)(shell, stage, path)
+            (drives.read_item if _reads(stage) else drives.change_item)(shell, stage, path)
         elif wildcards.is_pattern(stage, path, key):
-            look(shell, wildcards.query(key), "wildcard", [stage, key, then])
+            send_query(shell, wildcards.query(key), "wildcard", [stage, key, then])
         else:
-            look(shell, QueryKey(target(key), listing=Listing.VALUES), then, [stage, key, None])
+            send_query(shell, QueryKey(target(key), listing=Listing.VALUES), then, [stage, key, None])
 
 
 _NOT_ON_KEYS = ("Filter", "ToSession", "FromSession", "Container")
@@ -88,16 +104,18 @@ _NOT_ON_KEYS = ("Filter", "ToSession", "FromSession", "Container")
 
 def _key(shell: Shell, stage: Stage, path: Any) -> KeyPath | None:
     """Return the key that a path names. Raises UnknownValueError for arguments that are not modelled for keys."""
-    key, given = key_of(shell, path), stage.given
+    key, given = resolve_key(shell, path), stage.given
     if key is None:
         return None
     names = [name for name in _NOT_ON_KEYS if given.get(name) is not None]
     if "ItemType" in given and given.get("Value") is not None:
         names.append("ItemType")  # the type of the default value
-    if "Destination" in given and ((goal := key_of(shell, given["Destination"])) is None or has_wildcards(goal)):
+    if "Destination" in given and ((goal := resolve_key(shell, given["Destination"])) is None or has_wildcards(goal)):
         names.append("Destination")
     if names:
-        raise Unclear(Unknown(f"depends on {stage.does} -{names[0]}, which is not supported for registry keys"))
+        raise UnknownValueError(
+            Unknown(f"depends on {stage.does} -{names[0]}, which is not supported for registry keys")
+        )
     return key
 
 
@@ -107,89 +125,93 @@ def _reads(stage: Stage) -> bool:
 
 def _undescribed(shell: Shell, stage: Stage, key: KeyPath) -> None:
     """Handle a wildcard that may match more in this key than the scenario describes."""
-    unknown = hidden(shell, key)
+    unknown = undescribed(shell, key)
     if _reads(stage):
-        shell.frames.append(Then("write", [[unknown], stage.out]))
-    elif not what_if(stage):
-        shell.pass_over(stage.call.line, stage.call.text, prefixed("its effect", unknown.why))
+        shell.frames.append(Continuation("write", [[unknown], stage.out]))
+    elif not is_what_if(stage):
+        shell.pass_over(stage.call.line, stage.call.text, prefix_reason("its effect", unknown.why))
 
 
 def _wildcard_then(shell: Shell, stage: Stage, pattern: KeyPath, then: str) -> None:
-    found, more = wildcards.matches(shell, pattern)
+    found, more = wildcards.matching_keys(shell, pattern)
     if more is not None:
         _undescribed(shell, stage, more)
-    elif not found and not _reads(stage) and not what_if(stage):
+    elif not found and not _reads(stage) and not is_what_if(stage):
         miss_target(shell, stage)
     for thing in reversed(found):
-        shell.frames.append(Then(then, [stage, KeyPath.parse(thing.properties["Path"]), thing]))
+        shell.frames.append(Continuation(then, [stage, KeyPath.parse(thing.properties["Path"]), thing]))
 
 
-def _resolved_then(shell: Shell, stage: Stage, key: KeyPath, thing: protocol.Thing | None) -> None:
+def _resolved_then(shell: Shell, stage: Stage, key: KeyPath, thing: protocol.CmdletObject | None) -> None:
     if _found(shell, key, thing, stage) is not None:
         shell.write([path_info(f"HKLM:\\{key}")], stage.out)
 
 
-def _looked_at(shell: Shell, thing: protocol.Thing | None) -> protocol.Thing | None:
+def _queried_key(shell: Shell, thing: protocol.CmdletObject | None) -> protocol.CmdletObject | None:
     """Return the key that a wildcard matched, or else the queried key; None if it does not exist."""
     answer = shell.answer
     return thing or (answer.things[0] if answer is not None and answer.things else None)
 
 
-def _found(shell: Shell, key: KeyPath, thing: protocol.Thing | None, stage: Stage) -> protocol.Thing | None:
+def _found(
+    shell: Shell, key: KeyPath, thing: protocol.CmdletObject | None, stage: Stage
+) -> protocol.CmdletObject | None:
     """Return the key that a cmdlet reads. If it is missing, report an error or output Unknown, and return None."""
-    found, answer = _looked_at(shell, thing), shell.answer
+    found, answer = _queried_key(shell, thing), shell.answer
     if found is not None:
         return found
-    said = answer.output if answer is not None and answer.error not in (None, protocol.NOT_THERE) else ""
-    if not said and (there := absent(shell, key)):
-        why = hidden(shell, key).why
-        more = Thing(CUSTOM, ((MORE, Reason(as_typed(physical(key)), remedy_of(why))),))
+    said = answer.output if answer is not None and answer.error not in (None, protocol.NOT_FOUND_ERROR) else ""
+    if not said and (there := unlisted_key_exists(shell, key)):
+        why = undescribed(shell, key).why
+        more = PSObject(CUSTOM, ((MORE, Reason(as_typed(physical(key)), remedy_of(why))),))
         among = (None, more) if type(there) is Unknown else ()
         shell.write([Unknown(why, among=among, about=str(key).lower())], stage.out)
         return None
-    shell.complain(Trouble("PathNotFound", said, NOT_FOUND) if said else no_path(key), stage.action)
+    shell.complain(ScriptError("PathNotFound", said, NOT_FOUND) if said else path_not_found(key), stage.action)
     return None
 
 
-def _no_property(key: KeyPath, name: str) -> Trouble:
+def _no_property(key: KeyPath, name: str) -> ScriptError:
     text = f"Property {name} does not exist at path HKEY_LOCAL_MACHINE\\{key}."
-    return Trouble("PSArgumentException", text, "System.Management.Automation.PSArgumentException")
+    return ScriptError("PSArgumentException", text, "System.Management.Automation.PSArgumentException")
 
 
-def _tolerates(shell: Shell, stage: Stage, key: KeyPath) -> bool:
+def _is_silenced_removal(shell: Shell, stage: Stage, key: KeyPath) -> bool:
     """Return whether a removal suppresses its error and its missing target is certainly absent.
 
     It may be a cleanup with nothing left to do, or a misspelled name, so it is not run and stays unresolved.
     """
     silent = stage.does.startswith("Remove-") and stage.action in ("silentlycontinue", "ignore")
-    return silent and not around(shell).has_more(key)
+    return silent and not environment_on(shell).has_more(key)
 
 
 def _changed_then(shell: Shell, stage: Stage, key: KeyPath, missing: tuple[str, ...]) -> None:
     """Handle the result of a change. `missing` is the error to report if the key or value was not found."""
-    if missing and shell.answer is not None and shell.answer.error == protocol.NOT_THERE:
-        shell.complain(Trouble(*missing), stage.action, shown=True)
+    if missing and shell.answer is not None and shell.answer.error == protocol.NOT_FOUND_ERROR:
+        shell.complain(ScriptError(*missing), stage.action, shown=True)
         return
     why = f"depends on the output of {stage.does} -PassThru for HKLM:\\{key}, which is not simulated"
-    complain_of_answer(shell, stage, Unknown(why) if stage.given.get("PassThru") else None)
+    report_result(shell, stage, Unknown(why) if stage.given.get("PassThru") else None)
 
 
 def _set_property(shell: Shell, stage: Stage, item: Any) -> None:
     given = stage.given
     if "Name" not in given:
         source = given.get("InputObject", None if item is NOTHING else item)
-        if not isinstance(source, Thing):
+        if not isinstance(source, PSObject):
             kind = "System.Management.Automation.ParameterBindingException"
-            raise Trouble("MissingMandatoryParameter", "Set-ItemProperty requires -Name and -Value.", kind)
+            raise ScriptError("MissingMandatoryParameter", "Set-ItemProperty requires -Name and -Value.", kind)
         if source is item and (source.has("Name") or source.has("Path")):
-            raise Unclear(Unknown("depends on binding pipeline input by property name, which is not supported"))
+            raise UnknownValueError(
+                Unknown("depends on binding pipeline input by property name, which is not supported")
+            )
         stage.kept = [source]
     elif "Value" not in given:
         kind = "System.Management.Automation.ParameterBindingException"
-        raise Trouble("MissingMandatoryParameter", "Set-ItemProperty requires -Value.", kind)
+        raise ScriptError("MissingMandatoryParameter", "Set-ItemProperty requires -Value.", kind)
     elif isinstance(given["Name"], list):
         kind = "System.Management.Automation.ParameterBindingException"
-        raise Trouble(
+        raise ScriptError(
             "CannotConvertArgument",
             "Cannot convert 'System.Object[]' to the type 'System.String' required by parameter 'Name'.",
             kind,
@@ -200,30 +222,30 @@ def _set_property(shell: Shell, stage: Stage, item: Any) -> None:
 def _new_property(shell: Shell, stage: Stage, item: Any) -> None:
     if "Name" not in stage.given:
         kind = "System.Management.Automation.ParameterBindingException"
-        raise Trouble("MissingMandatoryParameter", "New-ItemProperty requires -Name.", kind)
+        raise ScriptError("MissingMandatoryParameter", "New-ItemProperty requires -Name.", kind)
     _at_keys(shell, stage, item, "set property")
 
 
-def _set_property_then(shell: Shell, stage: Stage, key: KeyPath, thing: protocol.Thing | None) -> None:
-    known = _looked_at(shell, thing)
+def _set_property_then(shell: Shell, stage: Stage, key: KeyPath, thing: protocol.CmdletObject | None) -> None:
+    known = _queried_key(shell, thing)
     held = {} if known is None else {name.lower(): value for name, value in known.properties["Values"].items()}
     if stage.kept and "Name" not in stage.given:
         changes = [
-            (name, by_itself(value)) for name, value in stage.kept[0].members.values() if not name.startswith("PS")
+            (name, infer_value(value)) for name, value in stage.kept[0].members.values() if not name.startswith("PS")
         ]
     else:
         name = name_of(stage.given["Name"])
         before = held.get(name.lower())
         try:
-            changes = [(name, value_for(stage, before))]
-        except Trouble as trouble:
+            changes = [(name, value_from_args(stage, before))]
+        except ScriptError as trouble:
             refused_before = before is not None and stage.does == "New-ItemProperty" and not stage.given.get("Force")
             if trouble.name == "ArgumentException" and not refused_before:
                 raise
-            shell.frames.append(Then("complain", [stage, trouble.name, trouble.text, trouble.kind]))
+            shell.frames.append(Continuation("complain", [stage, trouble.name, trouble.text, trouble.kind]))
             shell.pass_over(stage.call.line, stage.call.text, trouble.text)
             return
-    if what_if(stage):
+    if is_what_if(stage):
         return
     new = stage.does == "New-ItemProperty"
     hands_on = (new or stage.given.get("PassThru")) and stage.out is not None
@@ -231,26 +253,26 @@ def _set_property_then(shell: Shell, stage: Stage, key: KeyPath, thing: protocol
         request = SetValue(
             target(key), name, value, creates_key=False, may_exist=not new or bool(stage.given.get("Force"))
         )
-        text = typed(
+        text = format_command(
             stage.does,
             ("Path", f"HKLM:\\{key}"),
             ("Name", name or "(default)"),
-            ("Value", data(value)),
+            ("Value", to_ps_data(value)),
             ("PropertyType" if new else "Type", NAMES.get(value.type)),
             ("Force", bool(stage.given.get("Force")) or None),
         )
-        result = Thing(CUSTOM, ((name or "(default)", data(value)),)) if hands_on else None
-        enter(shell, text, request, stage.call.line, "done", [stage, result])
+        result = PSObject(CUSTOM, ((name or "(default)", to_ps_data(value)),)) if hands_on else None
+        send_change(shell, text, request, stage.call.line, "done", [stage, result])
 
 
 def _names(stage: Stage) -> list[str]:
-    return [text_of(name) for name in each(stage.given["Name"])] if stage.given.get("Name") is not None else []
+    return [text_of(name) for name in unroll(stage.given["Name"])] if stage.given.get("Name") is not None else []
 
 
-def _on_property_then(shell: Shell, stage: Stage, key: KeyPath, thing: protocol.Thing | None) -> None:
+def _on_property_then(shell: Shell, stage: Stage, key: KeyPath, thing: protocol.CmdletObject | None) -> None:
     """Remove, clear, rename, copy or move values by name. A missing value is attempted too, and fails."""
-    found = _looked_at(shell, thing)
-    if what_if(stage):
+    found = _queried_key(shell, thing)
+    if is_what_if(stage):
         _found(shell, key, thing, stage)
         return
     held = [] if found is None else list(found.properties["Values"])
@@ -259,25 +281,25 @@ def _on_property_then(shell: Shell, stage: Stage, key: KeyPath, thing: protocol.
         names = [name for name in held if pattern.fullmatch(name or "(default)")]
         missing = None
         if found is not None and has_wildcards(wanted):
-            if around(shell).has_more(key):
+            if environment_on(shell).has_more(key):
                 _undescribed(shell, stage, key)
             elif not names:
                 miss_target(shell, stage)
         elif not names:
-            names, missing = [name_of(wanted)], no_path(key) if found is None else _no_property(key, wanted)
-            if _tolerates(shell, stage, key):
+            names, missing = [name_of(wanted)], path_not_found(key) if found is None else _no_property(key, wanted)
+            if _is_silenced_removal(shell, stage, key):
                 miss_target(shell, stage, missing.text)
                 shell.complain(missing, stage.action)
                 continue
         more = [(name, text_of(stage.given[name])) for name in ("NewName", "Destination") if name in stage.given]
         for name in reversed(names):
-            text = typed(stage.does, ("Path", f"HKLM:\\{key}"), ("Name", name or "(default)"), *more)
+            text = format_command(stage.does, ("Path", f"HKLM:\\{key}"), ("Name", name or "(default)"), *more)
             request = _property_request(shell, stage, target(key), name)
             if request is not None:
-                enter(shell, text, request, stage.call.line, "item changed", [stage, key, _parts(missing)])
+                send_change(shell, text, request, stage.call.line, "item changed", [stage, key, _parts(missing)])
 
 
-def _parts(trouble: Trouble | None) -> tuple[str, ...]:
+def _parts(trouble: ScriptError | None) -> tuple[str, ...]:
     """Convert an error to plain data that a frame can store."""
     return () if trouble is None else (trouble.name, trouble.text, trouble.kind)
 
@@ -290,25 +312,25 @@ def _property_request(shell: Shell, stage: Stage, at: Target, name: str) -> Requ
             return ClearValue(at, name)
         case "Rename-ItemProperty":
             return CopyValue(at, name, at, name_of(stage.given.get("NewName")), moves=True)
-    goal = key_of(shell, stage.given.get("Destination"))
+    goal = resolve_key(shell, stage.given.get("Destination"))
     return None if goal is None else CopyValue(at, name, target(goal), name, moves=stage.does == "Move-ItemProperty")
 
 
-def _get_property_then(shell: Shell, stage: Stage, key: KeyPath, thing: protocol.Thing | None) -> None:
+def _get_property_then(shell: Shell, stage: Stage, key: KeyPath, thing: protocol.CmdletObject | None) -> None:
     found = _found(shell, key, thing, stage)
     if found is None:
         return
-    names, known = _names(stage), around(shell)
-    result = values_thing(found, known, names)
-    missing = [name for name in names if not has_wildcards(name) and values_thing(found, known, [name]) is None]
+    names, known = _names(stage), environment_on(shell)
+    result = values_object(found, known, names)
+    missing = [name for name in names if not has_wildcards(name) and values_object(found, known, [name]) is None]
     unlisted = missing or [name for name in names if has_wildcards(name)]
     if unlisted and known.has_more(key):
-        shell.write([hidden(shell, key, unlisted[0])], stage.out)
+        shell.write([undescribed(shell, key, unlisted[0])], stage.out)
         return
     for name in missing:
         trouble = _no_property(key, name)
         if stage.does == "Get-ItemPropertyValue":  # whatever -ErrorAction says (PowerShell issue 5906)
-            raise Trouble("Argument", trouble.text, trouble.kind)
+            raise ScriptError("Argument", trouble.text, trouble.kind)
         shell.complain(trouble, stage.action)
     if result is None:
         return
@@ -321,12 +343,12 @@ def _get_property_then(shell: Shell, stage: Stage, key: KeyPath, thing: protocol
 # --- the cmdlets on keys ------------------------------------------------------------------------------------
 
 
-def _get_item_then(shell: Shell, stage: Stage, key: KeyPath, thing: protocol.Thing | None) -> None:
+def _get_item_then(shell: Shell, stage: Stage, key: KeyPath, thing: protocol.CmdletObject | None) -> None:
     found = _found(shell, key, thing, stage)
     if found is not None and _reads(stage) and is_placeholder_key(shell, found):
-        shell.write([hidden(shell, key)], stage.out)
+        shell.write([undescribed(shell, key)], stage.out)
     elif found is not None:
-        shell.write([key_thing(found, around(shell))], stage.out)
+        shell.write([key_object(found, environment_on(shell))], stage.out)
 
 
 def _children(shell: Shell, stage: Stage, item: Any) -> None:
@@ -334,13 +356,17 @@ def _children(shell: Shell, stage: Stage, item: Any) -> None:
     for path in reversed(paths_of(stage, item) or [shell.process.location[-1]]):
         key = _key(shell, stage, path)
         if key is None:
-            drives.read(shell, stage, path)
+            drives.read_item(shell, stage, path)
         elif wildcards.is_pattern(stage, path, key):
-            look(shell, wildcards.query(key, recurse=recurse), "matching children", [stage, key])
+            send_query(shell, wildcards.query(key, recurse=recurse), "matching children", [stage, key])
         elif "Include" in stage.given and not recurse:
-            raise Unclear(Unknown("depends on -Include without -Recurse or a wildcard, which is not supported"))
+            raise UnknownValueError(
+                Unknown("depends on -Include without -Recurse or a wildcard, which is not supported")
+            )
         else:
-            look(shell, QueryKey(target(key), recurse=recurse, listing=Listing.CHILDREN), "children", [stage, key])
+            send_query(
+                shell, QueryKey(target(key), recurse=recurse, listing=Listing.CHILDREN), "children", [stage, key]
+            )
 
 
 def _children_then(shell: Shell, stage: Stage, key: KeyPath) -> None:
@@ -349,53 +375,55 @@ def _children_then(shell: Shell, stage: Stage, key: KeyPath) -> None:
     if answer.error:
         _found(shell, key, None, stage)
     else:
-        _list(shell, stage, answer.things, len(key), key if around(shell).has_more(key) else None)
+        _list(shell, stage, answer.things, len(key), key if environment_on(shell).has_more(key) else None)
 
 
 def _matching_children_then(shell: Shell, stage: Stage, pattern: KeyPath) -> None:
     """List the keys that match a wildcard or, with `-Recurse`, the keys below them."""
     assert shell.answer is not None
-    found, more = wildcards.matches(shell, pattern)
+    found, more = wildcards.matching_keys(shell, pattern)
     if not stage.given.get("Recurse"):
         _list(shell, stage, found, len(pattern) - 1, more)
         return
     if not found:  # PowerShell then searches for the last name at every depth
-        raise Unclear(Unknown("depends on -Recurse with a wildcard that matches no key, which is not supported"))
+        raise UnknownValueError(
+            Unknown("depends on -Recurse with a wildcard that matches no key, which is not supported")
+        )
     tops = [KeyPath.parse(thing.properties["Path"]) for thing in found]
     keys = ((KeyPath.parse(thing.properties["Path"]), thing) for thing in shell.answer.things)
     inside = [thing for key, thing in keys if len(key) > len(pattern) and any(top.covers(key) for top in tops)]
-    _list(shell, stage, inside, len(pattern), more or next(filter(around(shell).has_more, tops), None))
+    _list(shell, stage, inside, len(pattern), more or next(filter(environment_on(shell).has_more, tops), None))
 
 
-def _list(shell: Shell, stage: Stage, found: Iterable[protocol.Thing], depth: int, more: KeyPath | None) -> None:
+def _list(shell: Shell, stage: Stage, found: Iterable[protocol.CmdletObject], depth: int, more: KeyPath | None) -> None:
     """Output keys or, with `-Name`, their paths below `depth`. `more` is a key that may have unlisted subkeys."""
-    wanted = [operators.wildcard(text_of(pattern)) for pattern in each(stage.given.get("Include") or "*")]
-    known, listed = around(shell), []
+    wanted = [operators.wildcard(text_of(pattern)) for pattern in unroll(stage.given.get("Include") or "*")]
+    known, listed = environment_on(shell), []
     for thing in found:
         names = thing.properties["Path"].split("\\")
         if any(pattern.fullmatch(names[-1]) for pattern in wanted):
-            listed.append("\\".join(names[depth:]) if stage.given.get("Name") else key_thing(thing, known))
-    shell.write(listed if more is None else [*listed, hidden(shell, more)], stage.out)
+            listed.append("\\".join(names[depth:]) if stage.given.get("Name") else key_object(thing, known))
+    shell.write(listed if more is None else [*listed, undescribed(shell, more)], stage.out)
 
 
 def _test_path(shell: Shell, stage: Stage, item: Any) -> None:
     kind = text_of(stage.given.get("PathType", "Any")).lower()
     kinds = [name for number, name in enumerate(_PATH_TYPES) if name.startswith(kind) or kind == str(number)]
     if len(kinds) != 1:
-        raise Unclear(Unknown("depends on the -PathType value passed to Test-Path, which is not supported"))
+        raise UnknownValueError(Unknown("depends on the -PathType value passed to Test-Path, which is not supported"))
     for path in reversed(paths_of(stage, item)):
         if path is None or text_of(path) == "":
-            raise Trouble(
+            raise ScriptError(
                 "ParameterArgumentValidationErrorNullNotAllowed",
                 "Cannot bind argument to parameter 'Path' because it is null.",
             )
         key = _key(shell, stage, path)
         if key is None:
-            shell.frames.append(Then("write", [[drives.test(shell, path, kinds[0])], stage.out]))
+            shell.frames.append(Continuation("write", [[drives.test_path(shell, path, kinds[0])], stage.out]))
         elif wildcards.is_pattern(stage, path, key):
-            look(shell, wildcards.query(key), "tested", [stage, key, True, kinds[0]])
+            send_query(shell, wildcards.query(key), "tested", [stage, key, True, kinds[0]])
         else:
-            look(shell, QueryKey(target(key), listing=Listing.VALUES), "tested", [stage, key, False, kinds[0]])
+            send_query(shell, QueryKey(target(key), listing=Listing.VALUES), "tested", [stage, key, False, kinds[0]])
 
 
 _PATH_TYPES = ("any", "container", "leaf")
@@ -405,17 +433,17 @@ def _tested_then(shell: Shell, stage: Stage, key: KeyPath, is_pattern: bool, kin
     answer = shell.answer
     assert answer is not None
     there: Any = not answer.error
-    if kind == "leaf" or answer.error not in (None, protocol.NOT_THERE):  # every key is a container
+    if kind == "leaf" or answer.error not in (None, protocol.NOT_FOUND_ERROR):  # every key is a container
         there = False
     elif is_pattern:
-        found, more = wildcards.matches(shell, key)
+        found, more = wildcards.matching_keys(shell, key)
         real = [thing for thing in found if not is_placeholder_key(shell, thing)]
         more = wildcards.root_of(key) if found else more
-        there = bool(real) or (more is not None and hidden(shell, more))
+        there = bool(real) or (more is not None and undescribed(shell, more))
     elif not there:
-        there = absent(shell, key)
+        there = unlisted_key_exists(shell, key)
     elif answer.things and is_placeholder_key(shell, answer.things[0]):
-        there = hidden(shell, key)
+        there = undescribed(shell, key)
     shell.write([there], stage.out)
 
 
@@ -423,28 +451,30 @@ def _new_item(shell: Shell, stage: Stage, item: Any) -> None:
     for path in reversed(paths_of(stage, item) or [shell.process.location[-1]]):
         key = _key(shell, stage, path)
         if key is None:
-            drives.change(shell, stage, path)
+            drives.change_item(shell, stage, path)
         elif stage.given.get("Name") is not None and wildcards.is_pattern(stage, path, key):
             # Without -Name, the path names the new key and is not expanded (see the New-Item documentation).
-            look(shell, wildcards.query(key), "wildcard", [stage, key, "new key"])
+            send_query(shell, wildcards.query(key), "wildcard", [stage, key, "new key"])
         else:
             _new_key(shell, stage, key, None)
 
 
-def _new_key(shell: Shell, stage: Stage, key: KeyPath, _: protocol.Thing | None) -> None:
+def _new_key(shell: Shell, stage: Stage, key: KeyPath, _: protocol.CmdletObject | None) -> None:
     given = stage.given
     if given.get("Name") is not None:
-        key = KeyPath((*key.names, *below(text_of(given["Name"])).names))
+        key = KeyPath((*key.names, *normalize_key(text_of(given["Name"])).names))
     force = bool(given.get("Force"))
-    default = by_itself(given["Value"]) if given.get("Value") is not None else None
-    if what_if(stage):
+    default = infer_value(given["Value"]) if given.get("Value") is not None else None
+    if is_what_if(stage):
         return
     request = CreateKey(target(key), may_exist=force, parents=force, default=default)
-    text = typed("New-Item", ("Path", f"HKLM:\\{key}"), ("Value", given.get("Value")), ("Force", force or None))
+    text = format_command(
+        "New-Item", ("Path", f"HKLM:\\{key}"), ("Value", given.get("Value")), ("Force", force or None)
+    )
     if stage.action and not force and default is None:
-        look(shell, QueryKey(target(key), listing=Listing.VALUES), "make sure", [stage, text, request])
+        send_query(shell, QueryKey(target(key), listing=Listing.VALUES), "make sure", [stage, text, request])
     else:
-        enter(shell, text, request, stage.call.line, "made", [stage, key])
+        send_change(shell, text, request, stage.call.line, "made", [stage, key])
 
 
 def _make_sure_then(shell: Shell, stage: Stage, text: str, request: CreateKey) -> None:
@@ -452,33 +482,35 @@ def _make_sure_then(shell: Shell, stage: Stage, text: str, request: CreateKey) -
     if shell.answer is not None and shell.answer.things:
         stage.harmless = True
         shell.complain(
-            Trouble("IOException", "A key in this path already exists.", "System.IO.IOException"), stage.action
+            ScriptError("IOException", "A key in this path already exists.", "System.IO.IOException"), stage.action
         )
     else:
-        enter(shell, text, request, stage.call.line, "made", [stage, request.target.key])
+        send_change(shell, text, request, stage.call.line, "made", [stage, request.target.key])
 
 
 def _made_then(shell: Shell, stage: Stage, key: KeyPath) -> None:
     answer = shell.answer
     assert answer is not None
     if answer.error or stage.out is None:
-        complain_of_answer(shell, stage)
+        report_result(shell, stage)
     else:
-        look(shell, QueryKey(target(key), listing=Listing.VALUES), "get item", [stage, key, None])
+        send_query(shell, QueryKey(target(key), listing=Listing.VALUES), "get item", [stage, key, None])
 
 
-def _on_item_then(shell: Shell, stage: Stage, key: KeyPath, thing: protocol.Thing | None) -> None:
+def _on_item_then(shell: Shell, stage: Stage, key: KeyPath, thing: protocol.CmdletObject | None) -> None:
     """Remove, clear, set, copy, move or rename a key."""
-    missing = no_path(key) if _looked_at(shell, thing) is None else None
-    if what_if(stage):
+    missing = path_not_found(key) if _queried_key(shell, thing) is None else None
+    if is_what_if(stage):
         _found(shell, key, thing, stage)
         return
-    if missing is not None and _tolerates(shell, stage, key):
+    if missing is not None and _is_silenced_removal(shell, stage, key):
         miss_target(shell, stage, missing.text)
         shell.complain(missing, stage.action)
         return
     if not key.names and stage.does in ("Rename-Item", "Copy-Item", "Move-Item"):
-        raise Unclear(Unknown("depends on renaming, copying or moving HKLM:\\ itself, which is not supported"))
+        raise UnknownValueError(
+            Unknown("depends on renaming, copying or moving HKLM:\\ itself, which is not supported")
+        )
     given, at = stage.given, target(key)
     request: Request | None = None
     match stage.does:
@@ -488,21 +520,21 @@ def _on_item_then(shell: Shell, stage: Stage, key: KeyPath, thing: protocol.Thin
         case "Clear-Item":
             request = DeleteValues(at)
         case "Set-Item":
-            request = SetValue(at, "", by_itself(given.get("Value")), creates_key=False)
+            request = SetValue(at, "", infer_value(given.get("Value")), creates_key=False)
         case "Rename-Item":
             request = CopyItem(
                 at, Target(at.key.parent / text_of(given.get("NewName"))), recurse=True, moves=True, renames=True
             )
         case "Copy-Item" | "Move-Item":
-            goal = key_of(shell, given.get("Destination"))
+            goal = resolve_key(shell, given.get("Destination"))
             if goal is not None:
                 moves = stage.does == "Move-Item"
                 request = CopyItem(at, target(goal), recurse=bool(given.get("Recurse")), moves=moves)
     if request is None:
         return
     more = [(name, given[name]) for name in ("Value", "NewName", "Destination", "Recurse") if given.get(name)]
-    text = typed(stage.does, ("Path", f"HKLM:\\{key}"), *more)
-    enter(shell, text, request, stage.call.line, "item changed", [stage, key, _parts(missing)])
+    text = format_command(stage.does, ("Path", f"HKLM:\\{key}"), *more)
+    send_change(shell, text, request, stage.call.line, "item changed", [stage, key, _parts(missing)])
 
 
 TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
@@ -538,8 +570,8 @@ THEN: dict[str, Callable[..., None]] = {
     "new key": _new_key,
     "tested": _tested_then,
     "make sure": _make_sure_then,
-    "complain": lambda shell, stage, *trouble: shell.complain(Trouble(*trouble), stage.action),
+    "complain": lambda shell, stage, *trouble: shell.complain(ScriptError(*trouble), stage.action),
     "made": _made_then,
     "on item": _on_item_then,
-    "done": complain_of_answer,
+    "done": report_result,
 }

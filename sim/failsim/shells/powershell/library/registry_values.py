@@ -11,7 +11,7 @@ from failsim.commands.cmdlets import TYPES
 from failsim.registry import KeyPath, Type, Value
 from failsim.registry.placeholders import is_placeholder
 from failsim.shells import protocol
-from failsim.shells.environment import Surroundings
+from failsim.shells.environment import ScriptEnvironment
 from failsim.shells.known_keys import HIDDEN_DATA
 from failsim.shells.powershell.runtime import members, operators
 from failsim.shells.powershell.runtime.frames import Stage
@@ -19,15 +19,15 @@ from failsim.shells.powershell.runtime.values import (
     CUSTOM,
     Array,
     Byte,
+    Hashtable,
     Int64,
-    Table,
-    Thing,
-    Trouble,
+    PSObject,
+    ScriptError,
     Unknown,
     as_number,
     convert,
-    each,
     text_of,
+    unroll,
 )
 from failsim.shells.reasons import Reason, remedy_of
 from failsim.shells.windows_defaults import ENVIRONMENT
@@ -39,7 +39,7 @@ NAMES = {kind: name for name, kind in TYPES.items()}
 # --- registry to PowerShell ---
 
 
-def data(value: Value) -> Any:
+def to_ps_data(value: Value) -> Any:
     """Convert a registry value to a PowerShell value, expanding system variables in REG_EXPAND_SZ."""
     if is_placeholder(value):
         return Unknown(HIDDEN_DATA)
@@ -66,7 +66,7 @@ def data(value: Value) -> Any:
     return Array((Byte(byte) for byte in value.data), "byte")
 
 
-def key_thing(found: protocol.Thing, around: Surroundings, node: str | None = None) -> Thing:
+def key_object(found: protocol.CmdletObject, around: ScriptEnvironment, node: str | None = None) -> PSObject:
     """Return the object that `Get-Item` outputs for a key."""
     path = found.properties["Path"]
     held = found.properties["Values"]
@@ -87,24 +87,24 @@ def key_thing(found: protocol.Thing, around: Surroundings, node: str | None = No
         ("Property", all_of(Array((each_name or "(default)" for each_name in held), "string"))),
         ("SubKeyCount", all_of(len(found.properties["Keys"]))),
         ("ValueCount", all_of(len(held))),
-        ("*values", Table((each_name, data(value)) for each_name, value in held.items())),
-        ("*kinds", Table((each_name, NAMES.get(value.type, "Unknown")) for each_name, value in held.items())),
-        ("*raw", Table((each_name, _unexpanded(value)) for each_name, value in held.items())),
+        ("*values", Hashtable((each_name, to_ps_data(value)) for each_name, value in held.items())),
+        ("*kinds", Hashtable((each_name, NAMES.get(value.type, "Unknown")) for each_name, value in held.items())),
+        ("*raw", Hashtable((each_name, _unexpanded(value)) for each_name, value in held.items())),
         ("*keys", all_of(Array(found.properties["Keys"], "string"))),
         *([(members.MORE, Reason(path, remedy_of(more)))] if more else []),
         (members.NODE, node),
-        ("Handle", Thing("Microsoft.Win32.SafeHandles.SafeRegistryHandle", ((members.NODE, node),), full)),
+        ("Handle", PSObject("Microsoft.Win32.SafeHandles.SafeRegistryHandle", ((members.NODE, node),), full)),
     )
-    return Thing(members.KEY, properties, full)
+    return PSObject(members.KEY, properties, full)
 
 
 def _unexpanded(value: Value) -> Any:
     """Return the data without expanding environment variables."""
     plain = value.plain()
-    return plain if value.type == Type.EXPAND_SZ and plain is not None else data(value)
+    return plain if value.type == Type.EXPAND_SZ and plain is not None else to_ps_data(value)
 
 
-def values_thing(found: protocol.Thing, around: Surroundings, names: list[str]) -> Thing | None:
+def values_object(found: protocol.CmdletObject, around: ScriptEnvironment, names: list[str]) -> PSObject | None:
     """Return the object that `Get-ItemProperty` outputs, or None if the key has none of these names."""
     held = found.properties["Values"]
     wanted = [
@@ -114,19 +114,19 @@ def values_thing(found: protocol.Thing, around: Surroundings, names: list[str]) 
     ]
     if names and not wanted:
         return None
-    key = key_thing(found, around)
+    key = key_object(found, around)
     places = [(name, key.get(name)) for name in ("PSPath", "PSParentPath", "PSChildName")]
     drive = [("PSDrive", "HKLM"), ("PSProvider", "Microsoft.PowerShell.Core\\Registry")]
     more = [(members.MORE, Reason(text_of(key), remedy_of(key.get(members.MORE))))] if key.has(members.MORE) else []
-    return Thing(CUSTOM, [*((name, data(value)) for name, value in wanted), *places, *drive, *more])
+    return PSObject(CUSTOM, [*((name, to_ps_data(value)) for name, value in wanted), *places, *drive, *more])
 
 
 # --- PowerShell to registry ---
 
-_TOO_BAD = "System.Management.Automation.PSInvalidCastException"
+_INVALID_CAST = "System.Management.Automation.PSInvalidCastException"
 
 
-def in_kind(value: Any, written: str | None, kind: int) -> Value | None:
+def to_registry_type(value: Any, written: str | None, kind: int) -> Value | None:
     """Convert a value to registry data of this type, or return None if that is impossible."""
     try:
         match kind:
@@ -140,7 +140,7 @@ def in_kind(value: Any, written: str | None, kind: int) -> Value | None:
                     if written is not None
                     else []
                     if value is None
-                    else [text_of(item) for item in each(value)]
+                    else [text_of(item) for item in unroll(value)]
                 )
                 return Value.multi_sz(texts)
             case Type.DWORD:
@@ -152,23 +152,23 @@ def in_kind(value: Any, written: str | None, kind: int) -> Value | None:
             case Type.BINARY:
                 if value is None:
                     return None
-                return Value.binary(bytes(convert("byte", item) for item in each(value)))
-    except (Trouble, ValueError):
+                return Value.binary(bytes(convert("byte", item) for item in unroll(value)))
+    except (ScriptError, ValueError):
         return None
-    return Value(Type.NONE, bytes(convert("byte", item) for item in each(value)) if isinstance(value, list) else b"")
+    return Value(Type.NONE, bytes(convert("byte", item) for item in unroll(value)) if isinstance(value, list) else b"")
 
 
 def _whole(value: Any) -> int:
     if isinstance(value, list):
-        raise Trouble("PSInvalidCastException", "Cannot convert an array to a number.")
+        raise ScriptError("PSInvalidCastException", "Cannot convert an array to a number.")
     number = as_number(value)
     if number is None:
-        raise Trouble("PSInvalidCastException", "Cannot convert the value to a number.")
+        raise ScriptError("PSInvalidCastException", "Cannot convert the value to a number.")
     whole: int = round(number)
     return whole
 
 
-def by_itself(value: Any) -> Value:
+def infer_value(value: Any) -> Value:
     """Convert a value to registry data, inferring the type (fact 184). Raises ScriptError."""
     if isinstance(value, bool) or value is None:
         return Value.sz(text_of(value))
@@ -183,11 +183,11 @@ def by_itself(value: Any) -> Value:
         if kind == "string":
             return Value.multi_sz([text_of(item) for item in value])
         text = "The type of the value object did not match the specified RegistryValueKind."
-        raise Trouble("ArgumentException", text, "System.ArgumentException")
+        raise ScriptError("ArgumentException", text, "System.ArgumentException")
     return Value.sz(text_of(value))
 
 
-def value_for(stage: Stage, before: Value | None) -> Value:
+def value_from_args(stage: Stage, before: Value | None) -> Value:
     """Convert `-Value` and `-Type` to registry data. `before` is the existing value, if any. Raises ScriptError."""
     value, written = stage.given.get("Value"), stage.given.get("*Value")
     named = stage.given.get("Type", stage.given.get("PropertyType"))
@@ -195,20 +195,22 @@ def value_for(stage: Stage, before: Value | None) -> Value:
         kind = KINDS.get(text_of(named).lower())
         if kind is None:
             text = f'Cannot convert value "{text_of(named)}" to type "Microsoft.Win32.RegistryValueKind".'
-            raise Trouble(
+            raise ScriptError(
                 "CannotConvertArgumentNoMessage", text, "System.Management.Automation.ParameterBindingException"
             )
-        found = in_kind(value, written, kind)
+        found = to_registry_type(value, written, kind)
         if found is None:
-            raise Trouble(
-                "PSInvalidCastException", f'Cannot convert value "{text_of(value)}" to type {text_of(named)}.', _TOO_BAD
+            raise ScriptError(
+                "PSInvalidCastException",
+                f'Cannot convert value "{text_of(value)}" to type {text_of(named)}.',
+                _INVALID_CAST,
             )
         return found
     if before is not None:
-        found = in_kind(value, written, before.type)
+        found = to_registry_type(value, written, before.type)
         if found is not None:
             return found
-    return by_itself(value)
+    return infer_value(value)
 
 
 def name_of(name: Any) -> str:

@@ -12,23 +12,39 @@ from collections.abc import Callable
 from typing import Any
 
 from failsim.shells.powershell.library import jobs
-from failsim.shells.powershell.library.native import pass_over
-from failsim.shells.powershell.runtime.binding import arguments, cmdlet
+from failsim.shells.powershell.library.native import report_skipped
+from failsim.shells.powershell.runtime.binding import cmdlet, expand_arguments
 from failsim.shells.powershell.runtime.compiler import Code
-from failsim.shells.powershell.runtime.frames import Pipe, Process, Run, Scope, Stage, Then, copied
+from failsim.shells.powershell.runtime.frames import (
+    CallFrame,
+    Continuation,
+    PipelineFrame,
+    Process,
+    Scope,
+    Stage,
+    deep_copy,
+)
 from failsim.shells.powershell.runtime.parameters import bind_parameters
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import NOTHING, Block, Thing, Trouble, Unknown, each, text_of
-from failsim.shells.protocol import Look
+from failsim.shells.powershell.runtime.values import (
+    NOTHING,
+    PSObject,
+    ScriptBlock,
+    ScriptError,
+    Unknown,
+    text_of,
+    unroll,
+)
+from failsim.shells.protocol import Query
 from failsim.shells.reasons import needs_edit
-from failsim.shells.windows_defaults import BITS_32
+from failsim.shells.windows_defaults import UNSUPPORTED_32_BIT
 
 SESSION = "System.Management.Automation.Runspaces.PSSession"
 
 
 def _machines(given: dict[str, Any]) -> list[tuple[str, int | None]]:
     """Return the name and session id of each computer in `-ComputerName` and `-Session`."""
-    sessions = (one for one in _given(given, "Session") if isinstance(one, Thing))
+    sessions = (one for one in _given(given, "Session") if isinstance(one, PSObject))
     return [
         (text_of(one.get("ComputerName")), one.get("Id")) if _is_session(one) else (text_of(one), None)
         for one in (*_given(given, "ComputerName"), *sessions)
@@ -36,11 +52,11 @@ def _machines(given: dict[str, Any]) -> list[tuple[str, int | None]]:
 
 
 def _is_session(value: Any) -> bool:
-    return isinstance(value, Thing) and value.kind == SESSION
+    return isinstance(value, PSObject) and value.kind == SESSION
 
 
 def _given(given: dict[str, Any], name: str) -> list[Any]:
-    return [] if given.get(name) is None else each(given[name])
+    return [] if given.get(name) is None else unroll(given[name])
 
 
 def node_of(shell: Shell, name: str) -> str | None:
@@ -48,7 +64,7 @@ def node_of(shell: Shell, name: str) -> str | None:
     return shell.disks.machine(name, shell.here)
 
 
-def session(shell: Shell, stage: Stage, item: Any) -> None:
+def new_session(shell: Shell, stage: Stage, item: Any) -> None:
     """Run `New-PSSession`."""
     if _is_other_endpoint(shell, stage):
         return
@@ -57,14 +73,14 @@ def session(shell: Shell, stage: Stage, item: Any) -> None:
         number = len(shell.processes)
         shell.processes[number] = Process()
         said = (("Id", number), ("ComputerName", name), ("State", "Opened"), ("Name", stage.given.get("Name", name)))
-        opened.append(Thing(SESSION, said, name))
+        opened.append(PSObject(SESSION, said, name))
     shell.write(opened, stage.out)
 
 
 def _close(shell: Shell, stage: Stage, item: Any) -> None:
     """Run `Remove-PSSession`. If the session is unknown, treat all sessions as closed."""
-    values = [value for kind, _, value, _ in arguments(shell, stage.call) if kind == "value"]
-    given = [one for value in (item, *values) for one in each(value) if one is not None]
+    values = [value for kind, _, value, _ in expand_arguments(shell, stage.call) if kind == "value"]
+    given = [one for value in (item, *values) for one in unroll(value) if one is not None]
     named = [one.get("Id") for one in given if _is_session(one)]
     for number, process in shell.processes.items():
         process.closed = process.closed or (number in named if named else bool(given))
@@ -72,7 +88,7 @@ def _close(shell: Shell, stage: Stage, item: Any) -> None:
 
 def _import(shell: Shell, stage: Stage, _: Any) -> None:
     why = needs_edit("importing commands from a remote session is not supported", "run them with Invoke-Command")
-    pass_over(shell, stage.call.text, why, stage.call.line)
+    report_skipped(shell, stage.call.text, why, stage.call.line)
 
 
 _DEFAULT_ENDPOINT = re.compile(r"(?:microsoft\.powershell|powershell\.\d[\d.]*)?", re.IGNORECASE)
@@ -83,12 +99,12 @@ def _is_other_endpoint(shell: Shell, stage: Stage) -> bool:
     name = text_of(stage.given.get("ConfigurationName"))
     if _DEFAULT_ENDPOINT.fullmatch(name):
         return False
-    why = BITS_32 if name.endswith("32") else f"the session configuration {name} is not supported"
-    pass_over(shell, stage.call.text, why, stage.call.line)
+    why = UNSUPPORTED_32_BIT if name.endswith("32") else f"the session configuration {name} is not supported"
+    report_skipped(shell, stage.call.text, why, stage.call.line)
     return True
 
 
-def invoke(shell: Shell, stage: Stage, item: Any) -> None:
+def invoke_command(shell: Shell, stage: Stage, item: Any) -> None:
     """Run the block on each computer in turn. Raises ScriptError."""
     from failsim.shells.powershell.library import scripts, skipped  # noqa: PLC0415 - they need all cmdlets
 
@@ -97,15 +113,15 @@ def invoke(shell: Shell, stage: Stage, item: Any) -> None:
         block = scripts.script(shell, text_of(stage.given["FilePath"]), stage.call.line, ".ps1")
     machines = [(name, number) for name, number in _machines(stage.given) if name.strip()]
     somewhere = "ComputerName" in stage.given or "Session" in stage.given
-    if not isinstance(block, Block) or (somewhere and not machines):
+    if not isinstance(block, ScriptBlock) or (somewhere and not machines):
         what = (
             "the computer name or session passed to Invoke-Command is empty"
-            if isinstance(block, Block)
+            if isinstance(block, ScriptBlock)
             else "Invoke-Command has no script block or script file that failsim can read"
         )
-        pass_over(shell, stage.call.text, what, stage.call.line)
+        report_skipped(shell, stage.call.text, what, stage.call.line)
         return
-    given = each(stage.given["ArgumentList"]) if stage.given.get("ArgumentList") is not None else []
+    given = unroll(stage.given["ArgumentList"]) if stage.given.get("ArgumentList") is not None else []
     if not machines:
         shell.call_block(block, item, stage.out, given, own=True)
         return
@@ -113,23 +129,23 @@ def invoke(shell: Shell, stage: Stage, item: Any) -> None:
         return
     if item is not NOTHING:
         why = needs_edit("piping input to a remote computer is not supported", "pass the input with -ArgumentList")
-        pass_over(shell, stage.call.text, why, stage.call.line)
+        report_skipped(shell, stage.call.text, why, stage.call.line)
         return
     if stage.given.get("AsJob"):
-        stage.out, stage.action = jobs.begin(shell, stage), "job"
+        stage.out, stage.action = jobs.start_job(shell, stage), "job"
     for name, number in reversed(machines):
         node = node_of(shell, name)
         if node is None:
             text = f"[{name}] Connecting to remote server {name} failed: {shell.surroundings.astray(name)}."
-            changes = bool(skipped.Survey(shell, shell.run_frame().scope).of(block.code.whole).changes)
-            shell.complain(Trouble("NetworkPathNotFound,PSSessionStateBroken", text), stage.action, shown=changes)
+            changes = bool(skipped.EffectAnalysis(shell, shell.run_frame().scope).of(block.code.whole).changes)
+            shell.complain(ScriptError("NetworkPathNotFound,PSSessionStateBroken", text), stage.action, shown=changes)
             if changes:
-                pass_over(shell, stage.call.text, shell.surroundings.astray(name), stage.call.line)
+                report_skipped(shell, stage.call.text, shell.surroundings.astray(name), stage.call.line)
             continue
-        shell.frames.append(Then("remote", [stage, block, given, node, number], _reach(node)))
+        shell.frames.append(Continuation("remote", [stage, block, given, node, number], _reach(node)))
 
 
-def enter(shell: Shell, stage: Stage, item: Any) -> None:
+def enter_session(shell: Shell, stage: Stage, item: Any) -> None:
     """Handle `Enter-PSSession` in a script, where the following lines still run locally."""
     from failsim.shells.powershell.library import skipped  # noqa: PLC0415 - it needs all cmdlets
 
@@ -139,10 +155,10 @@ def enter(shell: Shell, stage: Stage, item: Any) -> None:
         why = needs_edit(
             f"Enter-PSSession is for interactive use; the next lines of a script still run on {shell.here}", fix
         )
-        pass_over(shell, stage.call.text, why, stage.call.line)
+        report_skipped(shell, stage.call.text, why, stage.call.line)
 
 
-def test(shell: Shell, stage: Stage, item: Any) -> None:
+def test_connection(shell: Shell, stage: Stage, item: Any) -> None:
     """Run `Test-Connection`, `Test-NetConnection` or `Test-WSMan`. Only cluster nodes give a known result."""
     named = _given(stage.given, "ComputerName") or ([] if item is NOTHING else [item]) or ["."]
     for name in reversed(named):
@@ -150,7 +166,7 @@ def test(shell: Shell, stage: Stage, item: Any) -> None:
         if node is None:
             shell.write([Unknown(f"depends on whether {text_of(name)} is reachable, which is unknown")], stage.out)
         else:
-            shell.frames.append(Then("tested node", [stage, node], _reach(node)))
+            shell.frames.append(Continuation("tested node", [stage, node], _reach(node)))
 
 
 _OPEN_PORTS = ("", "135", "445", "5985")
@@ -168,71 +184,73 @@ def _tested_then(shell: Shell, stage: Stage, node: str) -> None:
         shell.write([answers], stage.out)
     elif answers or stage.does == "Test-NetConnection":
         said = (("ComputerName", node), ("Address", node), ("PingSucceeded", answers), ("TcpTestSucceeded", answers))
-        shell.write([Thing("PingStatus", (*said, ("StatusCode", 0)), node)], stage.out)
+        shell.write([PSObject("PingStatus", (*said, ("StatusCode", 0)), node)], stage.out)
     else:
         text = f"Testing connection to computer '{node}' failed."
         shell.complain(
-            Trouble("TestConnectionException", text, "System.Net.NetworkInformation.PingException"), stage.action
+            ScriptError("TestConnectionException", text, "System.Net.NetworkInformation.PingException"), stage.action
         )
 
 
-def _reach(node: str) -> Look:
+def _reach(node: str) -> Query:
     """Return a request that tests whether the node is reachable."""
     from failsim.commands.requests import Command, Nothing  # noqa: PLC0415
     from failsim.commands.requests import Shell as Tool  # noqa: PLC0415
 
-    return Look(Command("", Tool.POWERSHELL, Nothing()), node)
+    return Query(Command("", Tool.POWERSHELL, Nothing()), node)
 
 
-def apart(shell: Shell) -> Scope:
+def remote_scope(shell: Shell) -> Scope:
     """Return the scope for a remote block, with copies of the script's variables as `$using:NAME`."""
     scope = Scope(None)
     outer: Scope | None = shell.run_frame().scope
     while outer is not None:
         for name, value in outer.variables.items():
-            scope.variables.setdefault(f"using:{name}", copied(value, {}))
+            scope.variables.setdefault(f"using:{name}", deep_copy(value, {}))
         outer = outer.outer
     scope.variables.setdefault("using:whatifpreference", False)  # defined in every session
     return scope
 
 
-def _remote_then(shell: Shell, stage: Stage, block: Block, given: list[Any], node: str, number: int | None) -> None:
+def _remote_then(
+    shell: Shell, stage: Stage, block: ScriptBlock, given: list[Any], node: str, number: int | None
+) -> None:
     answer = shell.answer
     if answer is not None and answer.error:
         text = f"[{node}] Connecting to remote server {node} failed."
-        shell.complain(Trouble("NetworkPathNotFound,PSSessionStateBroken", text), stage.action)
+        shell.complain(ScriptError("NetworkPathNotFound,PSSessionStateBroken", text), stage.action)
         return
     process = Process() if number is None else shell.processes.setdefault(number, Process())
     if process.closed:
-        pass_over(shell, stage.call.text, "the remote session is already closed", stage.call.line)
+        report_skipped(shell, stage.call.text, "the remote session is already closed", stage.call.line)
         return
     scope = process.scope
     anew = {parameter.name.lower() for parameter in block.code.parameters}
     kept = {name: value for name, value in scope.variables.items() if not (name in anew or name.startswith("using:"))}
-    scope.variables = kept | apart(shell).variables
-    bind_parameters(scope, block.code, copied(given, {}), {})
+    scope.variables = kept | remote_scope(shell).variables
+    bind_parameters(scope, block.code, deep_copy(given, {}), {})
     run_in(shell, process, block.code, scope, stage.out, shell.preference(stage.action)).node = node
 
 
-def run_in(shell: Shell, process: Process, code: Code, scope: Scope, out: Any, action: str) -> Run:
+def run_in(shell: Shell, process: Process, code: Code, scope: Scope, out: Any, action: str) -> CallFrame:
     """Run code in another PowerShell process, with separate exit codes. `action`: the caller's error action."""
-    shell.frames.append(Then("status", [shell.status]))
+    shell.frames.append(Continuation("status", [shell.status]))
     frame = shell.call(code, scope, out)
     frame.process, shell.status = process, None
     frame.open.append(("remote", None, 0, 1, action))
     return frame
 
 
-def _error_then(shell: Shell, record: Thing) -> None:
+def _error_then(shell: Shell, record: PSObject) -> None:
     """Treat a remote error as an error of `Invoke-Command`, which may stop because of it."""
     from failsim.shells.powershell.library import skipped  # noqa: PLC0415 - it needs all cmdlets
 
-    runs = ((at, frame) for at, frame in enumerate(shell.frames) if type(frame) is Run and frame.open)
+    runs = ((at, frame) for at, frame in enumerate(shell.frames) if type(frame) is CallFrame and frame.open)
     for at, frame in [(at, frame) for at, frame in runs if frame.open[0][0] == "remote"][-1:]:
-        next(pipe for pipe in reversed(shell.frames[:at]) if type(pipe) is Pipe).well = False
+        next(pipe for pipe in reversed(shell.frames[:at]) if type(pipe) is PipelineFrame).well = False
         if frame.open[0][4] in ("stop", "1"):
-            shell.frames[at:] = [Then("throw", [record])]
-            skipped.leave_behind(
+            shell.frames[at:] = [Continuation("throw", [record])]
+            skipped.report_unreached(
                 shell, frame, "an earlier error stops Invoke-Command, so this command may or may not run"
             )
 
@@ -268,13 +286,13 @@ CMDLETS = (
 )
 _TESTS = ("Test-Connection", "Test-NetConnection", "Test-WSMan")
 TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
-    "Invoke-Command": invoke,
-    "New-PSSession": session,
-    "Enter-PSSession": enter,
+    "Invoke-Command": invoke_command,
+    "New-PSSession": new_session,
+    "Enter-PSSession": enter_session,
     **dict.fromkeys(("Remove-PSSession", "Disconnect-PSSession"), _close),
     "Import-PSSession": _import,
     "Exit-PSSession": lambda *_: None,
-    **dict.fromkeys(_TESTS, test),
+    **dict.fromkeys(_TESTS, test_connection),
 }
 THEN: dict[str, Callable[..., None]] = {
     "remote": _remote_then,

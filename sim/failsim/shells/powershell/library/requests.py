@@ -6,46 +6,46 @@ from typing import Any
 
 from failsim.commands.requests import Command, Request
 from failsim.commands.requests import Shell as Tool
-from failsim.shells.powershell.runtime.frames import Stage, Then
+from failsim.shells.powershell.runtime.frames import Continuation, Stage
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import Trouble, text_of
-from failsim.shells.protocol import NOT_THERE, Enter, Look
+from failsim.shells.powershell.runtime.values import ScriptError, text_of
+from failsim.shells.protocol import NOT_FOUND_ERROR, Execute, Query
 from failsim.shells.reasons import DESCRIBE_INPUT, Reason
 from failsim.syntax.quoting import quote_powershell
 
-ALREADY_THERE = "ERROR_ALREADY_EXISTS"
+ALREADY_EXISTS = "ERROR_ALREADY_EXISTS"
 NO_TARGET = Reason("the command found nothing to change", DESCRIBE_INPUT)
 
 
-def look(shell: Shell, request: Request, then: str, given: list[Any]) -> None:
+def send_query(shell: Shell, request: Request, then: str, given: list[Any]) -> None:
     """Send a read-only request, then run the continuation `then`."""
     command = Command("", Tool.POWERSHELL, request)
-    shell.frames.append(Then(then, given, Look(command, shell.node)))
+    shell.frames.append(Continuation(then, given, Query(command, shell.node)))
 
 
-def enter(shell: Shell, text: str, request: Request, line: int, then: str, given: list[Any]) -> None:
+def send_change(shell: Shell, text: str, request: Request, line: int, then: str, given: list[Any]) -> None:
     """Send a request that changes state, then run the continuation `then`."""
     node = shell.node
     label = f"line {line}" + (f" on {node}" if node else "")
     command = Command(text, Tool.POWERSHELL, request)
-    shell.frames.append(Then(then, given, Enter(command, label, node)))
+    shell.frames.append(Continuation(then, given, Execute(command, label, node)))
 
 
-def typed(name: str, *given: tuple[str, Any]) -> str:
+def format_command(name: str, *given: tuple[str, Any]) -> str:
     """Format a command line with its variables expanded."""
     words = [name]
     for parameter, value in given:
         if value is True:
             words.append(f"-{parameter}")
         elif value is not None:
-            words += [f"-{parameter}", quoted(value)]
+            words += [f"-{parameter}", format_argument(value)]
     return " ".join(words)
 
 
-def quoted(value: Any) -> str:
+def format_argument(value: Any) -> str:
     """Format a value as a PowerShell argument."""
     if isinstance(value, list):
-        return ",".join(map(quoted, value)) or "@()"
+        return ",".join(map(format_argument, value)) or "@()"
     if isinstance(value, bool):
         return f"${str(value).lower()}"
     text = text_of(value)
@@ -58,17 +58,17 @@ def quoted(value: Any) -> str:
     return text
 
 
-def complain_of_answer(shell: Shell, stage: Stage, hands_on: Any = None) -> None:
+def report_result(shell: Shell, stage: Stage, hands_on: Any = None) -> None:
     """Report the error of a completed change, or output `hands_on` if it succeeded."""
     answer = shell.answer
     assert answer is not None
     if answer.status or answer.error:
         text = answer.output.splitlines()[-1] if answer.output else text_of(answer.error)
-        name = {ALREADY_THERE: "IOException", NOT_THERE: "PathNotFound"}.get(answer.error or "", "CommandFailed")
+        name = {ALREADY_EXISTS: "IOException", NOT_FOUND_ERROR: "PathNotFound"}.get(answer.error or "", "CommandFailed")
         kind = (
             "System.Management.Automation.ItemNotFoundException" if name == "PathNotFound" else "System.IO.IOException"
         )
-        shell.complain(Trouble(name, text, kind), stage.action, shown=True)
+        shell.complain(ScriptError(name, text, kind), stage.action, shown=True)
     elif hands_on is not None:
         shell.write([hands_on], stage.out)
 
@@ -79,5 +79,5 @@ def miss_target(shell: Shell, stage: Stage, error: str = "") -> None:
     shell.evidence[stage.call.source].miss(stage.call.point, why)
 
 
-def what_if(stage: Stage) -> bool:
+def is_what_if(stage: Stage) -> bool:
     return bool(stage.given.get("WhatIf"))

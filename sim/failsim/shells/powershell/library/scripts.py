@@ -10,17 +10,17 @@ from pathlib import PureWindowsPath
 from typing import Any
 
 from failsim.shells.powershell.library import files, jobs, remoting
-from failsim.shells.powershell.library.native import pass_over
+from failsim.shells.powershell.library.native import report_skipped
 from failsim.shells.powershell.runtime.binding import cmdlet
 from failsim.shells.powershell.runtime.compiler import Compiler
-from failsim.shells.powershell.runtime.frames import Process, Stage, Then, copied
+from failsim.shells.powershell.runtime.frames import Continuation, Process, Stage, deep_copy
 from failsim.shells.powershell.runtime.parameters import bind_parameters
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import NOTHING, Block, Trouble, Unknown, each, text_of
+from failsim.shells.powershell.runtime.values import NOTHING, ScriptBlock, ScriptError, Unknown, text_of, unroll
 from failsim.shells.reasons import SUPPLY_FILE, Reason
-from failsim.shells.windows_defaults import BITS_32
-from failsim.syntax.errors import SyntaxProblem
-from failsim.syntax.powershell.parser import read
+from failsim.shells.windows_defaults import UNSUPPORTED_32_BIT
+from failsim.syntax.errors import ParseError
+from failsim.syntax.powershell.parser import parse_script
 
 CMDLETS = (
     cmdlet("Invoke-Expression", "Command", "", "Command", "Command"),
@@ -41,23 +41,24 @@ CMDLETS = (
 )
 
 
-def script(shell: Shell, name: str, line: int, *ends: str) -> Block | None:
+def script(shell: Shell, name: str, line: int, *ends: str) -> ScriptBlock | None:
     """Load and compile a script file, trying each extension in `ends`. Return None if it is not available.
 
     A file with a syntax error is reported as skipped, and loads as an empty block.
     """
     for path in (name, *(f"{name}{end}" for end in ends)):
-        text = files.text(shell, path) if path.lower().endswith(ends) else None
+        text = files.file_text(shell, path) if path.lower().endswith(ends) else None
         if not isinstance(text, str):
             continue
         try:
-            return Block(
-                Compiler(text, inside=line, called=True, file=PureWindowsPath(path).name).script(read(text)), text
+            return ScriptBlock(
+                Compiler(text, inside=line, called=True, file=PureWindowsPath(path).name).script(parse_script(text)),
+                text,
             )
-        except SyntaxProblem as problem:
+        except ParseError as problem:
             where = text.count("\n", 0, problem.offset) + 1
-            pass_over(shell, path, f"syntax error on line {where} of this file: {problem.problem}", line)
-            return Block(Compiler("", inside=line).script(read("")), "")
+            report_skipped(shell, path, f"syntax error on line {where} of this file: {problem.problem}", line)
+            return ScriptBlock(Compiler("", inside=line).script(parse_script("")), "")
     return None
 
 
@@ -66,13 +67,13 @@ def _import(shell: Shell, stage: Stage, item: Any) -> None:
 
     Assumed: loading an installed module changes nothing.
     """
-    for name in reversed(each(stage.given.get("Name") if item is NOTHING else item)):
+    for name in reversed(unroll(stage.given.get("Name") if item is NOTHING else item)):
         found = script(shell, text_of(name), stage.call.line, ".psm1", ".ps1")
         if found is not None:
             shell.call(found.code, shell.root, None)
         elif is_module_path(name):
             why = Reason(f"module {text_of(name)} not found in the script's folder", SUPPLY_FILE)
-            pass_over(shell, stage.call.text, why, stage.call.line)
+            report_skipped(shell, stage.call.text, why, stage.call.line)
         else:
             stage.harmless = True
 
@@ -82,45 +83,45 @@ def is_module_path(name: Any) -> bool:
     return type(name) is Unknown or text_of(name).lower().endswith((".psm1", ".ps1"))
 
 
-def block(text: str, line: int) -> Block:
+def compile_block(text: str, line: int) -> ScriptBlock:
     """Compile text into a script block located at `line`. Raises ScriptError."""
     try:
-        return Block(Compiler(text, inside=line).script(read(text)), text)
-    except SyntaxProblem as problem:
-        raise Trouble("ParseException", problem.problem, "System.Management.Automation.ParseException") from None
+        return ScriptBlock(Compiler(text, inside=line).script(parse_script(text)), text)
+    except ParseError as problem:
+        raise ScriptError("ParseException", problem.problem, "System.Management.Automation.ParseException") from None
 
 
 def _evaluate(shell: Shell, stage: Stage, item: Any) -> None:
     given = stage.given.get("Command") if item is NOTHING else item
     if isinstance(given, Unknown):
-        pass_over(shell, stage.call.text, "the string passed to Invoke-Expression is unknown", stage.call.line)
+        report_skipped(shell, stage.call.text, "the string passed to Invoke-Expression is unknown", stage.call.line)
         return
     text = text_of(given)
     try:
-        code = Compiler(text, inside=stage.call.line).script(read(text))
-    except SyntaxProblem as problem:
-        pass_over(
+        code = Compiler(text, inside=stage.call.line).script(parse_script(text))
+    except ParseError as problem:
+        report_skipped(
             shell, text, f"syntax error in the string passed to Invoke-Expression: {problem.problem}", stage.call.line
         )
         return
-    shell.call_block(Block(code, text), NOTHING, stage.out)
+    shell.call_block(ScriptBlock(code, text), NOTHING, stage.out)
 
 
 def _start_job(shell: Shell, stage: Stage, _: Any) -> None:
     """Run a job in its own PowerShell process."""
     if stage.given.get("RunAs32"):
-        pass_over(shell, stage.call.text, BITS_32, stage.call.line)
+        report_skipped(shell, stage.call.text, UNSUPPORTED_32_BIT, stage.call.line)
         return
     found = stage.given.get("ScriptBlock")
     if "FilePath" in stage.given:
         found = script(shell, text_of(stage.given["FilePath"]), stage.call.line, ".ps1")
-    if not isinstance(found, Block) or {"InitializationScript", "InputObject"} & stage.given.keys():
-        pass_over(shell, stage.call.text, f"{stage.does} is not supported with these arguments", stage.call.line)
+    if not isinstance(found, ScriptBlock) or {"InitializationScript", "InputObject"} & stage.given.keys():
+        report_skipped(shell, stage.call.text, f"{stage.does} is not supported with these arguments", stage.call.line)
         return
     given = stage.given.get("ArgumentList")
-    output = jobs.begin(shell, stage)
-    scope = remoting.apart(shell)
-    bind_parameters(scope, found.code, [] if given is None else copied(each(given), {}), {})
+    output = jobs.start_job(shell, stage)
+    scope = remoting.remote_scope(shell)
+    bind_parameters(scope, found.code, [] if given is None else deep_copy(unroll(given), {}), {})
     process = Process()
     process.environment.update(shell.process.environment)
     remoting.run_in(shell, process, found.code, scope, output, "job")
@@ -129,11 +130,11 @@ def _start_job(shell: Shell, stage: Stage, _: Any) -> None:
 def _measure(shell: Shell, stage: Stage, item: Any) -> None:
     """Run the block and discard its output. The duration is unknown."""
     block = stage.given.get("Expression")
-    if not isinstance(block, Block):
-        pass_over(shell, stage.call.text, f"{stage.does} is not supported with these arguments", stage.call.line)
+    if not isinstance(block, ScriptBlock):
+        report_skipped(shell, stage.call.text, f"{stage.does} is not supported with these arguments", stage.call.line)
         return
     length = Unknown("depends on the duration that Measure-Command reports, which is unknown")
-    shell.frames.append(Then("write", [[length], stage.out]))
+    shell.frames.append(Continuation("write", [[length], stage.out]))
     shell.call_block(block, item, None)
 
 

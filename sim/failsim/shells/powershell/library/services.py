@@ -11,20 +11,20 @@ from typing import Any
 from msgspec import Struct
 
 from failsim.commands.arguments import has_wildcards, show
-from failsim.commands.cmdlet_specs import FOLLOWED, SERVICE
+from failsim.commands.cmdlet_specs import SERVICE, SUPPORTED_CMDLETS
 from failsim.commands.requests import NodeVerb, OnNode, OnResource, ResourceVerb
-from failsim.commands.services import CLUSTER_SERVICE, clustered, doubt_about, matching
+from failsim.commands.services import CLUSTER_SERVICE, explain_uncertainty, find_clustered_service, match_services
 from failsim.shells.powershell.library import failover
-from failsim.shells.powershell.library.requests import look
+from failsim.shells.powershell.library.requests import send_query
 from failsim.shells.powershell.runtime import enumerations, operators
 from failsim.shells.powershell.runtime.binding import BINDING, cmdlet
-from failsim.shells.powershell.runtime.frames import Stage, Then
+from failsim.shells.powershell.runtime.frames import Continuation, Stage
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import NOTHING, Thing, Trouble, Unknown, each, text_of
+from failsim.shells.powershell.runtime.values import NOTHING, PSObject, ScriptError, Unknown, text_of, unroll
 from failsim.shells.reasons import needs_edit
 
 CMDLETS = (
-    *(known for name, known in FOLLOWED.items() if name.endswith("-Service")),
+    *(known for name, known in SUPPORTED_CMDLETS.items() if name.endswith("-Service")),
     cmdlet("Get-Service", f"{SERVICE} ComputerName|Cn", "", "Name"),
     cmdlet("Set-Service", "[string]Name|ServiceName|SN InputObject StartupType Status", "", "Name"),
 )
@@ -48,27 +48,27 @@ def _selected(shell: Shell, stage: Stage, item: Any) -> list[_Selected]:
     display = "DisplayName" in stage.given
     default = "*" if stage.does == "Get-Service" else None
     given = next((stage.given[name] for name in ("Name", "DisplayName", "InputObject") if name in stage.given), item)
-    named = each(default if given is NOTHING else given)
+    named = unroll(default if given is NOTHING else given)
     if not named or not all(map(text_of, named)):
-        raise Trouble("ParameterArgumentValidationError", f"{stage.does} requires a service name.", BINDING)
+        raise ScriptError("ParameterArgumentValidationError", f"{stage.does} requires a service name.", BINDING)
     return [_resolved(shell, one, display=display) for one in named]
 
 
 def _resolved(shell: Shell, given: Any, *, display: bool) -> _Selected:
-    names, is_object = shell.surroundings.names, isinstance(given, Thing)
+    names, is_object = shell.surroundings.names, isinstance(given, PSObject)
     name = text_of(given.get("Name") if is_object and given.has("Name") else given)
     machine = text_of(given.get("MachineName")) if is_object else ""
     matches = operators.wildcard(name).fullmatch
     if has_wildcards(name):
-        services = matching(matches, names, display=display)
-    elif known := (name if name.lower() in CLUSTER_SERVICE else clustered(name, names)):
+        services = match_services(matches, names, display=display)
+    elif known := (name if name.lower() in CLUSTER_SERVICE else find_clustered_service(name, names)):
         return _Selected(name, [known], "", machine)
     else:
         services = []
-    return _Selected(name, services, doubt_about(name, matches, names, display=display), machine)
+    return _Selected(name, services, explain_uncertainty(name, matches, names, display=display), machine)
 
 
-def _is_settled(shell: Shell, stage: Stage, selected: _Selected) -> bool:
+def _can_model(shell: Shell, stage: Stage, selected: _Selected) -> bool:
     """Return whether a change to these services can be modelled. If not, or if more may match, it is unresolved."""
     line, text = stage.call.line, stage.call.text
     if selected.doubt:
@@ -90,7 +90,7 @@ def _change(shell: Shell, stage: Stage, item: Any) -> None:
     for selected in reversed(_selected(shell, stage, item)):
         if stage.given.get("PassThru"):
             _write(shell, stage, selected, selected.machine or ".")
-        for service in reversed(selected.services) if _is_settled(shell, stage, selected) else ():
+        for service in reversed(selected.services) if _can_model(shell, stage, selected) else ():
             if stage.given.get("NoWait") and service.lower() in CLUSTER_SERVICE:
                 shell.pass_over(stage.call.line, stage.call.text, "-NoWait is not supported for the cluster service")
             failover.change(shell, stage, {"Name": service}, writes=False)
@@ -109,15 +109,15 @@ def _set(shell: Shell, stage: Stage, item: Any) -> None:
             why = "Set-Service is supported only for one named local service, with -Status Running or Stopped"
             shell.pass_over(stage.call.line, stage.call.text, why)
             continue
-        if status and _is_settled(shell, stage, selected):
-            shell.frames.append(Then("program", [stage, ["net", _VERBS[status], selected.name]]))
+        if status and _can_model(shell, stage, selected):
+            shell.frames.append(Continuation("program", [stage, ["net", _VERBS[status], selected.name]]))
         if start:
             words = ["sc", "config", selected.name, "start=", _START_TYPES.get(start, start)]
-            shell.frames.append(Then("program", [stage, words]))
+            shell.frames.append(Continuation("program", [stage, words]))
 
 
 def _get(shell: Shell, stage: Stage, item: Any) -> None:
-    for machine in reversed(each(stage.given.get("ComputerName") or "")):
+    for machine in reversed(unroll(stage.given.get("ComputerName") or "")):
         for selected in reversed(_selected(shell, stage, item)):
             _write(shell, stage, selected, text_of(machine) or selected.machine or ".")
 
@@ -129,17 +129,17 @@ def _write(shell: Shell, stage: Stage, selected: _Selected, machine: str) -> Non
         why = f"depends on the service {selected.name}, which is not a clustered service and is not simulated"
         if selected.doubt:
             why = f"depends on the service {selected.name}, whose state is unknown: {selected.doubt}"
-        one = (None, _thing(selected.name, Unknown(why), "." if node == shell.here else machine))
-        shell.frames.append(Then("write", [[Unknown(why, among=() if pattern else one)], stage.out]))
+        one = (None, _service_object(selected.name, Unknown(why), "." if node == shell.here else machine))
+        shell.frames.append(Continuation("write", [[Unknown(why, among=() if pattern else one)], stage.out]))
     for service in reversed(selected.services) if node is not None else ():
         resource = shell.surroundings.names.services.get(service)
         request = OnNode(NodeVerb.STATUS, node) if resource is None else OnResource(ResourceVerb.STATUS, resource)
-        look(shell, request, "service", [stage, service, node])
+        send_query(shell, request, "service", [stage, service, node])
 
 
-def _thing(name: str, status: Any, machine: str) -> Thing:
+def _service_object(name: str, status: Any, machine: str) -> PSObject:
     properties = (("Name", name), ("ServiceName", name), ("MachineName", machine), ("Status", status))
-    return Thing("System.ServiceProcess.ServiceController.Service", properties, name)
+    return PSObject("System.ServiceProcess.ServiceController.Service", properties, name)
 
 
 def _service_then(shell: Shell, stage: Stage, name: str, node: str) -> None:
@@ -149,7 +149,7 @@ def _service_then(shell: Shell, stage: Stage, name: str, node: str) -> None:
     else:
         runs = found is not None and found.get("State") == "Online" and found.get("OwnerNode").get("Name") == node
     status = enumerations.member(enumerations.SERVICE, "Running" if runs else "Stopped")
-    shell.write([_thing(name, status, "." if node == shell.here else node)], stage.out)
+    shell.write([_service_object(name, status, "." if node == shell.here else node)], stage.out)
 
 
 TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {

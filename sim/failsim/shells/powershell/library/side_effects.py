@@ -14,14 +14,14 @@ from failsim.commands import harmless_methods, services, side_effects
 from failsim.commands.cmdlet_specs import ALIASES
 from failsim.commands.parse import PROGRAMS
 from failsim.shells.powershell.library import native
-from failsim.shells.powershell.library.paths import MOVES, in_registry, key_of
+from failsim.shells.powershell.library.paths import LOCATION_CMDLETS, is_in_registry, resolve_key
 from failsim.shells.powershell.library.scripts import is_module_path
 from failsim.shells.powershell.library.table import CMDLETS
 from failsim.shells.powershell.runtime import builtin_methods
-from failsim.shells.powershell.runtime.command_sites import COMMAND, METHOD, STATEMENT, Point
+from failsim.shells.powershell.runtime.command_sites import COMMAND, METHOD, STATEMENT, Site
 from failsim.shells.powershell.runtime.compiler import Compiler
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import Kind, Unknown, text_of
+from failsim.shells.powershell.runtime.values import TypeLiteral, Unknown, text_of
 from failsim.syntax.powershell.lexer import Node
 
 Lookup = Callable[[str], Any]
@@ -42,7 +42,7 @@ def cmdlet_name(name: str) -> str:
     return "" if known is None else known.name
 
 
-def must_prove(cmdlet: str) -> bool:
+def needs_proof(cmdlet: str) -> bool:
     """Return whether a supported cmdlet can change something, directly or through code that it runs."""
     return side_effects.may_change(cmdlet) or cmdlet in (*RUNS_BLOCKS, "Invoke-Expression", "Import-Module")
 
@@ -52,10 +52,10 @@ def command_may_change(shell: Shell, name: str, arguments: Sequence[tuple[str, A
     cmdlet = cmdlet_name(name)
     if not cmdlet:
         words = [word for parameter, value in arguments for word in (f"-{parameter}", value) if word not in ("-", None)]
-        return native.alters(shell, [name, *words], piped=piped)
+        return native.may_change_state(shell, [name, *words], piped=piped)
     if cmdlet == "Import-Module":
         return piped or any(is_module_path(each) for each in _targets(arguments, "Name"))
-    if not must_prove(cmdlet):
+    if not needs_proof(cmdlet):
         return False
     if cmdlet.endswith("-Item"):
         kinds = [value for parameter, value in arguments if _abbreviates(parameter, "ItemType", "Type")]
@@ -94,14 +94,14 @@ _CHANGES_LOCATION = ("cd", "chdir", "sl", "set-location", "pushd", "push-locatio
 def may_move_to_key(shell: Shell, cmdlet: str, paths: Sequence[Any]) -> bool:
     """Return whether a command may change the current location to or from a key."""
     texts = (path.begins if type(path) is Unknown else text_of(path) for path in paths)
-    return cmdlet in MOVES and (in_registry(shell) or not all(map(_FILE.match, texts)))
+    return cmdlet in LOCATION_CMDLETS and (is_in_registry(shell) or not all(map(_FILE.match, texts)))
 
 
 def _may_be_key(shell: Shell, path: Any) -> bool:
     text = path.begins if type(path) is Unknown else text_of(path)
     if _FILE.match(text):
         return False
-    if type(path) is Unknown or ":" in text or key_of(shell, text) is not None:
+    if type(path) is Unknown or ":" in text or resolve_key(shell, text) is not None:
         return True
     return any(name in each.source.inventory.uses for each in shell.evidence.values() for name in _CHANGES_LOCATION)
 
@@ -113,15 +113,15 @@ def _may_be_clustered(shell: Shell, name: Any) -> bool:
     is_it = text.lower().__eq__
     return bool(
         text.lower() in services.CLUSTER_SERVICE
-        or services.clustered(text, names)
-        or services.doubt_about(text, is_it, names, display=False)
+        or services.find_clustered_service(text, names)
+        or services.explain_uncertainty(text, is_it, names, display=False)
     )
 
 
 # --- from the syntax tree -----------------------------------------------------------------------------------
 
 
-def value_of(node: Node, lookup: Lookup) -> Any:
+def static_value(node: Node, lookup: Lookup) -> Any:
     """Evaluate an argument statically, as text or Unknown."""
     match node:
         case ("const", _, value):
@@ -134,7 +134,7 @@ def value_of(node: Node, lookup: Lookup) -> Any:
         case ("text", _, parts):
             begins = ""
             for part in parts:
-                value = part if isinstance(part, str) else value_of(part, lookup)
+                value = part if isinstance(part, str) else static_value(part, lookup)
                 if type(value) is Unknown:
                     return Unknown(value.why, begins + value.begins)
                 begins += text_of(value)
@@ -147,11 +147,11 @@ def _arguments(given: Sequence[Node], lookup: Lookup) -> list[tuple[str, Any]]:
     found: list[tuple[str, Any]] = []
     for kind, _, *what in given:
         if kind == "parameter":
-            found.append((what[0], None if what[1] is None else value_of(what[1], lookup)))
+            found.append((what[0], None if what[1] is None else static_value(what[1], lookup)))
         elif kind == "value" and found and found[-1][1] is None:
-            found[-1] = found[-1][0], value_of(what[0], lookup)
+            found[-1] = found[-1][0], static_value(what[0], lookup)
         else:
-            found.append(("", value_of(what[0], lookup) if kind == "value" else ANYTHING))
+            found.append(("", static_value(what[0], lookup) if kind == "value" else ANYTHING))
     return found
 
 
@@ -160,7 +160,7 @@ def node_may_change(shell: Shell, node: Node, lookup: Lookup, *, piped: bool) ->
     _, _, _, name, given, _ = node
     if name[0] == "block":
         return False
-    called = value_of(name, lookup)
+    called = static_value(name, lookup)
     if type(called) is Unknown:
         return True
     cmdlet = cmdlet_name(text_of(called))
@@ -168,7 +168,7 @@ def node_may_change(shell: Shell, node: Node, lookup: Lookup, *, piped: bool) ->
     if cmdlet in RUNS_BLOCKS:
         return not any(part[0] == "block" for part in parts)
     if cmdlet == "ForEach-Object":  # its argument may be a script block in a variable, or the name of a method
-        names = [value_of(part, lookup) for part in parts if part[0] != "block"]
+        names = [static_value(part, lookup) for part in parts if part[0] != "block"]
         methods = names[:1] if len(names) == len(parts) else []
         return any(type(each) is Unknown for each in names) or any(map(builtin_methods.may_be_changing_method, methods))
     return command_may_change(shell, text_of(called), _arguments(given, lookup), piped=piped)
@@ -179,7 +179,7 @@ def method_may_change(node: Node) -> bool:
     called = name[2].lower() if name[0] == "const" and isinstance(name[2], str) else ""
     if called == "foreach":  # its argument may be the name of a method
         return not given or given[0][0] != "block"
-    kind = text_of(Kind(of[2])) if static and of[0] == "type" else ""
+    kind = text_of(TypeLiteral(of[2])) if static and of[0] == "type" else ""
     return not (
         called in builtin_methods.MUTATING
         or called in builtin_methods.PURE
@@ -200,7 +200,7 @@ def assigns_cluster_property(node: Node) -> bool:
     return False
 
 
-def point_may_change(shell: Shell, point: Point, lookup: Lookup) -> bool:
+def point_may_change(shell: Shell, point: Site, lookup: Lookup) -> bool:
     """Return whether a coverage point could itself change something."""
     if point.kind == COMMAND:
         return node_may_change(shell, point.node, lookup, piped=point.piped)
@@ -248,7 +248,7 @@ _STATEMENT = re.compile(r"(?:'[^'\n]*'|\"[^\"\n]*\"|\([^()\n]*\)|\{[^{}\n]*\}|[^
 """Matches a statement up to its end, accurately enough for display."""
 
 
-def written(source: Compiler, node: Node) -> str:
+def source_text(source: Compiler, node: Node) -> str:
     """Return the source text of a command, method call or statement."""
     if node[0] == "command":
         return source.text[node[1] : node[5]].strip()

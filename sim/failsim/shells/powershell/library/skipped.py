@@ -16,17 +16,17 @@ from typing import Any
 from failsim.commands.cmdlet_specs import ALIASES
 from failsim.history.account import Location
 from failsim.shells.powershell.library import pipeline_coverage, side_effects
-from failsim.shells.powershell.library.paths import forget_location, key_of
+from failsim.shells.powershell.library.paths import forget_location, resolve_key
 from failsim.shells.powershell.library.table import QUIET
 from failsim.shells.powershell.runtime import builtin_methods, values
-from failsim.shells.powershell.runtime.compiler import Code, Compiler, Doubt
-from failsim.shells.powershell.runtime.frames import Run, Scope, Stage
+from failsim.shells.powershell.runtime.compiler import Code, Compiler, SkippedBranch
+from failsim.shells.powershell.runtime.frames import CallFrame, Scope, Stage
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import NOTHING, Block, Unknown, text_of
-from failsim.shells.reasons import prefixed, stopped
+from failsim.shells.powershell.runtime.values import NOTHING, ScriptBlock, Unknown, text_of
+from failsim.shells.reasons import prefix_reason, stopped_reason
 from failsim.syntax.powershell.lexer import Node
 
-_TO_THE_SHELL = frozenset(
+_IGNORED_PARAMETERS = frozenset(
     ["Credential", "ErrorAction", "WarningAction", "ErrorVariable", "Verbose", "Debug", "Encoding", "Description"]
 )
 """Parameters whose values do not affect what a command does, so they may be unknown."""
@@ -34,7 +34,7 @@ _TO_THE_SHELL = frozenset(
 _LOCATION = "global:*location"
 """A pseudo-variable for the current location in `sets`."""
 
-_DEEPEST = 60
+_MAX_DEPTH = 60
 """The depth (in calls, blocks and operands) beyond which the analysis does not enter functions."""
 
 _SILENT = (*QUIET, "Write-Host", "Write-Error", "Start-Sleep", "Set-Location", "Set-Variable", "Set-ItemProperty")
@@ -43,7 +43,7 @@ _SILENT = (*QUIET, "Write-Host", "Write-Error", "Start-Sleep", "Set-Location", "
 # --- static analysis ---
 
 
-class Survey:
+class EffectAnalysis:
     """The possible effects of statements, found by walking their syntax tree.
 
     `changes`: lines that change something. `sets`: assigned variables. `hands`: whether there is output.
@@ -62,22 +62,22 @@ class Survey:
         self.parameters = {"_", "psitem", "args", "input"} if seen else set()
         self.hands = False
         self._loops = self._depth = 0
-        self._surveyed: dict[int, tuple[set[str], Survey]] = {}
+        self._surveyed: dict[int, tuple[set[str], EffectAnalysis]] = {}
 
-    def of(self, doubt: Doubt) -> Survey:
+    def of(self, doubt: SkippedBranch) -> EffectAnalysis:
         self.source: Compiler = doubt.source
         for node in doubt.nodes:
             self._walk(node, hands=True)
         return self
 
-    def _inner(self, seen: frozenset[int]) -> Survey:
-        inner = Survey(self.shell, self.scope, seen)
+    def _inner(self, seen: frozenset[int]) -> EffectAnalysis:
+        inner = EffectAnalysis(self.shell, self.scope, seen)
         inner._depth = self._depth + 1
         return inner
 
     def _place(self, node: Node) -> tuple[int, str]:
         """Return a node's line number and source text."""
-        return self.source.line(node[1]), side_effects.written(self.source, node)
+        return self.source.line(node[1]), side_effects.source_text(self.source, node)
 
     def _change(self, node: Node) -> None:
         self.changes.setdefault(self._place(node), self.source.location(node[1]))
@@ -97,7 +97,7 @@ class Survey:
         match kind:
             case "function":
                 body = parts[1][4], *parts[1][3].values()
-                if any(self._inner(self.seen).of(Doubt(self.source, nodes)).changes for nodes in body):
+                if any(self._inner(self.seen).of(SkippedBranch(self.source, nodes)).changes for nodes in body):
                     self._change(node)
             case "nothing" | "const" | "number":
                 self.hands = self.hands or (hands and kind in ("const", "number"))
@@ -185,9 +185,9 @@ class Survey:
     def _command(self, node: Node, *, hands: bool, piped: bool) -> None:
         _, _, _, name, given, _ = node
         parts = [part for _, _, *what in given for part in what if isinstance(part, tuple)]
-        called = side_effects.value_of(name, self._variable)
+        called = side_effects.static_value(name, self._variable)
         own = None if type(called) is Unknown else self.scope.function(text_of(called).lower())
-        if own is not None and self._depth > _DEEPEST:  # not analyzed, so it may change anything
+        if own is not None and self._depth > _MAX_DEPTH:  # not analyzed, so it may change anything
             self._change(node)
             self.hands = self.hands or hands
         elif own is not None:
@@ -196,7 +196,7 @@ class Survey:
             self._walk(name, hands=hands)
         else:
             known = "" if type(called) is Unknown else text_of(called)
-            words = [side_effects.value_of(part, self._variable) for part in parts]
+            words = [side_effects.static_value(part, self._variable) for part in parts]
             if side_effects.node_may_change(self.shell, node, self._variable, piped=piped) and not self._is_about(
                 words
             ):
@@ -210,7 +210,7 @@ class Survey:
         """Return whether a command only creates the key `self.about` or sets values in it."""
         texts = [word for word in words if isinstance(word, str)]
         joined = [f"{one}\\{other}" for one, other in pairwise(texts)]  # New-Item PARENT -Name KEY
-        keys = (key_of(self.shell, text.replace("HKLM\\", "HKLM:\\")) for text in (*texts, *joined))
+        keys = (resolve_key(self.shell, text.replace("HKLM\\", "HKLM:\\")) for text in (*texts, *joined))
         return bool(self.about) and any(key is not None and str(key).lower().startswith(self.about) for key in keys)
 
     def _function(self, code: Code, *, hands: bool) -> None:
@@ -238,13 +238,13 @@ class Survey:
         return side_effects.ANYTHING if changed else self.shell.variable(name, self.scope)
 
 
-def text_of_any(value: Any) -> Any:
+def text_or_unknown(value: Any) -> Any:
     """Return a value as text, or the first Unknown in it."""
-    held = held_in(value)
+    held = find_unknown(value)
     return held if held is not None else text_of(value)
 
 
-def held_in(value: Any) -> Unknown | None:
+def find_unknown(value: Any) -> Unknown | None:
     """Return the first Unknown in a value, or None."""
     if type(value) is Unknown:
         return value
@@ -254,39 +254,44 @@ def held_in(value: Any) -> Unknown | None:
 # --- skipping statements ---
 
 
-def leave_out(shell: Shell, frame: Run, unknown: Unknown, doubt: Doubt, after: int | None) -> None:
+def skip_branch(shell: Shell, frame: CallFrame, unknown: Unknown, doubt: SkippedBranch, after: int | None) -> None:
     """Skip these statements and continue at `after`."""
     if after is not None:
         _hand_over(shell, frame, after)
-    _leave_out(shell, frame, unknown, doubt, frame.outs[-1])
+    _skip_statements(shell, frame, unknown, doubt, frame.outs[-1])
 
 
-def _hand_over(shell: Shell, frame: Run, to: int) -> None:
+def _hand_over(shell: Shell, frame: CallFrame, to: int) -> None:
     """Jump over instructions whose effects have been analyzed."""
     shell.evidence_of(frame.code.whole.source).hand_over(frame.points_before(to))
     frame.at = to
 
 
-def only_makes(shell: Shell, frame: Run, unknown: Unknown, doubt: Doubt) -> bool:
+def is_create_if_missing(shell: Shell, frame: CallFrame, unknown: Unknown, doubt: SkippedBranch) -> bool:
     """Return whether statements only create a missing key: `if (!(Test-Path KEY)) { New-Item KEY }`.
 
     Both branches then have the same result, so they run as if only the keys in the scenario existed.
     """
     if not unknown.about or not unknown.among or not doubt.first:
         return False
-    ways = [Doubt(doubt.source, doubt.nodes[: doubt.first]), Doubt(doubt.source, doubt.nodes[doubt.first :])]
+    ways = [
+        SkippedBranch(doubt.source, doubt.nodes[: doubt.first]),
+        SkippedBranch(doubt.source, doubt.nodes[doubt.first :]),
+    ]
     if not unknown.among[0]:
         ways.reverse()
-    taken, other = (Survey(shell, frame.scope, about=unknown.about).of(way) for way in ways)
-    left = Survey(shell, frame.scope).of(ways[1])
+    taken, other = (EffectAnalysis(shell, frame.scope, about=unknown.about).of(way) for way in ways)
+    left = EffectAnalysis(shell, frame.scope).of(ways[1])
     sets = taken.sets | other.sets
     return not (taken.changes or left.changes or taken.jumps or left.jumps or sets - {"null", unknown.about})
 
 
-def _leave_out(shell: Shell, frame: Run, unknown: Unknown, doubt: Doubt, out: Any, own: Code | None = None) -> None:
+def _skip_statements(
+    shell: Shell, frame: CallFrame, unknown: Unknown, doubt: SkippedBranch, out: Any, own: Code | None = None
+) -> None:
     """Skip statements. `own` is the function or block that contains them; its parameters may be anything."""
     unknown = Unknown(unknown.why)
-    found = Survey(shell, frame.scope, frozenset() if own is None else frozenset({own.number}))
+    found = EffectAnalysis(shell, frame.scope, frozenset() if own is None else frozenset({own.number}))
     found.parameters |= {each.name.lower() for each in own.parameters} if own is not None else set()
     found.of(doubt)
     shell.evidence_of(doubt.source).hand_over(doubt.points)
@@ -298,10 +303,10 @@ def _leave_out(shell: Shell, frame: Run, unknown: Unknown, doubt: Doubt, out: An
     if found.hands:
         shell.write([unknown], out)
     for line, text in sorted(places, reverse=True):
-        shell.pass_over(line, text, prefixed("whether it runs", unknown.why), places[line, text])
+        shell.pass_over(line, text, prefix_reason("whether it runs", unknown.why), places[line, text])
 
 
-def _forget(shell: Shell, frame: Run, found: Survey, unknown: Unknown) -> None:
+def _forget(shell: Shell, frame: CallFrame, found: EffectAnalysis, unknown: Unknown) -> None:
     """Mark the variables that the skipped statements could set as unknown."""
     for name in sorted(found.sets - {_LOCATION}):
         frame.scope.variables[name.rpartition(":")[2]] = unknown
@@ -309,14 +314,14 @@ def _forget(shell: Shell, frame: Run, found: Survey, unknown: Unknown) -> None:
         forget_location(shell, unknown.why)
 
 
-def _jump(shell: Shell, frame: Run, unknown: Unknown, what: str) -> bool:
+def _jump(shell: Shell, frame: CallFrame, unknown: Unknown, what: str) -> bool:
     """Exit a loop or function that changes nothing, making its results unknown. Return False if it may change state."""
     if what == "loop":
         place = next((at for at in reversed(range(len(frame.open))) if frame.open[at][0] == "loop"), None)
         if place is None:
             return False
         _, target, depth, outs, more = frame.open[place]
-        found = Survey(shell, frame.scope).of(more[2])
+        found = EffectAnalysis(shell, frame.scope).of(more[2])
         if found.changes or set(found.jumps) - {"loop"}:
             return False
         del frame.open[place + 1 :]
@@ -324,7 +329,7 @@ def _jump(shell: Shell, frame: Run, unknown: Unknown, what: str) -> bool:
         del frame.values[depth:]
         del frame.outs[outs:]
     elif what == "function" and frame.scope is not shell.root and len(frame.outs) == 1:
-        found = Survey(shell, frame.scope).of(frame.code.whole)
+        found = EffectAnalysis(shell, frame.scope).of(frame.code.whole)
         if found.changes or "script" in found.jumps:
             return False
         _hand_over(shell, frame, len(frame.code.steps))
@@ -338,7 +343,7 @@ def _jump(shell: Shell, frame: Run, unknown: Unknown, what: str) -> bool:
     return True
 
 
-def end_here(shell: Shell, why: str) -> None:
+def stop_script(shell: Shell, why: str) -> None:
     """Stop the script, and report the first change that it no longer reaches."""
     left = next_change(shell, shell.line())
     shell.prove()  # the command that shuts the node down
@@ -349,68 +354,68 @@ def end_here(shell: Shell, why: str) -> None:
 
 def next_change(shell: Shell, line: int) -> tuple[int, str] | None:
     """Return the line number and text of the first change after `line`."""
-    later = [place for place in Survey(shell, shell.root).of(shell.code.whole).changes if place[0] > line]
+    later = [place for place in EffectAnalysis(shell, shell.root).of(shell.code.whole).changes if place[0] > line]
     return min(later, default=None)
 
 
-def behind(shell: Shell, frame: Run) -> tuple[int, str] | None:
+def first_unreached(shell: Shell, frame: CallFrame) -> tuple[int, str] | None:
     """Return the first change among the statements that a frame has not reached."""
     return min(_later(shell, frame), default=None)
 
 
-def _later(shell: Shell, frame: Run) -> dict[tuple[int, str], Location]:
+def _later(shell: Shell, frame: CallFrame) -> dict[tuple[int, str], Location]:
     source, offset = frame.code.whole.source, frame.code.offsets[frame.at - 1]
     later = [node for node in frame.code.whole.nodes if node[1] > offset]
-    return Survey(shell, frame.scope).of(Doubt(source, later)).changes
+    return EffectAnalysis(shell, frame.scope).of(SkippedBranch(source, later)).changes
 
 
-def leave_behind(shell: Shell, frame: Run, why: str = "") -> None:
+def report_unreached(shell: Shell, frame: CallFrame, why: str = "") -> None:
     """Report the first change that a called script did not reach because it failed."""
-    left = behind(shell, frame)
+    left = first_unreached(shell, frame)
     if left is not None:
         why = why or f"the called script exits with code {shell.status} before it reaches this command"
-        shell.pass_over(*left, stopped(why), _later(shell, frame)[left])
+        shell.pass_over(*left, stopped_reason(why), _later(shell, frame)[left])
 
 
 # --- commands -----------------------------------------------------------------------------------------------
 
 
-def held(stage: Stage, item: Any) -> Unknown | None:
+def unknown_argument(stage: Stage, item: Any) -> Unknown | None:
     """Return the first Unknown in a command's input or in the arguments that affect it."""
     if type(item) is Unknown:
         return item
-    given = (value for name, value in stage.given.items() if name.lstrip("*") not in _TO_THE_SHELL)
-    return next((found for value in given if (found := held_in(value)) is not None), None)
+    given = (value for name, value in stage.given.items() if name.lstrip("*") not in _IGNORED_PARAMETERS)
+    return next((found for value in given if (found := find_unknown(value)) is not None), None)
 
 
-def depends(shell: Shell, stage: Stage, unknown: Unknown, item: Any) -> None:
+def skip_command(shell: Shell, stage: Stage, unknown: Unknown, item: Any) -> None:
     """Skip a command whose effect depends on an unknown value. Its output is unknown too."""
     paths = [stage.given[name] for name in ("Path", "LiteralPath") if name in stage.given]
     if side_effects.may_move_to_key(shell, stage.does, paths or [unknown]):
         forget_location(shell, unknown.why)
     unknown = Unknown(unknown.why)
-    why = prefixed("its effect", unknown.why)
-    blocks = [value.code for value in stage.given.values() if isinstance(value, Block)]
+    why = prefix_reason("its effect", unknown.why)
+    blocks = [value.code for value in stage.given.values() if isinstance(value, ScriptBlock)]
     if stage.does == "function":
         assert stage.where is not None
         shell.evidence[stage.call.source].hand_over(stage.call.point)
         stage.waiting = ()
-        _leave_out(shell, shell.run_frame(), unknown, stage.where.whole, stage.out, stage.where)
+        _skip_statements(shell, shell.run_frame(), unknown, stage.where.whole, stage.out, stage.where)
         return
     if stage.does == "ForEach-Object" and type(item) is Unknown:
         process = stage.given.get("Process")
-        if isinstance(process, Block):
+        if isinstance(process, ScriptBlock):
             stage.waiting = tuple(code for code in stage.waiting if code is not process.code)
-            _leave_out(shell, shell.run_frame(), unknown, process.code.whole, stage.out, process.code)
+            _skip_statements(shell, shell.run_frame(), unknown, process.code.whole, stage.out, process.code)
             return
-        name = text_of_any(process)
+        name = text_or_unknown(process)
         if type(name) is Unknown or builtin_methods.may_be_changing_method(name):
             shell.pass_over(stage.call.line, stage.call.text, why)
     elif _may_change(shell, stage, item, blocks):
         shell.pass_over(stage.call.line, stage.call.text, why)
     else:
         stage.harmless = True
-    pipeline_coverage.miss_blocks(shell, stage, stage.waiting, prefixed("whether it runs", unknown.why))
+    pipeline_coverage.miss_blocks(shell, stage, stage.waiting, prefix_reason("whether it runs", unknown.why))
     if stage.does not in _SILENT:
         shell.write([unknown], stage.out)
 
@@ -420,21 +425,21 @@ def _may_change(shell: Shell, stage: Stage, item: Any, blocks: Sequence[Code]) -
     if stage.does in side_effects.RUNS_BLOCKS and blocks:
         return any(code.whole.points & shell.evidence_of(code.whole.source).suspects for code in blocks)
     given = [
-        (name, one) for name, value in stage.given.items() if not name.startswith("*") for one in values.each(value)
+        (name, one) for name, value in stage.given.items() if not name.startswith("*") for one in values.unroll(value)
     ]
     piped = [] if item is NOTHING else [("", item)]
     return side_effects.command_may_change(shell, stage.does, [*piped, *given], piped=False)
 
 
-def method(shell: Shell, unknown: Unknown, name: str, given: Sequence[Any], text: str) -> Any:
+def skip_method(shell: Shell, unknown: Unknown, name: str, given: Sequence[Any], text: str) -> Any:
     """Skip a method call whose object or argument is unknown."""
     unknown = Unknown(unknown.why)
-    blocks = [value for value in given if isinstance(value, Block)]
+    blocks = [value for value in given if isinstance(value, ScriptBlock)]
     for block in blocks:
-        _leave_out(shell, shell.run_frame(), unknown, block.code.whole, None, block.code)
+        _skip_statements(shell, shell.run_frame(), unknown, block.code.whole, None, block.code)
     if not (blocks and name.lower() == "foreach") and name.lower() not in builtin_methods.PURE:
-        shell.pass_over(shell.line(), text, prefixed("its effect", unknown.why))
+        shell.pass_over(shell.line(), text, prefix_reason("its effect", unknown.why))
     return unknown
 
 
-THEN = {"left behind": leave_behind}
+THEN = {"left behind": report_unreached}

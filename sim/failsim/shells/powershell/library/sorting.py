@@ -11,13 +11,23 @@ from typing import Any
 
 from failsim.shells.powershell.runtime import members, operators, values
 from failsim.shells.powershell.runtime.binding import BINDING, cmdlet
-from failsim.shells.powershell.runtime.frames import Stage, Then
+from failsim.shells.powershell.runtime.frames import Continuation, Stage
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import CUSTOM, Array, Block, Table, Thing, Trouble, each, text_of, truth
+from failsim.shells.powershell.runtime.values import (
+    CUSTOM,
+    Array,
+    Hashtable,
+    PSObject,
+    ScriptBlock,
+    ScriptError,
+    text_of,
+    truth,
+    unroll,
+)
 
 
 def _wanted(stage: Stage) -> list[Any]:
-    return [] if stage.given.get("Property") is None else each(stage.given["Property"])
+    return [] if stage.given.get("Property") is None else unroll(stage.given["Property"])
 
 
 def _with_keys(shell: Shell, stage: Stage) -> None:
@@ -27,14 +37,14 @@ def _with_keys(shell: Shell, stage: Stage) -> None:
     for item in stage.kept:
         keys.append([])
         for wanted in _wanted(stage) or [None]:
-            name = wanted.get("Expression") or wanted.get("e") if isinstance(wanted, Table) else wanted
+            name = wanted.get("Expression") or wanted.get("e") if isinstance(wanted, Hashtable) else wanted
             found: list[Any] = []
-            if isinstance(name, Block):
-                blocks.append(Then("call block", [name, item, found]))
+            if isinstance(name, ScriptBlock):
+                blocks.append(Continuation("call block", [name, item, found]))
             else:
                 found.append(item if name is None else members.get(item, text_of(name)))
             keys[-1].append(found)
-    shell.frames += [Then("keyed", [stage, keys]), *reversed(blocks)]
+    shell.frames += [Continuation("keyed", [stage, keys]), *reversed(blocks)]
 
 
 def _keyed_then(shell: Shell, stage: Stage, keys: list[list[list[Any]]]) -> None:
@@ -57,7 +67,7 @@ def _sorted(stage: Stage, rows: list[Any]) -> list[Any]:
 
 
 def _descends(wanted: Any, stage: Stage) -> bool:
-    for key, value in wanted.pairs() if isinstance(wanted, Table) else ():
+    for key, value in wanted.pairs() if isinstance(wanted, Hashtable) else ():
         if text_of(key).lower().startswith(("a", "d")):
             return truth(value) is text_of(key).lower().startswith("d")
     return bool(stage.given.get("Descending"))
@@ -66,12 +76,12 @@ def _descends(wanted: Any, stage: Stage) -> bool:
 def _order(one: Any, other: Any) -> int:
     try:
         return -operators.order(other, one)  # the earlier operand determines the type of the comparison
-    except Trouble:
-        return operators.order_texts(values.within(one), values.within(other))
+    except ScriptError:
+        return operators.order_texts(values.nested_text(one), values.nested_text(other))
 
 
 def _grouped(stage: Stage, rows: list[Any]) -> list[Any]:
-    groups = Table()
+    groups = Hashtable()
     for key, item in rows:
         name = ", ".join(map(text_of, key))
         if not groups.has(name):
@@ -80,14 +90,14 @@ def _grouped(stage: Stage, rows: list[Any]) -> list[Any]:
     if stage.given.get("AsHashTable"):
         by_name = stage.given.get("AsString")
         return [
-            Table(
-                (name if by_name or isinstance(key[0], Thing) else key[0], items)
+            Hashtable(
+                (name if by_name or isinstance(key[0], PSObject) else key[0], items)
                 for name, (key, items) in groups.pairs()
             )
         ]
     kind, keeps = "Microsoft.PowerShell.Commands.GroupInfo", not stage.given.get("NoElement")
     return [
-        Thing(
+        PSObject(
             kind,
             (("Count", len(items)), ("Name", name), ("Group", items if keeps else Array()), ("Values", Array(key))),
         )
@@ -97,22 +107,24 @@ def _grouped(stage: Stage, rows: list[Any]) -> list[Any]:
 
 def _compare(shell: Shell, stage: Stage) -> None:
     """Output the objects that only one side has; each object matches at most once. Raises ScriptError."""
-    if any(isinstance(name, Block | Table) for name in _wanted(stage)):
-        raise Trouble("NotFollowed", "calculated properties in Compare-Object are not supported")
+    if any(isinstance(name, ScriptBlock | Hashtable) for name in _wanted(stage)):
+        raise ScriptError("NotFollowed", "calculated properties in Compare-Object are not supported")
     given, names = stage.given, [text_of(name) for name in _wanted(stage)]
     sides = given.get("ReferenceObject"), given.get("DifferenceObject", stage.kept)
     if any(side is None for side in sides):
-        raise Trouble("ParameterArgumentValidationError", "Cannot bind argument because it is null.", BINDING)
+        raise ScriptError("ParameterArgumentValidationError", "Cannot bind argument because it is null.", BINDING)
 
     def said(item: Any) -> list[tuple[str, Any]]:
         return [(name, members.get(item, name)) for name in names] or [("InputObject", item)]
 
     def key(item: Any) -> list[str]:
-        return ["" if isinstance(one, Thing) and one.kind == CUSTOM else text_of(one).lower() for _, one in said(item)]
+        return [
+            "" if isinstance(one, PSObject) and one.kind == CUSTOM else text_of(one).lower() for _, one in said(item)
+        ]
 
-    left, equal, right = each(sides[0]), [], []
+    left, equal, right = unroll(sides[0]), [], []
     keys = [key(item) for item in left]
-    for item in each(sides[1]):
+    for item in unroll(sides[1]):
         if (own := key(item)) in keys:
             equal.append(left.pop(keys.index(own)))
             keys.remove(own)
@@ -120,7 +132,7 @@ def _compare(shell: Shell, stage: Stage) -> None:
             right.append(item)
     found = {"==": equal} if given.get("IncludeEqual") else {}
     found |= {} if given.get("ExcludeDifferent") else {"=>": right, "<=": left}
-    rows = [Thing(CUSTOM, (*said(item), ("SideIndicator", side))) for side, items in found.items() for item in items]
+    rows = [PSObject(CUSTOM, (*said(item), ("SideIndicator", side))) for side, items in found.items() for item in items]
     shell.write(rows, stage.out)
 
 

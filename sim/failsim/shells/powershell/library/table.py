@@ -12,9 +12,9 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any
 
-from failsim.commands.harmless_cmdlets import LOOKING, QUIET
+from failsim.commands.harmless_cmdlets import QUIET, UNSIMULATED_READS
 from failsim.commands.side_effects import is_harmless, may_change
-from failsim.scenario.unsupported import explained
+from failsim.commands.unsupported import explain_unsupported
 from failsim.shells.powershell.library import (
     computers,
     conversion,
@@ -36,21 +36,21 @@ from failsim.shells.powershell.library import (
     validation,
     variables,
 )
-from failsim.shells.powershell.runtime.binding import Cmdlet, arguments
+from failsim.shells.powershell.runtime.binding import Cmdlet, expand_arguments
 from failsim.shells.powershell.runtime.frames import Stage
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import Trouble, Unknown, each, text_of
+from failsim.shells.powershell.runtime.values import ScriptError, Unknown, text_of, unroll
 from failsim.shells.reasons import Reason
 
-__all__ = ["BEGIN", "CMDLETS", "FINISH", "LOOKING", "OWN_BINDING", "QUIET", "TAKE", "THEN"]
+__all__ = ["BEGIN", "CMDLETS", "FINISH", "OWN_BINDING", "QUIET", "TAKE", "THEN", "UNSIMULATED_READS"]
 
-OWN_BINDING = frozenset({"Where-Object", "Write-Output", "Write-Host", *QUIET, *LOOKING})
+OWN_BINDING = frozenset({"Where-Object", "Write-Output", "Write-Host", *QUIET, *UNSIMULATED_READS})
 """Cmdlets that bypass parameter binding and read their raw arguments."""
 
 CMDLETS: dict[str, Cmdlet] = {
     known.name.lower(): known
     for known in (
-        *map(Cmdlet, (*QUIET, *LOOKING)),
+        *map(Cmdlet, (*QUIET, *UNSIMULATED_READS)),
         *objects.CMDLETS,
         *sorting.CMDLETS,
         *host.CMDLETS,
@@ -76,16 +76,16 @@ Take = Callable[[Shell, Stage, Any], None]
 def _if_allowed(take: Take, shell: Shell, stage: Stage, item: Any) -> None:
     """Run a cmdlet that is harmless only with some arguments, and report it if it has others."""
     words: list[str | None] = []
-    for kind, name, value, _ in arguments(shell, stage.call):
+    for kind, name, value, _ in expand_arguments(shell, stage.call):
         words += [f"-{name}"] if kind in ("parameter", "named") else []
         if kind != "parameter":
-            words.append(None if any(type(item) is Unknown for item in each(value)) else text_of(value))
+            words.append(None if any(type(item) is Unknown for item in unroll(value)) else text_of(value))
     stage.harmless = is_harmless(stage.does, words, declared=shell.surroundings.inputs.harmless)
     if stage.harmless:
         take(shell, stage, item)
         return
     shell.prove()
-    why = Reason(*explained(stage.does, f"{stage.does} is not supported with these arguments"))
+    why = Reason(*explain_unsupported(stage.does, f"{stage.does} is not supported with these arguments"))
     shell.pass_over(stage.call.line, stage.call.text.partition("\n")[0].rstrip(), why)
     _look_up(shell, stage, item)
 
@@ -98,14 +98,14 @@ def _look_up(shell: Shell, stage: Stage, _: Any) -> None:
     """Output one Unknown in place of any number of results."""
     if not stage.kept:
         stage.kept = [True]
-        shell.write([native.found_by(stage.does)], stage.out)
+        shell.write([native.unknown_output(stage.does)], stage.out)
 
 
 BEGIN = {**objects.BEGIN, **host.BEGIN, **variables.BEGIN}
 TAKE: dict[str, Take] = {
     **dict.fromkeys(QUIET, _swallow),
-    **dict.fromkeys(LOOKING, _look_up),
-    "Get-Content": native.content,
+    **dict.fromkeys(UNSIMULATED_READS, _look_up),
+    "Get-Content": native.get_content,
     **output.TAKE,
     **jobs.TAKE,
     **objects.TAKE,
@@ -122,14 +122,14 @@ TAKE: dict[str, Take] = {
     **services.TAKE,
     **computers.TAKE,
 }
-TAKE |= {name: partial(_if_allowed, TAKE[name]) for name in (*QUIET, *LOOKING) if may_change(name)}
+TAKE |= {name: partial(_if_allowed, TAKE[name]) for name in (*QUIET, *UNSIMULATED_READS) if may_change(name)}
 FINISH = {**objects.FINISH, **sorting.FINISH, **files.FINISH, **conversion.FINISH, **output.FINISH}
 THEN: dict[str, Callable[..., None]] = {
     "nothing": lambda _: None,
     "job": lambda _, _number: None,
     "status": lambda shell, status: setattr(shell, "status", status),
     "throw": lambda shell, record: shell.leave(("error", record, True)),
-    "fail": lambda shell, *trouble: shell.leave(("error", shell.record(Trouble(*trouble)), False)),
+    "fail": lambda shell, *trouble: shell.leave(("error", shell.record(ScriptError(*trouble)), False)),
     "write": lambda shell, items, out: shell.write(items, out),
     **objects.THEN,
     **sorting.THEN,

@@ -13,12 +13,12 @@ from typing import Any
 from failsim.shells.powershell.library import scripts
 from failsim.shells.powershell.runtime.binding import BINDING
 from failsim.shells.powershell.runtime.compiler import Parameter
-from failsim.shells.powershell.runtime.frames import Run, Then
-from failsim.shells.powershell.runtime.parameters import refused
+from failsim.shells.powershell.runtime.frames import CallFrame, Continuation
+from failsim.shells.powershell.runtime.parameters import binding_error
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import Assumed, Trouble, Unclear, Unknown, each, truth
+from failsim.shells.powershell.runtime.values import Assumed, ScriptError, Unknown, UnknownValueError, truth, unroll
 
-_HOLDS = {
+_CHECKS = {
     "set": "$_ -in @(GIVEN)",
     "range": "$low, $high = GIVEN; $low -le $_ -and $high -ge $_",
     "length": "$low, $high = GIVEN; $low -le $_.Length -and $high -ge $_.Length",
@@ -30,43 +30,45 @@ _HOLDS = {
 """The test for each attribute, as PowerShell code."""
 
 _ATTRIBUTE = re.compile(
-    rf"\[\s*Validate({'|'.join(_HOLDS)})\s*\((.*?)(?:,\s*\w+\s*=[^{{}}]*)?\)\s*\]", re.I | re.DOTALL
+    rf"\[\s*Validate({'|'.join(_CHECKS)})\s*\((.*?)(?:,\s*\w+\s*=[^{{}}]*)?\)\s*\]", re.I | re.DOTALL
 )
 
 
 def validate(shell: Shell, parameter: Parameter, value: Any, line: int) -> None:
     """Validate a value before the frames already on the stack run. Raises ScriptError."""
     said = "".join(parameter.attributes).lower()
-    items = each(value)
+    items = unroll(value)
     empty = value is None or (parameter.kind and (not items or any(one == "" for one in items)))
     if parameter.mandatory and empty and "[allow" not in said:
-        raise refused(f"the argument for mandatory parameter -{parameter.name} is empty")
+        raise binding_error(f"the argument for mandatory parameter -{parameter.name} is empty")
     if value == [] and "notnullorempty" in said:
-        raise refused(f"the argument for -{parameter.name} must not be empty")
+        raise binding_error(f"the argument for -{parameter.name} must not be empty")
     count = re.search(r"validatecount\(\s*(\d{1,9})\s*,\s*(\d{1,9})", said)
     if count is not None and not int(count[1]) <= len(items) <= int(count[2]):
-        raise refused(f"-{parameter.name} requires {count[1]} to {count[2]} values")
+        raise binding_error(f"-{parameter.name} requires {count[1]} to {count[2]} values")
     for found in filter(None, map(_ATTRIBUTE.fullmatch, parameter.attributes)):
-        test = _HOLDS[found[1].lower()]
+        test = _CHECKS[found[1].lower()]
         if re.search(r"IgnoreCase\s*=\s*\$false|Options\s*=\s*\W?None", found[0], re.IGNORECASE):
             test = test.replace("-in", "-cin").replace("-match", "-cmatch")
-        block = scripts.block(test.replace("GIVEN", found[2].strip()), line)
+        block = scripts.compile_block(test.replace("GIVEN", found[2].strip()), line)
         for item in items:
             if type(item) not in (Unknown, Assumed):
                 holds: list[Any] = []
-                shell.frames.append(Then("validated", [parameter.name, holds, found[1].lower() == "pattern"]))
+                shell.frames.append(Continuation("validated", [parameter.name, holds, found[1].lower() == "pattern"]))
                 shell.call_block(block, item, holds, own=True)
 
 
 def _validated_then(_: Shell, name: str, said: list[Any], is_pattern: bool) -> None:
     unknown = next((one for one in said if type(one) is Unknown), None)
     if unknown is not None and is_pattern:  # the value is known, so the pattern is unsupported or exceeds a limit
-        raise Unclear(unknown)
+        raise UnknownValueError(unknown)
     if unknown is None and not (said and truth(said[-1])):
-        raise Trouble("ParameterArgumentValidationError", f"Cannot validate argument on parameter '{name}'.", BINDING)
+        raise ScriptError(
+            "ParameterArgumentValidationError", f"Cannot validate argument on parameter '{name}'.", BINDING
+        )
 
 
-def _assign_then(shell: Shell, frame: Run, name: str, kind: str | None) -> None:
+def _assign_then(shell: Shell, frame: CallFrame, name: str, kind: str | None) -> None:
     """Assign the value on the stack, which has passed its variable's validation."""
     frame.values[-1] = shell.assign(name, frame.values[-1], kind, frame.scope)
 

@@ -10,22 +10,22 @@ from typing import Any
 
 from failsim.commands.cmdlet_specs import ALIASES
 from failsim.shells.powershell.runtime import operators, statics
-from failsim.shells.powershell.runtime.binding import arguments, cmdlet
+from failsim.shells.powershell.runtime.binding import cmdlet, expand_arguments
 from failsim.shells.powershell.runtime.frames import Scope, Stage
 from failsim.shells.powershell.runtime.state import Shell
 from failsim.shells.powershell.runtime.values import (
     NOTHING,
     OPAQUE,
-    Table,
-    Thing,
-    Trouble,
-    Unclear,
+    Hashtable,
+    PSObject,
+    ScriptError,
     Unknown,
+    UnknownValueError,
     collected,
-    each,
     text_of,
+    unroll,
 )
-from failsim.shells.reasons import prefixed
+from failsim.shells.reasons import prefix_reason
 from failsim.shells.windows_defaults import is_program
 
 # --- objects and variables ----------------------------------------------------------------------------------
@@ -37,12 +37,14 @@ def _new_object(shell: Shell, stage: Stage, _: Any) -> None:
         name = text_of(stage.given["ComObject"])
         shell.write([Unknown(f"depends on the COM object {name}, which is not simulated")], stage.out)
         return
-    made = statics.made(text_of(stage.given.get("TypeName", "PSObject")), each(given) if given is not None else [])
+    made = statics.new_object(
+        text_of(stage.given.get("TypeName", "PSObject")), unroll(given) if given is not None else []
+    )
     properties = stage.given.get("Property")
     if "*" in stage.given or type(properties) is Unknown:
         made = Unknown("depends on New-Object arguments that are unknown or not supported")
-    elif properties is not None and not (isinstance(properties, Table) and isinstance(made, Thing)):
-        raise Trouble("NotFollowed", "New-Object -Property is not supported for this type")
+    elif properties is not None and not (isinstance(properties, Hashtable) and isinstance(made, PSObject)):
+        raise ScriptError("NotFollowed", "New-Object -Property is not supported for this type")
     elif properties is not None:
         for key, value in properties.pairs():
             if text_of(key).lower() != "pstypename" and not made.has(OPAQUE):
@@ -54,19 +56,21 @@ def _add_member(shell: Shell, stage: Stage, item: Any) -> None:
     to = stage.given.get("InputObject") if item is NOTHING else item
     name = stage.given.get("NotePropertyName", stage.given.get("Name"))
     value, kind = stage.given.get("NotePropertyValue", stage.given.get("Value")), stage.given.get("MemberType")
-    more = kind if isinstance(kind, Table) else stage.given.get("NotePropertyMembers")
+    more = kind if isinstance(kind, Hashtable) else stage.given.get("NotePropertyMembers")
     if isinstance(kind, str) and kind.lower() != "noteproperty":
         short = "Value" not in stage.given  # `Add-Member NAME VALUE`
         unsupported = Unknown(f"depends on Add-Member -MemberType {kind}, which is not supported")
         name, value = (kind, name) if short else (name, unsupported)
-    if type(name) is Unknown or type(more) is Unknown or "*" in stage.given or not isinstance(to, Thing | Unknown):
-        raise Trouble("NotFollowed", "Add-Member is not supported with these arguments")
-    if isinstance(to, Thing):
+    if type(name) is Unknown or type(more) is Unknown or "*" in stage.given or not isinstance(to, PSObject | Unknown):
+        raise ScriptError("NotFollowed", "Add-Member is not supported with these arguments")
+    if isinstance(to, PSObject):
         if name is not None and to.has(text_of(name)) and not stage.given.get("Force"):
-            shell.complain(Trouble("MemberAlreadyExists", f"A member '{text_of(name)}' already exists."), stage.action)
+            shell.complain(
+                ScriptError("MemberAlreadyExists", f"A member '{text_of(name)}' already exists."), stage.action
+            )
         elif name is not None:
             to.put(text_of(name), value)
-        for key, value in more.pairs() if isinstance(more, Table) else ():
+        for key, value in more.pairs() if isinstance(more, Hashtable) else ():
             to.put(text_of(key), value)
     if stage.given.get("PassThru"):
         shell.write([to], stage.out)
@@ -76,13 +80,13 @@ def _names(stage: Stage) -> list[str]:
     """Return the variables that a cmdlet changes. Raises ScriptError if the names or options are uncertain."""
     given = stage.given
     try:
-        names = [text_of(name).lower() for name in each(given.get("Name"))]
+        names = [text_of(name).lower() for name in unroll(given.get("Name"))]
         options = " ".join(text_of(given.get(name)) for name in ("*", "Option", "Scope")).lower()
-    except Unclear as unclear:
-        raise Trouble("NotFollowed", prefixed("the name of the variable", unclear.value.why)) from None
+    except UnknownValueError as unclear:
+        raise ScriptError("NotFollowed", prefix_reason("the name of the variable", unclear.value.why)) from None
     wild = stage.does not in _REMOVING and any(mark in name for name in names for mark in "*?[")
     if "allscope" in options or "private" in options or wild or "Name" not in given:
-        raise Trouble("NotFollowed", f"{stage.does} is not supported with these arguments")
+        raise ScriptError("NotFollowed", f"{stage.does} is not supported with these arguments")
     return [] if given.get("WhatIf") else names
 
 
@@ -94,12 +98,14 @@ def _set_variable(shell: Shell, stage: Stage, item: Any) -> None:
         value = stage.given.get("Value", collected(stage.kept) if stage.kept else unchanged)
         _set(shell, stage, scope, name, value)
         if stage.given.get("PassThru"):
-            shell.write([Thing("PSVariable", (("Name", name), ("Value", value)))], stage.out)
+            shell.write([PSObject("PSVariable", (("Name", name), ("Value", value)))], stage.out)
 
 
 def _set(shell: Shell, stage: Stage, scope: Scope, name: str, value: Any) -> None:
     if stage.does == "New-Variable" and name in scope.variables and not stage.given.get("Force"):
-        shell.complain(Trouble("VariableAlreadyExists", f"A variable with name '{name}' already exists."), stage.action)
+        shell.complain(
+            ScriptError("VariableAlreadyExists", f"A variable with name '{name}' already exists."), stage.action
+        )
         return
     if stage.given.get("Force"):
         scope.variables.pop(f"*constant {name}", None)
@@ -118,7 +124,7 @@ def _scope(shell: Shell, stage: Stage) -> Scope:
 
 
 def _strict_mode(shell: Shell, stage: Stage, _: Any) -> None:
-    given = next((text_of(value) for _, _, value, _ in arguments(shell, stage.call) if value is not None), "")
+    given = next((text_of(value) for _, _, value, _ in expand_arguments(shell, stage.call) if value is not None), "")
     shell.run_frame().scope.variables["*strict"] = {"": 0, "1": 1, "2": 2}.get(given[:1], 3)
 
 
@@ -133,11 +139,12 @@ def _get_variable(shell: Shell, stage: Stage, _: Any) -> None:
     if elsewhere or (value is None and holder is None):
         text = f"Cannot find a variable with the name '{name}'."
         shell.complain(
-            Trouble("VariableNotFound", text, "System.Management.Automation.ItemNotFoundException"), stage.action
+            ScriptError("VariableNotFound", text, "System.Management.Automation.ItemNotFoundException"), stage.action
         )
         return
     shell.write(
-        [value if stage.given.get("ValueOnly") else Thing("PSVariable", (("Name", name), ("Value", value)))], stage.out
+        [value if stage.given.get("ValueOnly") else PSObject("PSVariable", (("Name", name), ("Value", value)))],
+        stage.out,
     )
 
 
@@ -163,11 +170,11 @@ def _module(shell: Shell, stage: Stage, _: Any) -> None:
     from failsim.shells.powershell.library.table import CMDLETS as ALL  # noqa: PLC0415 - it has these
 
     found: list[Any] = []
-    for name in map(text_of, each(stage.given.get("Name", "*"))):
+    for name in map(text_of, unroll(stage.given.get("Name", "*"))):
         own = shell.run_frame().scope.function(name.lower()) is not None
         command = own or ALIASES.get(name.lower(), name).lower() in ALL or is_program(name)
         there = command if stage.does == "Get-Command" else name.lower() in _MODULES
-        thing = Thing("CommandInfo" if stage.does == "Get-Command" else "ModuleInfo", (("Name", name),), name)
+        thing = PSObject("CommandInfo" if stage.does == "Get-Command" else "ModuleInfo", (("Name", name),), name)
         why = f"depends on whether {name} is installed on the server, which is unknown"
         found.append(thing if there else Unknown(why, among=() if "*" in name else (None, thing)))
     shell.write(found, stage.out)

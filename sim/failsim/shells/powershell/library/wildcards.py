@@ -14,18 +14,18 @@ from failsim.shells import protocol
 from failsim.shells.powershell.runtime import operators
 from failsim.shells.powershell.runtime.frames import Stage
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import Thing
+from failsim.shells.powershell.runtime.values import PSObject
 
 _WILDCARD = re.compile(r"[*?\[]")
 
 
 def has_wildcards(path: Any) -> bool:
-    return not isinstance(path, Thing) and _WILDCARD.search(str(path)) is not None
+    return not isinstance(path, PSObject) and _WILDCARD.search(str(path)) is not None
 
 
 def is_pattern(stage: Stage, path: Any, key: KeyPath) -> bool:
     """Return whether a cmdlet expands this path, which names `key`."""
-    return "LiteralPath" not in stage.given and not isinstance(path, Thing) and has_wildcards(key)
+    return "LiteralPath" not in stage.given and not isinstance(path, PSObject) and has_wildcards(key)
 
 
 def root_of(pattern: KeyPath) -> KeyPath:
@@ -39,7 +39,7 @@ def query(pattern: KeyPath, *, recurse: bool = False) -> QueryKey:
     return QueryKey(Target(physical(root)), recurse=recurse or len(pattern) > len(root) + 1, listing=Listing.CHILDREN)
 
 
-def matches(shell: Shell, pattern: KeyPath) -> tuple[list[protocol.Thing], KeyPath | None]:
+def matching_keys(shell: Shell, pattern: KeyPath) -> tuple[list[protocol.CmdletObject], KeyPath | None]:
     """Return the matching keys in the query's answer, and a key that may contain more matches (or None)."""
     answer, around, root = shell.answer, shell.surroundings, root_of(pattern)
     assert answer is not None

@@ -10,24 +10,24 @@ from collections.abc import Callable
 from typing import Any
 
 from failsim.shells.powershell.runtime import opaque_types, values
-from failsim.shells.powershell.runtime.values import Assumed, Table, Thing, Unknown
-from failsim.shells.windows_defaults import ENVIRONMENT, FOLDER, OTHERWISE, otherwise
-from failsim.syntax.powershell.parser import version_of
+from failsim.shells.powershell.runtime.values import Assumed, Hashtable, PSObject, Unknown
+from failsim.shells.windows_defaults import ENVIRONMENT, SCRIPT_FOLDER, SERVER_SPECIFIC, server_specific_reason
+from failsim.syntax.powershell.parser import required_version
 
 _VERSION = "5.1"
 _SPACE = "System.Management.Automation"
 
 
-def environment(name: str) -> Any:
+def default_env_var(name: str) -> Any:
     """Return the default value of an environment variable (lowercase name), or None if servers have none."""
-    if name in OTHERWISE:
-        return Assumed(OTHERWISE[name], otherwise(name))
+    if name in SERVER_SPECIFIC:
+        return Assumed(SERVER_SPECIFIC[name], server_specific_reason(name))
     return ENVIRONMENT.get(name)
 
 
 def _is_core(shell: Any) -> bool:
     """Return whether PowerShell 7 is required here. Remote sessions always use Windows PowerShell."""
-    return shell.node is None and version_of(shell.code.whole.source.text) > 5
+    return shell.node is None and required_version(shell.code.whole.source.text) > 5
 
 
 def _version(shell: Any, of_windows: str) -> Any:
@@ -37,47 +37,47 @@ def _version(shell: Any, of_windows: str) -> Any:
     return Unknown("depends on the exact PowerShell 7 version, which is unknown", among=releases)
 
 
-def _versions(shell: Any) -> Table:
+def _versions(shell: Any) -> Hashtable:
     runtime = None if _is_core(shell) else values.version("4.0.30319.42000")
     known = ("PSVersion", _version(shell, "5.1.17763.1")), ("CLRVersion", runtime)
     hidden = (
         (name, Unknown(f"depends on $PSVersionTable.{name}, which is unknown"))
         for name in ("PSCompatibleVersions", "BuildVersion", "WSManStackVersion", "SerializationVersion")
     )
-    return Table((*known, ("PSEdition", "Core" if _is_core(shell) else "Desktop"), *hidden))
+    return Hashtable((*known, ("PSEdition", "Core" if _is_core(shell) else "Desktop"), *hidden))
 
 
-def _host(shell: Any) -> Thing:
-    sizes = {name: opaque_types.thing(f"{_SPACE}.Host.Size") for name in ("BufferSize", "WindowSize")}
-    window = opaque_types.thing(f"{_SPACE}.Internal.Host.InternalHostRawUserInterface", "*", **sizes)
-    interface = opaque_types.thing(f"{_SPACE}.Internal.Host.InternalHostUserInterface", RawUI=window)
-    colors = opaque_types.thing("Microsoft.PowerShell.ConsoleHost+ConsoleColorProxy")
+def _host(shell: Any) -> PSObject:
+    sizes = {name: opaque_types.opaque_object(f"{_SPACE}.Host.Size") for name in ("BufferSize", "WindowSize")}
+    window = opaque_types.opaque_object(f"{_SPACE}.Internal.Host.InternalHostRawUserInterface", "*", **sizes)
+    interface = opaque_types.opaque_object(f"{_SPACE}.Internal.Host.InternalHostUserInterface", RawUI=window)
+    colors = opaque_types.opaque_object("Microsoft.PowerShell.ConsoleHost+ConsoleColorProxy")
     said = ("Name", "ConsoleHost"), ("Version", _version(shell, _VERSION)), ("UI", interface), ("PrivateData", colors)
-    return Thing(f"{_SPACE}.Internal.Host.InternalHost", said, "$Host")
+    return PSObject(f"{_SPACE}.Internal.Host.InternalHost", said, "$Host")
 
 
 def _located(path: str) -> Assumed:
     return Assumed(path, "depends on the script's path on the server, which is unknown")
 
 
-def invocation(shell: Any, scope: Any = None) -> Thing:
+def invocation(shell: Any, scope: Any = None) -> PSObject:
     """`$MyInvocation` of the function, block or script that a scope belongs to; by default, the current scope."""
-    stage, path = shell.called(scope or shell.run_frame().scope), f"{FOLDER}\\change.ps1"
+    stage, path = shell.called(scope or shell.run_frame().scope), f"{SCRIPT_FOLDER}\\change.ps1"
     typed = path if stage is None else stage.call.name if isinstance(stage.call.name, str) else ""
     name = ntpath.basename(typed)
     source = None if stage is None else stage.where.whole.source
     is_script = source is None or (source.called and not stage.where.body)
     if source is not None and source.file:
-        path, name = f"{FOLDER}\\{source.file}", source.file if is_script else name
+        path, name = f"{SCRIPT_FOLDER}\\{source.file}", source.file if is_script else name
     paths = [(each, _located(path)) for each in ("Path", "Definition", "Source")] if is_script else [("Path", None)]
     said = (
-        ("MyCommand", Thing("Command", (("Name", name), *paths), name)),
+        ("MyCommand", PSObject("Command", (("Name", name), *paths), name)),
         ("InvocationName", (stage is not None and stage.call.operator) or typed),
         ("ExpectingInput", stage is not None and bool(stage.kept)),
         ("BoundParameters", shell.variable("psboundparameters")),
         *(() if is_script else ((each, _located(path)) for each in ("ScriptName", "PSCommandPath"))),
     )
-    return Thing("InvocationInfo", said, "")
+    return PSObject("InvocationInfo", said, "")
 
 
 def _not_known(name: str) -> Callable[[Any], Any]:
@@ -87,7 +87,7 @@ def _not_known(name: str) -> Callable[[Any], Any]:
 READ_ONLY = ("true", "false", "?", "home", "pid", "host", "error", "pshome", "psversiontable", "executioncontext")
 
 
-def is_the_shells(name: str) -> bool:
+def is_builtin_variable(name: str) -> bool:
     """Return whether a variable (lowercase name) is built in or has a scope or drive prefix."""
     return name in AUTOMATIC or name in ("null", "_", "input", "args") or name.endswith("preference") or ":" in name
 
@@ -101,10 +101,10 @@ AUTOMATIC: dict[str, Callable[[Any], Any]] = {
     "error": lambda shell: shell.errors,
     "psitem": lambda shell: shell.variable("_"),
     "psdefaultparametervalues": lambda shell: shell.process.defaults,
-    "psscriptroot": lambda _: _located(FOLDER),
-    "pscommandpath": lambda _: _located(f"{FOLDER}\\change.ps1"),
+    "psscriptroot": lambda _: _located(SCRIPT_FOLDER),
+    "pscommandpath": lambda _: _located(f"{SCRIPT_FOLDER}\\change.ps1"),
     "pwd": lambda shell: shell.process.location[-1],
-    "home": lambda _: Assumed("C:\\Users\\Administrator", otherwise("userprofile")),
+    "home": lambda _: Assumed("C:\\Users\\Administrator", server_specific_reason("userprofile")),
     "pid": lambda _: Assumed("4242", "depends on the process ID, which is unknown"),
     "psversiontable": _versions,
     "psedition": lambda shell: _versions(shell).get("PSEdition"),
@@ -114,13 +114,13 @@ AUTOMATIC: dict[str, Callable[[Any], Any]] = {
     **{name.lower(): _not_known(name) for name in ("PSCulture", "PSUICulture", "Profile", "ShellId", "StackTrace")},
     **{name: _not_known(name) for name in ("foreach", "switch")},
     "myinvocation": invocation,
-    "psboundparameters": lambda _: Table(generic=True),
-    "pscmdlet": lambda _: Thing(values.CMDLET, (), values.CMDLET),
+    "psboundparameters": lambda _: Hashtable(generic=True),
+    "pscmdlet": lambda _: PSObject(values.CMDLET, (), values.CMDLET),
     "whatifpreference": lambda _: False,
     "erroractionpreference": lambda _: "Continue",
     "warningpreference": lambda _: "Continue",
     "confirmpreference": lambda _: "High",
     **dict.fromkeys(("verbosepreference", "debugpreference", "informationpreference"), lambda _: "SilentlyContinue"),
     "ofs": lambda _: " ",
-    "executioncontext": lambda _: Thing(f"{_SPACE}.EngineIntrinsics", (), "$ExecutionContext"),
+    "executioncontext": lambda _: PSObject(f"{_SPACE}.EngineIntrinsics", (), "$ExecutionContext"),
 }

@@ -10,14 +10,23 @@ from fnmatch import fnmatchcase
 from typing import Any
 
 from failsim.commands import binding
-from failsim.commands.arguments import Code
+from failsim.commands.arguments import CommandErrorCode
 from failsim.commands.binding import COMMON, COMMON_SWITCHES, BindingError
 from failsim.commands.cmdlet_specs import Cmdlet, cmdlet
 from failsim.shells.powershell.runtime.frames import Invocation
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import Block, Dashed, Table, Trouble, Unknown, full_name, text_of, truth
+from failsim.shells.powershell.runtime.values import (
+    Dashed,
+    Hashtable,
+    ScriptBlock,
+    ScriptError,
+    Unknown,
+    full_name,
+    text_of,
+    truth,
+)
 
-__all__ = ["BINDING", "COMMON", "COMMON_SWITCHES", "Cmdlet", "arguments", "bind", "cmdlet"]
+__all__ = ["BINDING", "COMMON", "COMMON_SWITCHES", "Cmdlet", "bind", "cmdlet", "expand_arguments"]
 
 BINDING = "System.Management.Automation.ParameterBindingException"
 
@@ -25,14 +34,14 @@ Argument = tuple[str, str, Any, str | None]
 """The kind (`value`, `named`, `parameter` or `rest`), name, value, and source text of a number."""
 
 
-def arguments(shell: Shell, call: Invocation) -> Iterator[Argument]:
+def expand_arguments(shell: Shell, call: Invocation) -> Iterator[Argument]:
     """Yield the arguments of a command, with splatted variables expanded."""
     for kind, name, value, written in call.arguments:
         if kind != "splat":
             yield kind, name, value, written
             continue
         spread = shell.variable(name)
-        if isinstance(spread, Table):
+        if isinstance(spread, Hashtable):
             yield from (("named", text_of(key), each, None) for key, each in spread.pairs())
         elif isinstance(spread, list):
             for each in spread:
@@ -47,16 +56,16 @@ def bind(shell: Shell, call: Invocation, wanted: Cmdlet) -> dict[str, Any]:
     `*NAME` contains the source text of a number. `*` contains an Unknown if a given parameter is not modelled.
     """
     try:
-        bound = binding.bind(wanted, [_argument(*each) for each in arguments(shell, call)])
+        bound = binding.bind(wanted, [_argument(*each) for each in expand_arguments(shell, call)])
     except BindingError as error:
-        raise Trouble(error.code.value, _message(wanted, error), BINDING) from None
+        raise ScriptError(error.code.value, _message(wanted, error), BINDING) from None
     given: dict[str, Any] = {}
     for name, argument in bound.given.items():
         switch = name in wanted.switches or name in COMMON_SWITCHES.values()
         given[name] = truth(argument.value) if switch else argument.value
         if argument.text is not None and not switch:
             given[f"*{name}"] = argument.text
-    for typed, value in defaults(shell, wanted.name):
+    for typed, value in default_arguments(shell, wanted.name):
         default = wanted.spellings.get(typed) or (COMMON | COMMON_SWITCHES).get(typed)
         if default is not None and default not in given and (wanted.confirms or default != "WhatIf"):
             given = {default: value} | given
@@ -75,31 +84,31 @@ def _argument(kind: str, name: str, value: Any, written: str | None) -> binding.
         return binding.Argument(name)
     if kind == "rest":
         return binding.Argument("", name)
-    return binding.Argument(name if kind == "named" else "", value, written, block=isinstance(value, Block))
+    return binding.Argument(name if kind == "named" else "", value, written, block=isinstance(value, ScriptBlock))
 
 
 def _message(wanted: Cmdlet, error: BindingError) -> str:
     """A binding error as PowerShell words it."""
     typed, value, names = error.argument.name, error.argument.value, " -".join(error.parameters)
     match error.code:
-        case Code.UNKNOWN_PARAMETER:
+        case CommandErrorCode.UNKNOWN_PARAMETER:
             return f"A parameter cannot be found that matches parameter name '{typed}'."
-        case Code.AMBIGUOUS_PARAMETER:
+        case CommandErrorCode.AMBIGUOUS_PARAMETER:
             return f"Parameter cannot be processed because the parameter name '{typed}' is ambiguous: -{names}."
-        case Code.DUPLICATE_PARAMETER:
+        case CommandErrorCode.DUPLICATE_PARAMETER:
             return f"Cannot bind parameter because parameter '{names}' is specified more than once."
-        case Code.MISSING_VALUE:
+        case CommandErrorCode.MISSING_VALUE:
             return f"Missing an argument for parameter '{names}'. Specify a parameter and try again."
-        case Code.EXTRA_ARGUMENT:
+        case CommandErrorCode.EXTRA_ARGUMENT:
             return f"A positional parameter cannot be found that accepts argument '{text_of(value)}'."
     kind = "System.String" if names in wanted.strings else "System.Management.Automation.SwitchParameter"
     return f"Cannot convert '{full_name(value)}' to the type '{kind}' required by parameter '{names}'."
 
 
-def defaults(shell: Shell, command: str) -> Iterator[tuple[str, Any]]:
+def default_arguments(shell: Shell, command: str) -> Iterator[tuple[str, Any]]:
     """Yield the `$PSDefaultParameterValues` entries for a command, with lowercase parameter names."""
     table = shell.variable("psdefaultparametervalues")
-    for key, value in table.pairs() if isinstance(table, Table) and not table.get("Disabled") else ():
+    for key, value in table.pairs() if isinstance(table, Hashtable) and not table.get("Disabled") else ():
         pattern, _, name = text_of(key).lower().partition(":")
         if fnmatchcase(command.lower(), pattern):
             yield name, value

@@ -13,23 +13,23 @@ from typing import Any
 from failsim.commands import harmless_methods
 from failsim.shells.powershell.runtime import dates, members, operators, values
 from failsim.shells.powershell.runtime.enumerations import Member
-from failsim.shells.powershell.runtime.formatting import number
-from failsim.shells.powershell.runtime.members import MORE, WRITABLE, not_known
+from failsim.shells.powershell.runtime.formatting import format_number
+from failsim.shells.powershell.runtime.members import MORE, WRITABLE, unknown_property
 from failsim.shells.powershell.runtime.values import (
     CUSTOM,
     KEYS,
     NOTHING,
     Array,
+    ArrayList,
     Assumed,
-    Block,
     Char,
     Date,
-    Growing,
-    Table,
-    Thing,
-    Trouble,
-    Unclear,
+    Hashtable,
+    PSObject,
+    ScriptBlock,
+    ScriptError,
     Unknown,
+    UnknownValueError,
     convert,
     text_of,
 )
@@ -39,22 +39,22 @@ def call(of: Any, name: str, given: list[Any]) -> Any:
     """Evaluate `$of.name(...)`. Raises ScriptError."""
     try:
         found = _called(of, name, given)
-    except Unclear as unclear:
+    except UnknownValueError as unclear:
         if name.lower() not in PURE:
             raise
         return Unknown(unclear.value.why)
     assumed = next((each for each in (of, *given) if type(each) is Assumed), None)
     if assumed is None or not isinstance(of, str):
         return found
-    return Unknown(assumed.why) if isinstance(found, bool | int) else values.supposed(found, assumed)
+    return Unknown(assumed.why) if isinstance(found, bool | int) else values.mark_assumed(found, assumed)
 
 
 def _called(of: Any, name: str, given: list[Any]) -> Any:
     low = name.lower()
     if of is None:
-        raise Trouble("InvokeMethodOnNull", "You cannot call a method on a null-valued expression.")
+        raise ScriptError("InvokeMethodOnNull", "You cannot call a method on a null-valued expression.")
     if low == "gettype":
-        return Thing(
+        return PSObject(
             "System.RuntimeType",
             (("Name", values.type_name(of)), ("FullName", values.full_name(of))),
             values.full_name(of),
@@ -65,24 +65,24 @@ def _called(of: Any, name: str, given: list[Any]) -> Any:
         return operators.order(of, given[0], cased=True)
     if low == "gethashcode":
         return Unknown("depends on method .GetHashCode(), which is not supported")
-    if low in ("item", "get_item", "chars") and len(given) == 1 and isinstance(of, Table | list | str):
-        return members.at(of, given[0])
-    if isinstance(of, Table):
+    if low in ("item", "get_item", "chars") and len(given) == 1 and isinstance(of, Hashtable | list | str):
+        return members.get_at(of, given[0])
+    if isinstance(of, Hashtable):
         _check_table(of, low, given)
     tables: tuple[tuple[type | tuple[type, ...], dict[str, Callable[..., Any]]], ...] = (
         (str, _TEXT),
-        (Table, _TABLE),
-        (Growing, _GROWING),
+        (Hashtable, _TABLE),
+        (ArrayList, _ARRAY_LIST),
         (list, _ARRAY),
         (Date, _DATE),
-        (Thing, _THING),
+        (PSObject, _OBJECT),
     )
     for kind, methods in tables:
         if isinstance(of, kind) and low in methods:
-            return applied(methods[low], name, given, of)
+            return apply_method(methods[low], name, given, of)
     if low == "tostring":
         if given and isinstance(of, int | float) and not isinstance(of, bool):
-            return number(of, text_of(given[0]))
+            return format_number(of, text_of(given[0]))
         return (
             Unknown(f"depends on a format string for [{values.type_name(of)}], which is not supported")
             if given
@@ -90,15 +90,15 @@ def _called(of: Any, name: str, given: list[Any]) -> Any:
         )
     if isinstance(of, list):
         return _call_each(of, name, given)
-    if low in harmless_methods.ON_ANY_OBJECT and not isinstance(of, Thing | Table):
+    if low in harmless_methods.ON_ANY_OBJECT and not isinstance(of, PSObject | Hashtable):
         return Unknown(f"depends on method .{name}() of [{values.type_name(of)}], which is not supported")
     raise _no_method(of, name)
 
 
-def applied(method: Callable[..., Any], name: str, given: list[Any], *of: Any) -> Any:
+def apply_method(method: Callable[..., Any], name: str, given: list[Any], *of: Any) -> Any:
     """Call a library method. Raises ScriptError for unsupported arguments instead of guessing."""
-    unsupported = Trouble("NotFollowed", f"method .{name}() is not supported with these arguments")
-    if any(isinstance(each, Block) for each in given) and name.lower() not in MUTATING:
+    unsupported = ScriptError("NotFollowed", f"method .{name}() is not supported with these arguments")
+    if any(isinstance(each, ScriptBlock) for each in given) and name.lower() not in MUTATING:
         raise unsupported
     try:
         return method(*of, *given)
@@ -106,7 +106,7 @@ def applied(method: Callable[..., Any], name: str, given: list[Any], *of: Any) -
         raise unsupported from None
     except (ValueError, IndexError, OverflowError):
         text = f'Exception calling "{name}" with "{len(given)}" argument(s).'
-        raise Trouble("MethodException", text, "System.Management.Automation.MethodInvocationException") from None
+        raise ScriptError("MethodException", text, "System.Management.Automation.MethodInvocationException") from None
 
 
 def _is_number(value: Any) -> bool:
@@ -115,31 +115,31 @@ def _is_number(value: Any) -> bool:
 
 def _same(one: Any, other: Any) -> bool:
     """Compare as `Object.Equals` does, without conversion: 1 is not '1'. Raises UnknownValueError."""
-    if isinstance(one, Thing) and one.kind == CUSTOM:
+    if isinstance(one, PSObject) and one.kind == CUSTOM:
         return one is other
     kinds = {values.type_name(each) if type(each) is not Assumed else "String" for each in (one, other)}
     return operators.equal(one, other, True) and len(kinds) == 1
 
 
-def _check_table(table: Table, method: str, given: list[Any]) -> None:
+def _check_table(table: Hashtable, method: str, given: list[Any]) -> None:
     """Raise ScriptError for an invalid call, and UnknownValueError for a query on unknown contents."""
     if table.ordered and method in ("containskey", "containsvalue", "clone"):
         raise _no_method(table, method)
     if method in ("containskey", "contains", "add", "remove", "set_item") and given[:1] == [None]:
-        raise Trouble("ArgumentNullException", "Key cannot be null.", "System.ArgumentNullException")
+        raise ScriptError("ArgumentNullException", "Key cannot be null.", "System.ArgumentNullException")
     if table.unknown is not None and method in PURE:
-        raise Unclear(table.unknown)
+        raise UnknownValueError(table.unknown)
 
 
 def _call_each(of: list[Any], name: str, given: list[Any]) -> Any:
     """Call a method on each element of an array (member-access enumeration)."""
-    if not of or name.lower() in _GROWING:  # an array has these, but its size is fixed
+    if not of or name.lower() in _ARRAY_LIST:  # an array has these, but its size is fixed
         raise _no_method(of, name)
-    return values.collected([result for item in of for result in values.each(call(item, name, given))])
+    return values.collected([result for item in of for result in values.unroll(call(item, name, given))])
 
 
-def _no_method(of: Any, name: str) -> Trouble:
-    return Trouble(
+def _no_method(of: Any, name: str) -> ScriptError:
+    return ScriptError(
         "MethodNotFound",
         f"Method invocation failed because [{values.full_name(of)}] does not contain a method named '{name}'.",
     )
@@ -173,7 +173,7 @@ def _substring(text: str, start: Any, length: Any = None) -> str:
     first = convert("int", start)
     last = len(text) if length is None else first + convert("int", length)
     if first < 0 or last > len(text) or last < first:
-        raise Trouble(
+        raise ScriptError(
             "ArgumentOutOfRangeException",
             'Exception calling "Substring": "Index and length must refer to a location within the string."',
             "System.Management.Automation.MethodInvocationException",
@@ -189,7 +189,7 @@ def _replace(text: str, old: Any, new: Any) -> str:
 
 def _strip(side: str) -> Callable[..., str]:
     def strip(text: str, *chars: Any) -> str:
-        given = "".join(text_of(item) for each in chars for item in values.each(each))
+        given = "".join(text_of(item) for each in chars for item in values.unroll(each))
         return str(getattr(text, side)(given or None))
 
     return strip
@@ -198,14 +198,14 @@ def _strip(side: str) -> Callable[..., str]:
 def _pad(side: str) -> Callable[..., str]:
     def pad(text: str, width: Any, char: Any = " ") -> str:
         length = convert("int", width)
-        if length > operators.LONGEST:
-            raise operators.TooMuch
+        if length > operators.MAX_LENGTH:
+            raise operators.SizeLimitError
         return str(getattr(text, side)(length, text_of(char)))
 
     return pad
 
 
-def cased(text: Any, more: tuple[Any, ...]) -> str:
+def fold_case(text: Any, more: tuple[Any, ...]) -> str:
     """Return the string, in lowercase if the extra argument (a StringComparison or `$true`) ignores case."""
     if not more:
         return text_of(text)
@@ -220,7 +220,7 @@ def _index_of(text: str, part: Any, *more: Any) -> int:
     start = limits[0] if limits else 0
     if not 0 <= start <= len(text):
         raise ValueError
-    return cased(text, how).find(cased(part, how), start, start + limits[1] if len(limits) > 1 else None)
+    return fold_case(text, how).find(fold_case(part, how), start, start + limits[1] if len(limits) > 1 else None)
 
 
 def _text(text: str, *form: Any) -> Any:
@@ -246,9 +246,9 @@ _TEXT: dict[str, Callable[..., Any]] = {
     "trimend": _strip("rstrip"),
     "padleft": _pad("rjust"),
     "padright": _pad("ljust"),
-    "contains": lambda text, part, *more: cased(part, more) in cased(text, more),
-    "startswith": lambda text, part, *more: cased(text, more).startswith(cased(part, more)),
-    "endswith": lambda text, part, *more: cased(text, more).endswith(cased(part, more)),
+    "contains": lambda text, part, *more: fold_case(part, more) in fold_case(text, more),
+    "startswith": lambda text, part, *more: fold_case(text, more).startswith(fold_case(part, more)),
+    "endswith": lambda text, part, *more: fold_case(text, more).endswith(fold_case(part, more)),
     "indexof": _index_of,
     "lastindexof": lambda text, part: text.rfind(text_of(part)),
     "insert": lambda text, place, part: _substring(text, 0, place) + text_of(part) + _substring(text, place),
@@ -262,14 +262,14 @@ _TEXT: dict[str, Callable[..., Any]] = {
 }
 
 
-def _add_entry(table: Table, key: Any, value: Any) -> Any:
+def _add_entry(table: Hashtable, key: Any, value: Any) -> Any:
     if table.has(key):
-        raise Trouble("ArgumentException", f"Item has already been added. Key in dictionary: '{text_of(key)}'")
+        raise ScriptError("ArgumentException", f"Item has already been added. Key in dictionary: '{text_of(key)}'")
     table.put(key, value)
     return NOTHING
 
 
-def _remove_entry(table: Table, key: Any) -> Any:
+def _remove_entry(table: Hashtable, key: Any) -> Any:
     had = table.has(key)
     table.drop(key)
     return (table.unknown or had) if table.generic else NOTHING
@@ -283,69 +283,69 @@ _TABLE: dict[str, Callable[..., Any]] = {
     "remove": _remove_entry,
     "set_item": lambda table, key, value: table.put(key, value) or NOTHING,
     "clear": lambda table: table.clear() or NOTHING,
-    "clone": lambda table: Table(table.pairs(), cased=table.cased),
+    "clone": lambda table: Hashtable(table.pairs(), cased=table.cased),
     "getenumerator": lambda table: Array(entries(table)),
 }
 
 
-def entries(table: Table) -> Array:
+def entries(table: Hashtable) -> Array:
     """Return the entries of a hashtable as DictionaryEntry objects."""
     return Array(
-        Thing("System.Collections.DictionaryEntry", (("Name", key), ("Key", key), ("Value", value)))
+        PSObject("System.Collections.DictionaryEntry", (("Name", key), ("Key", key), ("Value", value)))
         for key, value in table.pairs()
     )
 
 
 def _grow(items: list[Any], more: list[Any]) -> Any:
     items.extend(more)
-    if len(items) > operators.LONGEST:
-        raise operators.TooMuch
+    if len(items) > operators.MAX_LENGTH:
+        raise operators.SizeLimitError
     return NOTHING
 
 
-def _add(items: Growing, item: Any) -> Any:
+def _add(items: ArrayList, item: Any) -> Any:
     _grow(items, [item if not items.of or type(item) is Unknown else convert(items.of, item)])
     return NOTHING if items.of else len(items) - 1
 
 
-def _insert(items: Growing, place: int, item: Any) -> Any:
+def _insert(items: ArrayList, place: int, item: Any) -> Any:
     if not 0 <= place <= len(items):
         raise IndexError
     items.insert(place, item)
     return NOTHING
 
 
-def _add_range(items: Growing, more: Any) -> Any:
+def _add_range(items: ArrayList, more: Any) -> Any:
     if type(more) is Unknown:  # not even their number is known
-        raise Unclear(more)
-    return _grow(items, values.each(more))
+        raise UnknownValueError(more)
+    return _grow(items, values.unroll(more))
 
 
-def place_of(items: list[Any], wanted: Any) -> int:
+def index_of(items: list[Any], wanted: Any) -> int:
     kind = getattr(items, "of", "")
-    wanted = convert(kind, wanted) if isinstance(items, Growing) and kind else wanted
+    wanted = convert(kind, wanted) if isinstance(items, ArrayList) and kind else wanted
     return next((at for at, item in enumerate(items) if _same(item, wanted)), -1)
 
 
-def _drop(items: Growing, wanted: Any) -> Any:
-    place = place_of(items, wanted)
+def _drop(items: ArrayList, wanted: Any) -> Any:
+    place = index_of(items, wanted)
     if place >= 0:
         del items[place]
     return place >= 0 if items.of else NOTHING
 
 
 _ARRAY: dict[str, Callable[..., Any]] = {
-    "contains": lambda items, wanted: place_of(items, wanted) >= 0,
-    "indexof": place_of,
+    "contains": lambda items, wanted: index_of(items, wanted) >= 0,
+    "indexof": index_of,
     "getvalue": lambda items, place: items[place],
     "clone": lambda items: (
-        Array(items, "object" if items.of == KEYS else items.of) if type(items) is Array else Growing(items)
+        Array(items, "object" if items.of == KEYS else items.of) if type(items) is Array else ArrayList(items)
     ),
     "getenumerator": lambda items: Array(items),  # noqa: PLW0108 - it takes no other argument
     "getupperbound": lambda items, _: len(items) - 1,
     "tostring": values.full_name,
 }
-_GROWING: dict[str, Callable[..., Any]] = {
+_ARRAY_LIST: dict[str, Callable[..., Any]] = {
     "add": _add,
     "addrange": _add_range,
     "remove": _drop,
@@ -358,58 +358,58 @@ _GROWING: dict[str, Callable[..., Any]] = {
 }
 
 
-def _later(unit: int) -> Callable[[Date, Any], Date]:
+def _date_adder(unit: int) -> Callable[[Date, Any], Date]:
     return lambda date, count: Date(date.at + round(values.as_number(count) * unit))
 
 
 _DATE: dict[str, Callable[..., Any]] = {
-    "addmilliseconds": _later(1000),
-    "addseconds": _later(1_000_000),
-    "addminutes": _later(60_000_000),
-    "addhours": _later(3_600_000_000),
-    "adddays": _later(86_400_000_000),
+    "addmilliseconds": _date_adder(1000),
+    "addseconds": _date_adder(1_000_000),
+    "addminutes": _date_adder(60_000_000),
+    "addhours": _date_adder(3_600_000_000),
+    "adddays": _date_adder(86_400_000_000),
     "add": lambda date, span: Date(date.at + span.length),
     "subtract": operators.subtract,
-    "tostring": lambda date, form="MM/dd/yyyy HH:mm:ss", *_: dates.written(date, text_of(form)),
-    "toshortdatestring": lambda date: dates.written(date, "d"),
-    "tolongdatestring": lambda date: dates.written(date, "D"),
-    "tolongtimestring": lambda date: dates.shown(date, "T"),
-    "toshorttimestring": lambda date: dates.shown(date, "t"),
+    "tostring": lambda date, form="MM/dd/yyyy HH:mm:ss", *_: dates.format_assumed(date, text_of(form)),
+    "toshortdatestring": lambda date: dates.format_assumed(date, "d"),
+    "tolongdatestring": lambda date: dates.format_assumed(date, "D"),
+    "tolongtimestring": lambda date: dates.format_date(date, "T"),
+    "toshorttimestring": lambda date: dates.format_date(date, "t"),
     "touniversaltime": lambda date: date,
     "tolocaltime": lambda date: date,
 }
 
 
-def _value_of(key: Thing, name: Any, default: Any = None, *options: Any) -> Any:
+def _value_of(key: PSObject, name: Any, default: Any = None, *options: Any) -> Any:
     found = key.get("*raw" if any(text_of(each).lower().startswith("donotexpand") for each in options) else "*values")
     wanted = text_of(name).lower()
-    if isinstance(found, Table) and found.has(wanted):
+    if isinstance(found, Hashtable) and found.has(wanted):
         return found.get(wanted)
-    return not_known(key, text_of(name)) if key.has(MORE) else default
+    return unknown_property(key, text_of(name)) if key.has(MORE) else default
 
 
-def _kind_of(key: Thing, name: Any) -> str:
+def _kind_of(key: PSObject, name: Any) -> str:
     kinds = key.get("*kinds")
-    if not isinstance(kinds, Table) or not kinds.has(text_of(name)):
-        raise Trouble("IOException", "The specified registry key does not exist.", "System.IO.IOException")
+    if not isinstance(kinds, Hashtable) or not kinds.has(text_of(name)):
+        raise ScriptError("IOException", "The specified registry key does not exist.", "System.IO.IOException")
     return text_of(kinds.get(text_of(name)))
 
 
-def _names_of(key: Thing) -> Any:
+def _names_of(key: PSObject) -> Any:
     """The names of its values; the default value has an empty one here."""
     if key.has(MORE):
-        return not_known(key, "values")
+        return unknown_property(key, "values")
     held = key.get("*values")
-    return Array((text_of(name) for name, _ in held.pairs()) if isinstance(held, Table) else (), "string")
+    return Array((text_of(name) for name, _ in held.pairs()) if isinstance(held, Hashtable) else (), "string")
 
 
-def _is_in_role(who: Thing, role: Any) -> Any:
+def _is_in_role(who: PSObject, role: Any) -> Any:
     """Implement `IsInRole`. The user is assumed to be an administrator."""
     administrators = re.search("admin|544", text_of(role), re.IGNORECASE) is not None
     return administrators or Unknown(f"depends on whether the user is a member of {text_of(role)}, which is unknown")
 
 
-_THING: dict[str, Callable[..., Any]] = {
+_OBJECT: dict[str, Callable[..., Any]] = {
     "isinrole": _is_in_role,
     "getvalue": _value_of,
     "getvaluekind": _kind_of,
@@ -421,11 +421,11 @@ _THING: dict[str, Callable[..., Any]] = {
 }
 
 
-MUTATING = frozenset([*_GROWING, "append", "appendline", "appendformat", "set_item"]) - {"toarray"}
+MUTATING = frozenset([*_ARRAY_LIST, "append", "appendline", "appendformat", "set_item"]) - {"toarray"}
 """Methods that change the object that they are called on."""
-OF_LISTS = frozenset([*_ARRAY, *_GROWING, "gettype", "equals", "gethashcode", "item", "get_item"])
+LIST_METHODS = frozenset([*_ARRAY, *_ARRAY_LIST, "gettype", "equals", "gethashcode", "item", "get_item"])
 """Methods of a list itself. Any other is called on each element."""
-PURE = frozenset([*_TEXT, *_ARRAY, *_DATE, *_THING, *_TABLE, *harmless_methods.ON_ANY_OBJECT]) - MUTATING
+PURE = frozenset([*_TEXT, *_ARRAY, *_DATE, *_OBJECT, *_TABLE, *harmless_methods.ON_ANY_OBJECT]) - MUTATING
 """Methods without side effects."""
 
 _PROPERTIES = re.compile(

@@ -17,7 +17,7 @@ STATEMENT, COMMAND, METHOD, BODY = "statement", "command", "call", "script"
 """The kinds of sites. A body belongs to the script itself, a function or a script block."""
 
 
-class Point(NamedTuple):
+class Site(NamedTuple):
     """One entry of the inventory.
 
     `owner`: the number of the body in which it is written; None for the script's own body. `piped`: a command that
@@ -36,7 +36,7 @@ def is_node(part: Any) -> bool:
     return isinstance(part, tuple) and len(part) > 1 and isinstance(part[0], str) and isinstance(part[1], int)
 
 
-def numbers(points: int) -> Iterator[int]:
+def site_numbers(points: int) -> Iterator[int]:
     """Yield the site numbers in a bitmask, in ascending order."""
     while points:
         lowest = points & -points
@@ -52,7 +52,7 @@ class Inventory:
     """
 
     def __init__(self, script: Node) -> None:
-        self.points: list[Point] = []
+        self.points: list[Site] = []
         self.owned: dict[int, int] = defaultdict(int)
         self.uses: dict[str, int] = defaultdict(int)
         self.assignments: dict[str, int] = defaultdict(int)
@@ -72,7 +72,7 @@ class Inventory:
     def inside(self, points: int) -> int:
         """Return these sites and all sites nested in them."""
         found = 0
-        for number in numbers(points):
+        for number in site_numbers(points):
             found |= self.subtree(self.points[number].kind, self.points[number].node[1])
         return found
 
@@ -84,7 +84,7 @@ class Inventory:
             found |= whole or (self.within(node) if isinstance(node, tuple | list) else 0)
         return found
 
-    def _add(self, point: Point) -> int:
+    def _add(self, point: Site) -> int:
         number = len(self.points)
         self.points.append(point)
         if point.owner is not None and point.kind != BODY:
@@ -98,7 +98,7 @@ class Inventory:
     def _statements(self, nodes: Sequence[Node], owner: int | None) -> None:
         for node in nodes:
             if node[0] != "nothing":
-                number = self._add(Point(STATEMENT, node, owner))
+                number = self._add(Site(STATEMENT, node, owner))
                 self._node(node, owner, number)
                 self._close(number)
 
@@ -106,7 +106,7 @@ class Inventory:
         """Add the sites of a node. `around` is the innermost site that contains it."""
         own = node[0] in (COMMAND, METHOD, BODY)
         if own:
-            around = self._add(Point(node[0], node, owner, piped, name))
+            around = self._add(Site(node[0], node, owner, piped, name))
             owner = around if node[0] == BODY else owner
         self._count(node, around)
         match node:

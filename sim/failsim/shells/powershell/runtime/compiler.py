@@ -15,12 +15,12 @@ from typing import Any
 
 from failsim.history.account import Location
 from failsim.shells.powershell.runtime.command_sites import BODY, COMMAND, METHOD, STATEMENT, Inventory, plain_name
-from failsim.shells.powershell.runtime.values import Int64, Kind, UInt64, sized
-from failsim.syntax.errors import SyntaxProblem
-from failsim.syntax.powershell.expressions import links
+from failsim.shells.powershell.runtime.values import Int64, TypeLiteral, UInt64, fit_integer
+from failsim.syntax.errors import ParseError
+from failsim.syntax.powershell.expressions import chain_links
 from failsim.syntax.powershell.lexer import Node
 
-Step = tuple[Any, ...]
+Instruction = tuple[Any, ...]
 
 
 class Parameter:
@@ -59,7 +59,7 @@ def _set_name(key: str, attributes: str) -> str:
     return "" if found is None or found[1] == "__AllParameterSets" else found[1]
 
 
-class Doubt:
+class SkippedBranch:
     """Statements that are skipped if the condition that controls them is unknown, with their source.
 
     The first `first` statements run if the condition is true, and the rest if it is false.
@@ -97,11 +97,11 @@ class Code:
         *("offsets", "parameters", "steps", "whole"),
     )
 
-    def __init__(self, number: int, whole: Doubt, body: int) -> None:
+    def __init__(self, number: int, whole: SkippedBranch, body: int) -> None:
         self.number = number
         self.whole = whole
         self.body = body
-        self.steps: list[Step] = []
+        self.steps: list[Instruction] = []
         self.lines: list[int] = []
         self.offsets: list[int] = []
         self.begins: list[int] = []
@@ -157,10 +157,10 @@ class Compiler:
         code.parameters = tuple(Parameter(name, kind, said) for _, _, name, kind, _, said in params)
         code.default_set = _set_name("DefaultParameterSetName", "".join(bound))
         code.attributes = "".join("".join(bound).lower().split())
-        part = Part(self, code)
+        part = Emitter(self, code)
         if named:
             code.defaults = self.code([], number)
-            defaults = Part(self, code.defaults)
+            defaults = Emitter(self, code.defaults)
             defaults.defaults(code.parameters, params)
             for name in sorted(named.keys() - {"begin", "process", "end"}):  # `dynamicparam`, `clean`
                 defaults.statement(("unsupported", begin, name, named[name]))
@@ -178,10 +178,10 @@ class Compiler:
     def code(self, nodes: Sequence[Node], body: int) -> Code:
         """Create an empty Code for these statements of a body."""
         self._count += 1
-        return Code(self._count, Doubt(self, nodes), body)
+        return Code(self._count, SkippedBranch(self, nodes), body)
 
 
-class Part:
+class Emitter:
     """An emitter that appends instructions to a Code.
 
     A jump label is a list: `later` creates it, `here` binds it, and `close` replaces it with its address.
@@ -208,11 +208,11 @@ class Part:
     def here(self, place: list[int]) -> None:
         place.append(len(self.code.steps))
 
-    def doubt(self, *nodes: Node) -> Doubt:
-        return Doubt(self.compiler, nodes)
+    def doubt(self, *nodes: Node) -> SkippedBranch:
+        return SkippedBranch(self.compiler, nodes)
 
     def close(self) -> None:
-        self.code.steps = [tuple(map(_settled, step)) for step in self.code.steps]
+        self.code.steps = [tuple(map(_resolve_label, step)) for step in self.code.steps]
 
     def _begin(self, node: Node) -> None:
         """Mark the next instruction as the start of this statement."""
@@ -233,7 +233,7 @@ class Part:
     def section(self, at: int, name: str, nodes: list[Node]) -> None:
         """Compile a `begin`, `process` or `end` block."""
         inner = self.code.named[name] = self.compiler.code(nodes, self.code.body)
-        part = Part(self.compiler, inner)
+        part = Emitter(self.compiler, inner)
         part.statements(nodes)
         part.close()
         self.step(nodes[0][1] if nodes else at, "section", inner, points=inner.whole.points)
@@ -266,7 +266,7 @@ class Part:
     def _handler(self, at: int, body: list[Node]) -> Code:
         """Compile a trap's body. Its end shows the error, `continue` hides it, and `break` rethrows it."""
         code = self.compiler.code(body, self.code.body)
-        part = Part(self.compiler, code)
+        part = Emitter(self.compiler, code)
         hidden, thrown, end = part.later(), part.later(), part.later()
         part.step(at, "open", "loop", thrown, (None, hidden, part.doubt(*body)))
         part.statements(body)
@@ -352,7 +352,7 @@ class Part:
 
     def _chain(self, at: int, *parts: Any) -> None:
         self.statement(parts[1])
-        for operator, right in links(parts):
+        for operator, right in chain_links(parts):
             over = self.later()
             self.step(at, "unless well" if operator == "&&" else "if well", over, self.doubt(right))
             self.statement(right)
@@ -416,7 +416,7 @@ class Part:
                     self._store(at, each)
                     self.step(at, "pop")
             case _:
-                raise SyntaxProblem("invalid assignment; the left side must be a variable, property or index", at)
+                raise ParseError("invalid assignment; the left side must be a variable, property or index", at)
 
     def _result(self, node: Node) -> None:
         """Push the value of a statement."""
@@ -434,7 +434,7 @@ class Part:
             over = self.later()
             self._result(condition)
             # If the condition is unknown, any of the remaining branches may run.
-            doubt = Doubt(self.compiler, later[1:], len(body))
+            doubt = SkippedBranch(self.compiler, later[1:], len(body))
             later = later[1 + len(body) :]
             self.step(condition[1], "unless", over, end, doubt)
             self.statements(body)
@@ -606,7 +606,7 @@ class Part:
             case "var":
                 self.step(at, "get", parts[0])
             case "type":
-                self.step(at, "push", Kind(parts[0]))
+                self.step(at, "push", TypeLiteral(parts[0]))
             case "array":
                 for each in parts[0]:
                     self.value(each)
@@ -616,12 +616,12 @@ class Part:
                 self.step(at, "unary", parts[0])
             case "binary":
                 self.value(parts[1])
-                for operator, right in links(parts):
+                for operator, right in chain_links(parts):
                     self.value(right)
                     self.step(at, "binary", operator)
             case "logic":
                 self.value(parts[1])
-                for operator, right in links(parts):
+                for operator, right in chain_links(parts):
                     self._logic(at, operator, right)
             case "cast":
                 self._cast(at, *parts)
@@ -724,7 +724,7 @@ class Part:
         self.here(end)
 
 
-def _settled(part: Any) -> Any:
+def _resolve_label(part: Any) -> Any:
     """Replace a label in an operand with its address."""
     if isinstance(part, list):
         return part[0]
@@ -769,7 +769,7 @@ def _number(what: tuple[Any, ...], at: int) -> Any:
     """Evaluate a numeric literal."""
     if what[0] == "negative":
         found = _number(what[1], at)
-        return type(found)(-found) if not isinstance(found, int) else sized(-int(found))
+        return type(found)(-found) if not isinstance(found, int) else fit_integer(-int(found))
     kind, digits, unit, suffix = what
     if suffix == "d":
         from decimal import Decimal  # noqa: PLC0415
@@ -787,4 +787,4 @@ def _number(what: tuple[Any, ...], at: int) -> Any:
         return Int64(number)
     if suffix in ("u", "ul"):
         return UInt64(number)
-    return sized(number) if unit == 1 else number if abs(number) < 2**31 else float(number)
+    return fit_integer(number) if unit == 1 else number if abs(number) < 2**31 else float(number)

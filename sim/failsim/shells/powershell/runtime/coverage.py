@@ -15,7 +15,7 @@ Reasons = tuple[tuple[int, str], ...]
 """Disjoint sets of sites, each with a reason."""
 
 
-class Origin(Struct, frozen=True):
+class ErrorOrigin(Struct, frozen=True):
     """Where an error was raised. `reached`: the last line of any call in progress. `why`: the reason for that line."""
 
     location: Location
@@ -24,12 +24,12 @@ class Origin(Struct, frozen=True):
     why: str
 
 
-class Cause(Struct, frozen=True):
+class SkipCause(Struct, frozen=True):
     """The reason why sites do not run. They count as skipped if `known`, and as missed otherwise."""
 
     why: str
     known: bool
-    origin: Origin | None = None
+    origin: ErrorOrigin | None = None
 
 
 class Evidence:
@@ -72,7 +72,7 @@ class Evidence:
         """Mark sites that did not run, possibly unintentionally. Running them at another time does not undo this."""
         self.missed = self._with(self.missed, points, why)
 
-    def record(self, points: int, cause: Cause) -> None:
+    def record(self, points: int, cause: SkipCause) -> None:
         """Mark sites as skipped or missed, depending on the cause."""
         (self.skip if cause.known else self.miss)(points, cause.why)
 

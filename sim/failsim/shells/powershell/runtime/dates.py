@@ -9,9 +9,9 @@ import re
 from datetime import datetime, timedelta
 from typing import Any
 
-from failsim.shells.powershell.runtime.values import Assumed, Date, Trouble, not_modelled
+from failsim.shells.powershell.runtime.values import Assumed, Date, ScriptError, not_modelled
 
-FIRST = datetime(2026, 1, 1)
+RUN_START = datetime(2026, 1, 1)
 
 _CODES = {
     "yyyy": "%Y", "yy": "%y", "MMMM": "%B", "MMM": "%b", "MM": "%m", "dddd": "%A", "ddd": "%a", "dd": "%d",
@@ -27,12 +27,12 @@ _READ = ("%Y-%m-%d", "%Y-%m-%d %H:%M", "%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M:%S",
 _READ_TIMES = ("%H:%M", "%H:%M:%S")
 
 
-def when(date: Date) -> datetime:
+def to_datetime(date: Date) -> datetime:
     """Convert a Date. A symbolic time, as used in a check, becomes the start of the run."""
-    return FIRST + timedelta(microseconds=date.at) if isinstance(date.at, int) else FIRST
+    return RUN_START + timedelta(microseconds=date.at) if isinstance(date.at, int) else RUN_START
 
 
-def read_date(text: str) -> Date:
+def parse_date(text: str) -> Date:
     """Parse a date or time. Raises ScriptError."""
     for form in (*_READ, *_READ_TIMES):
         try:
@@ -40,25 +40,27 @@ def read_date(text: str) -> Date:
         except ValueError:
             continue
         if form in _READ_TIMES:
-            found = datetime.combine(FIRST, found.time())
-        return Date((found - FIRST) // timedelta(microseconds=1))
+            found = datetime.combine(RUN_START, found.time())
+        return Date((found - RUN_START) // timedelta(microseconds=1))
     if len(re.findall("[0-9]+|[A-Za-z]{3,}", text)) > 1 and re.search("[0-9]", text):
         raise not_modelled(f"the format of the date '{text}'")
     kind = "System.Management.Automation.PSInvalidCastException"
-    raise Trouble("InvalidCastParseTargetInvocation", f'Cannot convert value "{text}" to type "System.DateTime".', kind)
+    raise ScriptError(
+        "InvalidCastParseTargetInvocation", f'Cannot convert value "{text}" to type "System.DateTime".', kind
+    )
 
 
-def shown(date: Date, form: str) -> str:
+def format_date(date: Date, form: str) -> str:
     """Format a date with a .NET format string: `yyyy-MM-dd`, `HH:mm`, `g`."""
-    moment = when(date)
-    return "".join(_shown(part, moment) for part in _PART.finditer(_NAMED.get(form, form)))
+    moment = to_datetime(date)
+    return "".join(_format_part(part, moment) for part in _PART.finditer(_NAMED.get(form, form)))
 
 
-def written(date: Date, form: str) -> str:
+def format_assumed(date: Date, form: str) -> str:
     """Format a date, and mark the result as Assumed if it contains the day of the run."""
-    text = shown(date, form)
+    text = format_date(date, form)
     has_day = any(part[4] and part[4][0] in "yMd" for part in _PART.finditer(_NAMED.get(form, form)))
-    return Assumed(text, DAY, marks=True) if has_day and is_today(date) else text
+    return Assumed(text, UNKNOWN_DATE, marks=True) if has_day and is_today(date) else text
 
 
 _UNIX = {"Y": "yyyy", "y": "yy", "m": "MM", "d": "dd", "H": "HH", "I": "hh", "M": "mm", "S": "ss", "T": "HH:mm:ss"}
@@ -70,10 +72,10 @@ def from_unix(form: str) -> str | None:
     return None if None in parts else "".join(filter(None, parts))
 
 
-DAY = "depends on the current date, which is unknown"
+UNKNOWN_DATE = "depends on the current date, which is unknown"
 
 
-def _shown(part: re.Match[str], moment: datetime) -> str:
+def _format_part(part: re.Match[str], moment: datetime) -> str:
     quoted = part[1] or part[2] or part[3] or part[5]
     if quoted is not None:
         return quoted

@@ -33,7 +33,7 @@ def _numbered(names: str, first: int = 0) -> dict[str, int]:
 CLUSTER = "Microsoft.FailoverClusters.PowerShell"
 SERVICE = "System.ServiceProcess.ServiceControllerStatus"
 
-KNOWN: dict[str, dict[str, int]] = {
+KNOWN_ENUMS: dict[str, dict[str, int]] = {
     f"{CLUSTER}.ClusterResourceState": {
         **_numbered("Unknown Inherited Initializing Online Offline Failed", -1),
         **_numbered("Pending OnlinePending OfflinePending", 128),
@@ -97,20 +97,20 @@ def find(kind: str) -> tuple[str, dict[str, int]] | None:
             following = names[name] + 1
         return own, names
     low = kind.lower()
-    return next(((full, names) for full, names in KNOWN.items() if full.lower() in (low, f"system.{low}")), None)
+    return next(((full, names) for full, names in KNOWN_ENUMS.items() if full.lower() in (low, f"system.{low}")), None)
 
 
 def member(kind: str, value: str | int) -> Member | None:
     """Return the member with this name (case-insensitive) or number, or None."""
     found = find(kind)
-    return None if found is None else of_names(found[0], found[1].items(), value)
+    return None if found is None else find_member(found[0], found[1].items(), value)
 
 
-def begins_one(kind: str, text: str) -> bool:
+def is_member_prefix(kind: str, text: str) -> bool:
     return any(name.lower().startswith(text.lower()) for name in (find(kind) or ("", {}))[1])
 
 
-def of_names(kind: str, names: Iterable[tuple[str, int]], value: str | int) -> Member | None:
+def find_member(kind: str, names: Iterable[tuple[str, int]], value: str | int) -> Member | None:
     """Like `member`, for an enum given by its names and numbers."""
     text = str(value).strip().lower()
     return next((Member(name, kind, number) for name, number in names if text in (name.lower(), str(number))), None)

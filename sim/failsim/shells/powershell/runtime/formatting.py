@@ -9,52 +9,60 @@ import re
 from decimal import Decimal
 from typing import Any
 
-from failsim.shells.powershell.runtime.values import Date, Span, Trouble, full_name, not_modelled, real_text, text_of
+from failsim.shells.powershell.runtime.values import (
+    Date,
+    ScriptError,
+    TimeSpan,
+    float_text,
+    full_name,
+    not_modelled,
+    text_of,
+)
 
-_HOLE = re.compile(r"\{\{|\}\}|\{(\d+)(?:,\s*(-?\d+))?(?::((?:[^{}]|\{\{|\}\})*))?\}|[{}]")
-WIDEST = 10_000
+_PLACEHOLDER = re.compile(r"\{\{|\}\}|\{(\d+)(?:,\s*(-?\d+))?(?::((?:[^{}]|\{\{|\}\})*))?\}|[{}]")
+MAX_WIDTH = 10_000
 
 
-def formatted(template: str, given: list[Any]) -> str:
+def format_string(template: str, given: list[Any]) -> str:
     """Fill the placeholders of a composite format string. Raises ScriptError."""
 
     def filled(hole: re.Match[str]) -> str:
         if hole[0] in ("{{", "}}"):
             return hole[0][0]
         if hole[1] is None:
-            raise _wrong("Input string was not in a correct format.")
+            raise _format_error("Input string was not in a correct format.")
         number = int(hole[1][:9])
         if number >= len(given):
-            raise _wrong(
+            raise _format_error(
                 "Index (zero based) must be greater than or equal to zero and less than the size of the argument list."
             )
         value = given[number]
-        text = full_name(value) if isinstance(value, list) else _shown(value, hole[3] or "")
+        text = full_name(value) if isinstance(value, list) else _format_value(value, hole[3] or "")
         width = int((hole[2] or "0")[:9])
-        if abs(width) > WIDEST:
-            raise _wrong("Input string was not in a correct format.")
+        if abs(width) > MAX_WIDTH:
+            raise _format_error("Input string was not in a correct format.")
         return text.ljust(-width) if width < 0 else text.rjust(width)
 
-    return _HOLE.sub(filled, template)
+    return _PLACEHOLDER.sub(filled, template)
 
 
-def _wrong(text: str) -> Trouble:
-    return Trouble("FormatError", f"Error formatting a string: {text}", "System.FormatException")
+def _format_error(text: str) -> ScriptError:
+    return ScriptError("FormatError", f"Error formatting a string: {text}", "System.FormatException")
 
 
-def _shown(value: Any, form: str) -> str:
-    if isinstance(value, bool) or not isinstance(value, int | float | Decimal | Date | Span) or not form:
+def _format_value(value: Any, form: str) -> str:
+    if isinstance(value, bool) or not isinstance(value, int | float | Decimal | Date | TimeSpan) or not form:
         return text_of(value)
     if isinstance(value, Date):
-        from failsim.shells.powershell.runtime.dates import shown  # noqa: PLC0415 - needs the calendar
+        from failsim.shells.powershell.runtime.dates import format_date  # noqa: PLC0415 - needs the calendar
 
-        return shown(value, form)
-    if isinstance(value, Span):
+        return format_date(value, form)
+    if isinstance(value, TimeSpan):
         return _span(value, form)
-    return number(value, form)
+    return format_number(value, form)
 
 
-def _span(value: Span, form: str) -> str:
+def _span(value: TimeSpan, form: str) -> str:
     seconds = int(value.length) // 1_000_000
     parts = {"d": seconds // 86400, "h": seconds // 3600 % 24, "m": seconds // 60 % 60, "s": seconds % 60}
     if form in ("c", "g", "G", "t", "T"):
@@ -63,7 +71,7 @@ def _span(value: Span, form: str) -> str:
     return written.replace("\\", "")
 
 
-def number(value: int | float | Decimal, form: str) -> str:
+def format_number(value: int | float | Decimal, form: str) -> str:
     """Apply a .NET numeric format: `N0`, `D4`, `X8`, `0.00`, `#,##0`."""
     standard = re.fullmatch(r"([A-Za-z])(\d{0,2})", form)
     if standard is None:
@@ -75,7 +83,7 @@ def number(value: int | float | Decimal, form: str) -> str:
         case "F":
             return f"{value:.{2 if digits is None else digits}f}"
         case "D" | "X" if not isinstance(value, int):
-            raise _wrong("Format specifier was invalid.")
+            raise _format_error("Format specifier was invalid.")
         case "D":
             return f"{'-' if value < 0 else ''}{abs(int(value)):0{digits or 0}}"
         case "X":
@@ -84,13 +92,13 @@ def number(value: int | float | Decimal, form: str) -> str:
         case "P":
             return f"{value * 100:,.{2 if digits is None else digits}f}%"
         case "G" | "R":
-            return real_text(value) if isinstance(value, float) else text_of(value)
+            return float_text(value) if isinstance(value, float) else text_of(value)
         case "E":
             mantissa, _, power = f"{value:.{6 if digits is None else digits}e}".partition("e")
             return f"{mantissa}{kind}{power[0]}{int(power[1:]):03}"
         case "C":
             return f"{'-' if value < 0 else ''}¤{abs(value):,.{2 if digits is None else digits}f}"
-    raise _wrong("Format specifier was invalid.")
+    raise _format_error("Format specifier was invalid.")
 
 
 def _custom(value: int | float | Decimal, form: str) -> str:

@@ -8,9 +8,9 @@ from collections.abc import Callable
 from typing import Any
 
 from failsim.history.account import Location
-from failsim.shells.powershell.runtime.compiler import Code, Doubt
-from failsim.shells.powershell.runtime.values import Block, Date, Nothing, Span, Table
-from failsim.shells.windows_defaults import FOLDER
+from failsim.shells.powershell.runtime.compiler import Code, SkippedBranch
+from failsim.shells.powershell.runtime.values import Date, Hashtable, Nothing, ScriptBlock, TimeSpan
+from failsim.shells.windows_defaults import SCRIPT_FOLDER
 
 
 class Scope:
@@ -107,16 +107,16 @@ class Process:
 
     def __init__(self) -> None:
         self.environment: dict[str, Any] = {}
-        self.location: list[str] = [FOLDER]
+        self.location: list[str] = [SCRIPT_FOLDER]
         self.stack = ""
         self.stacks: dict[str, tuple[str, ...]] = {}
         self.drives: dict[str, str] = {}
         self.scope = Scope(None)
-        self.defaults = Table()
+        self.defaults = Hashtable()
         self.closed = False
 
 
-class Run:
+class CallFrame:
     """One activation of a Code: program counter, value stack, output targets and open blocks (see `state`).
 
     `node`: the node on which its commands run, or None for the script's own node.
@@ -139,7 +139,7 @@ class Run:
         return functools.reduce(operator.or_, self.code.leads_to[self.at : to], 0)
 
 
-class Pipe:
+class PipelineFrame:
     """A running pipeline. `first` is its input, or None if it starts with a command."""
 
     __slots__ = ("first", "line", "phase", "stages", "well")
@@ -152,7 +152,7 @@ class Pipe:
         self.well = True
 
 
-class Feed:
+class FeedFrame:
     """A frame that passes objects to a pipeline stage, one at a time."""
 
     __slots__ = ("at", "items", "to")
@@ -163,7 +163,7 @@ class Feed:
         self.at = 0
 
 
-class Then:
+class Continuation:
     """A function, given by name, to call when the frames above it end or the simulator answers `ask`."""
 
     __slots__ = ("ask", "given", "name")
@@ -179,29 +179,29 @@ def _slots(kind: Any) -> tuple[str, ...]:
     return tuple(name for base in kind.__mro__ for name in getattr(base, "__slots__", ()))
 
 
-def copied(value: Any, known: dict[int, Any]) -> Any:
+def deep_copy(value: Any, known: dict[int, Any]) -> Any:
     """Copy interpreter state, preserving shared references."""
     kind: Any = type(value)
     if kind in _PLAIN:
         return value
     if kind is tuple:
-        return tuple(copied(item, known) for item in value)
+        return tuple(deep_copy(item, known) for item in value)
     found = known.get(id(value))
     if found is not None:
         return found
     if isinstance(value, list):
         made: Any = kind.__new__(kind)
         known[id(value)] = made
-        made.extend(copied(item, known) for item in value)
+        made.extend(deep_copy(item, known) for item in value)
         for name in _slots(kind):
             setattr(made, name, getattr(value, name))
         return made
     if kind is dict:
         made = known[id(value)] = {}
         for key, item in value.items():
-            made[key] = copied(item, known)
+            made[key] = deep_copy(item, known)
         return made
-    if kind in (Code, Block, Doubt, Date, Span) or not hasattr(kind, "__slots__"):
+    if kind in (Code, ScriptBlock, SkippedBranch, Date, TimeSpan) or not hasattr(kind, "__slots__"):
         return value
     if hasattr(value, "__struct_fields__") or isinstance(value, int | float | str):
         return value
@@ -211,27 +211,27 @@ def copied(value: Any, known: dict[int, Any]) -> Any:
     made = kind.__new__(kind)
     known[id(value)] = made
     for name in _slots(kind):
-        setattr(made, name, copied(getattr(value, name), known))
+        setattr(made, name, deep_copy(getattr(value, name), known))
     return made
 
 
 _PLAIN = frozenset({int, str, bool, float, type(None), bytes, frozenset, Nothing})
 
 
-def compared(value: Any, known: dict[int, int], leaf: Callable[[Any], Any]) -> Any:
+def state_key(value: Any, known: dict[int, int], leaf: Callable[[Any], Any]) -> Any:
     """Return a key that is equal for states that behave identically. `leaf` gives the key of other objects."""
     kind: Any = type(value)
     if kind in _PLAIN:
         return value if kind not in (bool, float) else (kind, value)
     if kind is tuple:
-        return tuple([compared(item, known, leaf) for item in value])
+        return tuple([state_key(item, known, leaf) for item in value])
     if kind is Code:
         return "code", value.number
-    if kind is Block:
+    if kind is ScriptBlock:
         return "block", value.code.number
-    if kind is Doubt:
+    if kind is SkippedBranch:
         return "doubt"
-    if kind in (Date, Span):
+    if kind in (Date, TimeSpan):
         return kind, leaf(value.at if kind is Date else value.length)
     found = known.get(id(value))
     if found is not None:
@@ -241,13 +241,13 @@ def compared(value: Any, known: dict[int, int], leaf: Callable[[Any], Any]) -> A
     if isinstance(value, list):
         known[id(value)] = len(known)
         more = tuple(getattr(value, name) for name in _slots(kind))
-        return kind, more, tuple([compared(item, known, leaf) for item in value])
+        return kind, more, tuple([state_key(item, known, leaf) for item in value])
     if kind is dict:
         known[id(value)] = len(known)
-        return tuple([(key, compared(item, known, leaf)) for key, item in value.items()])
+        return tuple([(key, state_key(item, known, leaf)) for key, item in value.items()])
     if hasattr(value, "__struct_fields__") or not hasattr(kind, "__slots__"):
         return leaf(value)
     known[id(value)] = len(known)
     if hasattr(kind, "resume"):
         return kind, value.key()
-    return kind, tuple([compared(getattr(value, name), known, leaf) for name in _slots(kind)])
+    return kind, tuple([state_key(getattr(value, name), known, leaf) for name in _slots(kind)])

@@ -17,20 +17,20 @@ from failsim.shells.powershell.runtime.values import (
     NOTHING,
     OPAQUE,
     Array,
-    Block,
+    ArrayList,
     Char,
     Date,
-    Growing,
+    Hashtable,
     Int64,
-    Kind,
+    PSObject,
     Reference,
-    Span,
+    ScriptBlock,
+    ScriptError,
     Switch,
-    Table,
-    Thing,
-    Trouble,
-    Unclear,
+    TimeSpan,
+    TypeLiteral,
     Unknown,
+    UnknownValueError,
     convert,
     text_of,
 )
@@ -45,16 +45,16 @@ NODE = "*node"
 """The internal property that names the node on which a key was opened; None for the script's own node."""
 
 
-def base_key(node: str | None = None, view: int = NATIVE) -> Thing:
+def base_key(node: str | None = None, view: int = NATIVE) -> PSObject:
     """Return HKEY_LOCAL_MACHINE as a .NET RegistryKey."""
     root = "HKEY_LOCAL_MACHINE"
-    return Thing(KEY, (("Name", root), (NODE, node), (VIEW, view), (WRITABLE, True)), root)
+    return PSObject(KEY, (("Name", root), (NODE, node), (VIEW, view), (WRITABLE, True)), root)
 
 
-def is_error(thrown: Any, kind: str) -> bool:
+def matches_catch(thrown: Any, kind: str) -> bool:
     """Return whether `catch [kind]` catches the thrown object."""
     wanted = kind.lower().rpartition(".")[2]
-    if wanted in ("exception", "systemexception", "runtimeexception") or not isinstance(thrown, Thing):
+    if wanted in ("exception", "systemexception", "runtimeexception") or not isinstance(thrown, PSObject):
         return True
     return thrown.kind.lower().rpartition(".")[2] == wanted
 
@@ -65,7 +65,7 @@ def is_error(thrown: Any, kind: str) -> bool:
 def get(of: Any, name: str) -> Any:
     """`$of.name`."""
     low = name.lower()
-    if low in _INTRINSIC and of is not None and not (isinstance(of, Thing | Table) and of.has(name)):
+    if low in _INTRINSIC and of is not None and not (isinstance(of, PSObject | Hashtable) and of.has(name)):
         return _intrinsic(of, low)
     match of:
         case None:
@@ -76,9 +76,9 @@ def get(of: Any, name: str) -> Any:
             if low in ("count", "length", "longlength"):
                 return of[0] if getattr(of, "of", "") == KEYS and of and type(of[0]) is Unknown else len(of)
             return _unmodelled(of, name) if low in _OF_COLLECTIONS else _of_each(of, name)
-        case Table():
+        case Hashtable():
             return of.get(name) if of.has(name) or of.unknown else _of_table(of, name)
-        case Thing():
+        case PSObject():
             return _of_thing(of, name)
         case Member() if low == "value__":
             return of.number
@@ -86,11 +86,11 @@ def get(of: Any, name: str) -> Any:
             return len(of)
         case Date() if low not in ("count", "length"):
             return _of_date(of, low)
-        case Span() if low not in ("count", "length"):
+        case TimeSpan() if low not in ("count", "length"):
             return _of_span(of, low)
-        case Kind() if low in ("name", "fullname"):
+        case TypeLiteral() if low in ("name", "fullname"):
             return text_of(of) if low == "fullname" else text_of(of).rpartition(".")[2]
-        case Kind() | Block() if low not in ("count", "length"):
+        case TypeLiteral() | ScriptBlock() if low not in ("count", "length"):
             return _unmodelled(of, name)
         case Switch() if low == "ispresent":
             return of.on
@@ -99,10 +99,10 @@ def get(of: Any, name: str) -> Any:
     return 1 if low in ("count", "length") else None
 
 
-def held(of: Any, name: Any) -> Any:
+def get_stored(of: Any, name: Any) -> Any:
     """Evaluate `$of.name` in an expression. Hashtable keys need not be strings, and NOTHING is preserved."""
-    key = name if isinstance(of, Table) and isinstance(name, int) else text_of(name)
-    if isinstance(of, Table | Thing) and of.has(key) and of.held(key) is NOTHING:  # type: ignore[arg-type]
+    key = name if isinstance(of, Hashtable) and isinstance(name, int) else text_of(name)
+    if isinstance(of, Hashtable | PSObject) and of.has(key) and of.held(key) is NOTHING:  # type: ignore[arg-type]
         return NOTHING
     return get(of, key) if isinstance(key, str) else of.get(key)
 
@@ -120,15 +120,15 @@ def _unmodelled(of: Any, name: str) -> Unknown:
 
 def _intrinsic(of: Any, name: str) -> Any:
     if name == "pstypenames":
-        return Growing([_unmodelled(of, "PSTypeNames")], "string")
-    if name == "psobject" and isinstance(of, Thing):
-        return Thing("PSObject", (("Properties", _properties(of)), ("TypeNames", _intrinsic(of, "pstypenames"))), "")
-    if name == "psbase" and isinstance(of, Table) and of.unknown is None:
-        return Thing("PSMemberSet", ((each, _of_table(of, each)) for each in ("Count", "Keys", "Values")))
+        return ArrayList([_unmodelled(of, "PSTypeNames")], "string")
+    if name == "psobject" and isinstance(of, PSObject):
+        return PSObject("PSObject", (("Properties", _properties(of)), ("TypeNames", _intrinsic(of, "pstypenames"))), "")
+    if name == "psbase" and isinstance(of, Hashtable) and of.unknown is None:
+        return PSObject("PSMemberSet", ((each, _of_table(of, each)) for each in ("Count", "Keys", "Values")))
     return _unmodelled(of, name)
 
 
-def _of_table(of: Table, name: str) -> Any:
+def _of_table(of: Hashtable, name: str) -> Any:
     """A property of the table itself."""
     low = name.lower()
     if low in _OF_TABLES:
@@ -136,7 +136,7 @@ def _of_table(of: Table, name: str) -> Any:
     return _unmodelled(of, name) if low in _OF_COLLECTIONS else {"count": len(of.items), "length": 1}.get(low)
 
 
-def _of_thing(of: Thing, name: str) -> Any:
+def _of_thing(of: PSObject, name: str) -> Any:
     low = name.lower()
     if of.has(_OWNER) and low == "value":
         return of.get(_OWNER).get(of.get("Name"))
@@ -144,7 +144,7 @@ def _of_thing(of: Thing, name: str) -> Any:
         return of.get(name)
     if (low == "count" or (low == "length" and not of.kind.startswith("System.IO."))) and not of.has(OPAQUE):
         return 1 if of.kind != CUSTOM else None
-    return None if lacks(of, name) else not_known(of, name)
+    return None if lacks(of, name) else unknown_property(of, name)
 
 
 _WHOLE = {
@@ -164,13 +164,13 @@ MORE = "*more"
 """The internal property that names a registry key if it has more values than the scenario lists."""
 
 
-def lacks(of: Thing, name: str) -> bool:
+def lacks(of: PSObject, name: str) -> bool:
     """Whether the real object certainly has no such property."""
     unmodelled = "" if of.has(WHOLE) else _WHOLE.get(of.kind.rpartition(".")[2])
     return not (of.has(name) or of.has(MORE) or unmodelled is None or name.lower() in unmodelled.split())
 
 
-def not_known(of: Thing, name: str) -> Unknown:
+def unknown_property(of: PSObject, name: str) -> Unknown:
     """Return the Unknown for a property that is not modelled."""
     what = of.get(MORE) or (not of.has(OPAQUE) and text_of(of)) or of.kind.rpartition(".")[2]
     return Unknown(Reason(f"depends on the property '{name}' of {what}, which is unknown", remedy_of(what)))
@@ -184,11 +184,16 @@ def _of_each(items: list[Any], name: str) -> Any:
     found: list[Any] = []
     for item in items:
         if isinstance(item, list):
-            found += values.each(_of_each(item, name))
+            found += values.unroll(_of_each(item, name))
             continue
-        hidden = isinstance(item, Thing) and not lacks(item, name)
-        hidden = hidden or name.lower() in _INTRINSIC or (isinstance(item, Table) and item.unknown is not None)
-        if isinstance(item, Thing | Table) and not item.has(name) and not hidden and name.lower() not in _OF_TABLES:
+        hidden = isinstance(item, PSObject) and not lacks(item, name)
+        hidden = hidden or name.lower() in _INTRINSIC or (isinstance(item, Hashtable) and item.unknown is not None)
+        if (
+            isinstance(item, PSObject | Hashtable)
+            and not item.has(name)
+            and not hidden
+            and name.lower() not in _OF_TABLES
+        ):
             continue
         if isinstance(item, str | int | float) and name.lower() != "length":
             continue
@@ -200,18 +205,19 @@ def _of_each(items: list[Any], name: str) -> Any:
     return NOTHING if not items else None if not found else values.collected(found)
 
 
-def _properties(of: Thing) -> Array:
+def _properties(of: PSObject) -> Array:
     kind = "PSNoteProperty"
     said = (("MemberType", "NoteProperty"),) if of.kind == CUSTOM else ()
     return Array(
-        (Thing(kind, (("Name", name), ("Value", value), *said, (_OWNER, of)), name) for name, value in of.pairs()), kind
+        (PSObject(kind, (("Name", name), ("Value", value), *said, (_OWNER, of)), name) for name, value in of.pairs()),
+        kind,
     )
 
 
 def _of_date(of: Date, name: str) -> Any:
     if name in ("year", "month", "day", "dayofyear", "dayofweek") and dates.is_today(of):
-        return Unknown(dates.DAY)
-    moment = dates.when(of)
+        return Unknown(dates.UNKNOWN_DATE)
+    moment = dates.to_datetime(of)
     whole = {
         "year": moment.year, "month": moment.month, "day": moment.day, "hour": moment.hour, "minute": moment.minute,
         "second": moment.second, "millisecond": moment.microsecond // 1000, "dayofyear": moment.timetuple().tm_yday,
@@ -221,13 +227,13 @@ def _of_date(of: Date, name: str) -> Any:
     if name == "dayofweek":
         return convert("DayOfWeek", moment.isoweekday() % 7)
     if name == "timeofday":
-        return Span(of.at % 86_400_000_000)
+        return TimeSpan(of.at % 86_400_000_000)
     if name == "date":
         return Date(of.at - of.at % 86_400_000_000)
     return Int64(of.at * 10) if name == "ticks" else _unmodelled(of, name)
 
 
-def _of_span(of: Span, name: str) -> Any:
+def _of_span(of: TimeSpan, name: str) -> Any:
     units = {
         "days": 86_400_000_000,
         "hours": 3_600_000_000,
@@ -251,44 +257,44 @@ _OF_WINDOWS = ("windowtitle", "foregroundcolor", "backgroundcolor", "buffersize"
 def put(of: Any, name: str, value: Any) -> None:
     """Execute `$of.name = value`. Raises ScriptError, or UnknownValueError if the object is unknown."""
     match of:
-        case Table():
+        case Hashtable():
             of.put(name, value)
         case Reference() if name.lower() == "value":
             of.variables[of.name] = value
-        case Thing() if of.has(_OWNER) and name.lower() == "value":
+        case PSObject() if of.has(_OWNER) and name.lower() == "value":
             if of.get(_OWNER).kind != CUSTOM:
-                raise Trouble("NotFollowed", "setting a property through PSObject.Properties is not supported")
+                raise ScriptError("NotFollowed", "setting a property through PSObject.Properties is not supported")
             of.get(_OWNER).put(of.get("Name"), value)
             of.put(name, value)
-        case Thing() if of.kind == "PSVariable":
-            raise Trouble("NotFollowed", "changing a variable through Get-Variable is not supported")
-        case Thing() if of.has(OPAQUE):
+        case PSObject() if of.kind == "PSVariable":
+            raise ScriptError("NotFollowed", "changing a variable through Get-Variable is not supported")
+        case PSObject() if of.has(OPAQUE):
             """Its state is not modelled."""
-        case Thing() if of.has(name):
+        case PSObject() if of.has(name):
             of.put(name, value)
-        case Thing() if not lacks(of, name):
-            raise Unclear(not_known(of, name))
+        case PSObject() if not lacks(of, name):
+            raise UnknownValueError(unknown_property(of, name))
         case list():
-            raise Trouble(
+            raise ScriptError(
                 "Refused", f"cannot set the {name} property on an array; use 'foreach' to set it on each element"
             )
         case Unknown():
             if name.lower() not in _OF_WINDOWS:
-                raise Unclear(of)
+                raise UnknownValueError(of)
         case _:
             text = (
                 f"The property '{name}' cannot be found on this object. Verify that the property exists and can be set."
             )
-            raise Trouble("PropertyNotFound", text)
+            raise ScriptError("PropertyNotFound", text)
 
 
-def at(of: Any, index: Any) -> Any:
+def get_at(of: Any, index: Any) -> Any:
     """Evaluate `$of[index]`. Raises ScriptError."""
     if of is None:
-        raise Trouble("NullArray", "Cannot index into a null array.")
+        raise ScriptError("NullArray", "Cannot index into a null array.")
     if index is None:
-        raise Trouble("NullArrayIndex", "Index operation failed; the array index evaluated to null.")
-    if isinstance(of, Table):
+        raise ScriptError("NullArrayIndex", "Index operation failed; the array index evaluated to null.")
+    if isinstance(of, Hashtable):
         if isinstance(index, list):
             return Array(of.get(key) for key in index)
         if of.ordered and isinstance(index, int) and not of.has(index):
@@ -300,13 +306,13 @@ def at(of: Any, index: Any) -> Any:
     if isinstance(of, Array) and of.of in ("Group", "PSNoteProperty") and isinstance(index, str):
         return next((item for item in of if item.get("Name").lower() == index.lower()), None)
     if isinstance(index, list):
-        return Array(item for each in index if (item := at(of, each)) is not None)
+        return Array(item for each in index if (item := get_at(of, each)) is not None)
     if isinstance(of, str | list):
         place = convert("int", index)
         if not -len(of) <= place < len(of):
             return None
         return Char(of[place]) if isinstance(of, str) else of[place]
-    if isinstance(of, Thing) and (isinstance(index, str) or of.has(OPAQUE)):
+    if isinstance(of, PSObject) and (isinstance(index, str) or of.has(OPAQUE)):
         return None if of.kind == CUSTOM else get(of, text_of(index))
     return of if index in (0, -1) else NOTHING
 
@@ -314,21 +320,21 @@ def at(of: Any, index: Any) -> Any:
 def put_at(of: Any, index: Any, value: Any) -> None:
     """Execute `$of[index] = value`. Raises ScriptError or UnknownValueError."""
     if of is None:
-        raise Trouble("NullArray", "Cannot index into a null array.")
+        raise ScriptError("NullArray", "Cannot index into a null array.")
     if index is None:
-        raise Trouble("NullArrayIndex", "Index operation failed; the array index evaluated to null.")
+        raise ScriptError("NullArrayIndex", "Index operation failed; the array index evaluated to null.")
     if type(of) is Unknown:
-        raise Unclear(of)
-    if isinstance(of, Thing) and of.kind != CUSTOM:
-        raise Unclear(not_known(of, "indexer"))
-    if isinstance(of, Table) and of.ordered and type(index) is int:  # a position, not a key
+        raise UnknownValueError(of)
+    if isinstance(of, PSObject) and of.kind != CUSTOM:
+        raise UnknownValueError(unknown_property(of, "indexer"))
+    if isinstance(of, Hashtable) and of.ordered and type(index) is int:  # a position, not a key
         keys = [key for key, _ in of.pairs()]
         if not 0 <= index < len(keys):
-            raise Trouble(
+            raise ScriptError(
                 "NotFollowed", "an [ordered] hashtable treats a numeric index as a position; use .Add() to add a key"
             )
         index = keys[index]
-    if isinstance(of, Table):
+    if isinstance(of, Hashtable):
         of.put(index, value)
         return
     if isinstance(of, list):
@@ -337,7 +343,7 @@ def put_at(of: Any, index: Any, value: Any) -> None:
             kind = getattr(of, "of", "object")
             of[place] = value if kind in ("object", "") or type(value) is Unknown else convert(kind, value)
             return
-        raise Trouble(
+        raise ScriptError(
             "IndexOutOfRange", "Index was outside the bounds of the array.", "System.IndexOutOfRangeException"
         )
-    raise Trouble("CannotIndex", f"Unable to index into an object of type {values.full_name(of)}.")
+    raise ScriptError("CannotIndex", f"Unable to index into an object of type {values.full_name(of)}.")

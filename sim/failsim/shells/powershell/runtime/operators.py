@@ -16,40 +16,40 @@ from typing import Any
 from failsim.shells import safe_patterns
 from failsim.shells.powershell.runtime import dates, enumerations
 from failsim.shells.powershell.runtime.enumerations import Member
-from failsim.shells.powershell.runtime.formatting import formatted
+from failsim.shells.powershell.runtime.formatting import format_string
 from failsim.shells.powershell.runtime.values import (
     CUSTOM,
-    WHOLE,
+    INTEGER_RANGES,
     Array,
     Assumed,
-    Block,
     Char,
     Date,
+    Hashtable,
     Int64,
-    Kind,
+    PSObject,
+    ScriptBlock,
+    ScriptError,
     Single,
-    Span,
     Switch,
-    Table,
-    Thing,
-    Trouble,
+    TimeSpan,
+    TypeLiteral,
     UInt32,
     UInt64,
-    Unclear,
     Unknown,
+    UnknownValueError,
     as_number,
     cannot_convert,
     convert,
+    float_text,
     full_name,
-    is_of,
+    is_instance,
     not_modelled,
-    real_text,
     text_of,
     truth,
     type_name,
 )
 
-LONGEST = 1_000_000
+MAX_LENGTH = 1_000_000
 """The maximum length of a string or an array. A script that exceeds it is stopped."""
 
 
@@ -60,7 +60,7 @@ def binary(operator: str, left: Any, right: Any) -> Any:
     if operator == "..":
         return _range(left, right)
     if operator == "f":
-        return formatted(text_of(left), list(right) if isinstance(right, list) else [right])
+        return format_string(text_of(left), list(right) if isinstance(right, list) else [right])
     if operator in ("band", "bor", "bxor"):
         return _bits(operator, left, right)
     if operator in ("and", "or", "xor"):
@@ -72,13 +72,13 @@ def binary(operator: str, left: Any, right: Any) -> Any:
         number, by = convert("int", left), convert("int", right) & 31
         return _wrapped(number << by if operator == "shl" else number >> by)
     if operator == "is":
-        return is_of(left, right.name if isinstance(right, Kind) else text_of(right))
+        return is_instance(left, right.name if isinstance(right, TypeLiteral) else text_of(right))
     if operator == "isnot":
-        return not is_of(left, right.name if isinstance(right, Kind) else text_of(right))
+        return not is_instance(left, right.name if isinstance(right, TypeLiteral) else text_of(right))
     if operator == "as":
         try:
-            return convert(right.name if isinstance(right, Kind) else text_of(right), left)
-        except Trouble as trouble:
+            return convert(right.name if isinstance(right, TypeLiteral) else text_of(right), left)
+        except ScriptError as trouble:
             if trouble.name == "TypeNotFound":
                 raise not_modelled(f"the type [{text_of(right)}]") from None
             return None
@@ -131,32 +131,32 @@ def add(left: Any, right: Any) -> Any:
         case list():
             _short_enough(left)
             return Array((*left, *(right if isinstance(right, list) else (right,))))
-        case Table():
-            if not isinstance(right, Table):
+        case Hashtable():
+            if not isinstance(right, Hashtable):
                 text = "A hash table can only be added to another hash table."
-                raise Trouble("AddHashTableToNonHashTable", text)
+                raise ScriptError("AddHashTableToNonHashTable", text)
             twice = next((key for key, _ in right.pairs() if left.has(key)), None)
             if twice is not None:
-                raise Trouble(
+                raise ScriptError(
                     "ArgumentException", f"Item has already been added. Key in dictionary: '{text_of(twice)}'"
                 )
-            return Table((*left.pairs(), *right.pairs()))
-        case Date() if isinstance(right, Span):
+            return Hashtable((*left.pairs(), *right.pairs()))
+        case Date() if isinstance(right, TimeSpan):
             return Date(left.at + right.length)
-        case Span() if isinstance(right, Span):
-            return Span(left.length + right.length)
+        case TimeSpan() if isinstance(right, TimeSpan):
+            return TimeSpan(left.length + right.length)
     return _calculated("+", left, right)
 
 
 def subtract(left: Any, right: Any) -> Any:
     if isinstance(left, Date):
         if isinstance(right, Date):
-            _known(left, right)
-            return Span(left.at - right.at)
-        if isinstance(right, Span):
+            _require_known(left, right)
+            return TimeSpan(left.at - right.at)
+        if isinstance(right, TimeSpan):
             return Date(left.at - right.length)
-    if isinstance(left, Span) and isinstance(right, Span):
-        return Span(left.length - right.length)
+    if isinstance(left, TimeSpan) and isinstance(right, TimeSpan):
+        return TimeSpan(left.length - right.length)
     return _calculated("-", left, right)
 
 
@@ -169,9 +169,9 @@ def _multiply(left: Any, right: Any) -> Any:
             raise cannot_convert(right, "System.Int32")
         if times < 0:
             name = "ArgumentOutOfRangeException" if isinstance(left, str) else "InvalidCastIConvertible"
-            raise Trouble(name, "A string or an array cannot be repeated a negative number of times.")
-        if len(left) * times > LONGEST:
-            raise TooMuch
+            raise ScriptError(name, "A string or an array cannot be repeated a negative number of times.")
+        if len(left) * times > MAX_LENGTH:
+            raise SizeLimitError
         return str(left) * times if isinstance(left, str) else Array(list(left) * times)
     if isinstance(left, bool):
         name = (
@@ -179,7 +179,7 @@ def _multiply(left: Any, right: Any) -> Any:
             if not isinstance(right, str | list) and right is not None
             else "MethodNotFound"
         )
-        raise Trouble(name, "The operation '[System.Boolean] * [System.Boolean]' is not defined.")
+        raise ScriptError(name, "The operation '[System.Boolean] * [System.Boolean]' is not defined.")
     return _calculated("*", left, right)
 
 
@@ -212,20 +212,20 @@ def _with_whole(operator: str, one: int, other: int) -> Any:
             result = int(one) * int(other)
         case _:
             if other == 0:
-                raise Trouble("RuntimeException", "Attempted to divide by zero.")
+                raise ScriptError("RuntimeException", "Attempted to divide by zero.")
             quotient = abs(int(one)) // abs(int(other)) * (-1 if (one < 0) != (other < 0) else 1)
             if operator == "%":
                 return kind(int(one) - quotient * int(other))
             if quotient * int(other) != int(one):
                 return int(one) / int(other)
             result = quotient
-    low, high = WHOLE[kind]
+    low, high = INTEGER_RANGES[kind]
     return kind(result) if low <= result <= high else float(result)
 
 
 def _wider(one: type, other: type) -> type:
     """Return the result type of arithmetic on these two integer types."""
-    small = [kind for kind in (one, other) if WHOLE[kind][1] > 2**31 - 1]
+    small = [kind for kind in (one, other) if INTEGER_RANGES[kind][1] > 2**31 - 1]
     if not small:
         return int
     return UInt64 if all(kind is UInt64 for kind in small) and UInt64 in (one, other) else Int64
@@ -248,7 +248,7 @@ def _with_reals(operator: str, one: float, other: float) -> float:
 
 def _with_decimals(operator: str, one: Decimal, other: Decimal) -> Decimal:
     if operator in "/%" and other == 0:
-        raise Trouble("RuntimeException", "Attempted to divide by zero.")
+        raise ScriptError("RuntimeException", "Attempted to divide by zero.")
     results: dict[str, Callable[[], Decimal]] = {
         "+": lambda: one + other, "-": lambda: one - other, "*": lambda: one * other,
         "/": lambda: one / other, "%": lambda: one % other,
@@ -259,9 +259,9 @@ def _with_decimals(operator: str, one: Decimal, other: Decimal) -> Decimal:
 _METHODS = {"+": "op_Addition", "-": "op_Subtraction", "*": "op_Multiply", "/": "op_Division", "%": "op_Modulus"}
 
 
-def _no_method(operator: str, left: Any) -> Trouble:
+def _no_method(operator: str, left: Any) -> ScriptError:
     method = _METHODS.get(operator, operator)
-    return Trouble(
+    return ScriptError(
         "MethodNotFound",
         f"Method invocation failed because [{full_name(left)}] does not contain a method named '{method}'.",
     )
@@ -274,18 +274,20 @@ def _range(left: Any, right: Any) -> Array:
     ends = []
     for end in (left, right):
         if isinstance(end, list):
-            raise Trouble(
+            raise ScriptError(
                 "InvalidCastException", "Unable to cast object of type 'System.Object[]' to type 'System.IConvertible'."
             )
         if isinstance(end, str) and not re.fullmatch(r"\s*[-+]?\d+\s*", end):
-            raise Trouble("FormatException", "The input string was not in a correct format.", "System.FormatException")
+            raise ScriptError(
+                "FormatException", "The input string was not in a correct format.", "System.FormatException"
+            )
         ends.append(convert("int", end))
     return Array(_between(*ends))
 
 
 def _between(first: int, last: int) -> range:
-    if abs(last - first) > LONGEST:
-        raise TooMuch
+    if abs(last - first) > MAX_LENGTH:
+        raise SizeLimitError
     return range(first, last + 1) if first <= last else range(first, last - 1, -1)
 
 
@@ -298,7 +300,7 @@ def _bits(operator: str, left: Any, right: Any) -> Any:
     other = as_number(right) if one is not None or isinstance(right, str) else None
     if one is None or other is None:
         real = isinstance(one, float) or isinstance(right, float)
-        raise Trouble(
+        raise ScriptError(
             "NullReferenceException" if real else "MethodNotFound", "Bitwise operators are not defined for arrays."
         )
     result = {"band": int.__and__, "bor": int.__or__, "bxor": int.__xor__}[operator](
@@ -313,28 +315,28 @@ def _bit_pattern(number: Any) -> int:
     return round(number) if isinstance(number, float | Decimal) else int(number)
 
 
-class TooMuch(Exception):  # noqa: N818 - not an error in the script
+class SizeLimitError(Exception):
     """A string or an array exceeds MAX_LENGTH."""
 
 
 def _short_enough(value: Any) -> Any:
-    if len(value) > LONGEST:
-        raise TooMuch
+    if len(value) > MAX_LENGTH:
+        raise SizeLimitError
     return value
 
 
 # --- comparing ----------------------------------------------------------------------------------------------
 
 
-def _known(*both: Any) -> None:
+def _require_known(*both: Any) -> None:
     """Raise UnknownValueError if the comparison depends on an Unknown or Assumed value, or on today's date."""
     for value, other in (both, both[::-1]):
         if type(value) is Unknown:
-            raise Unclear(value)
+            raise UnknownValueError(value)
         if type(value) is Assumed and type(other) is not Assumed and other not in (None, ""):
-            raise Unclear(Unknown(value.why))
+            raise UnknownValueError(Unknown(value.why))
         if isinstance(value, Date) and isinstance(other, Date) and dates.is_today(value) != dates.is_today(other):
-            raise Unclear(Unknown(dates.DAY))
+            raise UnknownValueError(Unknown(dates.UNKNOWN_DATE))
 
 
 def _numbers(left: Any, right: Any) -> tuple[Any, Any]:
@@ -361,38 +363,38 @@ def order_texts(one: str, other: str, *, cased: bool = False) -> int:
 
 def order(left: Any, right: Any, *, cased: bool = False) -> int:
     """Compare two values three-way, converting the right one to the left one's type. Raises ScriptError."""
-    _known(left, right)
+    _require_known(left, right)
     left, right = _numbers(left, right)
     if left is None or right is None:
         return _order_null(left, right)
-    if isinstance(left, Thing) and left.kind == "System.Version":
+    if isinstance(left, PSObject) and left.kind == "System.Version":
         mine, theirs = ([part for _, part in each.members.values()] for each in (left, convert("version", right)))
         return (mine > theirs) - (mine < theirs)
-    if isinstance(left, Thing) and left.text is not None:
+    if isinstance(left, PSObject) and left.text is not None:
         left = left.text
     if isinstance(left, str) and not isinstance(left, Char):
         return order_texts(left, text_of(right), cased=cased)
-    if isinstance(left, Char) and not isinstance(right, list | Table):
+    if isinstance(left, Char) and not isinstance(right, list | Hashtable):
         other = chr(right % 65536) if isinstance(right, int) else text_of(right)
         return order_texts(str(left), other, cased=cased)
     if isinstance(left, bool | Switch):
         return int(truth(left)) - int(truth(right))
     if isinstance(left, int | float | Decimal | Char):
-        if isinstance(right, list | Table) or (isinstance(right, Thing) and right.text is None):
+        if isinstance(right, list | Hashtable) or (isinstance(right, PSObject) and right.text is None):
             text = f'Could not compare "{text_of(left)}" to "{text_of(right)}". Error: the types are incompatible.'
-            raise Trouble("ComparisonFailure", text)
+            raise ScriptError("ComparisonFailure", text)
         number = as_number(right)
         if number is None:
-            raise Trouble("ComparisonFailure", f'Could not compare "{text_of(left)}" to "{text_of(right)}".')
+            raise ScriptError("ComparisonFailure", f'Could not compare "{text_of(left)}" to "{text_of(right)}".')
         apart: Any = Decimal(left) - Decimal(number) if isinstance(left, Decimal) else left - number
         return int(apart > 0) - int(apart < 0)
-    if isinstance(left, Date | Span) and type(left) is type(right):
+    if isinstance(left, Date | TimeSpan) and type(left) is type(right):
         mine, theirs = (each.at if isinstance(each, Date) else each.length for each in (left, right))
         return 0 if mine == theirs else 1 if mine > theirs else -1
     if isinstance(left, Date) and isinstance(right, str):
         return order(left, convert("datetime", right))
-    name = "PSObjectCompareTo" if isinstance(left, Thing) and left.kind == CUSTOM else "NotIcomparable"
-    raise Trouble(name, f'Cannot compare "{text_of(left)}" because it is not IComparable.')
+    name = "PSObjectCompareTo" if isinstance(left, PSObject) and left.kind == CUSTOM else "NotIcomparable"
+    raise ScriptError(name, f'Cannot compare "{text_of(left)}" because it is not IComparable.')
 
 
 def _order_null(left: Any, right: Any) -> int:
@@ -406,15 +408,19 @@ def _order_null(left: Any, right: Any) -> int:
 
 def equal(left: Any, right: Any, cased: bool = False) -> bool:
     """Evaluate `left -eq right` for scalars."""
-    _known(left, right)
+    _require_known(left, right)
     left, right = _numbers(left, right)
     if left is None or right is None:
         return left is None and right is None
-    if isinstance(left, Thing) and left.kind == "System.Version" and re.fullmatch(r"\d+(\.\d+){1,3}", text_of(right)):
+    if (
+        isinstance(left, PSObject)
+        and left.kind == "System.Version"
+        and re.fullmatch(r"\d+(\.\d+){1,3}", text_of(right))
+    ):
         return order(left, right) == 0
-    if isinstance(left, Thing) and left.text is not None and not isinstance(right, Thing):
+    if isinstance(left, PSObject) and left.text is not None and not isinstance(right, PSObject):
         return equal(left.text, text_of(right), cased)
-    if isinstance(left, Thing) and isinstance(right, Thing) and left.text is not None and right.text is not None:
+    if isinstance(left, PSObject) and isinstance(right, PSObject) and left.text is not None and right.text is not None:
         return equal(left.text, right.text, cased)
     if isinstance(left, str):
         other = text_of(right)
@@ -422,35 +428,35 @@ def equal(left: Any, right: Any, cased: bool = False) -> bool:
     if isinstance(left, bool | Switch):
         return truth(left) == truth(right)
     if isinstance(left, int | float | Decimal):
-        if isinstance(right, list | Table | Thing):
+        if isinstance(right, list | Hashtable | PSObject):
             return False
         try:
             number = as_number(right)
-        except Trouble:
+        except ScriptError:
             return False
         return number is not None and not isinstance(number, str) and bool(left == number)
-    if isinstance(left, Kind):
-        return isinstance(right, Kind) and full_name_of(left) == full_name_of(right)
-    if isinstance(left, Date | Span):
+    if isinstance(left, TypeLiteral):
+        return isinstance(right, TypeLiteral) and full_name_of(left) == full_name_of(right)
+    if isinstance(left, Date | TimeSpan):
         try:
             return order(left, right) == 0
-        except Trouble:
+        except ScriptError:
             return False
     return left is right
 
 
-def full_name_of(kind: Kind) -> str:
+def full_name_of(kind: TypeLiteral) -> str:
     return text_of(kind).lower()
 
 
 def like(text: Any, pattern: Any, cased: bool) -> bool:
     """`text -like pattern`."""
-    _known(text, pattern)
+    _require_known(text, pattern)
     return wildcard(text_of(pattern), cased).fullmatch(text_of(text)) is not None
 
 
-def _beyond_limit(what: str) -> Unclear:
-    return Unclear(Unknown(f"depends on {what}"))
+def _beyond_limit(what: str) -> UnknownValueError:
+    return UnknownValueError(Unknown(f"depends on {what}"))
 
 
 @functools.lru_cache(512)
@@ -468,17 +474,17 @@ def wildcard(pattern: str, cased: bool = False) -> safe_patterns.Pattern:
             parts[-1] += "." if piece[3] else re.escape(piece[1] or piece[4])
     try:
         flags = re.DOTALL if cased else re.DOTALL | re.IGNORECASE
-        return safe_patterns.compiled(safe_patterns.wildcard(parts), flags, _beyond_limit)
+        return safe_patterns.compile_bounded(safe_patterns.wildcard(parts), flags, _beyond_limit)
     except re.error:
         text = f"The specified wildcard character pattern is not valid: {pattern}"
-        raise Trouble("RuntimeException", text, "System.Management.Automation.WildcardPatternException") from None
+        raise ScriptError("RuntimeException", text, "System.Management.Automation.WildcardPatternException") from None
 
 
 _ONLY_DOTNET = re.compile(r"(?<!\\)(?:\\\\)*\\(?:[pP]\{|[GZe]|c[A-Z])|\[[^\]]*-\[")
 
 
 @functools.lru_cache(512)
-def expression(pattern: str, cased: bool = False) -> safe_patterns.Pattern:
+def compile_regex(pattern: str, cased: bool = False) -> safe_patterns.Pattern:
     """Compile a .NET regular expression. Raises ScriptError if invalid, UnknownValueError if unsupported."""
     safe_patterns.check_length(pattern, _beyond_limit)
     if _ONLY_DOTNET.search(pattern):
@@ -486,17 +492,17 @@ def expression(pattern: str, cased: bool = False) -> safe_patterns.Pattern:
     pattern = re.sub(r"\(\?<([A-Za-z_]\w*)>", r"(?P<\1>", pattern)
     pattern = re.sub(r"\\k<(\w+)>", r"(?P=\1)", pattern).replace(r"\z", r"\Z")
     try:
-        return safe_patterns.compiled(pattern, re.NOFLAG if cased else re.IGNORECASE, _beyond_limit)
+        return safe_patterns.compile_bounded(pattern, re.NOFLAG if cased else re.IGNORECASE, _beyond_limit)
     except (re.error, OverflowError) as error:
         if "(?" in pattern:  # .NET has more kinds of groups
             raise not_modelled(f"the regular expression {pattern}") from None
         text = f"The regular expression pattern {pattern} is not valid: {error}."
-        raise Trouble("InvalidRegularExpression", text) from None
+        raise ScriptError("InvalidRegularExpression", text) from None
 
 
-def matched(text: Any, pattern: Any, cased: bool) -> re.Match[str] | None:
-    _known(text, pattern)
-    return expression(text_of(pattern), cased).search(text_of(text))
+def regex_search(text: Any, pattern: Any, cased: bool) -> re.Match[str] | None:
+    _require_known(text, pattern)
+    return compile_regex(text_of(pattern), cased).search(text_of(text))
 
 
 _COMPARE: dict[str, Callable[[Any, Any, bool], bool]] = {
@@ -508,8 +514,8 @@ _COMPARE: dict[str, Callable[[Any, Any, bool], bool]] = {
     "ge": lambda left, right, cased: order(left, right, cased=cased) >= 0,
     "like": like,
     "notlike": lambda left, right, cased: not like(left, right, cased),
-    "match": lambda left, right, cased: matched(left, right, cased) is not None,
-    "notmatch": lambda left, right, cased: matched(left, right, cased) is None,
+    "match": lambda left, right, cased: regex_search(left, right, cased) is not None,
+    "notmatch": lambda left, right, cased: regex_search(left, right, cased) is None,
 }
 
 
@@ -520,9 +526,9 @@ def _contains(left: Any, right: Any, cased: bool) -> bool:
 def _replace(left: Any, right: Any, cased: bool) -> Any:
     given = list(right) if isinstance(right, list) else [right]
     if len(given) > 2:
-        raise Trouble("BadReplaceArgument", "The -replace operator takes only a pattern and a replacement.")
-    found = expression(text_of(given[0]) if given else "", cased)
-    if any(isinstance(each, Block) for each in given):
+        raise ScriptError("BadReplaceArgument", "The -replace operator takes only a pattern and a replacement.")
+    found = compile_regex(text_of(given[0]) if given else "", cased)
+    if any(isinstance(each, ScriptBlock) for each in given):
         raise not_modelled("a script block after -replace")
     template = text_of(given[1]) if len(given) > 1 else ""
     if isinstance(left, list):
@@ -535,8 +541,8 @@ def _replaced(pattern: safe_patterns.Pattern, template: str, text: str) -> str:
     for found in pattern.finditer(text):
         parts.append(text[start : found.start()] + (_substituted(template, found) if "$" in template else template))
         start, length = found.end(), length + len(parts[-1])
-        if length > len(text) + LONGEST:
-            raise TooMuch
+        if length > len(text) + MAX_LENGTH:
+            raise SizeLimitError
     return "".join(parts) + text[start:]
 
 
@@ -553,7 +559,7 @@ def _substituted(template: str, found: re.Match[str]) -> str:
 def _split(left: Any, right: Any, cased: bool) -> Array:
     given = list(right) if isinstance(right, list) else [right]
     if not 0 < len(given) < 4 or given[2:] == [3]:  # 3 is SimpleMatch and RegexMatch at once
-        raise Trouble("BadOperatorArgument", "The -split operator takes a pattern, a count and compatible options.")
+        raise ScriptError("BadOperatorArgument", "The -split operator takes a pattern, a count and compatible options.")
     most = 0
     if len(given) > 1:
         if isinstance(given[1], str) and not re.fullmatch(r"\s*-?\d+\s*", given[1]):
@@ -561,9 +567,9 @@ def _split(left: Any, right: Any, cased: bool) -> Array:
         most = convert("int", given[1])
     pattern = text_of(given[0])
     options = set(re.findall("[a-z]+", text_of(given[2]).lower())) if len(given) > 2 else set()
-    if isinstance(given[0], Block) or options - {"simplematch", "regexmatch", "ignorecase"}:
+    if isinstance(given[0], ScriptBlock) or options - {"simplematch", "regexmatch", "ignorecase"}:
         raise not_modelled("-split with a script block or an advanced option")
-    found = expression(
+    found = compile_regex(
         re.escape(pattern) if "simplematch" in options else pattern, cased and "ignorecase" not in options
     )
     parts: list[str] = []
@@ -606,4 +612,4 @@ _ARITHMETIC: dict[str, Callable[[Any, Any], Any]] = {
     "%": functools.partial(_calculated, "%"),
 }
 
-__all__ = ["LONGEST", "TooMuch", "binary", "equal", "order", "real_text", "type_name", "unary", "wildcard"]
+__all__ = ["MAX_LENGTH", "SizeLimitError", "binary", "equal", "float_text", "order", "type_name", "unary", "wildcard"]

@@ -13,7 +13,7 @@ ALL_SETS = "__AllParameterSets"
 """The name that PowerShell reports when a command declares no sets."""
 
 
-def belongs(parameter: Parameter, name: str) -> bool:
+def is_in_set(parameter: Parameter, name: str) -> bool:
     return any(each.lower() in ("", name.lower()) for each, _ in parameter.sets)
 
 
@@ -27,10 +27,10 @@ def possible_sets(code: Code, given: Collection[str]) -> list[str]:
     declared = (code.default_set, *(name for parameter in code.parameters for name, _ in parameter.sets))
     names = list({name.lower(): name for name in declared if name}.values()) or [ALL_SETS]
     used = [parameter for parameter in code.parameters if parameter.name.lower() in given]
-    return [name for name in names if all(belongs(parameter, name) for parameter in used)]
+    return [name for name in names if all(is_in_set(parameter, name) for parameter in used)]
 
 
-def missing(code: Code, name: str, given: Collection[str]) -> list[Parameter]:
+def missing_mandatory(code: Code, name: str, given: Collection[str]) -> list[Parameter]:
     """The mandatory parameters of a set that have no value."""
     return [each for each in code.parameters if is_mandatory(each, name) and each.name.lower() not in given]
 
@@ -38,7 +38,7 @@ def missing(code: Code, name: str, given: Collection[str]) -> list[Parameter]:
 def selected_set(code: Code, given: Collection[str], piped: Collection[str] = ()) -> str | None:
     """The set that a call selects; None if PowerShell cannot tell. `piped`: parameters that the pipeline may fill."""
     possible = possible_sets(code, given)
-    complete = [name for name in possible if not missing(code, name, (*given, *piped))]
+    complete = [name for name in possible if not missing_mandatory(code, name, (*given, *piped))]
     default = [name for name in possible if name.lower() == code.default_set.lower()]
     for candidates in (possible, [name for name in default if name in complete], complete, default):
         if len(candidates) == 1:

@@ -9,44 +9,44 @@ from typing import Any, NamedTuple
 
 from failsim.shells.powershell.runtime.compiler import Code, Parameter
 from failsim.shells.powershell.runtime.frames import Scope
-from failsim.shells.powershell.runtime.parameter_sets import belongs, possible_sets
+from failsim.shells.powershell.runtime.parameter_sets import is_in_set, possible_sets
 from failsim.shells.powershell.runtime.values import (
     NOTHING,
     Array,
     Reference,
+    ScriptError,
     Switch,
-    Trouble,
-    Unclear,
     Unknown,
+    UnknownValueError,
     convert,
     text_of,
 )
 
 
-class Typed(NamedTuple):
+class NumberArgument(NamedTuple):
     """A numeric argument with its source text: a `[string]` parameter gets `1.10`, not 1.1."""
 
     value: Any
     text: str
 
 
-class Extra(NamedTuple):
+class ExtraArgument(NamedTuple):
     """An unknown `-Name`, or the value after it: it goes to `$args`, and to no positional parameter."""
 
     value: Any
 
 
-def converted(kind: str, value: Any) -> Any:
+def convert_lenient(kind: str, value: Any) -> Any:
     """Convert a value to a type. An unknown value is assumed to fit. Raises ScriptError."""
     try:
         return convert(kind, None if value is NOTHING else value)
-    except Unclear as unclear:
+    except UnknownValueError as unclear:
         return Unknown(unclear.value.why, value.begins if type(value) is Unknown else "")
 
 
-def refused(why: str) -> Trouble:
+def binding_error(why: str) -> ScriptError:
     """Return the error for a call that PowerShell rejects."""
-    return Trouble("Refused", why, "System.Management.Automation.ParameterBindingException")
+    return ScriptError("Refused", why, "System.Management.Automation.ParameterBindingException")
 
 
 def bind_parameters(scope: Scope, code: Code, loose: list[Any], named: dict[str, Any]) -> list[Parameter]:
@@ -57,24 +57,24 @@ def bind_parameters(scope: Scope, code: Code, loose: list[Any], named: dict[str,
 
     def _is_other(parameter: Parameter) -> bool:
         """Of two parameters at one position, that of the default set is tried first."""
-        return placed and not belongs(parameter, code.default_set)
+        return placed and not is_in_set(parameter, code.default_set)
 
     for parameter in sorted(code.parameters, key=lambda each: (each.position is None, each.position, _is_other(each))):
         name = parameter.name.lower()
         switch = parameter.kind.lower() in ("switch", "switchparameter", "system.management.automation.switchparameter")
-        free = [at for at, each in enumerate(loose) if type(each) is not Extra]
+        free = [at for at, each in enumerate(loose) if type(each) is not ExtraArgument]
         positional = free and not switch and not (placed and parameter.position is None)
         if name in named or (positional and possible_sets(code, {*given, name})):
             given.add(name)
             value = named[name] if name in named else loose.pop(free[0])
             kind = parameter.kind.lower().removeprefix("system.")
-            if isinstance(value, Typed):
+            if isinstance(value, NumberArgument):
                 value = value.text if kind == "string" else value.value
             if (kind == "bool" and isinstance(value, str | None)) or (
                 kind == "string" and code.bound and isinstance(value, list)
             ):
-                raise refused(f"the argument for -{parameter.name} must be of type [{kind}]")
-            scope.variables[name] = fitting(parameter, value)
+                raise binding_error(f"the argument for -{parameter.name} must be of type [{kind}]")
+            scope.variables[name] = convert_argument(parameter, value)
             bound.append(parameter)
         elif switch:
             scope.variables[name] = Switch(False)
@@ -84,27 +84,27 @@ def bind_parameters(scope: Scope, code: Code, loose: list[Any], named: dict[str,
             scope.kinds.pop(name, None)
         if checks := tuple(each for each in parameter.attributes if "validate" in each.partition("(")[0].lower()):
             scope.variables[f"*validate {name}"] = checks
-    loose = [each.value if isinstance(each, Typed | Extra) else each for each in loose]
+    loose = [each.value if isinstance(each, NumberArgument | ExtraArgument) else each for each in loose]
     if loose and code.bound:
         text = f"A positional parameter cannot be found that accepts argument '{text_of(loose[0])}'."
-        raise Trouble("PositionalParameterNotFound", text, "System.Management.Automation.ParameterBindingException")
+        raise ScriptError("PositionalParameterNotFound", text, "System.Management.Automation.ParameterBindingException")
     scope.variables["args"] = Array(loose)
     return bound
 
 
-def fitting(parameter: Parameter, value: Any) -> Any:
+def convert_argument(parameter: Parameter, value: Any) -> Any:
     """Convert a value to a parameter's type. Raises ScriptError."""
     if not parameter.kind:
         return None if value is NOTHING else value
     if parameter.kind.lower() == "ref" and not isinstance(value, Reference | Unknown | None):
-        raise refused(f"the argument for -{parameter.name} must be a reference, such as ([ref]$name)")
+        raise binding_error(f"the argument for -{parameter.name} must be a reference, such as ([ref]$name)")
     if parameter.kind.lower() == "pscustomobject":  # unlike a cast, a parameter converts no hashtable
         return None if value is NOTHING else value
     try:
-        return converted(parameter.kind, value)
-    except Trouble as trouble:
+        return convert_lenient(parameter.kind, value)
+    except ScriptError as trouble:
         if trouble.name == "TypeNotFound":
             return value
         text = f"Cannot process argument transformation on parameter '{parameter.name}'. {trouble.text}"
         kind = "System.Management.Automation.ParameterBindingArgumentTransformationException"
-        raise Trouble("ParameterArgumentTransformationError", text, kind) from None
+        raise ScriptError("ParameterArgumentTransformationError", text, kind) from None

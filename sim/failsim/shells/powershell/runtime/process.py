@@ -11,11 +11,11 @@ from collections.abc import Callable
 from typing import Any
 
 from failsim.shells.powershell.runtime import values
-from failsim.shells.powershell.runtime.automatic import environment
+from failsim.shells.powershell.runtime.automatic import default_env_var
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import NOTHING, Kind, Thing, Unknown, text_of
+from failsim.shells.powershell.runtime.values import NOTHING, PSObject, TypeLiteral, Unknown, text_of
 
-_ITS_OWN = frozenset(["environment", "console", "cultureinfo", "timezoneinfo", "thread", "process", "encoding"])
+_PROCESS_TYPES = frozenset(["environment", "console", "cultureinfo", "timezoneinfo", "thread", "process", "encoding"])
 """Types whose static properties are not constants."""
 
 
@@ -26,18 +26,18 @@ _RELEASES = (
 """The Windows Server versions that have the cluster cmdlets."""
 
 
-def _system(_: Shell) -> Thing:
+def _system(_: Shell) -> PSObject:
     why = "depends on the Windows version, which is unknown"
     version = Unknown(why, among=tuple(map(values.version, _RELEASES)))
     said = (("Platform", "Win32NT"), ("Version", version), ("VersionString", Unknown(why, "Microsoft Windows NT ")))
-    return Thing("System.OperatingSystem", said, "Microsoft Windows NT")
+    return PSObject("System.OperatingSystem", said, "Microsoft Windows NT")
 
 
 _PROPERTIES: dict[str, Callable[[Shell], Any]] = {
     "machinename": lambda shell: shell.here,
-    "username": lambda _: environment("username"),
-    "userdomainname": lambda _: environment("userdomain"),
-    "processorcount": lambda _: environment("number_of_processors"),
+    "username": lambda _: default_env_var("username"),
+    "userdomainname": lambda _: default_env_var("userdomain"),
+    "processorcount": lambda _: default_env_var("number_of_processors"),
     "osversion": _system,
     "newline": lambda _: "\r\n",
     "is64bitprocess": lambda _: True,
@@ -49,16 +49,16 @@ _PROPERTIES: dict[str, Callable[[Shell], Any]] = {
 }
 
 
-def _name(of: Kind) -> str:
+def _name(of: TypeLiteral) -> str:
     return text_of(of).lower().rpartition(".")[2]
 
 
-def knows(of: Kind) -> bool:
+def is_process_type(of: TypeLiteral) -> bool:
     """Return whether the static members of this type depend on the process."""
-    return _name(of) in _ITS_OWN
+    return _name(of) in _PROCESS_TYPES
 
 
-def get(shell: Shell, of: Kind, name: str) -> Any:
+def get(shell: Shell, of: TypeLiteral, name: str) -> Any:
     """Evaluate a static property such as `[Environment]::MachineName`. An encoding evaluates to its name."""
     if _name(of) == "encoding":
         return name
@@ -101,7 +101,7 @@ CALLS: dict[tuple[str, str], Callable[..., Any]] = {
 }
 
 
-def call(of: Kind, name: str, given: list[Any]) -> Callable[..., Any] | None:
+def find_method(of: TypeLiteral, name: str, given: list[Any]) -> Callable[..., Any] | None:
     """Return the implementation of a static method, or None if it does not concern the process."""
     for_the_machine = (
         name.lower() == "setenvironmentvariable" and len(given) > 2 and text_of(given[2]).lower() != "process"

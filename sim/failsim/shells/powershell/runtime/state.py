@@ -15,20 +15,36 @@ from itertools import takewhile
 from typing import Any
 
 from failsim.history.account import Location
-from failsim.shells.environment import Surroundings
-from failsim.shells.filesystem import Disks
+from failsim.shells.environment import ScriptEnvironment
+from failsim.shells.filesystem import FileSystem
 from failsim.shells.powershell.runtime import values
-from failsim.shells.powershell.runtime.automatic import AUTOMATIC, READ_ONLY, environment, invocation
+from failsim.shells.powershell.runtime.automatic import AUTOMATIC, READ_ONLY, default_env_var, invocation
 from failsim.shells.powershell.runtime.compiler import Code, Compiler
-from failsim.shells.powershell.runtime.coverage import Cause, Evidence, Origin
-from failsim.shells.powershell.runtime.frames import Feed, Pipe, Process, Run, Scope, Stage, Then
-from failsim.shells.powershell.runtime.parameters import bind_parameters, converted
-from failsim.shells.powershell.runtime.values import NOTHING, Array, Assumed, Block, Thing, Trouble, Unknown
-from failsim.shells.protocol import Answer, Ask, End, Note, PassOver, Say
-from failsim.shells.reasons import Reason, failed, needs_edit, stopped
+from failsim.shells.powershell.runtime.coverage import ErrorOrigin, Evidence, SkipCause
+from failsim.shells.powershell.runtime.frames import (
+    CallFrame,
+    Continuation,
+    FeedFrame,
+    PipelineFrame,
+    Process,
+    Scope,
+    Stage,
+)
+from failsim.shells.powershell.runtime.parameters import bind_parameters, convert_lenient
+from failsim.shells.powershell.runtime.values import (
+    NOTHING,
+    Array,
+    Assumed,
+    PSObject,
+    ScriptBlock,
+    ScriptError,
+    Unknown,
+)
+from failsim.shells.protocol import Answer, End, Note, Print, ShellRequest, Skipped
+from failsim.shells.reasons import Reason, failed_reason, needs_edit, stopped_reason
 from failsim.shells.windows_defaults import UNSET
 
-DEEPEST = 300
+MAX_CALL_DEPTH = 300
 
 _STOPS = re.compile(r"\s-(?:ErrorA\w*|ea)\W+(?:Stop|1)\b", re.IGNORECASE)
 """`-ErrorAction Stop`, for cmdlets whose parameters are not bound here."""
@@ -40,11 +56,11 @@ label, `return`, `exit` with an exit code, or `stop` with the last frame that `S
 """
 
 
-class Over(Exception):  # noqa: N818 - no error
+class ScriptExit(Exception):  # noqa: N818 - no error
     """The script has ended."""
 
 
-class Left(Exception):  # noqa: N818 - not an error: the script continues elsewhere
+class Unwind(Exception):  # noqa: N818 - not an error: the script continues elsewhere
     """Aborts a cmdlet after the script has unwound past it."""
 
 
@@ -80,24 +96,24 @@ class Shell:
         "well",
     )
 
-    def __init__(self, code: Code, surroundings: Surroundings, *, collects: bool = False) -> None:
+    def __init__(self, code: Code, surroundings: ScriptEnvironment, *, collects: bool = False) -> None:
         self.surroundings = surroundings
         self.root = Scope(None)
         self.result: list[Any] | None = [] if collects else None
         self.code = code
         self.processes: dict[int | None, Process] = {None: Process()}
-        self.frames: list[Any] = [Run(code, self.root, self.result, None, self.processes[None])]
+        self.frames: list[Any] = [CallFrame(code, self.root, self.result, None, self.processes[None])]
         self.over = End(0)
         self.root.variables["args"] = Array()
-        self.disks = Disks(surroundings.names.nodes)
-        self.errors = values.Growing()
-        self.jobs: list[Thing] = []
+        self.disks = FileSystem(surroundings.names.nodes)
+        self.errors = values.ArrayList()
+        self.jobs: list[PSObject] = []
         self.said: list[str] = []
         self.told: tuple[tuple[int, str], ...] = ()
         self.well: Any = True
         self.status: Any = None
         self.asks = 0
-        self.wanted: Ask | None = None
+        self.wanted: ShellRequest | None = None
         self.answer: Answer | None = None
         self.passed_over: frozenset[Location] = frozenset()
         self.guess = ""
@@ -119,14 +135,14 @@ class Shell:
             found.suspects = self.suspects(source)
         return found
 
-    def skip(self, frame: Run, to: int, why: str) -> None:
+    def skip(self, frame: CallFrame, to: int, why: str) -> None:
         """Jump forward for a reason that holds on the real cluster as well."""
         self._pass(frame, to, self._unless_guessed(why))
         frame.at = to
 
-    def _unless_guessed(self, why: str) -> Cause:
+    def _unless_guessed(self, why: str) -> SkipCause:
         """Return a skip cause. After a guess, skips count as missed until the next change."""
-        return Cause(
+        return SkipCause(
             f"{why}, but only under the assumption that {self.guess}" if self.guess else why, known=not self.guess
         )
 
@@ -135,21 +151,21 @@ class Shell:
         if not self.surroundings.knows_time:
             self.guess = "the script starts at 00:00 (set the time with 'starts_at' in the cluster file)"
 
-    def miss(self, frame: Run, to: int, why: str) -> None:
+    def miss(self, frame: CallFrame, to: int, why: str) -> None:
         """Record that the steps up to `to` are not accounted for."""
-        self._pass(frame, to, Cause(why, known=False))
+        self._pass(frame, to, SkipCause(why, known=False))
 
-    def _pass(self, frame: Run, to: int, cause: Cause) -> None:
+    def _pass(self, frame: CallFrame, to: int, cause: SkipCause) -> None:
         self.evidence[frame.code.whole.source.identity].record(frame.points_before(to), cause)
 
-    def abandon(self, frame: Any, cause: Cause) -> None:
+    def abandon(self, frame: Any, cause: SkipCause) -> None:
         """Record that the rest of a frame does not run."""
-        if type(frame) is Run:
+        if type(frame) is CallFrame:
             self._pass(frame, len(frame.code.steps), cause)
-        for stage in frame.stages if type(frame) is Pipe else ():
+        for stage in frame.stages if type(frame) is PipelineFrame else ():
             if not stage.proved:
                 origin = cause.origin
-                own = Cause(origin.why, known=False) if origin and origin.location == stage.call.location else cause
+                own = SkipCause(origin.why, known=False) if origin and origin.location == stage.call.location else cause
                 self.evidence[stage.call.source].record(stage.call.point, own)
             for code in (*stage.waiting, *(() if stage.where is None else stage.where.named.values())):
                 evidence = self.evidence_of(code.whole.source)
@@ -158,15 +174,15 @@ class Shell:
     def abandon_all(self, why: str) -> None:
         """Stop the script, and record the rest of it as missed."""
         while self.frames:
-            self.abandon(self.frames.pop(), Cause(why, known=False))
+            self.abandon(self.frames.pop(), SkipCause(why, known=False))
 
     def acting(self) -> Stage | None:
         """Return the command whose own implementation is running, if any. It must call `prove`."""
         for frame in reversed(self.frames):
-            if type(frame) is Then and frame.name == "settle":
+            if type(frame) is Continuation and frame.name == "settle":
                 stage: Stage = frame.given[0]
                 return stage
-            if type(frame) is not Then and not (type(frame) is Feed and frame.at == 0):
+            if type(frame) is not Continuation and not (type(frame) is FeedFrame and frame.at == 0):
                 break
         return None
 
@@ -183,37 +199,39 @@ class Shell:
         if stage is not None:
             found: Location = stage.call.location
             return found
-        frame = next((frame for frame in reversed(self.frames) if type(frame) is Run and frame.at), None)
+        frame = next((frame for frame in reversed(self.frames) if type(frame) is CallFrame and frame.at), None)
         return Location(1) if frame is None else frame.code.whole.source.location(frame.code.offsets[frame.at - 1])
 
     # --- the loop
 
     def _typed(self) -> str:
         """Return the source text of the current command or method call, or an empty string."""
-        frame = next((frame for frame in reversed(self.frames) if type(frame) is Run or type(frame) is Pipe), None)
-        if type(frame) is Pipe:
+        frame = next(
+            (frame for frame in reversed(self.frames) if type(frame) is CallFrame or type(frame) is PipelineFrame), None
+        )
+        if type(frame) is PipelineFrame:
             return " | ".join(stage.call.text for stage in frame.stages if stage.call is not None)
-        step = frame.code.steps[frame.at - 1] if type(frame) is Run else ("",)
+        step = frame.code.steps[frame.at - 1] if type(frame) is CallFrame else ("",)
         return str(step[-1]) if step[0] == "method" else ""
 
-    def run_frame(self) -> Run:
+    def run_frame(self) -> CallFrame:
         """Return the current call frame."""
         return next(self._runs())
 
-    def _runs(self) -> Iterator[Run]:
+    def _runs(self) -> Iterator[CallFrame]:
         """Yield call frames, innermost first. A command receives input in its pipeline's frame, not the writer's."""
         fed = None
         for frame in reversed(self.frames):
             if fed is not None:
-                fed = None if type(frame) is Pipe and fed in frame.stages else fed
-            elif type(frame) is Run:
+                fed = None if type(frame) is PipelineFrame and fed in frame.stages else fed
+            elif type(frame) is CallFrame:
                 yield frame
-            elif type(frame) is Feed:
+            elif type(frame) is FeedFrame:
                 fed = frame.to
 
     def _stages(self) -> Iterator[Stage]:
         """Yield the commands of all running pipelines, outermost first."""
-        return (stage for frame in self.frames if type(frame) is Pipe for stage in frame.stages)
+        return (stage for frame in self.frames if type(frame) is PipelineFrame for stage in frame.stages)
 
     def called(self, scope: Scope | None) -> Stage | None:
         """The innermost call of a function, block or script to which a scope belongs."""
@@ -224,10 +242,10 @@ class Shell:
 
     def line(self) -> int:
         """Return the current line number."""
-        frame = next((frame for frame in reversed(self.frames) if type(frame) is Run), None)
+        frame = next((frame for frame in reversed(self.frames) if type(frame) is CallFrame), None)
         return 1 if frame is None else self._line_of(frame)
 
-    def _line_of(self, frame: Run) -> int:
+    def _line_of(self, frame: CallFrame) -> int:
         lines = frame.code.lines
         return lines[min(max(frame.at - 1, 0), len(lines) - 1)] if lines else 1
 
@@ -265,27 +283,27 @@ class Shell:
         if isinstance(out, list):
             out.extend(items)
         else:
-            self.frames.append(Feed(items, out))
+            self.frames.append(FeedFrame(items, out))
 
     def _may_fail(self, unknown: Unknown, out: Any) -> None:
         """A cmdlet that looks up something unknown may as well fail to find it."""
-        pipe = next((frame for frame in reversed(self.frames) if type(frame) in (Pipe, Run)), None)
-        stage = pipe.stages[0] if type(pipe) is Pipe and pipe.first is None else None
+        pipe = next((frame for frame in reversed(self.frames) if type(frame) in (PipelineFrame, CallFrame)), None)
+        stage = pipe.stages[0] if type(pipe) is PipelineFrame and pipe.first is None else None
         if stage is None or stage.out is not out or stage.where is not None:
             return
         name = values.text_of(stage.call.name) if stage.does == "program" else stage.does
         if not name.lower().startswith(("get-", "import-", "resolve-", "invoke-")):
             return
         self.fault(Unknown(unknown.why))
-        caught = any(each[0] == "try" for frame in self.frames if type(frame) is Run for each in frame.open)
+        caught = any(each[0] == "try" for frame in self.frames if type(frame) is CallFrame for each in frame.open)
         if caught and (self.preference(stage.action) in ("stop", "1") or _STOPS.search(stage.call.text)):
             self.guess = f"{name} on {stage.call.location} does not fail"
 
     # --- errors and unwinding
 
-    def record(self, trouble: Trouble) -> Thing:
+    def record(self, trouble: ScriptError) -> PSObject:
         """Build the ErrorRecord for `$_` and `$Error`, and add it to any `-ErrorVariable`."""
-        thrown = Thing(
+        thrown = PSObject(
             trouble.kind, (("Message", trouble.text), ("InnerException", None), ("HResult", -2146233087)), None
         )
         thrown.text = f"{trouble.kind}: {trouble.text}"
@@ -294,22 +312,22 @@ class Shell:
             ("FullyQualifiedErrorId", trouble.name),
             ("TargetObject", Unknown("depends on the TargetObject of an error, which is unknown")),
             ("ScriptStackTrace", f"at line {self.line()}"),
-            ("InvocationInfo", Thing("InvocationInfo", (("ScriptLineNumber", self.line()),), "")),
-            ("CategoryInfo", Thing("ErrorCategoryInfo", (), "")),
+            ("InvocationInfo", PSObject("InvocationInfo", (("ScriptLineNumber", self.line()),), "")),
+            ("CategoryInfo", PSObject("ErrorCategoryInfo", (), "")),
         )
-        record = Thing("System.Management.Automation.ErrorRecord", said, trouble.text)
+        record = PSObject("System.Management.Automation.ErrorRecord", said, trouble.text)
         for stage in self._stages():
             if stage.errors is not None:
                 stage.errors.append(record)
         return record
 
-    def remember(self, record: Thing) -> None:
+    def remember(self, record: PSObject) -> None:
         """Add an error to `$Error`."""
         if record not in self.errors[:1]:
             self.errors.insert(0, record)
             del self.errors[256:]
 
-    def tell(self, record: Thing, action: str = "", *, shown: bool = False) -> None:
+    def tell(self, record: PSObject, action: str = "", *, shown: bool = False) -> None:
         """Record an error and display it, unless it was already `shown`. The script continues."""
         self.well = False
         self.remember(record)
@@ -321,10 +339,12 @@ class Shell:
         if merging:
             self.write([record], merging[-1].out)
         if self.node is not None:
-            self.frames.append(Then("remote error", [record]))
+            self.frames.append(Continuation("remote error", [record]))
         if not shown:
             text = self._typed() or f"line {self.line()}"
-            self.frames.append(Then("nothing", [], Say(text, values.text_of(record), f"line {self.line()}", 1)))
+            self.frames.append(
+                Continuation("nothing", [], Print(text, values.text_of(record), f"line {self.line()}", 1))
+            )
 
     def preference(self, action: str = "") -> str:
         """Return the effective error action: `continue`, `stop`, `silentlycontinue` or `ignore`."""
@@ -332,20 +352,20 @@ class Shell:
             return action
         return values.text_of(self.variable("ErrorActionPreference") or "Continue").lower()
 
-    def complain(self, trouble: Trouble, action: str, *, shown: bool = False) -> None:
+    def complain(self, trouble: ScriptError, action: str, *, shown: bool = False) -> None:
         """Report a cmdlet's non-terminating error, unless already `shown`. Raises Unwind if the action is Stop."""
         wanted = self.preference(action)
         self.fault()
         if not shown and (stage := self.acting()) is not None:
             stage.failed = trouble.text
         if wanted in ("stop", "1"):
-            stopped = Trouble(trouble.name, trouble.text, trouble.kind)
+            stopped = ScriptError(trouble.name, trouble.text, trouble.kind)
             self.leave(("error", self.record(stopped), True))
-            raise Left
+            raise Unwind
         if wanted != "ignore":
             self.tell(self.record(trouble), wanted, shown=shown)
 
-    def complain_remote(self, record: Thing, action: str) -> None:
+    def complain_remote(self, record: PSObject, action: str) -> None:
         """Handle the error that ended a remote block, according to the error action."""
         self.fault()
         if action == "job":
@@ -359,7 +379,7 @@ class Shell:
         """Report, once, that a line is skipped or does not run as intended."""
         if (line, text) not in self.told:
             self.told = (*self.told, (line, text))
-            self.frames.append(Then("nothing", [], PassOver(line, text, why, location)))
+            self.frames.append(Continuation("nothing", [], Skipped(line, text, why, location)))
 
     def settled(self, unknown: Unknown) -> None:
         """Report a decision that depends on a variable whose `$using:` prefix was forgotten."""
@@ -370,19 +390,19 @@ class Shell:
 
     def fault(self, well: Any = False) -> None:
         """Mark the current pipeline as failed, or its success as Unknown."""
-        pipe = next((frame for frame in reversed(self.frames) if type(frame) is Pipe), None)
+        pipe = next((frame for frame in reversed(self.frames) if type(frame) is PipelineFrame), None)
         if pipe is not None:
             pipe.well = well
 
     def leave(self, signal: Signal) -> None:
         """Unwind to the block that handles the signal. Raises ScriptExit if the script ends."""
-        if type(signal[-1]) is not Cause:
+        if type(signal[-1]) is not SkipCause:
             signal = (*signal, self._cause(signal))
         kind, line, last = signal[0], 1, 1
-        script = next((frame for frame in self.frames if type(frame) is Run), None)
+        script = next((frame for frame in self.frames if type(frame) is CallFrame), None)
         while self.frames:
             frame = self.frames[-1]
-            if type(frame) is Run:
+            if type(frame) is CallFrame:
                 line = self._line_of(frame)
                 last = max(last, line)  # a block may begin far above
                 if self._leave_frame(frame, signal):
@@ -401,52 +421,56 @@ class Shell:
                     self.frames.pop()
                     self.status = signal[1]
                     if signal[1]:
-                        self.frames.append(Then("left behind", [frame]))
+                        self.frames.append(Continuation("left behind", [frame]))
                     return
             else:
                 self.abandon(frame, signal[-1])
             self.frames.pop()
         if kind == "exit":
-            raise Over(signal[1], "", last, script)
+            raise ScriptExit(signal[1], "", last, script)
         if kind == "error":
             record = signal[1]
             self.tell(record, shown=True)
             origin = signal[-1].origin
             why = f"an error on {origin.location} stops the script: {values.text_of(record)}"
-            raise Over(1, why, last, script, origin)
-        raise Over(0, "" if kind == "return" else f"'{kind}' outside a loop ends the script on line {line}", line - 1)
+            raise ScriptExit(1, why, last, script, origin)
+        raise ScriptExit(
+            0, "" if kind == "return" else f"'{kind}' outside a loop ends the script on line {line}", line - 1
+        )
 
-    def _cause(self, signal: Signal) -> Cause:
+    def _cause(self, signal: Signal) -> SkipCause:
         """Return why unwinding skips statements. The cause is known unless an error is involved."""
         kind, where = signal[0], self.location()
         if kind == "error":
             text = values.text_of(signal[1])
-            reached = max((self._line_of(frame) for frame in self.frames if type(frame) is Run), default=1)
-            origin = Origin(where, reached, self._typed() or str(where), failed(text))
-            return Cause(stopped(f"it is skipped after an error on {where}: {text}"), known=False, origin=origin)
+            reached = max((self._line_of(frame) for frame in self.frames if type(frame) is CallFrame), default=1)
+            origin = ErrorOrigin(where, reached, self._typed() or str(where), failed_reason(text))
+            return SkipCause(
+                stopped_reason(f"it is skipped after an error on {where}: {text}"), known=False, origin=origin
+            )
         if kind == "stop":
-            return Cause("Select-Object -First stops the pipeline before this command runs", known=False)
+            return SkipCause("Select-Object -First stops the pipeline before this command runs", known=False)
         if kind == "exit" and signal[1]:
-            return Cause(stopped(f"{where} ends the script with exit code {signal[1]}"), known=False)
+            return SkipCause(stopped_reason(f"{where} ends the script with exit code {signal[1]}"), known=False)
         error = self.variable("_")
         if kind in ("return", "exit") and self.errors and _is_reported(self.errors[0]):
             error = self.errors[0]
-        if isinstance(error, Thing) and error.kind.endswith("ErrorRecord"):
-            return Cause(
+        if isinstance(error, PSObject) and error.kind.endswith("ErrorRecord"):
+            return SkipCause(
                 f"it is skipped by '{kind}' on {where}, which follows an error: {values.text_of(error)}", known=False
             )
-        opened = (each for frame in self.frames if type(frame) is Run for each in frame.open)
+        opened = (each for frame in self.frames if type(frame) is CallFrame for each in frame.open)
         if kind in ("break", "continue") and not any(_is_loop(each, signal[1]) for each in opened):
-            return Cause(f"'{kind}' outside a loop ends the script on {where}", known=False)
+            return SkipCause(f"'{kind}' outside a loop ends the script on {where}", known=False)
         return self._unless_guessed(f"'{kind}' on {where} skips it")
 
-    def _ends_here(self, frame: Run) -> bool:
+    def _ends_here(self, frame: CallFrame) -> bool:
         """Whether this frame is the first one of a script that another one has called."""
         source = frame.code.whole.source
-        outer = next((each for each in reversed(self.frames[:-1]) if type(each) is Run), None)
+        outer = next((each for each in reversed(self.frames[:-1]) if type(each) is CallFrame), None)
         return source.called and (outer is None or outer.code.whole.source is not source)
 
-    def _leave_frame(self, frame: Run, signal: Signal) -> bool:
+    def _leave_frame(self, frame: CallFrame, signal: Signal) -> bool:
         """Close a frame's open blocks until one handles the signal. Return whether one did."""
         kind = signal[0]
         while frame.open:
@@ -480,19 +504,19 @@ class Shell:
         if (signal[2] and not silenced) or self.preference() in ("stop", "1"):
             return False
         for frame in reversed(self.frames):
-            if type(frame) is Run:
+            if type(frame) is CallFrame:
                 if any(each[0] in ("try", "finally") for each in frame.open):
                     return False
                 if any(each[0] == "remote" for each in frame.open):
                     break
         return True
 
-    def _go_to(self, frame: Run, at: int, depth: int, outs: int) -> None:
+    def _go_to(self, frame: CallFrame, at: int, depth: int, outs: int) -> None:
         frame.at = at
         del frame.values[depth:]
         del frame.outs[outs:]
 
-    def restore(self, frame: Run, name: str, had: bool, value: Any) -> None:
+    def restore(self, frame: CallFrame, name: str, had: bool, value: Any) -> None:
         if had:
             frame.scope.variables[name] = value
         else:
@@ -536,7 +560,7 @@ class Shell:
         node = self.node or self.surroundings.node
         if name in self.process.environment:
             return self.process.environment[name]
-        known = node if name == "computername" else environment(name)
+        known = node if name == "computername" else default_env_var(name)
         if known is not None or name in UNSET:
             return known
         why = Reason(f"depends on $env:{name}, which the script does not set", f"set it with --env {name}=VALUE")
@@ -547,7 +571,7 @@ class Shell:
         scope, (space, colon, plain) = scope or self.run_frame().scope, name.lower().partition(":")
         if colon:
             if space == "env":
-                self.process.environment[plain] = None if value is None else converted("string", value)
+                self.process.environment[plain] = None if value is None else convert_lenient("string", value)
                 return value
             if space == "hklm" or space in self.process.drives:
                 self.pass_over(self.line(), f"${{{name}}} = ...", "an assignment to a registry path is not supported")
@@ -555,13 +579,15 @@ class Shell:
             if space in ("script", "global"):
                 scope = scope.root
             elif space not in ("local", "private", "variable"):
-                raise Trouble("DriveNotFound", f"Cannot find drive. A drive with the name '{space}' does not exist.")
+                raise ScriptError(
+                    "DriveNotFound", f"Cannot find drive. A drive with the name '{space}' does not exist."
+                )
         else:
             plain = space
         if plain == "null":
             return value
         if plain in READ_ONLY or f"*constant {plain}" in scope.variables:
-            raise Trouble(
+            raise ScriptError(
                 "VariableNotWritable", f"Cannot overwrite variable {plain} because it is read-only or constant."
             )
         if colon and space == "private":
@@ -569,24 +595,24 @@ class Shell:
         if kind is not None:
             scope.kinds[plain] = kind
         if plain in scope.kinds and value is not NOTHING:
-            value = converted(scope.kinds[plain], value)
+            value = convert_lenient(scope.kinds[plain], value)
         mixed = scope is scope.root and _mixes(scope, plain, is_global=bool(colon) and space == "global")
         scope.variables[plain] = Unknown(_mixed(plain)) if mixed else value
         return value
 
     # --- calls
 
-    def call(self, code: Code, scope: Scope, out: Any) -> Run:
+    def call(self, code: Code, scope: Scope, out: Any) -> CallFrame:
         """Push and return a frame that runs `code` in this scope."""
-        if len(self.frames) > DEEPEST:
+        if len(self.frames) > MAX_CALL_DEPTH:
             text = "The script failed due to call depth overflow."
-            raise Trouble("CallDepthOverflow", text, "System.Management.Automation.ScriptCallDepthException")
+            raise ScriptError("CallDepthOverflow", text, "System.Management.Automation.ScriptCallDepthException")
         self.evidence_of(code.whole.source).enter(code.body)
         self.prove()
         for stage in self._stages():
             if stage.waiting:
                 self._runs_for(stage, code)
-        frame = Run(code, scope, out, self.node, self.process)
+        frame = CallFrame(code, scope, out, self.node, self.process)
         self.frames.append(frame)
         return frame
 
@@ -599,7 +625,7 @@ class Shell:
             self.evidence[stage.call.source].execute(stage.call.point)
 
     def call_block(
-        self, block: Block, item: Any, out: Any, arguments: list[Any] | None = None, *, own: bool = False
+        self, block: ScriptBlock, item: Any, out: Any, arguments: list[Any] | None = None, *, own: bool = False
     ) -> None:
         """Run a script block with `$_` set, in the current scope or in its own."""
         outer = self.run_frame().scope
@@ -618,7 +644,7 @@ class Shell:
 
     def say(self, text: str, output: str, status: int = 0) -> None:
         """Add output to the run's transcript."""
-        self.frames.append(Then("nothing", [], Say(text, output, f"line {self.line()}", status)))
+        self.frames.append(Continuation("nothing", [], Print(text, output, f"line {self.line()}", status)))
 
 
 def _passed_on(outs: list[Any]) -> list[Any]:
@@ -628,8 +654,8 @@ def _passed_on(outs: list[Any]) -> list[Any]:
 
 def _is_reported(record: Any) -> bool:
     """Whether the script itself has reported this error, with Write-Error."""
-    thrown = record.get("Exception") if isinstance(record, Thing) else None
-    return isinstance(thrown, Thing) and thrown.kind.endswith("WriteErrorException")
+    thrown = record.get("Exception") if isinstance(record, PSObject) else None
+    return isinstance(thrown, PSObject) and thrown.kind.endswith("WriteErrorException")
 
 
 def _is_loop(opened: tuple[Any, ...], label: str | None) -> bool:

@@ -13,23 +13,23 @@ from typing import Any
 
 from failsim.commands import harmless_methods
 from failsim.shells.powershell.runtime import builtin_methods, enumerations, members, opaque_types, operators, values
-from failsim.shells.powershell.runtime.formatting import formatted
+from failsim.shells.powershell.runtime.formatting import format_string
 from failsim.shells.powershell.runtime.values import (
     CUSTOM,
     NOTHING,
     OPAQUE,
     Array,
+    ArrayList,
     Assumed,
-    Block,
     Date,
-    Growing,
+    Hashtable,
     Int64,
-    Kind,
+    PSObject,
     Reference,
-    Span,
-    Table,
-    Thing,
-    Trouble,
+    ScriptBlock,
+    ScriptError,
+    TimeSpan,
+    TypeLiteral,
     Unknown,
     convert,
     text_of,
@@ -37,31 +37,31 @@ from failsim.shells.powershell.runtime.values import (
 from failsim.shells.windows_defaults import TEMP, TEMP_FILE
 
 
-def administrator() -> Thing:
+def administrator() -> PSObject:
     """Return the user (assumed to be an administrator) as both a WindowsIdentity and a WindowsPrincipal."""
     name = Assumed("CONTOSO\\Administrator", "depends on the account that runs the script, which is unknown")
-    return Thing("System.Security.Principal.WindowsPrincipal", (("Name", name), ("IsAuthenticated", True)), name)
+    return PSObject("System.Security.Principal.WindowsPrincipal", (("Name", name), ("IsAuthenticated", True)), name)
 
 
 _TIMES = {"now": "now", "utcnow": "now", "today": "today"}
 
 
-WATCH = "System.Diagnostics.Stopwatch"
+STOPWATCH = "System.Diagnostics.Stopwatch"
 
 
-def needs_time(of: Any, name: str) -> str:
+def clock_property(of: Any, name: str) -> str:
     """Return which clock reading a DateTime or Stopwatch property needs, or an empty string for none."""
-    if isinstance(of, Thing) and of.kind == WATCH and not of.has(OPAQUE):
+    if isinstance(of, PSObject) and of.kind == STOPWATCH and not of.has(OPAQUE):
         return name.lower() if name.lower() in ("elapsed", "elapsedmilliseconds") else ""
-    if not isinstance(of, Kind):
+    if not isinstance(of, TypeLiteral):
         return ""
     return _TIMES.get(name.lower(), "") if text_of(of).lower() == "system.datetime" else ""
 
 
-def static(of: Kind, name: str) -> Any:
+def static_property(of: TypeLiteral, name: str) -> Any:
     """Evaluate `[of]::name`."""
     full, low = text_of(of).lower(), name.lower()
-    for kind, (least, most) in values.WHOLE.items():
+    for kind, (least, most) in values.INTEGER_RANGES.items():
         known = "System.Int32" if kind is int else f"System.{kind.__name__}"
         if full == known.lower() and low in ("maxvalue", "minvalue"):
             return kind(most if low == "maxvalue" else least)
@@ -75,7 +75,7 @@ def static(of: Kind, name: str) -> Any:
         ("io.path", "directoryseparatorchar"): "\\",
         ("datetime", "minvalue"): Date(-(10**17)),
         ("datetime", "maxvalue"): Date(10**17),
-        ("timespan", "zero"): Span(0),
+        ("timespan", "zero"): TimeSpan(0),
         ("guid", "empty"): "00000000-0000-0000-0000-000000000000",
     }
     if (full.removeprefix("system."), low) in constants:
@@ -86,26 +86,26 @@ def static(of: Kind, name: str) -> Any:
     return Unknown(f"depends on [{of.name}]::{name}, which is unknown") if found is None else found
 
 
-def static_call(of: Kind, name: str, given: list[Any]) -> Any:
+def static_call(of: TypeLiteral, name: str, given: list[Any]) -> Any:
     """Evaluate `[of]::name(...)` for a method that needs no simulator request. Raises ScriptError."""
     full, low = text_of(of).lower(), name.lower()
     found = _STATIC.get((full.removeprefix("system.").removeprefix("text.regularexpressions."), low))
     harmless = harmless_methods.is_static(full, low)
     if found is not None:
         try:
-            return builtin_methods.applied(found, name, given)
-        except Trouble as trouble:
-            if trouble.name != "NotFollowed" or not harmless or any(isinstance(each, Block) for each in given):
+            return builtin_methods.apply_method(found, name, given)
+        except ScriptError as trouble:
+            if trouble.name != "NotFollowed" or not harmless or any(isinstance(each, ScriptBlock) for each in given):
                 raise
     elif low == "new":
-        return made(text_of(of) if full.startswith("system.") else of.name, given)
+        return new_object(text_of(of) if full.startswith("system.") else of.name, given)
     elif low == "parse" and len(given) == 1 and full != "system.boolean":
         return convert(text_of(of), given[0])
     elif low == "tryparse" and len(given) == 2 and isinstance(given[1], Reference) and "int" in full.rpartition(".")[2]:
         return _try_parse(text_of(of), text_of(given[0]), given[1])
     if harmless:
-        return opaque_types.result(text_of(of), name, given)
-    raise Trouble(
+        return opaque_types.method_result(text_of(of), name, given)
+    raise ScriptError(
         "MethodNotFound", f"Method invocation failed because [{text_of(of)}] does not contain a method named '{name}'."
     )
 
@@ -114,7 +114,7 @@ def _try_parse(kind: str, text: str, into: Reference) -> bool:
     """`[int]::TryParse(TEXT, [ref]$number)`."""
     try:
         number = convert(kind, text) if re.fullmatch(r"\s*[-+]?[0-9]+\s*", text) else None
-    except Trouble:
+    except ScriptError:
         number = None
     into.variables[into.name] = convert(kind, 0) if number is None else number
     return number is not None
@@ -125,49 +125,49 @@ _TABLES = re.compile(
 )
 
 
-def made(kind: str, given: list[Any]) -> Any:
+def new_object(kind: str, given: list[Any]) -> Any:
     """Create an instance of a type. Raises ScriptError."""
     low = kind.lower()
-    if (found := opaque_types.made(kind, given)) is not None:
+    if (found := opaque_types.create(kind, given)) is not None:
         return found
     unknown = next((each for each in given if type(each) is Unknown), None)
     if "arraylist" in low or "generic.list" in low or low.startswith(("list[", "system.list[")):
         inner = kind[kind.index("[") + 1 : -1] if "[" in kind else ""
-        return unknown or Growing(given[0] if given and isinstance(given[0], list) else (), inner)
+        return unknown or ArrayList(given[0] if given and isinstance(given[0], list) else (), inner)
     if _TABLES.fullmatch(low):
-        pairs = given[0].pairs() if given and isinstance(given[0], Table) else ()
-        return unknown or Table(pairs, ordered="ordered" in low, cased=True, generic="[" in low)
+        pairs = given[0].pairs() if given and isinstance(given[0], Hashtable) else ()
+        return unknown or Hashtable(pairs, ordered="ordered" in low, cased=True, generic="[" in low)
     if low.removeprefix("system.") == "version" and given:
         return unknown or values.version(".".join(map(text_of, given)))
     if low.endswith("exception"):
         text = unknown.why if unknown else text_of(given[0]) if given else ""
         name = values.ALIASES.get(low, kind)
-        return Thing(name, (("Message", unknown or text),), f"{name}: {text}")
+        return PSObject(name, (("Message", unknown or text),), f"{name}: {text}")
     if low.endswith(("psobject", "pscustomobject")) or low == "system.object":
-        return Thing(CUSTOM)
+        return PSObject(CUSTOM)
     if low.endswith("timespan") and len(given) in (0, 1, 3, 4) and all(isinstance(each, int) for each in given):
         units = {
             1: (0.1,),
             3: (3_600_000_000, 60_000_000, 1_000_000),
             4: (86_400_000_000, 3_600_000_000, 60_000_000, 1_000_000),
         }
-        return Span(int(sum(part * unit for part, unit in zip(given, units.get(len(given), ()), strict=False))))
+        return TimeSpan(int(sum(part * unit for part, unit in zip(given, units.get(len(given), ()), strict=False))))
     if low.endswith("windowsprincipal") and unknown is None:
         return administrator()
     if low in ("string", "system.string") and len(given) < 3 and not any(isinstance(each, list) for each in given):
         return text_of(given[0]) * (convert("int", given[1]) if len(given) > 1 else 1) if given else ""
-    raise Trouble("TypeNotFound", f"Cannot find type [{kind}].", why=f"creating a [{kind}] object is not supported")
+    raise ScriptError("TypeNotFound", f"Cannot find type [{kind}].", why=f"creating a [{kind}] object is not supported")
 
 
-def _span_of(unit: int) -> Callable[[Any], Span]:
-    return lambda count: Span(round(values.as_number(count) * unit))
+def _span_of(unit: int) -> Callable[[Any], TimeSpan]:
+    return lambda count: TimeSpan(round(values.as_number(count) * unit))
 
 
 def _extreme(pick: Callable[..., Any]) -> Callable[..., Any]:
     return lambda one, other: pick(values.as_number(one), values.as_number(other))
 
 
-def match(found: re.Match[str] | None) -> Thing:
+def match_object(found: re.Match[str] | None) -> PSObject:
     """Convert a Python match to a .NET Match object with its groups."""
     of = "System.Text.RegularExpressions."
     names = {} if found is None else {place: name for name, place in found.re.groupindex.items()}
@@ -176,10 +176,10 @@ def match(found: re.Match[str] | None) -> Thing:
     for number, place in enumerate(places):
         part = found[place] if found else None
         said = ("Value", part or ""), ("Success", part is not None), ("Name", names.get(place, str(number)))
-        things.append(Thing(f"{of}Group", said, part or ""))
+        things.append(PSObject(f"{of}Group", said, part or ""))
     text = "" if found is None else found[0]
     whole = (("Success", found is not None), ("Value", text), ("Groups", things), ("Length", len(text)))
-    return Thing(f"{of}Match", (*whole, ("Index", 0 if found is None else found.start())), text)
+    return PSObject(f"{of}Match", (*whole, ("Index", 0 if found is None else found.start())), text)
 
 
 def _is_cased(options: tuple[Any, ...]) -> bool:
@@ -202,9 +202,11 @@ def _to_boolean(value: Any) -> bool:
 
 
 def _compare(one: Any, other: Any, how: Any = False) -> Any:
-    if not isinstance(how, bool) and builtin_methods.cased(one, (how,)) != builtin_methods.cased(other, (how,)):
+    if not isinstance(how, bool) and builtin_methods.fold_case(one, (how,)) != builtin_methods.fold_case(other, (how,)):
         raise TypeError
-    return operators.order_texts(builtin_methods.cased(one, (how,)), builtin_methods.cased(other, (how,)), cased=True)
+    return operators.order_texts(
+        builtin_methods.fold_case(one, (how,)), builtin_methods.fold_case(other, (how,)), cased=True
+    )
 
 
 def _combine(*parts: Any) -> str:
@@ -232,11 +234,13 @@ _STATIC: dict[tuple[str, str], Callable[..., Any]] = {
     ("string", "join"): lambda by, *items: text_of(by).join(
         text_of(item) for item in (items[0] if len(items) == 1 and isinstance(items[0], list) else items)
     ),
-    ("string", "format"): lambda template, *given: formatted(
+    ("string", "format"): lambda template, *given: format_string(
         text_of(template), list(given[0]) if len(given) == 1 and isinstance(given[0], list) else list(given)
     ),
     ("string", "concat"): lambda *items: "".join(text_of(item, "") for item in items),
-    ("string", "equals"): lambda one, other, *how: builtin_methods.cased(one, how) == builtin_methods.cased(other, how),
+    ("string", "equals"): lambda one, other, *how: (
+        builtin_methods.fold_case(one, how) == builtin_methods.fold_case(other, how)
+    ),
     ("string", "compare"): _compare,
     ("convert", "toint32"): _to_int32,
     ("convert", "toint64"): lambda value, base=10: (
@@ -250,13 +254,13 @@ _STATIC: dict[tuple[str, str], Callable[..., Any]] = {
         "byte", int(text_of(value), base) if isinstance(value, str) else value
     ),
     ("regex", "escape"): lambda text: re.sub(r"([\\*+?|{\[()^$.# ])", r"\\\1", text_of(text)),
-    ("regex", "ismatch"): lambda text, pattern, *how: operators.matched(text, pattern, _is_cased(how)) is not None,
+    ("regex", "ismatch"): lambda text, pattern, *how: operators.regex_search(text, pattern, _is_cased(how)) is not None,
     ("regex", "replace"): lambda text, pattern, by, *how: operators.binary(
         "creplace" if _is_cased(how) else "replace", text, Array([pattern, by])
     ),
-    ("regex", "match"): lambda text, pattern, *how: match(operators.matched(text, pattern, _is_cased(how))),
+    ("regex", "match"): lambda text, pattern, *how: match_object(operators.regex_search(text, pattern, _is_cased(how))),
     ("regex", "matches"): lambda text, pattern, *how: Array(
-        map(match, operators.expression(text_of(pattern), _is_cased(how)).finditer(text_of(text)))
+        map(match_object, operators.compile_regex(text_of(pattern), _is_cased(how)).finditer(text_of(text)))
     ),
     ("regex", "split"): lambda text, pattern, *how: operators.binary(
         "csplit" if _is_cased(how) else "split", text, pattern
@@ -280,7 +284,7 @@ _STATIC: dict[tuple[str, str], Callable[..., Any]] = {
     ("char", "isdigit"): lambda char: text_of(char).isdigit(),
     ("char", "isletter"): lambda char: text_of(char).isalpha(),
     ("array", "reverse"): lambda items: items.reverse() or NOTHING,
-    ("array", "indexof"): builtin_methods.place_of,
+    ("array", "indexof"): builtin_methods.index_of,
 }
 
 

@@ -12,13 +12,16 @@ import math
 import re
 from collections.abc import Iterable, Iterator
 from decimal import Decimal, InvalidOperation
-from typing import Any
+from typing import Any, TypeAlias
 
 from failsim.shells.powershell.runtime import enumerations
 from failsim.shells.powershell.runtime.enumerations import Member
 
+PSValue: TypeAlias = Any
+"""A run-time value: None, a bool, number, string or date, or a class from this module. Not checked by mypy."""
 
-class Trouble(Exception):  # noqa: N818 - an error of the script, which it may catch
+
+class ScriptError(Exception):
     """An error that the script can catch: its ID (`name`), message (`text`) and exception type (`kind`)."""
 
     def __init__(
@@ -70,7 +73,7 @@ class Char(str):
     __slots__ = ()
 
 
-WHOLE: dict[type, tuple[int, int]] = {
+INTEGER_RANGES: dict[type, tuple[int, int]] = {
     int: (-(2**31), 2**31 - 1),
     Int64: (-(2**63), 2**63 - 1),
     UInt32: (0, 2**32 - 1),
@@ -97,7 +100,7 @@ class Array(list[Any]):
         self.of = of
 
 
-class Growing(list[Any]):
+class ArrayList(list[Any]):
     """An ArrayList, or a List of some type."""
 
     __slots__ = ("of",)
@@ -113,7 +116,7 @@ KEYS = "KeyCollection"
 """The element type of an array that stands for the `Keys` or `Values` of a table."""
 
 
-class Table:
+class Hashtable:
     """A hashtable. `ordered`: created by `[ordered]`. `cased`: keys are case-sensitive, as with New-Object.
 
     `generic`: a .NET Dictionary. `unknown`: an unknown key was used, so any entry may have changed.
@@ -138,10 +141,10 @@ class Table:
             self.put(key, value)
 
     def _slot(self, key: Any) -> Any:
-        return str(key) if self.cased and isinstance(key, str) else folded(key)
+        return str(key) if self.cased and isinstance(key, str) else hash_key(key)
 
     def get(self, key: Any) -> Any:
-        return plain(self.held(key))
+        return or_null(self.held(key))
 
     def held(self, key: Any) -> Any:
         """The value as it was stored, which may be NOTHING."""
@@ -172,8 +175,8 @@ class Table:
     def pairs(self) -> Iterator[tuple[Any, Any]]:
         """Return the keys and values. Raises UnknownValueError."""
         if self.unknown is not None:
-            raise Unclear(self.unknown)
-        return ((key, plain(value)) for key, value in self.items.values())
+            raise UnknownValueError(self.unknown)
+        return ((key, or_null(value)) for key, value in self.items.values())
 
     def view(self, *, of_values: bool) -> Array:
         """Its `Keys` or its `Values`."""
@@ -187,7 +190,7 @@ class Table:
             view[:] = [self.unknown] if self.unknown else [pair[side] for pair in self.pairs()]
 
 
-class Thing:
+class PSObject:
     """An object with properties. `kind`: its type name. `text`: its string form, if it has one.
 
     Members whose names start with `*` are internal to the interpreter.
@@ -201,7 +204,7 @@ class Thing:
         self.text = text
 
     def get(self, name: str) -> Any:
-        return plain(self.held(name))
+        return or_null(self.held(name))
 
     def held(self, name: str) -> Any:
         """The value as it was stored, which may be NOTHING."""
@@ -217,7 +220,7 @@ class Thing:
 
     def pairs(self) -> list[tuple[str, Any]]:
         """The properties that a script can see."""
-        return [(name, plain(value)) for name, value in self.members.values() if not name.startswith("*")]
+        return [(name, or_null(value)) for name, value in self.members.values() if not name.startswith("*")]
 
 
 OPAQUE = "*opaque"
@@ -226,7 +229,7 @@ CUSTOM = "System.Management.Automation.PSCustomObject"
 CMDLET = "System.Management.Automation.PSScriptCmdlet"
 
 
-class Kind:
+class TypeLiteral:
     """A type as a value: `[string]`."""
 
     __slots__ = ("name",)
@@ -244,7 +247,7 @@ class Date:
         self.at = at
 
 
-class Span:
+class TimeSpan:
     """A TimeSpan, in microseconds."""
 
     __slots__ = ("length",)
@@ -253,7 +256,7 @@ class Span:
         self.length = length
 
 
-class Block:
+class ScriptBlock:
     """A script block: its compiled `code` and the source `text` between its braces."""
 
     __slots__ = ("code", "text")
@@ -323,15 +326,15 @@ class Assumed(str):
         return Assumed, (str(self), self.why, self.marks)
 
 
-def supposed(made: Any, assumed: Assumed) -> Any:
+def mark_assumed(made: Any, assumed: Assumed) -> Any:
     """Mark a result that was derived from an Assumed string as Assumed too."""
     if isinstance(made, list):
-        return Array((supposed(each, assumed) for each in made), getattr(made, "of", "object"))
+        return Array((mark_assumed(each, assumed) for each in made), getattr(made, "of", "object"))
     stays = type(made) is str and made and (not assumed.marks or made in assumed)
     return Assumed(made, assumed.why, assumed.marks) if stays else made
 
 
-class Unclear(Exception):  # noqa: N818 - not an error in the script
+class UnknownValueError(Exception):
     """Evaluation needs the actual value of an `Unknown`."""
 
     def __init__(self, value: Unknown) -> None:
@@ -339,9 +342,9 @@ class Unclear(Exception):  # noqa: N818 - not an error in the script
         super().__init__(value.why)
 
 
-def not_modelled(what: str) -> Unclear:
+def not_modelled(what: str) -> UnknownValueError:
     """The exception for something that PowerShell can compute and this interpreter cannot."""
-    return Unclear(Unknown(f"depends on {what}, which is not supported"))
+    return UnknownValueError(Unknown(f"depends on {what}, which is not supported"))
 
 
 class Nothing:
@@ -356,12 +359,12 @@ class Nothing:
 NOTHING = Nothing()
 
 
-def plain(value: Any) -> Any:
+def or_null(value: Any) -> Any:
     """The value, with `$null` for the output of an empty pipeline."""
     return None if value is NOTHING else value
 
 
-def folded(key: Any) -> Any:
+def hash_key(key: Any) -> Any:
     """Normalize a key for hashtable lookup."""
     if isinstance(key, str):
         return ("char", str(key)) if isinstance(key, Char) else key.lower()
@@ -374,17 +377,17 @@ def is_list(value: Any) -> bool:
     return isinstance(value, list)
 
 
-def each(value: Any) -> list[Any]:
+def unroll(value: Any) -> list[Any]:
     """Return the objects that a pipeline enumerates from a value."""
     if isinstance(value, list):
         return list(value)
     return [] if value is NOTHING else [value]
 
 
-def handed_on(value: Any) -> list[Any]:
+def pipeline_items(value: Any) -> list[Any]:
     """Like `unroll`, but omit the gaps of an array."""
     gaps = value.gaps if isinstance(value, Array) else ()
-    return [item for at, item in enumerate(value) if item is not None or at not in gaps] if gaps else each(value)
+    return [item for at, item in enumerate(value) if item is not None or at not in gaps] if gaps else unroll(value)
 
 
 def collected(items: list[Any]) -> Any:
@@ -401,8 +404,8 @@ def collected(items: list[Any]) -> Any:
 
 _SHORT = {
     bool: "Boolean", int: "Int32", float: "Double", str: "String", Decimal: "Decimal", Char: "Char", Single: "Single",
-    Table: "Hashtable", Block: "ScriptBlock", Date: "DateTime", Span: "TimeSpan", Kind: "RuntimeType",
-    Switch: "SwitchParameter", Growing: "ArrayList",
+    Hashtable: "Hashtable", ScriptBlock: "ScriptBlock", Date: "DateTime", TimeSpan: "TimeSpan", TypeLiteral: "RuntimeType",
+    Switch: "SwitchParameter", ArrayList: "ArrayList",
 }  # fmt: skip
 ALIASES = {
     "int": "System.Int32", "int32": "System.Int32", "long": "System.Int64", "int64": "System.Int64",
@@ -424,35 +427,35 @@ ALIASES = {
 def type_name(value: Any) -> str:
     """Return `.GetType().Name`."""
     if isinstance(value, Array):
-        return f"{short(value.of)}[]"
-    if isinstance(value, Growing) and value.of:
+        return f"{short_type_name(value.of)}[]"
+    if isinstance(value, ArrayList) and value.of:
         return "List`1"
-    if isinstance(value, Table) and value.ordered:
+    if isinstance(value, Hashtable) and value.ordered:
         return "OrderedDictionary"
-    if isinstance(value, Thing | Member):
+    if isinstance(value, PSObject | Member):
         return full_name(value).rpartition(".")[2]
     return _SHORT.get(type(value), type(value).__name__)
 
 
 def full_name(value: Any) -> str:
     """Return `.GetType().FullName`."""
-    if isinstance(value, Thing):
+    if isinstance(value, PSObject):
         return value.kind
     if isinstance(value, Member):
         return value.of
-    if isinstance(value, Table):
+    if isinstance(value, Hashtable):
         return ALIASES["ordered" if value.ordered else "hashtable"]
-    if isinstance(value, Growing):
+    if isinstance(value, ArrayList):
         return "System.Collections.ArrayList"
-    if isinstance(value, Block | Switch):
+    if isinstance(value, ScriptBlock | Switch):
         return f"System.Management.Automation.{type_name(value)}"
     return f"System.{type_name(value)}"
 
 
-def short(name: str) -> str:
+def short_type_name(name: str) -> str:
     """Return a type name without its namespace."""
     if name.endswith("[]"):
-        return f"{short(name[:-2])}[]"
+        return f"{short_type_name(name[:-2])}[]"
     return ALIASES.get(name.lower(), name).rpartition(".")[2]
 
 
@@ -471,49 +474,49 @@ def text_of(value: Any, joint: str = " ") -> str:
         case int():
             return str(int(value))
         case float():
-            return real_text(value)
+            return float_text(value)
         case Decimal():
             return format(value, "f")
         case list():
-            return joint.join(map(within, value))
-        case Thing():
-            return thing_text(value)
-        case Kind():
+            return joint.join(map(nested_text, value))
+        case PSObject():
+            return object_text(value)
+        case TypeLiteral():
             return ALIASES.get(value.name.lower(), value.name)
-        case Block():
+        case ScriptBlock():
             return value.text
         case Switch():
             return str(value.on)
         case Date():
-            from failsim.shells.powershell.runtime.dates import shown  # noqa: PLC0415 - needs the calendar
+            from failsim.shells.powershell.runtime.dates import format_date  # noqa: PLC0415 - needs the calendar
 
-            return shown(value, "MM/dd/yyyy HH:mm:ss")
-        case Span():
+            return format_date(value, "MM/dd/yyyy HH:mm:ss")
+        case TimeSpan():
             return span_text(value)
         case Unknown():
-            raise Unclear(value)
+            raise UnknownValueError(value)
     return full_name(value)
 
 
-def thing_text(value: Thing) -> str:
+def object_text(value: PSObject) -> str:
     if value.text is not None:
         return value.text
     if value.kind == CUSTOM:
-        inner = "; ".join(f"{name}={within(each)}" for name, each in value.pairs())
+        inner = "; ".join(f"{name}={nested_text(each)}" for name, each in value.pairs())
         return f"@{{{inner}}}"
     if value.has(OPAQUE):
         raise not_modelled(f"converting [{type_name(value)}] to a string")
     return value.kind
 
 
-def within(value: Any) -> str:
+def nested_text(value: Any) -> str:
     """Return the string form of a value that is nested in an object or array."""
-    if isinstance(value, Thing) and value.kind == CUSTOM:
+    if isinstance(value, PSObject) and value.kind == CUSTOM:
         return ""
     return full_name(value) if isinstance(value, list) else text_of(value)
 
 
-def span_text(value: Span) -> str:
+def span_text(value: TimeSpan) -> str:
     length = int(value.length)
     sign, length = ("-" if length < 0 else ""), abs(length)
     days, rest = divmod(length, 86_400_000_000)
@@ -524,7 +527,7 @@ def span_text(value: Span) -> str:
     return f"{sign}{f'{days}.' if days else ''}{hours:02}:{minutes:02}:{seconds:02}{fraction}"
 
 
-def real_text(value: float) -> str:
+def float_text(value: float) -> str:
     """A Double with up to 15 digits, as Windows PowerShell shows it."""
     if math.isnan(value):
         return "NaN"
@@ -556,7 +559,7 @@ def truth(value: Any) -> bool:
             return value != "\0"
         case Member():
             if not value.number:  # undocumented
-                raise Unclear(
+                raise UnknownValueError(
                     Unknown(f"depends on whether the enum value {value} (0) counts as true, which is undocumented")
                 )
             return True
@@ -569,7 +572,7 @@ def truth(value: Any) -> bool:
         case Switch():
             return value.on
         case Unknown():
-            raise Unclear(value)
+            raise UnknownValueError(value)
     return True
 
 
@@ -578,17 +581,17 @@ _HEX = re.compile(r"\s*([-+]?)0x([0-9a-f]+)\s*", re.IGNORECASE)
 _REAL = re.compile(r"\s*[-+]?(?:\d[\d,]*\.?\d*|\.\d+)(?:e[-+]?\d+)?\s*", re.IGNORECASE)
 
 
-def number_of_text(text: str) -> int | float | None:
+def parse_number(text: str) -> int | float | None:
     """Parse a number, or return None. An empty string is 0."""
     if not text.strip():
         return 0 if not text else None
     found = _HEX.fullmatch(text)
     if found is not None:
-        return sized(int(found[2], 16) * (-1 if found[1] == "-" else 1))
+        return fit_integer(int(found[2], 16) * (-1 if found[1] == "-" else 1))
     if len(text) > 400:
         return None
     if _WHOLE.fullmatch(text):
-        return sized(int(text))
+        return fit_integer(int(text))
     if _REAL.fullmatch(text):
         return float(text.replace(",", ""))
     if re.fullmatch(r"\s*[-+]?[0-9.]+[kmgtp]b\s*", text, re.IGNORECASE):
@@ -596,7 +599,7 @@ def number_of_text(text: str) -> int | float | None:
     return None
 
 
-def sized(number: int) -> int | float:
+def fit_integer(number: int) -> int | float:
     """Return an integer as the first of Int32, Int64 and Double that can represent it."""
     if -(2**31) <= number < 2**31:
         return number
@@ -617,9 +620,9 @@ def as_number(value: Any, wanted: str = "System.Int32") -> Any:
         case Member():
             return value.number
         case Assumed():
-            raise Unclear(Unknown(value.why))
+            raise UnknownValueError(Unknown(value.why))
         case str():
-            found = number_of_text(value)
+            found = parse_number(value)
             if found is None:
                 raise cannot_convert(value, wanted)
             return found
@@ -628,18 +631,18 @@ def as_number(value: Any, wanted: str = "System.Int32") -> Any:
         case Switch():
             return int(value.on)
         case Unknown():
-            raise Unclear(value)
+            raise UnknownValueError(value)
     return None
 
 
-def cannot_convert(value: Any, wanted: str) -> Trouble:
+def cannot_convert(value: Any, wanted: str) -> ScriptError:
     """Return the error for a failed conversion."""
     name = "InvalidCastFromStringToInteger" if isinstance(value, str) else "ConvertToFinalInvalidCastException"
     if isinstance(value, str) and wanted in ("System.Double", "System.Single"):
         name = "InvalidCastFromStringToDoubleOrSingle"
     reason = '. Error: "Input string was not in a correct format."' if isinstance(value, str) else "."
-    described = f'value "{text_of(value)}"' if not isinstance(value, list | Thing | Table) else "the value"
-    return Trouble(name, f'Cannot convert {described} to type "{wanted}"{reason}')
+    described = f'value "{text_of(value)}"' if not isinstance(value, list | PSObject | Hashtable) else "the value"
+    return ScriptError(name, f'Cannot convert {described} to type "{wanted}"{reason}')
 
 
 def rounded(number: float | Decimal) -> int:
@@ -647,21 +650,21 @@ def rounded(number: float | Decimal) -> int:
     return round(number)
 
 
-def to_whole(value: Any, kind: type, name: str) -> int:
+def to_integer(value: Any, kind: type, name: str) -> int:
     """Convert a value to the given integer type. Raises ScriptError."""
     number = as_number(value, name)
     if number is None:
         if isinstance(value, list) and len(value) == 1:
-            return to_whole(value[0], kind, name)
+            return to_integer(value[0], kind, name)
         raise cannot_convert(value, name)
     if isinstance(number, float | Decimal):
         if not math.isfinite(number):
             raise cannot_convert(value, name)
         number = rounded(number)
-    low, high = WHOLE[kind]
+    low, high = INTEGER_RANGES[kind]
     if not low <= number <= high:
         text = f'Cannot convert value "{text_of(value)}" to type "{name}": it is too large or too small.'
-        raise Trouble("InvalidCastIConvertible", text, "System.Management.Automation.PSInvalidCastException")
+        raise ScriptError("InvalidCastIConvertible", text, "System.Management.Automation.PSInvalidCastException")
     whole: int = kind(number)
     return whole
 
@@ -688,10 +691,10 @@ _USUAL_FORMS = {
 def convert(name: str, value: Any) -> Any:
     """Evaluate the cast `[name]value`. Raises ScriptError."""
     if type(value) is Unknown:
-        raise Unclear(value)
+        raise UnknownValueError(value)
     if name.endswith("[]"):
         inner = name[:-2]
-        if is_of(value, name):  # no conversion, so no copy
+        if is_instance(value, name):  # no conversion, so no copy
             return value
         items = value if isinstance(value, list) else [] if value is None and inner.lower() != "object" else [value]
         if isinstance(value, str) and inner.lower() == "char":
@@ -703,7 +706,7 @@ def convert(name: str, value: Any) -> Any:
     low = full.lower()
     for known, whole in _KINDS.items():
         if low == known.lower():
-            return to_whole(value, whole, known)
+            return to_integer(value, whole, known)
     match low:
         case "system.string":
             return value if isinstance(value, Assumed) else text_of(value)
@@ -729,7 +732,7 @@ def convert(name: str, value: Any) -> Any:
                 return Char(value)
             if isinstance(value, int) and not isinstance(value, bool) and 0 <= value < 65536:
                 return Char(chr(value))
-            raise Trouble(
+            raise ScriptError(
                 "InvalidCastParseTargetInvocation", f'Cannot convert value "{text_of(value)}" to type "{full}".'
             )
         case "system.array" if isinstance(value, list) and getattr(value, "of", "") == KEYS:
@@ -744,42 +747,42 @@ def convert(name: str, value: Any) -> Any:
             return value
         case "system.management.automation.switchparameter":
             return Switch(truth(value))
-        case "system.management.automation.scriptblock" if value is None or isinstance(value, Block):
+        case "system.management.automation.scriptblock" if value is None or isinstance(value, ScriptBlock):
             return value
         case "system.management.automation.pscustomobject":
-            return _custom(value) if isinstance(value, Table) and name.lower() != "psobject" else value
+            return _custom(value) if isinstance(value, Hashtable) and name.lower() != "psobject" else value
         case "system.collections.specialized.ordereddictionary":
-            return Table(_stored(value), ordered=True) if isinstance(value, Table) else value
+            return Hashtable(_stored(value), ordered=True) if isinstance(value, Hashtable) else value
         case "system.collections.hashtable":
-            if value is None or isinstance(value, Table):
-                return Table(_stored(value)) if value is not None and value.ordered else value
+            if value is None or isinstance(value, Hashtable):
+                return Hashtable(_stored(value)) if value is not None and value.ordered else value
             raise cannot_convert(value, full)
         case "system.collections.arraylist":
-            return Growing(each(value) if value is not None else ())
+            return ArrayList(unroll(value) if value is not None else ())
         case "system.datetime":
-            from failsim.shells.powershell.runtime.dates import read_date  # noqa: PLC0415 - needs the calendar
+            from failsim.shells.powershell.runtime.dates import parse_date  # noqa: PLC0415 - needs the calendar
 
-            return value if isinstance(value, Date) else read_date(text_of(value))
+            return value if isinstance(value, Date) else parse_date(text_of(value))
         case "system.timespan":
-            if isinstance(value, Span):
+            if isinstance(value, TimeSpan):
                 return value
             clock = _SPAN.fullmatch(value) if isinstance(value, str) else None
             if clock is not None:
                 days, hours, minutes, seconds = (int(part or 0) for part in clock.groups())
-                return Span((((days * 24 + hours) * 60 + minutes) * 60 + seconds) * 1_000_000)
-            return Span(int(as_number(value) or 0) * (864_000_000_000 if isinstance(value, str) else 1) // 10)
+                return TimeSpan((((days * 24 + hours) * 60 + minutes) * 60 + seconds) * 1_000_000)
+            return TimeSpan(int(as_number(value) or 0) * (864_000_000_000 if isinstance(value, str) else 1) // 10)
         case "system.type":
             if "." in text_of(value) and not text_of(value).lower().startswith(("system.", "microsoft.")):
                 raise cannot_convert(value, full)  # a type that requires Add-Type
-            return value if isinstance(value, Kind) else Kind(text_of(value))
+            return value if isinstance(value, TypeLiteral) else TypeLiteral(text_of(value))
         case "system.ref":
             return value if isinstance(value, Reference) else Reference({"": value}, "")
     if low.startswith(("system.collections.generic.list[", "system.list[")):
         inner = name[name.index("[") + 1 : -1]
-        return Growing((convert(inner, item) for item in each(value)) if value is not None else (), inner)
+        return ArrayList((convert(inner, item) for item in unroll(value)) if value is not None else (), inner)
     if low == "system.version":
         return version(text_of(value))
-    if isinstance(value, Thing) and value.kind.lower().endswith(low.rpartition(".")[2]):
+    if isinstance(value, PSObject) and value.kind.lower().endswith(low.rpartition(".")[2]):
         return value
     if low.endswith((".pscredential", ".securestring")):
         return None if value is None else Unknown("depends on a credential, which is unknown")
@@ -787,40 +790,44 @@ def convert(name: str, value: Any) -> Any:
     if usual is not None:
         if not re.fullmatch(usual, text_of(value), re.IGNORECASE | re.DOTALL):
             raise not_modelled(f"the conversion of '{text_of(value)}' to [{name}]")
-        return Thing(full, (), text_of(value))
+        return PSObject(full, (), text_of(value))
     if low in ("system.wmiclass", "system.wmi", "system.wmisearcher", "system.adsi"):
         return Unknown(f"depends on a [{name}] object, which is not simulated")
     if enumerations.find(name) is not None:
         found = enumerations.member(name, text_of(value if not isinstance(value, Member) else value.number))
-        if found is None and (not text_of(value).isalpha() or enumerations.begins_one(name, text_of(value))):
-            raise not_modelled(f"the conversion of '{text_of(value)}' to [{short(name)}]")  # flags, or an abbreviation
+        if found is None and (not text_of(value).isalpha() or enumerations.is_member_prefix(name, text_of(value))):
+            raise not_modelled(
+                f"the conversion of '{text_of(value)}' to [{short_type_name(name)}]"
+            )  # flags, or an abbreviation
         if found is None:
             raise cannot_convert(value, name)
         return found
-    raise Trouble("TypeNotFound", f"Unable to find type [{name}].", why=f"type [{name}] is not supported")
+    raise ScriptError("TypeNotFound", f"Unable to find type [{name}].", why=f"type [{name}] is not supported")
 
 
-def _stored(table: Table) -> list[tuple[Any, Any]]:
+def _stored(table: Hashtable) -> list[tuple[Any, Any]]:
     return [(key, table.held(key)) for key, _ in table.pairs()]
 
 
-def _custom(table: Table) -> Thing:
+def _custom(table: Hashtable) -> PSObject:
     """`[pscustomobject]@{ ... }`; `PSTypeName` names the type and is no property."""
     named = ((text_of(key), value) for key, value in _stored(table))
-    return Thing(CUSTOM, (pair for pair in named if pair[0].lower() != "pstypename"))
+    return PSObject(CUSTOM, (pair for pair in named if pair[0].lower() != "pstypename"))
 
 
-def version(text: str) -> Thing:
+def version(text: str) -> PSObject:
     """Parse a version such as `5.1.17763`. Raises ScriptError."""
     parts = text.split(".")
     if not 2 <= len(parts) <= 4 or not all(part.isdecimal() for part in parts):
-        raise Trouble("InvalidCastParseTargetInvocation", f'Cannot convert value "{text}" to type "System.Version".')
+        raise ScriptError(
+            "InvalidCastParseTargetInvocation", f'Cannot convert value "{text}" to type "System.Version".'
+        )
     names = ("Major", "Minor", "Build", "Revision")
     numbers = [int(part) for part in parts] + [-1] * (4 - len(parts))
-    return Thing("System.Version", zip(names, numbers, strict=True), text)
+    return PSObject("System.Version", zip(names, numbers, strict=True), text)
 
 
-def is_of(value: Any, name: str) -> bool:
+def is_instance(value: Any, name: str) -> bool:
     """`value -is [name]`."""
     full = ALIASES.get(name.lower(), name if name.lower().startswith("system.") else f"System.{name}").lower()
     if value is None:
@@ -828,27 +835,27 @@ def is_of(value: Any, name: str) -> bool:
     if full == "system.object":
         return True
     if name.endswith("[]"):
-        return isinstance(value, Array) and short(value.of).lower() == short(name[:-2]).lower()
+        return isinstance(value, Array) and short_type_name(value.of).lower() == short_type_name(name[:-2]).lower()
     if full == "system.array":
         return isinstance(value, Array) and value.of != KEYS
     if full == "system.collections.ienumerable":
-        return isinstance(value, list | Table | str) and not isinstance(value, Member | Char)
+        return isinstance(value, list | Hashtable | str) and not isinstance(value, Member | Char)
     if full in (CUSTOM.lower(), "system.management.automation.psobject"):
-        return isinstance(value, Thing)
+        return isinstance(value, PSObject)
     if full in ("system.collections.idictionary", "system.idictionary"):
-        return isinstance(value, Table)
+        return isinstance(value, Hashtable)
     if re.fullmatch("I[A-Z][a-z].*", name.partition("[")[0].rpartition(".")[2]) or full == "system.enum":
         raise not_modelled(f"a test of [{type_name(value)}] against the type [{name}]")
     if full == "system.valuetype":
         return isinstance(value, bool | int | float | Decimal | Char)
     if full == "system.exception":
-        return isinstance(value, Thing) and value.kind.endswith("Exception")
+        return isinstance(value, PSObject) and value.kind.endswith("Exception")
     return full_name(value).lower() == full or type_name(value).lower() == full.rpartition(".")[2]
 
 
-def shown(value: Any) -> str:
+def comparable_text(value: Any) -> str:
     """Return any value as a string for comparing two runs, or `?` if it is unknown."""
     try:
         return "?" if type(value) is Unknown else text_of(value)
-    except (Unclear, Trouble):
+    except (UnknownValueError, ScriptError):
         return "?"

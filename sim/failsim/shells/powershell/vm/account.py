@@ -11,7 +11,7 @@ from typing import Any
 
 from failsim.history.account import Entry, Status
 from failsim.shells.powershell.library import side_effects
-from failsim.shells.powershell.runtime.command_sites import BODY, COMMAND, numbers, plain_name
+from failsim.shells.powershell.runtime.command_sites import BODY, COMMAND, plain_name, site_numbers
 from failsim.shells.powershell.runtime.coverage import Evidence, reason_for
 from failsim.shells.powershell.runtime.state import Shell
 from failsim.shells.reasons import Reason
@@ -23,17 +23,17 @@ _NEVER_RUN = "the script block that contains it was never run"
 _ONLY_FUNCTIONS = Reason(
     "the file defines functions but never calls them", "call one with --call 'FUNCTION -Parameter VALUE'"
 )
-_MOST_CALLERS = 30
+_MAX_CALL_DEPTH = 30
 _PER_CALL = ("_", "psitem", "args", "input", "matches")
 """Variables that PowerShell sets for each call, item or match."""
 
 
 def entries(shell: Shell) -> list[Entry]:
     """Return the unresolved and unreached commands of a finished script and of the files that it called."""
-    return list(dict.fromkeys(_Closing(shell).entries()))
+    return list(dict.fromkeys(_ReportBuilder(shell).entries()))
 
 
-class _Closing:
+class _ReportBuilder:
     """Report builder. `changing`: per source, the points that could change something, given the script's values."""
 
     def __init__(self, shell: Shell) -> None:
@@ -52,7 +52,7 @@ class _Closing:
     def entries(self) -> Iterator[Entry]:
         unresolved = False
         for evidence, changing in zip(self.all, self.changing, strict=True):
-            for number in numbers(changing & evidence.suspects):
+            for number in site_numbers(changing & evidence.suspects):
                 found = self._finding(evidence, number)
                 entry = None if found is None else _entry(evidence, number, found)
                 if entry is not None and entry.location not in self.shell.passed_over:
@@ -61,7 +61,7 @@ class _Closing:
         if any(self.changing) and not unresolved:
             # A dropped statement may have set the variable by which an edit was placed or skipped.
             for evidence in self.all:
-                for number in list(numbers(evidence.owed & ~evidence.covered))[:1]:
+                for number in list(site_numbers(evidence.owed & ~evidence.covered))[:1]:
                     yield _entry(evidence, number, (Status.UNRESOLVED, _NO_EVIDENCE))
 
     def _finding(self, evidence: Evidence, number: int) -> Finding | None:
@@ -113,9 +113,9 @@ class _Closing:
             return (Status.UNRESOLVED, _NEVER_RUN) if never else outer
         if point.name in seen:
             return Status.NOT_REACHED, f"the function {point.name} is called only by itself"
-        if len(seen) > _MOST_CALLERS:
-            return Status.UNRESOLVED, f"call chains of more than {_MOST_CALLERS} functions are not analyzed"
-        uses = [(each, use) for each in self.all for use in numbers(each.source.inventory.uses.get(point.name, 0))]
+        if len(seen) > _MAX_CALL_DEPTH:
+            return Status.UNRESOLVED, f"call chains of more than {_MAX_CALL_DEPTH} functions are not analyzed"
+        uses = [(each, use) for each in self.all for use in site_numbers(each.source.inventory.uses.get(point.name, 0))]
         if not uses:
             return self._unused(evidence, point.name)
         found = [self._of_use(each, use, seen | {point.name}) for each, use in uses]
@@ -152,4 +152,4 @@ def _idle_block(evidence: Evidence, number: int) -> int | None:
 def _entry(evidence: Evidence, number: int, finding: Finding) -> Entry:
     source = evidence.source
     node = source.inventory.points[number].node
-    return Entry(finding[0], source.location(node[1]), side_effects.written(source, node), finding[1])
+    return Entry(finding[0], source.location(node[1]), side_effects.source_text(source, node), finding[1])

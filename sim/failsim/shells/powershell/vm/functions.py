@@ -10,11 +10,23 @@ from typing import Any
 
 from failsim.shells.powershell.library.validation import validate
 from failsim.shells.powershell.runtime import parameter_sets
-from failsim.shells.powershell.runtime.binding import BINDING, COMMON, COMMON_SWITCHES, arguments, defaults
+from failsim.shells.powershell.runtime.binding import (
+    BINDING,
+    COMMON,
+    COMMON_SWITCHES,
+    default_arguments,
+    expand_arguments,
+)
 from failsim.shells.powershell.runtime.compiler import Code, Parameter
-from failsim.shells.powershell.runtime.enumerations import KNOWN
+from failsim.shells.powershell.runtime.enumerations import KNOWN_ENUMS
 from failsim.shells.powershell.runtime.frames import Invocation, Scope, Stage
-from failsim.shells.powershell.runtime.parameters import Extra, Typed, bind_parameters, fitting, refused
+from failsim.shells.powershell.runtime.parameters import (
+    ExtraArgument,
+    NumberArgument,
+    bind_parameters,
+    binding_error,
+    convert_argument,
+)
 from failsim.shells.powershell.runtime.state import Shell
 from failsim.shells.powershell.runtime.values import (
     CMDLET,
@@ -22,10 +34,10 @@ from failsim.shells.powershell.runtime.values import (
     NOTHING,
     Array,
     Dashed,
+    Hashtable,
+    PSObject,
+    ScriptError,
     Switch,
-    Table,
-    Thing,
-    Trouble,
     text_of,
     truth,
 )
@@ -38,20 +50,20 @@ def begin(shell: Shell, stage: Stage, code: Any, piped: bool) -> None:
     same = stage.call.operator == "."
     scope = stage.scope = outer if same else Scope(outer)
     if shell.strict > 1 and _is_called_like_a_method(stage.call):
-        raise refused("Set-StrictMode does not allow calling a function like a method, as in Name(a, b)")
+        raise binding_error("Set-StrictMode does not allow calling a function like a method, as in Name(a, b)")
     bound: list[Parameter] = []
     if not same or code.parameters:
         bound, missing = bind(shell, stage, code, scope, piped=piped)
         if missing:
             names = " ".join(parameter.name for parameter in missing)
             text = f"Cannot process command because of one or more missing mandatory parameters: {names}."
-            raise Trouble("MissingMandatoryParameter", text, BINDING)
+            raise ScriptError("MissingMandatoryParameter", text, BINDING)
     if (
         piped
         and code.bound
         and not any(each.piped or each.piped_by_name for each in code.parameters if each not in bound)
     ):
-        raise refused("the function has no unbound parameter that accepts pipeline input")
+        raise binding_error("the function has no unbound parameter that accepts pipeline input")
     if piped:
         stage.kept.append([])
     if "begin" in code.named:
@@ -71,7 +83,7 @@ def bind(
     shell: Shell, stage: Stage, code: Code, scope: Scope, *, piped: bool
 ) -> tuple[list[Parameter], list[Parameter]]:
     """Bind parameters in a scope. Return the bound ones and the missing mandatory ones. Raises ScriptError."""
-    loose, named = _given_to(shell, stage, code)
+    loose, named = _split_arguments(shell, stage, code)
     bound = bind_parameters(scope, code, loose, named)
     scope.variables |= {_PREFERENCES[name]: _by_name(value) for name, value in _common(named) if name in _PREFERENCES}
     if truth(named.get("Verbose")):
@@ -80,15 +92,15 @@ def bind(
     in_order = [
         own.get(name, (name, named.get(name))) for name in {**named, **own} if name in own or not name.islower()
     ]
-    scope.variables["psboundparameters"] = Table(in_order, generic=True)
+    scope.variables["psboundparameters"] = Hashtable(in_order, generic=True)
     given = [each.name.lower() for each in bound]
     filled = [each.name.lower() for each in code.parameters if piped and (each.piped or each.piped_by_name)]
     selected = parameter_sets.selected_set(code, given, filled)
     if selected is None:
-        raise refused("the arguments do not match exactly one parameter set")
+        raise binding_error("the arguments do not match exactly one parameter set")
     if code.bound:
-        scope.variables["pscmdlet"] = Thing(CMDLET, (("ParameterSetName", selected),), CMDLET)
-    return bound, parameter_sets.missing(code, selected, (*given, *filled))
+        scope.variables["pscmdlet"] = PSObject(CMDLET, (("ParameterSetName", selected),), CMDLET)
+    return bound, parameter_sets.missing_mandatory(code, selected, (*given, *filled))
 
 
 _PREFERENCES = {
@@ -103,7 +115,7 @@ def _by_name(action: Any) -> Any:
     """Return the full name of an action preference that is given as a number or abbreviated."""
     if type(action) not in (str, int):
         return action
-    names, given = KNOWN["System.Management.Automation.ActionPreference"], text_of(action).lower()
+    names, given = KNOWN_ENUMS["System.Management.Automation.ActionPreference"], text_of(action).lower()
     return next(
         (name for name, number in names.items() if name.lower().startswith(given) or given == str(number)), action
     )
@@ -114,15 +126,15 @@ def _common(named: dict[str, Any]) -> list[tuple[str, Any]]:
     return [(name, value) for name, value in named.items() if name != name.lower()]
 
 
-def _given_to(shell: Shell, stage: Stage, code: Any) -> tuple[list[Any], dict[str, Any]]:
+def _split_arguments(shell: Shell, stage: Stage, code: Any) -> tuple[list[Any], dict[str, Any]]:
     """Split a call's arguments into positional and named ones. Raises ScriptError."""
     loose: list[Any] = []
     named: dict[str, Any] = {}
-    rest = list(arguments(shell, stage.call))
+    rest = list(expand_arguments(shell, stage.call))
     while rest:
         kind, name, value, written = rest.pop(0)
         if kind in ("value", "rest"):
-            loose.append(name if kind == "rest" else value if written is None else Typed(value, written))
+            loose.append(name if kind == "rest" else value if written is None else NumberArgument(value, written))
             continue
         parameter = _parameter_of(code, name)
         if parameter is None:
@@ -136,23 +148,23 @@ def _given_to(shell: Shell, stage: Stage, code: Any) -> tuple[list[Any], dict[st
                 continue
             if code.bound:
                 text = f"A parameter cannot be found that matches parameter name '{name}'."
-                raise Trouble("NamedParameterNotFound", text, BINDING)
+                raise ScriptError("NamedParameterNotFound", text, BINDING)
             extra = [Dashed(f"-{name}")] if kind == "parameter" else [Dashed(f"-{name}:"), value]
             extra += [rest.pop(0)[2]] if kind == "parameter" and rest and rest[0][0] == "value" else []
-            loose += map(Extra, extra)
+            loose += map(ExtraArgument, extra)
             continue
         switch = parameter.kind.lower() in ("switch", "switchparameter")
         if kind == "parameter" and switch:
             value = Switch(True)
         elif kind == "parameter":
             if not rest or rest[0][0] != "value":
-                raise Trouble("MissingArgument", f"Missing an argument for parameter '{parameter.name}'.", BINDING)
+                raise ScriptError("MissingArgument", f"Missing an argument for parameter '{parameter.name}'.", BINDING)
             _, _, value, written = rest.pop(0)
         if parameter.name.lower() in named:
-            raise refused(f"parameter -{parameter.name} is specified more than once")
-        named[parameter.name.lower()] = value if written is None else Typed(value, written)
+            raise binding_error(f"parameter -{parameter.name} is specified more than once")
+        named[parameter.name.lower()] = value if written is None else NumberArgument(value, written)
     if code.bound and not loose and isinstance(stage.call.name, str):
-        named = dict(defaults(shell, stage.call.name)) | named
+        named = dict(default_arguments(shell, stage.call.name)) | named
     return loose, named
 
 
@@ -161,11 +173,11 @@ def _parameter_of(code: Any, name: str) -> Any:
     exact = [each for each in code.parameters if low in (each.name.lower(), *each.aliases)]
     begun = exact or [each for each in code.parameters if each.name.lower().startswith(low)]
     if len(begun) > 1:
-        raise refused(f"parameter -{name} is ambiguous; it matches -{begun[0].name} and -{begun[1].name}")
+        raise binding_error(f"parameter -{name} is ambiguous; it matches -{begun[0].name} and -{begun[1].name}")
     return begun[0] if begun else None
 
 
-def take(shell: Shell, stage: Stage, item: Any) -> None:
+def process_input(shell: Shell, stage: Stage, item: Any) -> None:
     """Process one pipeline object, or run without input if `item` is NOTHING. Raises ScriptError."""
     code, scope = stage.where, stage.scope
     assert code is not None
@@ -174,13 +186,17 @@ def take(shell: Shell, stage: Stage, item: Any) -> None:
     if item is not NOTHING:
         scope.variables |= {**stage.given, "_": item}  # reset the parameters that the previous object bound
         for parameter in code.parameters:
-            names = (parameter.name, *parameter.aliases) if parameter.piped_by_name and isinstance(item, Thing) else ()
+            names = (
+                (parameter.name, *parameter.aliases) if parameter.piped_by_name and isinstance(item, PSObject) else ()
+            )
             name = next((name for name in names if item.has(name)), None)
             if name is not None or parameter.piped:
                 stage.given.setdefault(parameter.name.lower(), scope.variables.get(parameter.name.lower()))
-                scope.variables[parameter.name.lower()] = fitting(parameter, item if name is None else item.get(name))
+                scope.variables[parameter.name.lower()] = convert_argument(
+                    parameter, item if name is None else item.get(name)
+                )
                 bound.append(parameter)
-        if isinstance(table := scope.variables.get("psboundparameters"), Table):
+        if isinstance(table := scope.variables.get("psboundparameters"), Hashtable):
             for parameter in bound:
                 table.put(parameter.name, scope.variables[parameter.name.lower()])
     if "process" in code.named:

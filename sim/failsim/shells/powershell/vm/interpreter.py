@@ -6,20 +6,20 @@ import re
 
 from msgspec.structs import replace
 
-from failsim.commands.side_effects import only_reads
+from failsim.commands.side_effects import is_read_only
 from failsim.history.account import Entry, Location, Status
 from failsim.shells.powershell.library import jobs, side_effects, skipped
 from failsim.shells.powershell.runtime.compiler import Compiler
-from failsim.shells.powershell.runtime.coverage import Cause, Origin
-from failsim.shells.powershell.runtime.frames import Feed, Pipe, Run, Stage, Then
-from failsim.shells.powershell.runtime.operators import TooMuch
-from failsim.shells.powershell.runtime.state import Left, Over, Shell
-from failsim.shells.powershell.runtime.values import NOTHING, Trouble, Unclear, Unknown
+from failsim.shells.powershell.runtime.coverage import ErrorOrigin, SkipCause
+from failsim.shells.powershell.runtime.frames import CallFrame, Continuation, FeedFrame, PipelineFrame, Stage
+from failsim.shells.powershell.runtime.operators import SizeLimitError
+from failsim.shells.powershell.runtime.state import ScriptExit, Shell, Unwind
+from failsim.shells.powershell.runtime.values import NOTHING, ScriptError, Unknown, UnknownValueError
 from failsim.shells.powershell.vm import account, pipeline
 from failsim.shells.powershell.vm.control_ops import STEPS
-from failsim.shells.powershell.vm.value_ops import COMPUTES, compute
-from failsim.shells.protocol import Answer, Ask, End, Enter, Note, PassOver
-from failsim.shells.reasons import needs_edit, prefixed, stopped
+from failsim.shells.powershell.vm.value_ops import OPERAND_COUNTS, compute
+from failsim.shells.protocol import Answer, End, Execute, Note, ShellRequest, Skipped
+from failsim.shells.reasons import needs_edit, prefix_reason, stopped_reason
 
 MOST_STEPS = 400_000
 """The maximum number of instructions between two requests."""
@@ -27,7 +27,7 @@ MOST_STEPS = 400_000
 MOST_ASKS = 5_000
 """The maximum number of requests per script."""
 
-UNKNOWN = {
+INCONCLUSIVE_ERRORS = {
     "MethodNotFound": "the operation is not supported: {}",
     "InvokeMethodOnNull": "a method is called on $null, or on an object that failsim does not simulate",
     "NullPath": "the path is $null",
@@ -65,13 +65,13 @@ _EDITS = re.compile(
 """Commands whose errors become history events, as in stored runs. The coverage report decides the result."""
 
 
-def _reason(trouble: Trouble) -> str:
+def _reason(trouble: ScriptError) -> str:
     """Return why a command that raised this error is inconclusive."""
-    why = trouble.why or UNKNOWN.get(trouble.name, "{}").format(trouble.text)
+    why = trouble.why or INCONCLUSIVE_ERRORS.get(trouble.name, "{}").format(trouble.text)
     return needs_edit(why, _FIXES[trouble.name]) if trouble.name in _FIXES else why
 
 
-class Running(Shell):
+class PowerShellVM(Shell):
     """The interpreter for one running script."""
 
     __slots__ = ()
@@ -79,7 +79,7 @@ class Running(Shell):
     def suspects(self, source: Compiler) -> int:
         return side_effects.changing_points(self, [source], lambda _: side_effects.ANYTHING)[0]
 
-    def go_on(self, answer: Answer | None) -> Ask:
+    def go_on(self, answer: Answer | None) -> ShellRequest:
         """Run until the script's next request."""
         self.answer, self.wanted = answer, None
         self.asks += 1
@@ -97,32 +97,32 @@ class Running(Shell):
             try:
                 try:
                     self._step()
-                except Trouble as trouble:
+                except ScriptError as trouble:
                     self._meet(trouble)
-                except Unclear as unclear:
+                except UnknownValueError as unclear:
                     self._meet_unclear(unclear.value)
-            except Left:
+            except Unwind:
                 pass
-            except (TooMuch, MemoryError, OverflowError, RecursionError):
+            except (SizeLimitError, MemoryError, OverflowError, RecursionError):
                 self._give_up(f"line {self.line()} exceeds failsim's limit on data size or nesting")
-            except Over as over:
+            except ScriptExit as over:
                 self._end(*over.args)
-        return self._located(self.wanted) if isinstance(self.wanted, Enter | PassOver) else self.wanted
+        return self._located(self.wanted) if isinstance(self.wanted, Execute | Skipped) else self.wanted
 
-    def _located(self, asked: Enter | PassOver) -> Ask:
+    def _located(self, asked: Execute | Skipped) -> ShellRequest:
         """Add the location to an executed or skipped command. Either accounts for the current cmdlet."""
         self.prove()
         location = asked.location or self.location()
-        if isinstance(asked, Enter):
-            self.guess = self.guess if only_reads(asked.command) else ""
+        if isinstance(asked, Execute):
+            self.guess = self.guess if is_read_only(asked.command) else ""
             asked = replace(asked, location=location)
-            return jobs.marked(self, asked) if self.jobs else asked
+            return jobs.tag_with_job(self, asked) if self.jobs else asked
         if location.main_line != asked.line:
             location = Location(asked.line)
         self.passed_over |= {location}
         return replace(asked, location=location)
 
-    def _close(self) -> Ask:
+    def _close(self) -> ShellRequest:
         """Return the next entry of the coverage report, or the script's end once all are sent."""
         if not self.over.accounted:
             self.notes += tuple(map(Note, account.entries(self)))
@@ -139,29 +139,34 @@ class Running(Shell):
         self._end(1, why)
 
     def _end(
-        self, status: int, why: str = "", line: int = 0, script: Run | None = None, origin: Origin | None = None
+        self,
+        status: int,
+        why: str = "",
+        line: int = 0,
+        script: CallFrame | None = None,
+        origin: ErrorOrigin | None = None,
     ) -> None:
         """End the script. If it stops early (at `line`), first report the next change that it would have made."""
-        line = next((self._line_of(frame) for frame in self.frames if type(frame) is Run), line)
+        line = next((self._line_of(frame) for frame in self.frames if type(frame) is CallFrame), line)
         left = skipped.next_change(self, line) if status or why else None
         if left is None and status and script is not None:
-            left = skipped.behind(self, script)  # on the same line
+            left = skipped.first_unreached(self, script)  # on the same line
         self.abandon_all(why)
         self.asks = 0  # the remaining reports are requests too
         self.over = End(status, why)
         if left is None:
             return
-        told = PassOver(*left, stopped(why or f"line {line} ends the script"))
+        told = Skipped(*left, stopped_reason(why or f"line {line} ends the script"))
         if origin is not None and line < left[0] <= origin.reached:
             # The error has passed through a `finally` block, so `line` is that of `try`, and `left` may have run.
             if any(entry.status is Status.UNRESOLVED for entry in account.entries(self)):
                 return
-            told = PassOver(origin.location.main_line, origin.text, origin.why, origin.location)
-        self.frames.append(Then("nothing", [], told))
+            told = Skipped(origin.location.main_line, origin.text, origin.why, origin.location)
+        self.frames.append(Continuation("nothing", [], told))
 
     def _step(self) -> None:
         frame = self.frames[-1]
-        if type(frame) is Run:
+        if type(frame) is CallFrame:
             if frame.at >= len(frame.code.steps):
                 self.frames.pop()
                 while frame.open:
@@ -173,54 +178,54 @@ class Running(Shell):
             if begins := frame.code.begins[frame.at]:
                 self.evidence[frame.code.whole.source.identity].execute(begins)
             frame.at += 1
-            if step[0] in COMPUTES:
+            if step[0] in OPERAND_COUNTS:
                 compute(self, frame, step)
             else:
                 STEPS[step[0]](self, frame, *step[1:])
-        elif type(frame) is Feed:
+        elif type(frame) is FeedFrame:
             self._feed(frame)
-        elif type(frame) is Pipe:
+        elif type(frame) is PipelineFrame:
             self._pipe(frame)
         elif frame.ask is not None:
             self.wanted, frame.ask = frame.ask, None
         else:
             self.frames.pop()
-            pipeline.go_on(self, frame)
+            pipeline.run_continuation(self, frame)
 
-    def _meet(self, trouble: Trouble) -> None:
+    def _meet(self, trouble: ScriptError) -> None:
         """Propagate an error. If it may occur only in the simulator, first report the command as skipped."""
         edit = next(filter(_EDITS.search, self._given_up()), None)
-        if trouble.name not in UNKNOWN and edit is None:
+        if trouble.name not in INCONCLUSIVE_ERRORS and edit is None:
             self.leave(("error", self.record(trouble), False))
             return
         text = self._typed() or edit or f"line {self.line()}"
-        told = PassOver(self.line(), text, _reason(trouble))
-        self.frames.append(Then("fail", [trouble.name, trouble.text, trouble.kind], told))
+        told = Skipped(self.line(), text, _reason(trouble))
+        self.frames.append(Continuation("fail", [trouble.name, trouble.text, trouble.kind], told))
 
     def _given_up(self) -> list[str]:
         """Return the commands of the statement that the current error aborts."""
         frame = self.frames[-1] if self.frames else None
-        if type(frame) is not Run:
+        if type(frame) is not CallFrame:
             return [self._typed()]
         end = next((each[1] for each in reversed(frame.open) if each[0] == "statement"), frame.at)
         return [self._typed(), *(step[-1] for step in frame.code.steps[frame.at : end] if step[0] == "command")]
 
     def _meet_unclear(self, unknown: Unknown) -> None:
         """Skip a command or jump that depends on an unknown value."""
-        why = prefixed("its effect", unknown.why)
+        why = prefix_reason("its effect", unknown.why)
         top = len(self.frames) - 1
         self.pass_over(self.line(), self._typed() or self._assignment() or f"line {self.line()}", why)
-        if type(self.frames[top]) is Pipe:  # also if the line has been reported before
-            self.abandon(self.frames.pop(top), Cause(why, known=False))
+        if type(self.frames[top]) is PipelineFrame:  # also if the line has been reported before
+            self.abandon(self.frames.pop(top), SkipCause(why, known=False))
 
     def _assignment(self) -> str:
         """Return the text of the current assignment to a property or element, or ""."""
         frame = self.frames[-1] if self.frames else None
-        if type(frame) is not Run or frame.code.steps[frame.at - 1][0] not in ("set member", "set index"):
+        if type(frame) is not CallFrame or frame.code.steps[frame.at - 1][0] not in ("set member", "set index"):
             return ""
-        return side_effects.written(frame.code.whole.source, ("assign", frame.code.offsets[frame.at - 1]))
+        return side_effects.source_text(frame.code.whole.source, ("assign", frame.code.offsets[frame.at - 1]))
 
-    def _feed(self, feed: Feed) -> None:
+    def _feed(self, feed: FeedFrame) -> None:
         stage = feed.to
         while not stage.full and type(stage.out) is Stage:  # `Select-Object -First` stops what comes before it
             stage = stage.out
@@ -229,9 +234,9 @@ class Running(Shell):
             return
         item = feed.items[feed.at]
         feed.at += 1
-        pipeline.take(self, feed.to, item)
+        pipeline.process_input(self, feed.to, item)
 
-    def _pipe(self, pipe: Pipe) -> None:
+    def _pipe(self, pipe: PipelineFrame) -> None:
         """Advance a pipeline: begin every command, feed the input, then end the commands in order."""
         count = len(pipe.stages)
         phase = pipe.phase
@@ -241,9 +246,9 @@ class Running(Shell):
         elif phase == 0:
             first = pipe.stages[0]
             if pipe.first is None:
-                pipeline.take(self, first, NOTHING)
+                pipeline.process_input(self, first, NOTHING)
             else:
-                self.frames.append(Feed(pipe.first, first))
+                self.frames.append(FeedFrame(pipe.first, first))
         elif phase <= count:
             pipeline.finish(self, pipe.stages[phase - 1])
         else:

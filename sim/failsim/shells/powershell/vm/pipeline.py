@@ -11,12 +11,30 @@ from typing import Any
 from failsim.commands.cmdlet_specs import ALIASES
 from failsim.shells import tracing
 from failsim.shells.powershell.library import files, native, pipeline_coverage, scripts, side_effects, skipped
-from failsim.shells.powershell.library.table import BEGIN, CMDLETS, FINISH, LOOKING, OWN_BINDING, QUIET, TAKE, THEN
-from failsim.shells.powershell.runtime.binding import COMMON, arguments, bind
-from failsim.shells.powershell.runtime.frames import Stage, Then
-from failsim.shells.powershell.runtime.parameters import refused
+from failsim.shells.powershell.library.table import (
+    BEGIN,
+    CMDLETS,
+    FINISH,
+    OWN_BINDING,
+    QUIET,
+    TAKE,
+    THEN,
+    UNSIMULATED_READS,
+)
+from failsim.shells.powershell.runtime.binding import COMMON, bind, expand_arguments
+from failsim.shells.powershell.runtime.frames import Continuation, Stage
+from failsim.shells.powershell.runtime.parameters import binding_error
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import NOTHING, Block, Growing, Trouble, Unclear, Unknown, shown, text_of
+from failsim.shells.powershell.runtime.values import (
+    NOTHING,
+    ArrayList,
+    ScriptBlock,
+    ScriptError,
+    Unknown,
+    UnknownValueError,
+    comparable_text,
+    text_of,
+)
 from failsim.shells.powershell.vm import functions, startup
 
 
@@ -26,7 +44,7 @@ def begin(shell: Shell, stage: Stage, piped: bool) -> None:
     stage.kept = []
     pipeline_coverage.begin(shell, stage)
     _set_variables(shell, stage)
-    if isinstance(name, Block):
+    if isinstance(name, ScriptBlock):
         functions.begin(shell, stage, name.code, piped)
         return
     typed = text_of(name)
@@ -38,7 +56,7 @@ def begin(shell: Shell, stage: Stage, piped: bool) -> None:
     wanted = CMDLETS.get(known)
     if typed.lower() in shell.run_frame().code.whole.source.functions:
         text = f"The term '{typed}' is not recognized: the function's definition has not run yet."
-        raise Trouble("CommandNotFoundException", text, "System.Management.Automation.CommandNotFoundException")
+        raise ScriptError("CommandNotFoundException", text, "System.Management.Automation.CommandNotFoundException")
     if wanted is None:
         beside = scripts.script(shell, typed, stage.call.line, ".ps1")
         if beside is not None:
@@ -65,13 +83,13 @@ def _action(given: str) -> str:
     """Resolve an `-ErrorAction` that is given as a number or a prefix. Raises ScriptError."""
     meant = [name for number, name in enumerate(_ACTIONS) if name.startswith(given) or given == str(number)]
     if len(meant) != 1:
-        raise refused(f"invalid -ErrorAction '{given}'; use a value such as Stop, Continue or SilentlyContinue")
+        raise binding_error(f"invalid -ErrorAction '{given}'; use a value such as Stop, Continue or SilentlyContinue")
     return meant[0]
 
 
 def _set_variables(shell: Shell, stage: Stage) -> None:
     """Set up `-ErrorVariable` for a modelled command. `-OutVariable` and similar variables become unknown."""
-    for (kind, name, value, _), behind in pairwise([*arguments(shell, stage.call), ("", "", None, None)]):
+    for (kind, name, value, _), behind in pairwise([*expand_arguments(shell, stage.call), ("", "", None, None)]):
         common = COMMON.get(name.lower(), "")
         variable = value if kind == "named" else behind[2]
         if common.endswith("Variable") and isinstance(variable, str):
@@ -80,24 +98,24 @@ def _set_variables(shell: Shell, stage: Stage) -> None:
             modelled = (
                 shell.run_frame().scope.function(called)
                 if known is None
-                else known.name not in (*LOOKING, "Receive-Job")
+                else known.name not in (*UNSIMULATED_READS, "Receive-Job")
             )
             if common == "ErrorVariable" and modelled:
                 before = shell.variable(variable[1:]) if variable.startswith("+") else None
-                held = stage.errors = Growing(before if isinstance(before, list) else ())
+                held = stage.errors = ArrayList(before if isinstance(before, list) else ())
             shell.assign(variable.lstrip("+"), held)
 
 
-def take(shell: Shell, stage: Stage, item: Any) -> None:
+def process_input(shell: Shell, stage: Stage, item: Any) -> None:
     """Pass one object to a command. `item` is NOTHING for a first command, which has no input."""
     stage.took = True
     if stage.does != "function":
         name = text_of(stage.call.name) if stage.does == "program" else stage.does
-        tracing.ran(name, shell.node, lambda: _traced(shell, stage, item))
+        tracing.record_invocation(name, shell.node, lambda: _traced(shell, stage, item))
     is_cmdlet = stage.does not in ("function", "program")
-    if (is_cmdlet and side_effects.must_prove(stage.does)) or (stage.does == "program" and item is NOTHING):
+    if (is_cmdlet and side_effects.needs_proof(stage.does)) or (stage.does == "program" and item is NOTHING):
         pipeline_coverage.expect_proof(shell, stage)
-    unknown = None if stage.does in _TAKES_ANYTHING else skipped.held(stage, item)
+    unknown = None if stage.does in _TAKES_ANYTHING else skipped.unknown_argument(stage, item)
     if stage.does == "function" and type(item) is Unknown:
         unknown = item
     if unknown is None:
@@ -105,29 +123,29 @@ def take(shell: Shell, stage: Stage, item: Any) -> None:
         try:
             _take(shell, stage, item)
             return
-        except Unclear as unclear:
+        except UnknownValueError as unclear:
             del shell.frames[count:]
             unknown = unclear.value
-    skipped.depends(shell, stage, unknown, item)
+    skipped.skip_command(shell, stage, unknown, item)
 
 
 def _traced(shell: Shell, stage: Stage, item: Any) -> list[str]:
     """Format a command's arguments and pipeline input for the trace."""
-    given = [*((name, value) for _, name, value, _ in arguments(shell, stage.call)), ("", item)]
-    return [f"{name}={shown(value)}" for name, value in given]
+    given = [*((name, value) for _, name, value, _ in expand_arguments(shell, stage.call)), ("", item)]
+    return [f"{name}={comparable_text(value)}" for name, value in given]
 
 
-def go_on(shell: Shell, then: Then) -> None:
+def run_continuation(shell: Shell, then: Continuation) -> None:
     """Run a continuation, after the frames above it have finished or the simulator has answered."""
     count = len(shell.frames)
     try:
         _THEN[then.name](shell, *then.given)
-    except Unclear as unclear:
+    except UnknownValueError as unclear:
         stage = next((each for each in then.given if isinstance(each, Stage)), None)
         if stage is None:
             raise
         del shell.frames[count:]
-        skipped.depends(shell, stage, unclear.value, NOTHING)
+        skipped.skip_command(shell, stage, unclear.value, NOTHING)
 
 
 _THEN = {
@@ -150,13 +168,13 @@ _TAKES_ANYTHING = frozenset(
             "Set-Variable",
             "New-Variable",
         ),
-        *("New-Object", "Add-Member", "Out-Null", *QUIET, *LOOKING, *files.FINISH, "ConvertTo-Json"),
+        *("New-Object", "Add-Member", "Out-Null", *QUIET, *UNSIMULATED_READS, *files.FINISH, "ConvertTo-Json"),
     ]
 )
 """Commands that run even if their arguments or input are unknown."""
 
 
-_ONLY_TELL = (
+_NO_OP_WITH_WHAT_IF = (
     "Start-Service",
     "Stop-Service",
     "Restart-Service",
@@ -170,10 +188,10 @@ _ONLY_TELL = (
 
 def _take(shell: Shell, stage: Stage, item: Any) -> None:
     if stage.does == "function":
-        functions.take(shell, stage, item)
+        functions.process_input(shell, stage, item)
     elif stage.does == "program":
-        native.take(shell, stage, item)
-    elif not (stage.given.get("WhatIf") and stage.does in _ONLY_TELL):
+        native.process_input(shell, stage, item)
+    elif not (stage.given.get("WhatIf") and stage.does in _NO_OP_WITH_WHAT_IF):
         TAKE[stage.does](shell, stage, item)
 
 

@@ -11,15 +11,15 @@ from failsim.shells.powershell.library.validation import validate
 from failsim.shells.powershell.runtime.binding import Argument
 from failsim.shells.powershell.runtime.command_sites import COMMAND
 from failsim.shells.powershell.runtime.compiler import Code, Compiler
-from failsim.shells.powershell.runtime.frames import Invocation, Stage, Then
-from failsim.shells.powershell.runtime.parameters import refused
+from failsim.shells.powershell.runtime.frames import Continuation, Invocation, Stage
+from failsim.shells.powershell.runtime.parameters import binding_error
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import Array, Trouble, sized
+from failsim.shells.powershell.runtime.values import Array, ScriptError, fit_integer
 from failsim.shells.powershell.vm import functions
-from failsim.shells.protocol import PassOver
+from failsim.shells.protocol import Skipped
 from failsim.shells.reasons import Reason
-from failsim.syntax.errors import SyntaxProblem
-from failsim.syntax.powershell.parser import read
+from failsim.syntax.errors import ParseError
+from failsim.syntax.powershell.parser import parse_script
 
 CALL = "--call"
 """The file name shown in locations within the `--call` text."""
@@ -35,16 +35,16 @@ def launch(shell: Shell) -> None:
     shell.processes[None].environment.update(inputs.environment)
     if inputs.call:
         try:
-            tree = read(inputs.call)
-        except SyntaxProblem as problem:
-            raise SyntaxProblem(f"{CALL} is not valid PowerShell: {problem.problem}", 0) from None
+            tree = parse_script(inputs.call)
+        except ParseError as problem:
+            raise ParseError(f"{CALL} is not valid PowerShell: {problem.problem}", 0) from None
         last = code.whole.source.line(len(code.whole.source.text.rstrip()))
         call = Compiler(inputs.call, last, file=CALL).script(tree)
         source = code.whole.source
         if not source.functions.keys() & call.whole.source.inventory.uses and not _may_load_functions(source):
-            raise SyntaxProblem(_no_function(source), 0)
+            raise ParseError(_no_function(source), 0)
         shell.evidence_of(call.whole.source).enter(call.body)  # so that it is missed if the script ends before
-        shell.frames.insert(0, Then("call", [call]))
+        shell.frames.insert(0, Continuation("call", [call]))
     if code.parameters or inputs.arguments:
         _bind(shell, code, inputs.arguments)
 
@@ -63,14 +63,14 @@ def _bind(shell: Shell, code: Code, words: Sequence[str]) -> None:
     stage = Stage(Invocation(None, ".", list(_arguments(code, words)), " ".join(words), 1), None)
     try:
         bound, missing = functions.bind(shell, stage, code, shell.root, piped=False)
-    except Trouble as trouble:
+    except ScriptError as trouble:
         if words:
-            raise SyntaxProblem(f"the script rejects the arguments after '--': {trouble.text}", 0) from None
+            raise ParseError(f"the script rejects the arguments after '--': {trouble.text}", 0) from None
         why = Reason(trouble.text, "pass the parameters of one parameter set after '--'")
-        shell.frames.append(Then("nothing", [], PassOver(1, "param(...)", why, Location(1))))
+        shell.frames.append(Continuation("nothing", [], Skipped(1, "param(...)", why, Location(1))))
         return
     shell.root.variables |= {f"*missing {parameter.name.lower()}": True for parameter in missing}
-    shell.frames.append(Then("validate arguments", [tuple(each.name for each in bound)]))
+    shell.frames.append(Continuation("validate arguments", [tuple(each.name for each in bound)]))
 
 
 def _arguments(code: Code, words: Sequence[str]) -> Iterator[Argument]:
@@ -93,7 +93,7 @@ def _arguments(code: Code, words: Sequence[str]) -> Iterator[Argument]:
 
 def _value(word: str) -> Any:
     if re.fullmatch(r"-?\d{1,18}|0x[\da-f]{1,7}", word, re.IGNORECASE | re.ASCII):
-        return sized(int(word, 16 if "x" in word.lower() else 10))
+        return fit_integer(int(word, 16 if "x" in word.lower() else 10))
     return _CONSTANTS.get(word.lower(), word)
 
 
@@ -108,7 +108,7 @@ def _call(shell: Shell, code: Code) -> None:
     """Run the `--call` text after the script. Raises ScriptError if it names none of the script's functions."""
     shell.call(code, shell.root, shell.result)
     if not any(shell.root.function(name) for name in code.whole.source.inventory.uses):
-        raise refused(_no_function(shell.code.whole.source))
+        raise binding_error(_no_function(shell.code.whole.source))
 
 
 THEN: dict[str, Callable[..., None]] = {"call": _call, "validate arguments": _validate}

@@ -11,92 +11,98 @@ from typing import Any
 from failsim.shells import tracing
 from failsim.shells.powershell.library import failover, methods, validation
 from failsim.shells.powershell.runtime import members, operators, process, statics, values
-from failsim.shells.powershell.runtime.automatic import is_the_shells
+from failsim.shells.powershell.runtime.automatic import is_builtin_variable
 from failsim.shells.powershell.runtime.command_sites import METHOD, plain_name
 from failsim.shells.powershell.runtime.compiler import Code, Parameter
-from failsim.shells.powershell.runtime.frames import Run, Then
-from failsim.shells.powershell.runtime.operators import TooMuch
-from failsim.shells.powershell.runtime.parameters import converted, fitting
+from failsim.shells.powershell.runtime.frames import CallFrame, Continuation
+from failsim.shells.powershell.runtime.operators import SizeLimitError
+from failsim.shells.powershell.runtime.parameters import convert_argument, convert_lenient
 from failsim.shells.powershell.runtime.state import Shell
 from failsim.shells.powershell.runtime.values import (
     INPUT,
     NOTHING,
     Array,
     Assumed,
-    Block,
-    Kind,
-    Table,
-    Thing,
-    Trouble,
-    Unclear,
+    Hashtable,
+    PSObject,
+    ScriptBlock,
+    ScriptError,
+    TypeLiteral,
     Unknown,
-    plain,
+    UnknownValueError,
+    or_null,
 )
 from failsim.shells.protocol import Clock
-from failsim.shells.reasons import prefixed
+from failsim.shells.reasons import prefix_reason
 
 
-def _push(_: Shell, frame: Run, value: Any) -> None:
+def _push(_: Shell, frame: CallFrame, value: Any) -> None:
     frame.values.append(value)
 
 
-def _pop(_: Shell, frame: Run) -> None:
+def _pop(_: Shell, frame: CallFrame) -> None:
     frame.values.pop()
 
 
-def _copy(_: Shell, frame: Run) -> None:
+def _copy(_: Shell, frame: CallFrame) -> None:
     frame.values.append(frame.values[-1])
 
 
-def _get(shell: Shell, frame: Run, name: str) -> None:
+def _get(shell: Shell, frame: CallFrame, name: str) -> None:
     value, low = shell.variable(name, frame.scope), name.lower()
-    if value is None and shell.strict and frame.scope.holder(low) is None and not is_the_shells(low):
-        raise Trouble("VariableIsUndefined", f"The variable '${name}' cannot be retrieved because it has not been set.")
+    if value is None and shell.strict and frame.scope.holder(low) is None and not is_builtin_variable(low):
+        raise ScriptError(
+            "VariableIsUndefined", f"The variable '${name}' cannot be retrieved because it has not been set."
+        )
     if low == "input" and type(value) is Array and value.of == INPUT and (holder := frame.scope.holder(low)):
         value, holder.variables[low] = Array(value), Unknown("depends on $input, which can be read only once")
     frame.values.append(value)
 
 
-def _get_own(shell: Shell, frame: Run, name: str) -> None:
+def _get_own(shell: Shell, frame: CallFrame, name: str) -> None:
     """Read a variable for `$n += 1`. A function ignores its caller's value; a block in it does not (recorded)."""
-    first = next(each for each in shell.frames if type(each) is Run and each.scope is frame.scope)
-    if first is frame and frame.scope.outer is not None and not is_the_shells(name.lower()):
+    first = next(each for each in shell.frames if type(each) is CallFrame and each.scope is frame.scope)
+    if first is frame and frame.scope.outer is not None and not is_builtin_variable(name.lower()):
         frame.values.append(frame.scope.variables.get(name.lower()))
     else:
         _get(shell, frame, name)
 
 
-def _reference(_: Shell, frame: Run, name: str) -> None:
+def _reference(_: Shell, frame: CallFrame, name: str) -> None:
     low = name.lower().rpartition(":")[2]
     frame.values.append(values.Reference((frame.scope.holder(low) or frame.scope).variables, low))
 
 
-def _set(shell: Shell, frame: Run, name: str, kind: str | None) -> None:
+def _set(shell: Shell, frame: CallFrame, name: str, kind: str | None) -> None:
     scope = frame.scope.root if name.lower().startswith(("script:", "global:")) else frame.scope
     attributes = scope.variables.get(f"*validate {plain_name(name)}")
     if attributes is None:
         frame.values[-1] = shell.assign(name, frame.values[-1], kind)
         return
     declared = Parameter(plain_name(name), kind or scope.kinds.get(plain_name(name), ""), attributes)
-    shell.frames.append(Then("assign", [frame, name, kind]))
-    validation.validate(shell, declared, fitting(declared, frame.values[-1]), shell.line())
+    shell.frames.append(Continuation("assign", [frame, name, kind]))
+    validation.validate(shell, declared, convert_argument(declared, frame.values[-1]), shell.line())
 
 
-def _attribute(_: Shell, frame: Run, name: str, attribute: str) -> None:
+def _attribute(_: Shell, frame: CallFrame, name: str, attribute: str) -> None:
     """Store an attribute such as `[ValidateRange(1, 9)]$name`, which also applies to later assignments."""
     frame.scope.variables[f"*validate {plain_name(name)}"] = (attribute,)
 
 
-def _set_member(shell: Shell, frame: Run) -> None:
+def _set_member(shell: Shell, frame: CallFrame) -> None:
     key, of = frame.values.pop(), frame.values.pop()
-    value = plain(frame.values[-1])
-    if isinstance(of, Table) and isinstance(key, int | Unknown):
+    value = or_null(frame.values[-1])
+    if isinstance(of, Hashtable) and isinstance(key, int | Unknown):
         of.put(key, value)
         return
     name = values.text_of(key)
-    if failover.sets(of, name):
+    if failover.is_cluster_property(of, name):
         shown = (
-            "..." if type(value) is Unknown else value if isinstance(value, str | int | None) else values.within(value)
+            "..."
+            if type(value) is Unknown
+            else value
+            if isinstance(value, str | int | None)
+            else values.nested_text(value)
         )
         text = f"({of.kind.rpartition('.')[2]} {values.text_of(of)}).{name} = {shown}"
         failover.set_property(shell, of, name, value, text)
@@ -104,158 +110,164 @@ def _set_member(shell: Shell, frame: Run) -> None:
         members.put(of, name, value)
 
 
-def _set_index(_: Shell, frame: Run) -> None:
+def _set_index(_: Shell, frame: CallFrame) -> None:
     index, of = frame.values.pop(), frame.values.pop()
-    members.put_at(plain(of), plain(index), frame.values[-1] if isinstance(of, Table) else plain(frame.values[-1]))
+    members.put_at(
+        or_null(of), or_null(index), frame.values[-1] if isinstance(of, Hashtable) else or_null(frame.values[-1])
+    )
 
 
-def _take_apart(_: Shell, frame: Run, number: int, last: bool) -> None:
+def _unpack(_: Shell, frame: CallFrame, number: int, last: bool) -> None:
     found = frame.values[-1]
     items = found if isinstance(found, list) else [found]
     rest = items[number:]
     frame.values.append((values.collected(rest) if last else rest[0]) if rest else None)
 
 
-def _text(shell: Shell, frame: Run, count: int) -> None:
+def _text(shell: Shell, frame: CallFrame, count: int) -> None:
     parts = frame.values[-count:]
     del frame.values[-count:]
     joint = values.text_of(shell.variable("OFS", frame.scope))
-    text = "".join([values.text_of(plain(part), joint) for part in parts])
-    if len(text) > operators.LONGEST:
-        raise TooMuch
+    text = "".join([values.text_of(or_null(part), joint) for part in parts])
+    if len(text) > operators.MAX_LENGTH:
+        raise SizeLimitError
     frame.values.append(text)
 
 
-def _array(_: Shell, frame: Run, count: int) -> None:
+def _array(_: Shell, frame: CallFrame, count: int) -> None:
     items = frame.values[-count:]
     del frame.values[-count:]
-    frame.values.append(Array(map(plain, items), gaps=tuple(at for at, item in enumerate(items) if item is NOTHING)))
+    frame.values.append(Array(map(or_null, items), gaps=tuple(at for at, item in enumerate(items) if item is NOTHING)))
 
 
-def _table(_: Shell, frame: Run, count: int) -> None:
+def _table(_: Shell, frame: CallFrame, count: int) -> None:
     parts = frame.values[len(frame.values) - 2 * count :]
     del frame.values[len(frame.values) - 2 * count :]
-    table = Table()
+    table = Hashtable()
     for key, value in zip(parts[::2], parts[1::2], strict=True):
         if key is None:
-            raise Trouble("InvalidNullKey", "A null key is not allowed in a hash literal.")
+            raise ScriptError("InvalidNullKey", "A null key is not allowed in a hash literal.")
         if table.has(key):
-            raise Trouble(
+            raise ScriptError(
                 "DuplicateKeyInHashLiteral", f"Duplicate keys '{values.text_of(key)}' are not allowed in hash literals."
             )
         table.put(key, value)
     frame.values.append(table)
 
 
-def _block(shell: Shell, frame: Run, code: Code, text: str) -> None:
+def _block(shell: Shell, frame: CallFrame, code: Code, text: str) -> None:
     shell.evidence_of(code.whole.source).create(code.body, code.whole.points)
-    frame.values.append(Block(code, text))
+    frame.values.append(ScriptBlock(code, text))
 
 
-def _unary(_: Shell, frame: Run, operator: str) -> None:
-    frame.values[-1] = operators.unary(operator, plain(frame.values[-1]))
+def _unary(_: Shell, frame: CallFrame, operator: str) -> None:
+    frame.values[-1] = operators.unary(operator, or_null(frame.values[-1]))
 
 
-def matches(frame: Run, text: Any, pattern: Any, cased: bool) -> bool:
+def match_and_capture(frame: CallFrame, text: Any, pattern: Any, cased: bool) -> bool:
     """Match a pattern, and on success set `$Matches`. Only unnamed groups are numbered."""
-    found = operators.matched(text, pattern, cased)
+    found = operators.regex_search(text, pattern, cased)
     if found is not None:
         counted = [found[at] for at in range(found.re.groups + 1) if at not in found.re.groupindex.values()]
         groups = (*enumerate(counted), *found.groupdict().items())
-        frame.scope.variables["matches"] = Table(group for group in groups if group[1] is not None)
+        frame.scope.variables["matches"] = Hashtable(group for group in groups if group[1] is not None)
     return found is not None
 
 
-def _binary(_: Shell, frame: Run, operator: str) -> None:
+def _binary(_: Shell, frame: CallFrame, operator: str) -> None:
     right, left = frame.values.pop(), frame.values.pop()
     if right is NOTHING:
         right = Array() if operator == "+" and isinstance(left, list) else None
     if left is NOTHING:
         left = Array() if operator.endswith(("contains", "split", "replace", "like")) else None
     if operator.removeprefix("i").removeprefix("c") in ("match", "notmatch") and not isinstance(left, list):
-        frame.values.append(matches(frame, left, right, operator.startswith("c")) is not operator.endswith("notmatch"))
+        frame.values.append(
+            match_and_capture(frame, left, right, operator.startswith("c")) is not operator.endswith("notmatch")
+        )
         return
     frame.values.append(operators.binary(operator, left, right))
 
 
-def _cast(_: Shell, frame: Run, name: str) -> None:
+def _cast(_: Shell, frame: CallFrame, name: str) -> None:
     value = frame.values.pop()
     if name.lower() == "void":
         frame.values.append(NOTHING)
     else:
-        frame.values.append(converted(name, value))
+        frame.values.append(convert_lenient(name, value))
 
 
-def _truth(_: Shell, frame: Run) -> None:
-    frame.values[-1] = values.truth(plain(frame.values[-1]))
+def _truth(_: Shell, frame: CallFrame) -> None:
+    frame.values[-1] = values.truth(or_null(frame.values[-1]))
 
 
-def decided(shell: Shell, value: Any) -> Any:
+def truth_or_unknown(shell: Shell, value: Any) -> Any:
     """Return the truth value of a condition, or Unknown."""
-    value = plain(value)
+    value = or_null(value)
     try:
         if type(value) is Unknown and value.among:
-            return one_of(shell, [values.truth(each) for each in value.among], value)
+            return merge_cases(shell, [values.truth(each) for each in value.among], value)
         return value if type(value) is Unknown else values.truth(value)
-    except Unclear as unclear:
+    except UnknownValueError as unclear:
         return unclear.value
 
 
-def _short(shell: Shell, frame: Run, holds: bool, end: int) -> None:
+def _short(shell: Shell, frame: CallFrame, holds: bool, end: int) -> None:
     """Short-circuit `-and` or `-or`. The left operand stays on the stack if it does not decide the result."""
-    frame.values[-1] = decided(shell, frame.values[-1])
+    frame.values[-1] = truth_or_unknown(shell, frame.values[-1])
     if frame.values[-1] is holds:
         shell.skip(frame, end, f"the left side of -and or -or on {shell.location()} already decides the condition")
     elif type(frame.values[-1]) is Unknown:
-        shell.miss(frame, end, prefixed("whether it runs", frame.values[-1].why))
+        shell.miss(frame, end, prefix_reason("whether it runs", frame.values[-1].why))
 
 
-def _both(shell: Shell, frame: Run, holds: bool) -> None:
-    right, left = decided(shell, frame.values.pop()), frame.values.pop()
+def _both(shell: Shell, frame: CallFrame, holds: bool) -> None:
+    right, left = truth_or_unknown(shell, frame.values.pop()), frame.values.pop()
     if type(left) is Unknown and type(right) is Unknown:
         left = Unknown(left.why)  # the candidates of one operand do not describe the combination
     frame.values.append(left if type(left) is Unknown and right is not holds else right)
 
 
-def _choose(shell: Shell, frame: Run, other: int, end: int) -> None:
+def _choose(shell: Shell, frame: CallFrame, other: int, end: int) -> None:
     """Evaluate the condition of `CONDITION ? YES : NO`."""
-    holds = decided(shell, frame.values.pop())
+    holds = truth_or_unknown(shell, frame.values.pop())
     if type(holds) is Unknown:
-        shell.miss(frame, end, prefixed("whether it runs", holds.why))
+        shell.miss(frame, end, prefix_reason("whether it runs", holds.why))
         frame.values.append(holds)
         frame.at = end
     elif not holds:
         shell.skip(frame, other, f"the condition on {shell.location()} is false")
 
 
-def _unless_null(shell: Shell, frame: Run, to: int) -> None:
-    value = plain(frame.values[-1])
+def _unless_null(shell: Shell, frame: CallFrame, to: int) -> None:
+    value = or_null(frame.values[-1])
     if type(value) is Unknown:
-        shell.miss(frame, to, prefixed("whether it runs", value.why))
+        shell.miss(frame, to, prefix_reason("whether it runs", value.why))
     if value is not None:
         shell.skip(frame, to, "the value before '??' is not null")
 
 
-def _member(shell: Shell, frame: Run, static: bool) -> None:
-    key, of = frame.values.pop(), plain(frame.values.pop())
+def _member(shell: Shell, frame: CallFrame, static: bool) -> None:
+    key, of = frame.values.pop(), or_null(frame.values.pop())
     name = values.text_of(key)
-    if static == isinstance(of, Kind) and statics.needs_time(of, name):
+    if static == isinstance(of, TypeLiteral) and statics.clock_property(of, name):
         frame.values.append(None)
-        shell.frames.append(Then("now", [statics.needs_time(of, name), of], Clock()))
+        shell.frames.append(Continuation("now", [statics.clock_property(of, name), of], Clock()))
         return
-    if static and isinstance(of, Kind):
-        frame.values.append(process.get(shell, of, name) if process.knows(of) else statics.static(of, name))
+    if static and isinstance(of, TypeLiteral):
+        frame.values.append(
+            process.get(shell, of, name) if process.is_process_type(of) else statics.static_property(of, name)
+        )
         return
     if isinstance(of, values.Date) and name.lower() in ("hour", "minute", "timeofday"):
         shell.reads_time()
-    if not failover.ask_for(shell, frame, of, name):
-        value = members.held(of, key)
-        lacks = value is None and isinstance(of, Thing | Table) and not of.has(name)
+    if not failover.fetch_property(shell, frame, of, name):
+        value = members.get_stored(of, key)
+        lacks = value is None and isinstance(of, PSObject | Hashtable) and not of.has(name)
         counted = name.lower() == "count" and (
-            isinstance(of, str | int) or (isinstance(of, Thing) and not of.has(name))
+            isinstance(of, str | int) or (isinstance(of, PSObject) and not of.has(name))
         )
         if (of is None or lacks or counted) and shell.strict > 1:
-            raise Trouble("PropertyNotFoundStrict", f"The property '{name}' cannot be found on this object.")
+            raise ScriptError("PropertyNotFoundStrict", f"The property '{name}' cannot be found on this object.")
         frame.values.append(value)
 
 
@@ -265,60 +277,62 @@ _METHOD_ERRORS = {
 }
 
 
-def _method(shell: Shell, frame: Run, count: int, static: bool, text: str) -> None:
-    given = [plain(each) for each in frame.values[len(frame.values) - count :]]
+def _method(shell: Shell, frame: CallFrame, count: int, static: bool, text: str) -> None:
+    given = [or_null(each) for each in frame.values[len(frame.values) - count :]]
     del frame.values[len(frame.values) - count :]
-    name, of = frame.values.pop(), plain(frame.values.pop())
+    name, of = frame.values.pop(), or_null(frame.values.pop())
     depth, source = len(frame.values), frame.code.whole.source
     evidence, point = shell.evidence_of(source), source.inventory.point(METHOD, frame.code.offsets[frame.at - 1])
     running = len(shell.frames)
-    tracing.ran(f".{values.shown(name)}", shell.node, lambda: map(values.shown, given))
+    tracing.record_invocation(
+        f".{values.comparable_text(name)}", shell.node, lambda: map(values.comparable_text, given)
+    )
     try:
-        methods.method(shell, frame, of, values.text_of(name), given, static, text)
-    except Unclear as unclear:
+        methods.call_method(shell, frame, of, values.text_of(name), given, static, text)
+    except UnknownValueError as unclear:
         frame.values[depth:] = [unclear.value]
         evidence.hand_over(point)
         raise
-    except Trouble as trouble:
-        trouble.why = trouble.why or _METHOD_ERRORS.get(trouble.name, "").format(values.shown(name))
+    except ScriptError as trouble:
+        trouble.why = trouble.why or _METHOD_ERRORS.get(trouble.name, "").format(values.comparable_text(name))
         evidence.miss(point, trouble.why or f"the method call fails: {trouble.text}")
         raise
     if len(shell.frames) == running and frame.values[depth:] == [None]:
-        evidence.miss(point, f"method .{values.shown(name)}() had no effect and returned nothing")
+        evidence.miss(point, f"method .{values.comparable_text(name)}() had no effect and returned nothing")
     else:
         evidence.execute(point)
-    for block in (each for each in given if isinstance(each, Block) and of in ([], None)):
+    for block in (each for each in given if isinstance(each, ScriptBlock) and of in ([], None)):
         shell.evidence_of(block.code.whole.source).miss(
             block.code.whole.points, "the collection is empty, so the script block never runs"
         )
 
 
-def _index(shell: Shell, frame: Run) -> None:
-    index, of = plain(frame.values.pop()), plain(frame.values.pop())
+def _index(shell: Shell, frame: CallFrame) -> None:
+    index, of = or_null(frame.values.pop()), or_null(frame.values.pop())
     if isinstance(of, list) and isinstance(index, int) and not -len(of) <= index < len(of) and shell.strict > 2:
-        raise Trouble(
+        raise ScriptError(
             "Refused", "Set-StrictMode does not allow an index outside the array", "System.IndexOutOfRangeException"
         )
-    frame.values.append(members.at(of, index))
+    frame.values.append(members.get_at(of, index))
 
 
 STEPS: dict[str, Callable[..., None]] = {
     "push": _push, "pop": _pop, "copy": _copy, "get": _get, "set": _set, "set member": _set_member,
-    "set index": _set_index, "take apart": _take_apart, "text": _text, "array": _array, "table": _table,
+    "set index": _set_index, "take apart": _unpack, "text": _text, "array": _array, "table": _table,
     "unary": _unary, "binary": _binary, "cast": _cast, "truth": _truth, "short": _short, "both": _both,
     "choose": _choose, "unless null": _unless_null, "block": _block, "member": _member, "method": _method,
     "index": _index, "get own": _get_own, "reference": _reference, "attribute": _attribute,
 }  # fmt: skip
 """The handler for each opcode."""
 
-COMPUTES = {"text": 0, "array": 0, "unary": 1, "binary": 2, "cast": 1, "truth": 1, "member": 2, "index": 2}
+OPERAND_COUNTS = {"text": 0, "array": 0, "unary": 1, "binary": 2, "cast": 1, "truth": 1, "member": 2, "index": 2}
 """The operand count of each opcode that computes a value; 0 means that the instruction contains the count."""
 
 
-def compute(shell: Shell, frame: Run, step: tuple[Any, ...]) -> None:
+def compute(shell: Shell, frame: CallFrame, step: tuple[Any, ...]) -> None:
     """Execute an instruction that computes a value, propagating unknown operands to the result."""
     name, *more = step
-    count = COMPUTES[name] or more[0]
+    count = OPERAND_COUNTS[name] or more[0]
     depth = len(frame.values) - count
     given = frame.values[depth:]
     unknown = next((value for value in given if type(value) is Unknown), None)
@@ -327,22 +341,22 @@ def compute(shell: Shell, frame: Run, step: tuple[Any, ...]) -> None:
         try:
             STEPS[name](shell, frame, *more)
             if assumed is not None:
-                frame.values[-1] = values.supposed(frame.values[-1], assumed)
+                frame.values[-1] = values.mark_assumed(frame.values[-1], assumed)
             return
-        except Unclear as unclear:
+        except UnknownValueError as unclear:
             unknown = unclear.value
     elif unknown.among and name not in ("text", "array"):
         unknown = _in_each_case(shell, frame, step, given, unknown)
     elif name == "text" and type(frame.values[depth]) is not Unknown:
         known = frame.values[depth : frame.values.index(unknown, depth)]
-        unknown = Unknown(unknown.why, "".join(map(values.text_of, map(plain, known))) + unknown.begins)
+        unknown = Unknown(unknown.why, "".join(map(values.text_of, map(or_null, known))) + unknown.begins)
     if name == "binary" and more[0].endswith("match") and type(unknown) is Unknown:
         frame.scope.variables["matches"] = Unknown(unknown.why)  # it is replaced only if the pattern matches
     del frame.values[depth:]
     frame.values.append(unknown)
 
 
-def _in_each_case(shell: Shell, frame: Run, step: tuple[Any, ...], given: list[Any], unknown: Unknown) -> Any:
+def _in_each_case(shell: Shell, frame: CallFrame, step: tuple[Any, ...], given: list[Any], unknown: Unknown) -> Any:
     """Execute an instruction for each candidate of an Unknown. The result is known if all cases agree."""
     place = next(at for at, value in enumerate(given) if value is unknown)
     depth, running, made = len(frame.values) - len(given), len(shell.frames), []
@@ -350,16 +364,16 @@ def _in_each_case(shell: Shell, frame: Run, step: tuple[Any, ...], given: list[A
         frame.values[depth:] = [*given[:place], case, *given[place + 1 :]]
         try:
             STEPS[step[0]](shell, frame, *step[1:])
-        except (Trouble, Unclear):
+        except (ScriptError, UnknownValueError):
             return Unknown(unknown.why)
         if len(shell.frames) > running or len(frame.values) <= depth:
             del shell.frames[running:]
             return Unknown(unknown.why)
         made.append(frame.values[-1])
-    return one_of(shell, made, unknown)
+    return merge_cases(shell, made, unknown)
 
 
-def one_of(shell: Shell, made: list[Any], unknown: Unknown) -> Any:
+def merge_cases(shell: Shell, made: list[Any], unknown: Unknown) -> Any:
     """Return the common value of `made`, or an Unknown with them as candidates if they differ."""
     if any(type(each) is Unknown for each in made):
         return Unknown(unknown.why)

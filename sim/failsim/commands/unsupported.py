@@ -4,14 +4,15 @@ from __future__ import annotations
 
 from difflib import get_close_matches
 
-from failsim.commands.cmdlet_specs import FOLLOWED
+from failsim.commands.cmdlet_specs import SUPPORTED_CMDLETS
 from failsim.commands.parse import PROGRAMS
 from failsim.commands.side_effects import command_name, condition_of, how_to_declare
 
 _SIMULATED = {
-    name.lower(): name for name in (*PROGRAMS, *FOLLOWED, "shutdown", "Set-Item", "Restart-Computer", "Stop-Computer")
+    name.lower(): name
+    for name in (*PROGRAMS, *SUPPORTED_CMDLETS, "shutdown", "Set-Item", "Restart-Computer", "Stop-Computer")
 }
-CHANGING = frozenset(name for name in _SIMULATED if not name.startswith(("get-", "sort-")))
+SIMULATED_CHANGES = frozenset(name for name in _SIMULATED if not name.startswith(("get-", "sort-")))
 """The commands whose changes failsim simulates, in lower case."""
 
 _SIMILAR = 0.85
@@ -28,7 +29,7 @@ def _intended(command: str) -> str:
     return _SIMULATED[close[0]] if close else ""
 
 
-def explained(command: str, why: str) -> tuple[str, str]:
+def explain_unsupported(command: str, why: str) -> tuple[str, str]:
     """The reason and the remedy for a command. `why` is the default reason. An empty remedy means the general one.
 
     `--harmless` covers every call, so it is not offered for a typo or for a command that depends on its arguments.

@@ -12,23 +12,23 @@ from failsim.checkpoint.store import file_safe
 from failsim.cluster.effects import Operation
 from failsim.cluster.node import Boot, StartService
 from failsim.cluster.plan import ClusterPlan
-from failsim.driver.core.flights import Running
-from failsim.driver.core.ground import Machine
+from failsim.driver.core.backend import Machine
+from failsim.driver.core.pending_effects import RunningOperation
 from failsim.driver.handlers.node_registries import Flush
 from failsim.live.clock import LiveClock
 from failsim.live.disk import LiveDisk
-from failsim.live.machine import LiveMachine, carried
-from failsim.live.processes import Template
+from failsim.live.machine import LiveMachine, run_remotely
+from failsim.live.processes import ForkServer
 from failsim.registry import KeyTree
 
 
-class LiveGround:
+class LiveBackend:
     """A running cluster. Use it as a context manager, so that its processes always end."""
 
     def __init__(
         self, plan: ClusterPlan, registries: dict[str, KeyTree], folder: Path, speed: float, ground: str
     ) -> None:
-        self._template = Template()
+        self._template = ForkServer()
         self.sockets = self._template.folder
         atexit.register(self.close)
         quorum = folder / "quorum"
@@ -53,14 +53,14 @@ class LiveGround:
         """Run the operation in its node's Cluster service. Hostless operations, starts and flushes run here."""
         if operation.host is None or isinstance(operation, Boot | StartService | Flush):
             return operation.run()
-        return carried(self._nodes[operation.host], operation)
+        return run_remotely(self._nodes[operation.host], operation)
 
     @property
     def processes(self) -> dict[str, list[int]]:
         """The ids of the processes of each node."""
         return {node: machine.processes for node, machine in self._nodes.items()}
 
-    def copy(self, running: dict[int, Running]) -> LiveGround:
+    def copy(self, running: dict[int, RunningOperation]) -> LiveBackend:
         raise AssertionError("a real cluster cannot be copied")
 
     def shut_down(self) -> None:

@@ -5,16 +5,16 @@ from __future__ import annotations
 from failsim.checkpoint.effects import Op
 from failsim.cluster.effects import Operation
 from failsim.cluster.plan import ClusterPlan
-from failsim.driver.core.flights import Running
-from failsim.driver.core.ground import Clock as AnyClock
-from failsim.driver.core.ground import Machine as AnyMachine
+from failsim.driver.core.backend import Clock as AnyClock
+from failsim.driver.core.backend import Machine as AnyMachine
+from failsim.driver.core.pending_effects import RunningOperation
 from failsim.registry import KeyTree
 from failsim.simulated.clock import Clock
 from failsim.simulated.disk import QuorumDisk
 from failsim.simulated.node_registry import Machine
 
 
-class SimulatedGround:
+class SimulatedBackend:
     """A self-contained backend for the plan, with the given initial registries."""
 
     __slots__ = ("clock", "disk", "machines")
@@ -27,9 +27,9 @@ class SimulatedGround:
     def carry(self, operation: Operation) -> Op[None]:
         return operation.run()
 
-    def copy(self, running: dict[int, Running]) -> SimulatedGround:
+    def copy(self, running: dict[int, RunningOperation]) -> SimulatedBackend:
         """Return an independent copy that refers to the copied operations in `running`."""
-        other = SimulatedGround.__new__(SimulatedGround)
+        other = SimulatedBackend.__new__(SimulatedBackend)
         other.clock, other.disk = self.clock.copy(running), self.disk.copy()
         other.machines = {node: machine.copy() for node, machine in self.machines.items()}
         return other

@@ -22,7 +22,7 @@ IN_FLIGHT = object()
 """Returned by an effect handler when the effect completes later."""
 
 
-class Running(Struct, eq=False):
+class RunningOperation(Struct, eq=False):
     """A started operation, with its generator and the answers sent to it so far.
 
     The generator is a pure function of the answers, so a copy rebuilds it lazily by replaying them.
@@ -53,17 +53,17 @@ class Running(Struct, eq=False):
         self._generator = self.generator
         self.answers.clear()
 
-    def copy(self) -> Running:
-        return Running(self.number, self.operation, self.because, None, self.answers.copy())
+    def copy(self) -> RunningOperation:
+        return RunningOperation(self.number, self.operation, self.because, None, self.answers.copy())
 
 
-def host_of(running: Running) -> str:
+def host_of(running: RunningOperation) -> str:
     """Return the node that runs the operation, which must have one."""
     assert running.operation.host is not None, f"{running.operation} runs on no node"
     return running.operation.host
 
 
-class Flight(Struct, eq=False):
+class PendingEffect(Struct, eq=False):
     """An effect that an operation waits for. `due` is set once its timer starts; `order` breaks ties.
 
     `parked`: waits to be woken (when `condition` holds, if there is one), or for its due time if it has one.
@@ -75,7 +75,7 @@ class Flight(Struct, eq=False):
     `first`: the time of the next beat. `counting`: the number of beats from then on before the one it is due at.
     """
 
-    running: Running
+    running: RunningOperation
     effect: Any
     order: int = 0
     due: int | None = None
@@ -92,19 +92,19 @@ class Flight(Struct, eq=False):
     first: int = 0
     counting: int = 0
 
-    def copy(self, running: Running) -> Flight:
+    def copy(self, running: RunningOperation) -> PendingEffect:
         """Return a copy for the copied operation, without a timer."""
         return replace(self, running=running, timer=None)
 
 
-in_order = attrgetter("order", "running.number")
+due_order = attrgetter("order", "running.number")
 """Sort key for effects that are due at the same instant."""
 
 ANY_CHANGE = object()
 """Index key of the effects whose condition can depend on any part of the cluster state."""
 
 
-class Flights:
+class PendingEffects:
     """The pending effects, at most one per operation, in launch order.
 
     Indexed by operation number, effect type, beat series and the state a condition reads, so lookups need no scan.
@@ -113,36 +113,36 @@ class Flights:
     __slots__ = ("_all", "_under")
 
     def __init__(self) -> None:
-        self._all: dict[int, Flight] = {}
+        self._all: dict[int, PendingEffect] = {}
         self._under: dict[object, dict[int, None]] = {}
 
-    def copy(self, running: dict[int, Running]) -> Flights:
-        other = Flights()
+    def copy(self, running: dict[int, RunningOperation]) -> PendingEffects:
+        other = PendingEffects()
         other._all = {number: flight.copy(running[number]) for number, flight in self._all.items()}
         other._under = {key: found.copy() for key, found in self._under.items() if found}
         return other
 
-    def __iter__(self) -> Iterator[Flight]:
+    def __iter__(self) -> Iterator[PendingEffect]:
         return iter(tuple(self._all.values()))
 
-    def of(self, operation: int) -> Flight | None:
+    def of(self, operation: int) -> PendingEffect | None:
         """Return the pending effect of the operation with this number."""
         return self._all.get(operation)
 
-    def under(self, key: object) -> tuple[Flight, ...]:
+    def under(self, key: object) -> tuple[PendingEffect, ...]:
         """Return the effects indexed by `key`: an effect type, a beat series, or state that a condition reads."""
         found = self._under.get(key)
         return tuple(map(self._all.__getitem__, found)) if found else ()
 
-    def under_any(self, keys: Iterable[object]) -> list[Flight]:
+    def under_any(self, keys: Iterable[object]) -> list[PendingEffect]:
         """Return the effects indexed by any of the keys, in the order in which they began to wait."""
         numbers: dict[int, None] = {}
         for key in keys:
             if key in self._under:
                 numbers |= self._under[key]
-        return sorted(map(self._all.__getitem__, numbers), key=in_order) if numbers else []
+        return sorted(map(self._all.__getitem__, numbers), key=due_order) if numbers else []
 
-    def add(self, flight: Flight) -> None:
+    def add(self, flight: PendingEffect) -> None:
         number = flight.running.number
         assert number not in self._all, f"two effects of operation {number} are in flight"
         self._all[number] = flight
@@ -150,7 +150,7 @@ class Flights:
         for key in flight.keys:
             self._under.setdefault(key, {})[number] = None
 
-    def remove(self, operation: int) -> Flight | None:
+    def remove(self, operation: int) -> PendingEffect | None:
         flight = self._all.pop(operation, None)
         if flight is not None:
             for key in flight.keys:
@@ -158,7 +158,7 @@ class Flights:
         return flight
 
 
-def _keys(flight: Flight) -> tuple[object, ...]:
+def _keys(flight: PendingEffect) -> tuple[object, ...]:
     keys: tuple[object, ...] = (type(flight.effect),)
     if flight.condition is not None:
         reads = flight.condition.reads

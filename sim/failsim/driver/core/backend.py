@@ -12,10 +12,10 @@ from failsim.checkpoint.effects import Checkpoint, Image, Op
 from failsim.checkpoint.files import LogFile, LogRecord
 from failsim.checkpoint.store import Tenure
 from failsim.cluster.effects import Operation
-from failsim.cluster.global_update import Copy
+from failsim.cluster.global_update import DatabaseCopy
 from failsim.cluster.quorum_log import Recovered
-from failsim.driver.core.flights import Flight, Flights, Running
-from failsim.driver.core.quorum_disk import Report
+from failsim.driver.core.pending_effects import PendingEffect, PendingEffects, RunningOperation
+from failsim.driver.core.quorum_disk import DiskReport
 from failsim.registry import KeyPath, KeyTree, RegFile, Value, Win32
 
 
@@ -35,26 +35,26 @@ class Clock(Protocol):
     def now(self) -> int: ...
 
     @property
-    def flights(self) -> Flights:
+    def flights(self) -> PendingEffects:
         """The effects that are still waiting."""
 
     @property
-    def ready(self) -> list[Flight]:
+    def ready(self) -> list[PendingEffect]:
         """The effects that are due but not yet processed."""
 
-    def launch(self, flight: Flight) -> None:
+    def launch(self, flight: PendingEffect) -> None:
         """Schedule an effect. An operation has at most one at a time."""
 
-    def land(self, flight: Flight) -> None:
+    def land(self, flight: PendingEffect) -> None:
         """Move a due effect to `ready`."""
 
-    def wake(self, flight: Flight, answer: object) -> None:
+    def wake(self, flight: PendingEffect, answer: object) -> None:
         """End an effect's wait now, with this answer."""
 
-    def reschedule(self, flight: Flight, length: int | None, order: int) -> None:
+    def reschedule(self, flight: PendingEffect, length: int | None, order: int) -> None:
         """Make an effect due after `length`, with tie-break `order`. A length of None parks it."""
 
-    def abort(self, flight: Flight) -> None:
+    def abort(self, flight: PendingEffect) -> None:
         """End a queued or active transfer now, because the disk went offline."""
 
     def cancel(self, number: int) -> None:
@@ -66,7 +66,7 @@ class Clock(Protocol):
     def drain(self) -> None:
         """Process the clock's remaining internal events for this instant."""
 
-    def copy(self, running: dict[int, Running]) -> Clock:
+    def copy(self, running: dict[int, RunningOperation]) -> Clock:
         """Return a clock with the same time and pending effects. A live clock cannot be copied."""
 
 
@@ -153,7 +153,7 @@ class Disk(Protocol):
     slower: int
     owner: str
     tenure: Tenure
-    reports: list[Report]
+    reports: list[DiskReport]
     log: LogFile | None
 
     def take_over(self, node: str) -> Win32 | None:
@@ -192,7 +192,7 @@ class Disk(Protocol):
     def recovered(self, host: str) -> Recovered:
         """Return the cluster database recovered from checkpoint and log, or the reason they are unusable."""
 
-    def checkpoint(self, copy: Copy, host: str) -> Win32 | None:
+    def checkpoint(self, copy: DatabaseCopy, host: str) -> Win32 | None:
         """Checkpoint the cluster database and start a new log. Return an error or None."""
 
     def append(self, record: LogRecord, host: str) -> Win32 | None:
@@ -205,7 +205,7 @@ class Disk(Protocol):
         """Return an independent copy. A live disk cannot be copied."""
 
 
-class Ground(Protocol):
+class Backend(Protocol):
     """The clock, quorum disk and machines of one run."""
 
     @property
@@ -218,5 +218,5 @@ class Ground(Protocol):
     def carry(self, operation: Operation) -> Op[None]:
         """Return the operation's generator, which may run in another process."""
 
-    def copy(self, running: dict[int, Running]) -> Ground:
+    def copy(self, running: dict[int, RunningOperation]) -> Backend:
         """Return an independent copy. A live backend cannot be copied."""
