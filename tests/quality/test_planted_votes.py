@@ -91,11 +91,11 @@ MISTAKES: dict[str, tuple[Break, set[str]]] = {
         {"test_at_most_one_side_has_quorum", "share-gone"},
     ),
     "who was away decides by the votes it knew": (
-        put("newest", oldest, votes, state, quorum, test_votes),
+        put("newest_votes", oldest, votes, state, quorum, test_votes),
         {"test_who_was_away_counts_by_the_votes_of_today"},
     ),
     "votes of those that are gone stay": (
-        put("adjusted", without_members, votes, state, test_votes),
+        put("adjust_votes", without_members, votes, state, test_votes),
         {"node-by-node", "test_without_a_witness_the_last_man_stands"},
     ),
     "an even number of votes stays even": (
@@ -103,14 +103,14 @@ MISTAKES: dict[str, tuple[Break, set[str]]] = {
         {"the-one-vote", "test_of_two_nodes_without_a_witness_only_one_may_fail"},
     ),
     "votes adjusted below three with a witness": (
-        put("adjusted", below_three, votes, state, test_votes),
+        put("adjust_votes", below_three, votes, state, test_votes),
         {
             "test_a_last_node_that_loses_its_share_stops",
             "test_four_nodes_and_a_witness_run_down_to_one_node_and_the_witness",
         },
     ),
     "a node without weight votes": (
-        put("configured", counted_twice, votes, state, test_votes),
+        put("configured_votes", counted_twice, votes, state, test_votes),
         {"test_a_node_without_weight_is_never_given_a_vote"},
     ),
     "a node that waits counts those that are not there": (
@@ -134,7 +134,7 @@ MISTAKES: dict[str, tuple[Break, set[str]]] = {
         {"behind-the-share"},
     ),
     "the share is not told of a change": (
-        put("recorded", lambda cluster, nodes: cluster, state),
+        put("with_new_revision", lambda cluster, nodes: cluster, state),
         {"behind-the-share"},
     ),
     "a save needs no majority": (
@@ -154,7 +154,7 @@ MISTAKES: dict[str, tuple[Break, set[str]]] = {
         {"test_a_node_that_leaves_in_order_hands_its_vote_over"},
     ),
     "those who lose the majority go on": (
-        put("decides", lambda *_: Quorum.HELD, membership, quorum),
+        put("quorum_status", lambda *_: Quorum.HELD, membership, quorum),
         {"minority-gives-way", "test_a_half_without_a_witness_is_none"},
     ),
 }
