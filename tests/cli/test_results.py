@@ -66,7 +66,11 @@ def test_two_lost_edits_fit_on_one_screen(options, most):
             "line 1",
         ),
         (f"{STOP}\nNew-Item {PATH}\\Q\n{START}", f"2: lost (offline-edit): new key {KEY}\\Q is deleted", "Line 3"),
-        (f"{STOP}\n{EDIT}", "2: stranded (offline-edit): Port = 8080 will revert to 80", "next comes online"),
+        (
+            f"{STOP}\n{EDIT}",
+            "2: stranded (offline-edit): Port = 8080 will revert to 80",
+            "The next time Spooler comes online",
+        ),
         (f"Invoke-Command NODE2 {{ {EDIT} }}", "1: lost (wrong-node): Port = 8080 reverts to 80", "NODE2 is a passive"),
         (r"sp HKLM:\SOFTWARE\Contoso A 1", "1: unprotected: A = 1: this change is not made on NODE2", "No checkpoint"),
         (
