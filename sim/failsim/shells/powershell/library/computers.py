@@ -7,7 +7,6 @@ Assumed:  a node begins to leave the cluster `DELAY` after the command has retur
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any
 
 from failsim.cluster.generation import SECOND
 from failsim.commands.requests import FOREVER, Command, NodeVerb, OnNode, Shutdown
@@ -16,7 +15,7 @@ from failsim.shells.powershell.library import failover
 from failsim.shells.powershell.runtime.binding import cmdlet
 from failsim.shells.powershell.runtime.frames import Stage
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import NOTHING, as_number, text_of, unroll
+from failsim.shells.powershell.runtime.values import NOTHING, PSValue, as_number, text_of, unroll
 from failsim.shells.restarts import BOOT_TIME
 
 DELAY = 10 * SECOND
@@ -30,7 +29,7 @@ CMDLETS = (
 )
 
 
-def _shut_down(shell: Shell, stage: Stage, item: Any) -> None:
+def _shut_down(shell: Shell, stage: Stage, item: PSValue) -> None:
     from failsim.shells.powershell.library import skipped  # noqa: PLC0415 - it needs all cmdlets
 
     line, text, here = stage.call.line, stage.call.text, shell.surroundings.node
@@ -51,4 +50,4 @@ def _shut_down(shell: Shell, stage: Stage, item: Any) -> None:
         last = False
 
 
-TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {known.name: _shut_down for known in CMDLETS}
+TAKE: dict[str, Callable[[Shell, Stage, PSValue], None]] = {known.name: _shut_down for known in CMDLETS}

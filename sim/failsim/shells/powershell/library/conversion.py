@@ -24,6 +24,7 @@ from failsim.shells.powershell.runtime.values import (
     Hashtable,
     Int64,
     PSObject,
+    PSValue,
     ScriptError,
     Unknown,
     UnknownValueError,
@@ -46,12 +47,12 @@ CMDLETS = (
 )
 
 
-def _take(_: Shell, stage: Stage, item: Any) -> None:
+def _take(_: Shell, stage: Stage, item: PSValue) -> None:
     given = stage.given.get("InputObject", stage.given.get("StringData")) if item is NOTHING else item
     stage.kept += [one if type(one) is Unknown else text_of(one) for one in unroll(given)] if given is not None else []
 
 
-def _keep(_: Shell, stage: Stage, item: Any) -> None:
+def _keep(_: Shell, stage: Stage, item: PSValue) -> None:
     stage.kept += [stage.given.pop("*")] if "*" in stage.given else []
     stage.kept.append(stage.given.get("InputObject") if item is NOTHING else item)
 
@@ -65,7 +66,7 @@ def _joined_input(shell: Shell, stage: Stage) -> str | None:
     return "\n".join(stage.kept)
 
 
-def _import(shell: Shell, stage: Stage, item: Any) -> None:
+def _import(shell: Shell, stage: Stage, item: PSValue) -> None:
     """Run `Import-Csv` on a file in the script's folder."""
     path = stage.given.get("Path", stage.given.get("LiteralPath", None if item is NOTHING else item))
     for name in unroll(path):
@@ -123,7 +124,7 @@ def _end_to_json(shell: Shell, stage: Stage) -> None:
     shell.write([said], stage.out)
 
 
-def _as_json(value: Any, depth: int) -> Any:
+def _as_json(value: PSValue, depth: int) -> Any:
     match value:
         case None | bool():
             return value
@@ -140,7 +141,7 @@ def _as_json(value: Any, depth: int) -> Any:
     return text_of(value)
 
 
-def _of_json(found: Any) -> Any:
+def _of_json(found: Any) -> PSValue:
     if isinstance(found, dict):
         return PSObject(CUSTOM, ((name, _of_json(value)) for name, value in found.items()))
     if isinstance(found, list):
@@ -158,7 +159,7 @@ def _end_data(shell: Shell, stage: Stage) -> None:
         shell.write([Hashtable((name.strip(), _unescaped(value.strip())) for name, value in pairs)], stage.out)
 
 
-def _select_string(shell: Shell, stage: Stage, item: Any) -> None:
+def _select_string(shell: Shell, stage: Stage, item: PSValue) -> None:
     """Run `Select-String` on pipeline input or on files."""
     given = stage.given
     lines = [given.get("InputObject")] if item is NOTHING else [item]
@@ -196,7 +197,7 @@ def _unescaped(text: str) -> str:
     return re.sub(r"\\(.)", lambda found: {"n": "\n", "t": "\t", "r": "\r"}.get(found[1], found[1]), text)
 
 
-TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
+TAKE: dict[str, Callable[[Shell, Stage, PSValue], None]] = {
     "Import-Csv": _import,
     "Select-String": _select_string,
     "ConvertTo-Json": _keep,

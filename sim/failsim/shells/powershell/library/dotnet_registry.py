@@ -6,7 +6,6 @@ Sources:  the methods of Microsoft.Win32.Registry and RegistryKey.
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any
 
 from failsim.commands.requests import CreateKey, DeleteKey, DeleteValue, Listing, QueryKey, Request, SetValue
 from failsim.registry import NATIVE, WOW, KeyPath, physical
@@ -32,12 +31,12 @@ from failsim.shells.powershell.library.requests import send_change, send_query
 from failsim.shells.powershell.runtime import builtin_methods, members
 from failsim.shells.powershell.runtime.frames import CallFrame, Stage
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import NOTHING, PSObject, ScriptError, Unknown, text_of, truth
+from failsim.shells.powershell.runtime.values import NOTHING, PSObject, PSValue, ScriptError, Unknown, text_of, truth
 from failsim.shells.protocol import NOT_FOUND_ERROR
 from failsim.shells.reasons import MARK_HARMLESS, Reason
 
 
-def registry_call(shell: Shell, frame: CallFrame, name: str, given: list[Any], text: str) -> None:
+def registry_call(shell: Shell, frame: CallFrame, name: str, given: list[PSValue], text: str) -> None:
     """Call `[Microsoft.Win32.Registry]::SetValue(KEY, NAME, DATA, KIND)` or `GetValue`. Raises ScriptError."""
     key = text_of(given[0]) if given else ""
     if not key.lower().startswith("hkey_"):
@@ -63,7 +62,9 @@ def registry_call(shell: Shell, frame: CallFrame, name: str, given: list[Any], t
     )
 
 
-def _write_value(shell: Shell, key: KeyPath, name: str, given: list[Any], text: str, node: str | None = None) -> None:
+def _write_value(
+    shell: Shell, key: KeyPath, name: str, given: list[PSValue], text: str, node: str | None = None
+) -> None:
     if not given:
         overload = 'Cannot find an overload for "SetValue" and the argument count: "1".'
         raise ScriptError("MethodCountCouldNotFindBest", overload, "System.Management.Automation.MethodException")
@@ -79,7 +80,7 @@ def _write_value(shell: Shell, key: KeyPath, name: str, given: list[Any], text: 
     send_change(shell, text, SetValue(target(key, node), name, value), shell.line(), "done", [stage, None])
 
 
-def _value_of_then(shell: Shell, frame: CallFrame, key: KeyPath, name: str, default: Any) -> None:
+def _value_of_then(shell: Shell, frame: CallFrame, key: KeyPath, name: str, default: PSValue) -> None:
     answer = shell.answer
     if answer is not None and (
         environment_on(shell).has_more(key) if answer.things else unlisted_key_exists(shell, key)
@@ -91,7 +92,7 @@ def _value_of_then(shell: Shell, frame: CallFrame, key: KeyPath, name: str, defa
     frame.values.append(to_ps_data(held[name.lower()]) if name.lower() in held else nothing)
 
 
-def open_base_key(shell: Shell, name: str, given: list[Any]) -> PSObject:
+def open_base_key(shell: Shell, name: str, given: list[PSValue]) -> PSObject:
     """Call `RegistryKey.OpenRemoteBaseKey(HIVE, MACHINE)` or `OpenBaseKey(HIVE, VIEW)`. Raises ScriptError."""
     words = [text_of(each_one).lower() for each_one in given]
     elsewhere = name.lower() == "openremotebasekey"
@@ -121,7 +122,7 @@ def needs_registry(of: PSObject, method: str) -> bool:
     )
 
 
-def key_call(shell: Shell, frame: CallFrame, of: PSObject, method: str, given: list[Any], text: str) -> None:
+def key_call(shell: Shell, frame: CallFrame, of: PSObject, method: str, given: list[PSValue], text: str) -> None:
     """Call a method of an open key, such as `$key.SetValue(NAME, DATA, KIND)`. Raises ScriptError."""
     key, node = normalize_key(text_of(of.get("Name")).partition("\\")[2]), of.get(members.NODE)
     name = text_of(given[0]) if given else ""
@@ -188,14 +189,14 @@ def _opened_then(shell: Shell, frame: CallFrame, key: KeyPath, node: str | None,
         frame.values[-1] = None
 
 
-def resolve_receiver(of: Any, method: str) -> Any:
+def resolve_receiver(of: PSValue, method: str) -> PSValue:
     """Return the receiver of a method call. A key that may not exist is assumed to exist if the method writes."""
     if type(of) is Unknown and method in ("setvalue", "createsubkey"):
         return next((case for case in of.among if isinstance(case, PSObject) and case.kind == members.KEY), of)
     return of
 
 
-def _reread_then(shell: Shell, frame: CallFrame, of: PSObject, method: str, given: list[Any]) -> None:
+def _reread_then(shell: Shell, frame: CallFrame, of: PSObject, method: str, given: list[PSValue]) -> None:
     """Read from an open key, which reflects the current state of the registry."""
     things = shell.answer.things if shell.answer is not None else ()
     now = key_object(things[0], environment_on(shell, of.get(members.NODE))) if things else of

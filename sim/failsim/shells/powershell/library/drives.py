@@ -18,7 +18,15 @@ from failsim.shells.powershell.library.paths import ABSOLUTE, NOT_FOUND, is_othe
 from failsim.shells.powershell.library.wildcards import has_wildcards
 from failsim.shells.powershell.runtime.frames import Stage
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import Assumed, PSObject, ScriptError, Unknown, UnknownValueError, text_of
+from failsim.shells.powershell.runtime.values import (
+    Assumed,
+    PSObject,
+    PSValue,
+    ScriptError,
+    Unknown,
+    UnknownValueError,
+    text_of,
+)
 from failsim.shells.reasons import MARK_HARMLESS, Reason, prefix_reason
 
 _SCRIPT_ITEM = re.compile(r"(env|variable|function):\\?([^*?\[]+)\Z", re.IGNORECASE)
@@ -37,7 +45,7 @@ r"""Matches a likely mistyped key: `HKLM\SOFTWARE` without the colon, or a drive
 _USER_ROOT = re.compile(r"(?:[\w.]+\\)?(?:registry::)?(?:HKCU|HKU|HKEY_CURRENT_USER|HKEY_USERS)\b", re.IGNORECASE)
 
 
-def _full_path(shell: Shell, path: Any) -> str:
+def _full_path(shell: Shell, path: PSValue) -> str:
     """Return a path as text, joined to the current location unless that is a folder. Raises UnknownValueError."""
     text = text_of(path.get("PSPath") or path if isinstance(path, PSObject) else path)
     here = shell.process.location[-1]
@@ -46,7 +54,7 @@ def _full_path(shell: Shell, path: Any) -> str:
     return f"{here}\\{text}" if OTHER_PROVIDER.match(here) and not ABSOLUTE.match(text) else text
 
 
-def exists(shell: Shell, path: Any) -> Any:
+def exists(shell: Shell, path: PSValue) -> Any:
     """Return whether a path outside HKLM exists, or Unknown."""
     text = _full_path(shell, path)
     if is_other_root(text):
@@ -62,7 +70,7 @@ def exists(shell: Shell, path: Any) -> Any:
     return found if type(found) is Unknown else found is not None
 
 
-def test_path(shell: Shell, path: Any, kind: str) -> Any:
+def test_path(shell: Shell, path: PSValue, kind: str) -> Any:
     """Run `Test-Path`. `kind` is `any`, `container` or `leaf`."""
     there, text = exists(shell, path), _full_path(shell, path)
     if there is not True or kind == "any":
@@ -83,7 +91,7 @@ def _variable(own: re.Match[str]) -> str:
     return f"env:{own[2]}" if own[1].lower() == "env" else own[2]
 
 
-def read_item(shell: Shell, stage: Stage, path: Any) -> None:
+def read_item(shell: Shell, stage: Stage, path: PSValue) -> None:
     """Run `Get-Item`, `Get-ChildItem`, `Get-ItemProperty` or `Get-ItemPropertyValue`."""
     text, there = _full_path(shell, path), exists(shell, path)
     own = _SCRIPT_ITEM.match(text)
@@ -105,7 +113,7 @@ def _not_found(path: str) -> str:
     return f"Cannot find path '{path}' because it does not exist."
 
 
-def change_item(shell: Shell, stage: Stage, path: Any) -> None:
+def change_item(shell: Shell, stage: Stage, path: PSValue) -> None:
     """Run a cmdlet that changes an item or property. Raises ScriptError if an HKLM key was probably intended."""
     text, given = _full_path(shell, path), stage.given
     on_file = not OTHER_PROVIDER.match(text) and not is_other_root(text)

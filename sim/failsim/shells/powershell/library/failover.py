@@ -63,6 +63,7 @@ from failsim.shells.powershell.runtime.values import (
     Assumed,
     Hashtable,
     PSObject,
+    PSValue,
     ScriptError,
     Unknown,
     UnknownValueError,
@@ -123,7 +124,7 @@ Filter = tuple[str, str] | None
 """A property and the name that it must have."""
 
 
-def _property(kind: str, name: str, value: Any) -> Any:
+def _property(kind: str, name: str, value: Any) -> PSValue:
     """Convert a property. A state becomes an enum member; a name or id that the scenario lacks becomes Assumed."""
     if name == "State":
         return enumerations.member(f"{NAMESPACE}.{kind}State", value) or value
@@ -132,7 +133,7 @@ def _property(kind: str, name: str, value: Any) -> Any:
     return to_ps_value(value)
 
 
-def to_ps_value(value: Any) -> Any:
+def to_ps_value(value: Any) -> PSValue:
     """Convert a value from the simulator to a PowerShell value."""
     if isinstance(value, protocol.CmdletObject):
         text = value.properties.get("Name")
@@ -152,7 +153,7 @@ def _unclear(what: str) -> UnknownValueError:
     return UnknownValueError(Unknown(f"depends on {what}, which is not supported"))
 
 
-def process_input(shell: Shell, stage: Stage, item: Any) -> None:
+def process_input(shell: Shell, stage: Stage, item: PSValue) -> None:
     """Run the cmdlet for a piped object, each `-InputObject`, or no input. Raises ScriptError and UnknownValueError."""
     for name, value in stage.given.items():
         if name not in _MAY_BE_NULL and value in (None, "", []):
@@ -170,7 +171,7 @@ def process_input(shell: Shell, stage: Stage, item: Any) -> None:
             _CHANGES.get(stage.does, _change_each)(shell, stage, arguments)
 
 
-def _with_input(name: str, given: dict[str, Any], item: Any) -> tuple[dict[str, Any], Filter]:
+def _with_input(name: str, given: dict[str, PSValue], item: PSValue) -> tuple[dict[str, PSValue], Filter]:
     """Bind a piped object to the arguments. Raises UnknownValueError if the binding is not documented."""
     kind, noun = _kind(item), name.partition("-")[2]
     if kind == "Cluster" and name in _TAKE_A_CLUSTER:
@@ -185,7 +186,7 @@ def _with_input(name: str, given: dict[str, Any], item: Any) -> tuple[dict[str, 
     return {**given, parameter: text_of(item)}, None
 
 
-def _command(text: str, request: Request, given: dict[str, Any]) -> Command:
+def _command(text: str, request: Request, given: dict[str, PSValue]) -> Command:
     return Command(text, Tool.POWERSHELL, request, text_of(given.get("Cluster")))
 
 
@@ -196,7 +197,7 @@ def _failure(name: str, text: str) -> ScriptError:
 # --- queries ---
 
 
-def _look(shell: Shell, stage: Stage, given: dict[str, Any], only: Filter) -> None:
+def _look(shell: Shell, stage: Stage, given: dict[str, PSValue], only: Filter) -> None:
     """Query all objects of a kind, to be filtered by name afterwards. Raises ScriptError and UnknownValueError."""
     wanted = given.get("Name")
     match stage.does.partition("-")[2]:
@@ -226,7 +227,7 @@ def _look(shell: Shell, stage: Stage, given: dict[str, Any], only: Filter) -> No
         )
 
 
-def _expanded(patterns: Any, known: tuple[str, ...]) -> list[str]:
+def _expanded(patterns: PSValue, known: tuple[str, ...]) -> list[str]:
     """Replace each pattern with the known names that it matches."""
     found: list[str] = []
     for pattern in map(text_of, unroll(patterns)):
@@ -234,7 +235,7 @@ def _expanded(patterns: Any, known: tuple[str, ...]) -> list[str]:
     return found
 
 
-def _query(shell: Shell, stage: Stage, given: dict[str, Any]) -> Request:
+def _query(shell: Shell, stage: Stage, given: dict[str, PSValue]) -> Request:
     """Return the request for a read-only cmdlet. Raises ScriptError and UnknownValueError."""
     try:
         return _request(stage.does, given, shell.surroundings.names)
@@ -266,7 +267,7 @@ def _looked_then(shell: Shell, stage: Stage, patterns: list[str] | None, only: F
         things = [thing for thing in things if text_of(thing.get(only[0])).lower() == only[1].lower()]
         if not things and only[1].lower() in CORE_OBJECTS:
             raise _unclear(f"a query for the resources of {show(only[1])}")
-    found: list[Any] = things if patterns is None else []
+    found: list[PSValue] = things if patterns is None else []
     for pattern in patterns or ():
         matches = operators.wildcard(pattern).fullmatch
         here = [thing for thing in things if matches(text_of(thing)) or text_of(thing).lower() == pattern.lower()]
@@ -289,7 +290,7 @@ _LIST_PARAMETER = "query the parameter by name, and add it to the resource's 'pa
 # --- changes ---
 
 
-def _request(name: str, given: dict[str, Any], names: ClusterNames) -> Request:
+def _request(name: str, given: dict[str, PSValue], names: ClusterNames) -> Request:
     """Return the request for a cmdlet, omitting switches that are off. Raises CommandError."""
     entry = SUPPORTED_CMDLETS[name]
     words = {
@@ -300,11 +301,11 @@ def _request(name: str, given: dict[str, Any], names: ClusterNames) -> Request:
     return requests.build_request(name, words, names)
 
 
-def _written(value: Any) -> str:
+def _written(value: PSValue) -> str:
     return ",".join(map(text_of, value)) if isinstance(value, list) else text_of(value)
 
 
-def _change_each(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
+def _change_each(shell: Shell, stage: Stage, given: dict[str, PSValue]) -> None:
     """Make one change per name in a list, or per entry of `Set-ClusterParameter -Multiple`."""
     table = given.get("Multiple", given.get("Name"))
     if stage.does == "Set-ClusterParameter" and isinstance(table, Hashtable):
@@ -316,7 +317,7 @@ def _change_each(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
         change(shell, stage, arguments)
 
 
-def _remove_checkpoint(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
+def _remove_checkpoint(shell: Shell, stage: Stage, given: dict[str, PSValue]) -> None:
     """Run `Remove-ClusterCheckpoint`; without -ResourceName, search by name. Raises UnknownValueError."""
     key = text_of(given.get("CheckpointName"))
     if "*" in key or "?" in key:
@@ -328,7 +329,7 @@ def _remove_checkpoint(shell: Shell, stage: Stage, given: dict[str, Any]) -> Non
     shell.frames.append(Continuation("checkpoint to remove", [stage, given], Query(query, shell.node, instant=True)))
 
 
-def _remove_checkpoint_then(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
+def _remove_checkpoint_then(shell: Shell, stage: Stage, given: dict[str, PSValue]) -> None:
     answer = shell.answer
     assert answer is not None
     if len(answer.things) == 1:
@@ -338,7 +339,7 @@ def _remove_checkpoint_then(shell: Shell, stage: Stage, given: dict[str, Any]) -
     report_skipped(shell, stage.call.text, answer.output if answer.error else why, stage.call.line)
 
 
-def change(shell: Shell, stage: Stage, given: dict[str, Any], *, writes: bool = True) -> None:
+def change(shell: Shell, stage: Stage, given: dict[str, PSValue], *, writes: bool = True) -> None:
     """Send the change that a cmdlet requests with these arguments. `writes`: output the changed object."""
     if given.get("WhatIf"):
         return
@@ -399,14 +400,14 @@ def _changed_then(shell: Shell, stage: Stage, command: Command, writes: bool) ->
 # --- whole clusters and roles -------------------------------------------------------------------------------
 
 
-def _cluster(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
+def _cluster(shell: Shell, stage: Stage, given: dict[str, PSValue]) -> None:
     """Stop or start the cluster service on every node."""
     verb = NodeVerb.STOP if stage.does == "Stop-Cluster" else NodeVerb.START
     for node in reversed(shell.surroundings.names.nodes):
         send_command(shell, stage, _command(f"{stage.does} ({node})", OnNode(verb, node, FOREVER), given))
 
 
-def _role(shell: Shell, stage: Stage, given: dict[str, Any]) -> None:
+def _role(shell: Shell, stage: Stage, given: dict[str, PSValue]) -> None:
     """Run `Add-ClusterGenericServiceRole`: create a group with the service as its resource, and bring it online."""
     if "ServiceName" not in given:
         raise ScriptError("MissingMandatoryParameter", f"{stage.does} requires -ServiceName.", BINDING)
@@ -438,7 +439,7 @@ _CHANGES = {
 # --- properties fetched on demand ---
 
 
-def fetch_property(shell: Shell, frame: CallFrame, of: Any, name: str) -> bool:
+def fetch_property(shell: Shell, frame: CallFrame, of: PSValue, name: str) -> bool:
     """Query the cluster for a property that the object's snapshot lacks. Return False if no query is sent."""
     if not isinstance(of, PSObject) or not of.kind.startswith(NAMESPACE) or of.has(name):
         return False
@@ -471,7 +472,7 @@ def _property_then(shell: Shell, frame: CallFrame, name: str) -> None:
 # --- properties that can be set -----------------------------------------------------------------------------
 
 
-def is_cluster_property(of: Any, name: str) -> bool:
+def is_cluster_property(of: PSValue, name: str) -> bool:
     """Return whether `$of.name = value` changes the cluster, rather than a property that the script added."""
     return bool(_kind(of)) and (not of.has(name) or name.lower() in _BUILTIN_PROPERTIES)
 
@@ -481,7 +482,7 @@ _BUILTIN_PROPERTIES = frozenset(
 )
 
 
-def set_property(shell: Shell, of: PSObject, name: str, value: Any, text: str) -> None:
+def set_property(shell: Shell, of: PSObject, name: str, value: PSValue, text: str) -> None:
     """Change a common property of a node, a resource or the cluster; any other is unresolved."""
     kind, names = _kind(of), shell.surroundings.names
     known = find_name(name, _SETTABLE.get(kind, ()))
@@ -516,7 +517,7 @@ _SETTABLE = {
     "Cluster": ("DynamicQuorum", "LowerQuorumPriorityNodeID"),
 }
 
-TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {known.name: process_input for known in CMDLETS}
+TAKE: dict[str, Callable[[Shell, Stage, PSValue], None]] = {known.name: process_input for known in CMDLETS}
 THEN: dict[str, Callable[..., None]] = {
     "looked": _looked_then,
     "changed": _changed_then,

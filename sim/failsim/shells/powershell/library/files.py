@@ -23,6 +23,7 @@ from failsim.shells.powershell.runtime.values import (
     Array,
     Hashtable,
     PSObject,
+    PSValue,
     ScriptError,
     Unknown,
     UnknownValueError,
@@ -78,7 +79,7 @@ def readers(shell: Shell) -> FileReaders:
     return shell.surroundings.readers(shell.disks, shell.here)
 
 
-def mark_unknown(shell: Shell, name: Any, there: bool = True) -> None:
+def mark_unknown(shell: Shell, name: PSValue, there: bool = True) -> None:
     """Record that the script created a file or folder with unknown contents, or removed it (`there=False`)."""
     content = (
         filesystem.WrittenFile(
@@ -90,7 +91,7 @@ def mark_unknown(shell: Shell, name: Any, there: bool = True) -> None:
     shell.disks = shell.disks.having(text_of(name), shell.here, content)
 
 
-def exists(shell: Shell, name: Any) -> Any:
+def exists(shell: Shell, name: PSValue) -> Any:
     """Return whether a file or folder exists on the current node, or Unknown."""
     path = text_of(name)
     found = shell.surroundings.has(path, shell.disks, shell.here)
@@ -98,7 +99,7 @@ def exists(shell: Shell, name: Any) -> Any:
     return Unknown(why) if found is None else found
 
 
-def process_input(shell: Shell, stage: Stage, item: Any) -> None:
+def process_input(shell: Shell, stage: Stage, item: PSValue) -> None:
     """Buffer content from the pipeline or the arguments. An unmodelled parameter makes the file unknown."""
     given = stage.given.get("Value", stage.given.get("InputObject")) if item is NOTHING else item
     items = unroll(given) if given is not None else []
@@ -136,7 +137,7 @@ def finish(shell: Shell, stage: Stage) -> None:
         shell.disks = shell.disks.having(name, shell.here, filesystem.WrittenFile(before.text + text, why))
 
 
-def call_static(shell: Shell, name: str, given: list[Any]) -> Any:
+def call_static(shell: Shell, name: str, given: list[PSValue]) -> PSValue:
     """Call a static method such as `[IO.File]::WriteAllText(PATH, TEXT)`. Raises ScriptError."""
     path, value = (text_of(given[0]) if given else ""), (given[1] if len(given) > 1 else None)
     if name == "exists":
@@ -194,7 +195,7 @@ def transfer(shell: Shell, stage: Stage, path: str) -> None:
     shell.disks = found if stage.does == "Copy-Item" else remove_files(path, found, here)
 
 
-def _node_of(shell: Shell, session: Any) -> str:
+def _node_of(shell: Shell, session: PSValue) -> str:
     """Return the node of a session, or the current node if there is no session."""
     name = text_of(session.get("ComputerName")) if isinstance(session, PSObject) else "."
     return shell.disks.machine(name, shell.here) or name
@@ -217,7 +218,7 @@ def _export(shell: Shell, stage: Stage) -> None:
         shell.disks = shell.disks.having(name, shell.here, written)
 
 
-def _table(items: list[Any], delimiter: str) -> str:
+def _table(items: list[PSValue], delimiter: str) -> str:
     """Format objects as CSV, using the first object's properties as columns. Raises UnknownValueError."""
     things = [item for item in items if isinstance(item, PSObject)]
     if len(things) < len(items):
@@ -232,7 +233,7 @@ def _table(items: list[Any], delimiter: str) -> str:
     return "".join(delimiter.join(f'"{cell.replace(chr(34), chr(34) * 2)}"' for cell in row) + "\n" for row in rows)
 
 
-def _serialize(value: Any) -> Any:
+def _serialize(value: PSValue) -> Any:
     """Serialize a value as immutable data. Raises UnknownValueError for an unknown or unsupported value."""
     if type(value) in _PLAIN:
         return value
@@ -258,7 +259,7 @@ def _serialize(value: Any) -> Any:
 _PLAIN = (bool, int, float, str, type(None))
 
 
-def _deserialize(data: Any) -> Any:
+def _deserialize(data: Any) -> PSValue:
     match data:
         case ("thing", str(kind), members, text):
             kind = kind if kind.startswith("Deserialized.") else f"Deserialized.{kind}"
@@ -272,7 +273,7 @@ def _deserialize(data: Any) -> Any:
     return data
 
 
-def _import(shell: Shell, stage: Stage, item: Any) -> None:
+def _import(shell: Shell, stage: Stage, item: PSValue) -> None:
     """Run `Import-Clixml` on a file that was exported on this node."""
     for path in unroll(stage.given.get("Path", stage.given.get("LiteralPath", None if item is NOTHING else item))):
         held = shell.surroundings.held(text_of(path), shell.disks, shell.here)
@@ -287,7 +288,7 @@ def _import(shell: Shell, stage: Stage, item: Any) -> None:
             shell.write([unknown], stage.out)
 
 
-TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
+TAKE: dict[str, Callable[[Shell, Stage, PSValue], None]] = {
     **{known.name: process_input for known in CMDLETS},
     "Import-Clixml": _import,
 }

@@ -24,6 +24,7 @@ from failsim.shells.powershell.runtime.values import (
     Assumed,
     Date,
     PSObject,
+    PSValue,
     ScriptError,
     TimeSpan,
     Unknown,
@@ -37,7 +38,7 @@ from failsim.shells.protocol import Clock, Note, Pause
 from failsim.shells.reasons import needs_edit
 
 
-def _write_output(shell: Shell, stage: Stage, item: Any) -> None:
+def _write_output(shell: Shell, stage: Stage, item: PSValue) -> None:
     if item is not NOTHING:
         shell.write([item], stage.out)
         return
@@ -48,7 +49,7 @@ def _write_output(shell: Shell, stage: Stage, item: Any) -> None:
 def _begin_output(shell: Shell, stage: Stage) -> None:
     """Collect the arguments of `Write-Output`. Unrecognized parameters are output too."""
     given = list(expand_arguments(shell, stage.call))
-    loose: list[Any] = []
+    loose: list[PSValue] = []
     whole = False
     while given:
         kind, name, value, _ = given.pop(0)
@@ -77,14 +78,14 @@ def _begin_host(shell: Shell, stage: Stage) -> None:
     stage.given = {"InputObject": words}
 
 
-def _write_host(shell: Shell, stage: Stage, item: Any) -> None:
+def _write_host(shell: Shell, stage: Stage, item: PSValue) -> None:
     _merge(shell, stage)
     if shell.result is not None:
         words = stage.given["InputObject"] if item is NOTHING else [item]
         shell.said.append(" ".join(text_of(word) for word in words))
 
 
-def _message(value: Any) -> str:
+def _message(value: PSValue) -> str:
     """Return an error's text, or a placeholder if it is unknown, so that the error is still raised."""
     try:
         return text_of(value)
@@ -92,7 +93,7 @@ def _message(value: Any) -> str:
         return Assumed("(unknown message)", unclear.value.why)
 
 
-def _write_error(shell: Shell, stage: Stage, item: Any) -> None:
+def _write_error(shell: Shell, stage: Stage, item: PSValue) -> None:
     text = _message(
         next((stage.given[name] for name in ("Message", "Exception", "ErrorRecord") if name in stage.given), item)
     )
@@ -103,7 +104,7 @@ def _write_error(shell: Shell, stage: Stage, item: Any) -> None:
 _STREAMS = {"Write-Warning": 3, "Write-Verbose": 4, "Write-Debug": 5, "Write-Information": 6, "Write-Host": 6}
 
 
-def _merge(shell: Shell, stage: Stage, _: Any = None) -> None:
+def _merge(shell: Shell, stage: Stage, _: object = None) -> None:
     """Apply a redirection such as `3>&1`: the message becomes output of the innermost command that has it."""
     merges = re.compile(rf"\s[{_STREAMS[stage.does]}*]>&1[^}}]*\Z")
     stages = (one for frame in reversed(shell.frames) if type(frame) is PipelineFrame for one in reversed(frame.stages))
@@ -112,7 +113,7 @@ def _merge(shell: Shell, stage: Stage, _: Any = None) -> None:
         shell.write([Unknown(f"depends on the redirected output of {stage.does}, which is not simulated")], into.out)
 
 
-def _write_warning(shell: Shell, stage: Stage, _: Any) -> None:
+def _write_warning(shell: Shell, stage: Stage, _: object) -> None:
     _merge(shell, stage)
     given = re.search(r"\s-(?:WarningAction|wa)\W+(\w+)", stage.call.text, re.IGNORECASE)
     if (given[1] if given else text_of(shell.variable("warningpreference"))).lower() == "stop":
@@ -122,7 +123,7 @@ def _write_warning(shell: Shell, stage: Stage, _: Any) -> None:
         )
 
 
-def _sleep(shell: Shell, stage: Stage, _: Any) -> None:
+def _sleep(shell: Shell, stage: Stage, _: object) -> None:
     length = 0.0
     for name, unit in (("Seconds", 1_000_000), ("Milliseconds", 1000), ("Duration", 1_000_000)):
         value = stage.given.get(name)
@@ -135,7 +136,7 @@ def _sleep(shell: Shell, stage: Stage, _: Any) -> None:
     shell.frames.append(Continuation("nothing", [], Pause(round(length))))
 
 
-def _date(shell: Shell, stage: Stage, _: Any) -> None:
+def _date(shell: Shell, stage: Stage, _: object) -> None:
     if stage.given.get("Date") is not None:
         shell.write([_in_form(convert("datetime", stage.given["Date"]), stage)], stage.out)
         return
@@ -160,7 +161,7 @@ def _now_then(shell: Shell, which: str, of: Any = None) -> None:
     """Evaluate `[datetime]::Now`, start a stopwatch, or read its elapsed time."""
     assert shell.answer is not None
     now = shell.answer.now
-    found: Any = Date(now - now % 86_400_000_000 if which == "today" else now)
+    found: PSValue = Date(now - now % 86_400_000_000 if which == "today" else now)
     if which == "watch":
         found = PSObject(STOPWATCH, (("Started", found), ("IsRunning", True)))
     elif which.startswith("elapsed"):
@@ -169,7 +170,7 @@ def _now_then(shell: Shell, which: str, of: Any = None) -> None:
     shell.run_frame().values[-1] = found
 
 
-def _new_span(shell: Shell, stage: Stage, _: Any) -> None:
+def _new_span(shell: Shell, stage: Stage, _: object) -> None:
     given = stage.given
     if given.get("Start") is not None or given.get("End") is not None:
         both = given.get("Start") is not None and given.get("End") is not None
@@ -187,13 +188,13 @@ def _span_then(shell: Shell, stage: Stage) -> None:
     shell.write([operators.subtract(end, start)], stage.out)
 
 
-def _random(shell: Shell, stage: Stage, _: Any) -> None:
+def _random(shell: Shell, stage: Stage, _: object) -> None:
     """Output an Unknown that may be any of the input objects."""
     items = unroll(stage.given["InputObject"]) if stage.given.get("InputObject") is not None else []
     shell.write([Unknown("depends on the result of Get-Random", among=tuple(items))], stage.out)
 
 
-def _read_host(shell: Shell, stage: Stage, _: Any) -> None:
+def _read_host(shell: Shell, stage: Stage, _: object) -> None:
     """Assume that the user answers yes to a confirmation. Any other answer is unknown."""
     prompt = text_of(stage.given.get("Prompt"))
     if stage.given.get("AsSecureString"):
@@ -231,7 +232,7 @@ CMDLETS = (
     cmdlet("Read-Host", "Prompt", "AsSecureString MaskInput", "Prompt"),
 )
 BEGIN: dict[str, Callable[[Shell, Stage], None]] = {"Write-Output": _begin_output, "Write-Host": _begin_host}
-TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
+TAKE: dict[str, Callable[[Shell, Stage, PSValue], None]] = {
     "Write-Output": _write_output,
     "Write-Host": _write_host,
     "Write-Error": _write_error,

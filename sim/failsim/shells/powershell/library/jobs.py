@@ -9,14 +9,13 @@ Sources:  about_Jobs, the cmdlets' documentation.
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any
 
 from msgspec.structs import replace
 
 from failsim.shells.powershell.runtime.binding import cmdlet, expand_arguments
 from failsim.shells.powershell.runtime.frames import Continuation, Stage
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import NOTHING, Array, PSObject, Unknown, text_of, unroll
+from failsim.shells.powershell.runtime.values import NOTHING, Array, PSObject, PSValue, Unknown, text_of, unroll
 from failsim.shells.protocol import Execute
 
 JOB = "System.Management.Automation.PSRemotingJob"
@@ -41,16 +40,16 @@ def tag_with_job(shell: Shell, asked: Execute) -> Execute:
     return replace(asked, job=number or asked.job, awaited=awaited)
 
 
-def _selected_jobs(shell: Shell, stage: Stage, item: Any) -> list[PSObject]:
+def _selected_jobs(shell: Shell, stage: Stage, item: PSValue) -> list[PSObject]:
     """Return the jobs that the arguments or the pipeline input select."""
     given = next((stage.given[name] for name in ("Job", "Id", "Name") if name in stage.given), "*")
     named = {text_of(one).lower() for one in unroll(given if item is NOTHING else item)}
     return [job for job in shell.jobs if job.get("*listed") and named & {"*", text_of(job).lower(), str(job.get("Id"))}]
 
 
-def _of_job(shell: Shell, stage: Stage, item: Any) -> None:
+def _of_job(shell: Shell, stage: Stage, item: PSValue) -> None:
     """Output the job's results for `Receive-Job`, or the job itself for the other cmdlets."""
-    found: list[Any] = []
+    found: list[PSValue] = []
     waits = (stage.does == "Wait-Job" or stage.given.get("Wait")) and not {"Any", "Timeout"} & stage.given.keys()
     meant = _selected_jobs(shell, stage, item)
     for job in meant:
@@ -63,7 +62,7 @@ def _of_job(shell: Shell, stage: Stage, item: Any) -> None:
     shell.write(found if known else [Unknown("depends on a background job whose state is unknown")], stage.out)
 
 
-def _remove(shell: Shell, stage: Stage, item: Any) -> None:
+def _remove(shell: Shell, stage: Stage, item: PSValue) -> None:
     given = [one for _, _, value, _ in expand_arguments(shell, stage.call) for one in unroll(value) if one is not None]
     for job in _selected_jobs(shell, stage, Array(given) if item is NOTHING else item):
         job.put("*listed", False)
@@ -74,4 +73,6 @@ CMDLETS = (
     cmdlet("Receive-Job", "Job Id Name", "Keep Wait AutoRemoveJob", "Job", "Job"),
     cmdlet("Wait-Job", "Job Id Name Timeout State", "Any Force", "Job", "Job"),
 )
-TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {one.name: _of_job for one in CMDLETS} | {"Remove-Job": _remove}
+TAKE: dict[str, Callable[[Shell, Stage, PSValue], None]] = {one.name: _of_job for one in CMDLETS} | {
+    "Remove-Job": _remove
+}

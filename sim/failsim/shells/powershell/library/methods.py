@@ -21,6 +21,7 @@ from failsim.shells.powershell.runtime.values import (
     ArrayList,
     Hashtable,
     PSObject,
+    PSValue,
     ScriptBlock,
     ScriptError,
     TimeSpan,
@@ -35,7 +36,9 @@ from failsim.shells.powershell.runtime.values import (
 from failsim.shells.protocol import Clock, Pause
 
 
-def call_method(shell: Shell, frame: CallFrame, of: Any, name: str, given: list[Any], static: bool, text: str) -> None:
+def call_method(
+    shell: Shell, frame: CallFrame, of: PSValue, name: str, given: list[PSValue], static: bool, text: str
+) -> None:
     """Call a method and push its result onto the frame's stack. Raises ScriptError."""
     from failsim.shells.powershell.library import scripts, skipped  # noqa: PLC0415 - they need all cmdlets
 
@@ -96,7 +99,7 @@ def call_method(shell: Shell, frame: CallFrame, of: Any, name: str, given: list[
         and low not in builtin_methods.LIST_METHODS
         and any(isinstance(item, PSObject) for item in of)
     ):
-        results: list[Any] = []
+        results: list[PSValue] = []
         shell.frames.append(Continuation("results", [frame, results]))
         shell.frames += [
             Continuation("call method", [frame, item, name, given, text, results]) for item in reversed(of)
@@ -120,7 +123,7 @@ def _call_pscmdlet(shell: Shell, name: str) -> Any:
     raise ScriptError("NotFollowed", f"$PSCmdlet.{name}() is not supported; use 'throw', Write-Error or Write-Output")
 
 
-def _call_unmodelled(shell: Shell, of: PSObject, name: str, given: list[Any], text: str) -> Any:
+def _call_unmodelled(shell: Shell, of: PSObject, name: str, given: list[PSValue], text: str) -> PSValue:
     """Call a method of an object that is not modelled. Unsupported methods are reported as skipped."""
     if name.lower() in ("tostring", "gettype", "equals", "compareto", "gethashcode", "isinrole") or of.kind == CUSTOM:
         return builtin_methods.call(of, name, given)
@@ -135,9 +138,9 @@ def _call_unmodelled(shell: Shell, of: PSObject, name: str, given: list[Any], te
     return Unknown(f"depends on method .{name}() of [{of.kind}], which is not supported")
 
 
-def _invoke(shell: Shell, frame: CallFrame, what: str, block: ScriptBlock, given: list[Any]) -> None:
+def _invoke(shell: Shell, frame: CallFrame, what: str, block: ScriptBlock, given: list[PSValue]) -> None:
     """`$block.Invoke(1)`, `$list.Where({ ... })`, `$list.ForEach({ ... })`."""
-    found: list[Any] = []
+    found: list[PSValue] = []
     shell.frames.append(Continuation("invoked", [frame, found]))
     if what == "value":
         shell.call_block(block, NOTHING, found, given, own=True)
@@ -146,17 +149,17 @@ def _invoke(shell: Shell, frame: CallFrame, what: str, block: ScriptBlock, given
         if what == "foreach":
             shell.frames.append(Continuation("call block", [block, item, found]))
         else:
-            test: list[Any] = []
+            test: list[PSValue] = []
             shell.frames.append(Continuation("keep if", [item, found, test]))
             shell.frames.append(Continuation("call block", [block, item, test]))
 
 
-def _invoked_then(_: Shell, frame: CallFrame, found: list[Any]) -> None:
+def _invoked_then(_: Shell, frame: CallFrame, found: list[PSValue]) -> None:
     frame.values.append(Array(found))
 
 
 def _call_method_then(
-    shell: Shell, frame: CallFrame, of: Any, name: str, given: list[Any], text: str, out: Any
+    shell: Shell, frame: CallFrame, of: PSValue, name: str, given: list[PSValue], text: str, out: Any
 ) -> None:
     """Call a method of one of several objects, and write its result."""
     depth = len(frame.values)
@@ -169,11 +172,11 @@ def _method_result_then(shell: Shell, frame: CallFrame, depth: int, out: Any) ->
     shell.write([item for result in results for item in unroll(result)], out)
 
 
-def _call_block_then(shell: Shell, block: ScriptBlock, item: Any, out: list[Any]) -> None:
+def _call_block_then(shell: Shell, block: ScriptBlock, item: PSValue, out: list[PSValue]) -> None:
     shell.call_block(block, item, out)
 
 
-def _keep_if_then(_: Shell, item: Any, found: list[Any], test: list[Any]) -> None:
+def _keep_if_then(_: Shell, item: PSValue, found: list[PSValue], test: list[PSValue]) -> None:
     if truth(test if len(test) > 1 else test[0] if test else None):
         found.append(item)
 

@@ -34,6 +34,7 @@ from failsim.shells.powershell.runtime.state import Shell
 from failsim.shells.powershell.runtime.values import (
     NOTHING,
     PSObject,
+    PSValue,
     Unknown,
     UnknownValueError,
     convert,
@@ -72,7 +73,7 @@ def begin(shell: Shell, stage: Stage, name: str, piped: bool) -> None:
     stage.given = {"Words": words, "Known": known, "Unknown": unknown, "Reads": piped}
 
 
-def process_input(shell: Shell, stage: Stage, item: Any) -> None:
+def process_input(shell: Shell, stage: Stage, item: PSValue) -> None:
     """Buffer piped input, or run the program if it has none."""
     if item is NOTHING:
         _begin(shell, stage)
@@ -139,7 +140,7 @@ def unknown_output(name: str) -> Unknown:
     return Unknown(f"depends on the result of {name}, which is unknown")
 
 
-def may_change_state(shell: Shell, words: Sequence[Any], *, piped: bool) -> bool:
+def may_change_state(shell: Shell, words: Sequence[PSValue], *, piped: bool) -> bool:
     """Return whether a program may change a registry, service or cluster. An Unknown word may be anything."""
     texts = [word.begins if type(word) is Unknown else text_of(word) for word in words]
     tool = tool_of(Word(texts[0], 0))
@@ -154,7 +155,7 @@ def may_change_state(shell: Shell, words: Sequence[Any], *, piped: bool) -> bool
     return not side_effects.is_read_only(command)
 
 
-def _start(shell: Shell, stage: Stage, _: Any) -> None:
+def _start(shell: Shell, stage: Stage, _: object) -> None:
     """Run `Start-Process FILE ARGUMENTS`. Output is discarded; `-PassThru` provides the exit code."""
     given = stage.given
     if text_of(given.get("Verb", "open")).lower() not in ("open", "runas", "runasuser"):
@@ -176,7 +177,7 @@ def _started_then(shell: Shell, stage: Stage) -> None:
     shell.write([PSObject("System.Diagnostics.Process", said)], stage.out)
 
 
-def _configure(shell: Shell, stage: Stage, _: Any) -> None:
+def _configure(shell: Shell, stage: Stage, _: object) -> None:
     """Skip `Start-DscConfiguration`, which applies settings on each node now and possibly again later."""
     fix = "make the change with 'Invoke-Command NODE { Set-ItemProperty ... }' instead"
     report_skipped(shell, stage.call.text, needs_edit("DSC configurations are not analyzed", fix), stage.call.line)
@@ -194,7 +195,7 @@ CMDLETS = (
         "Start-DscConfiguration", "Path ComputerName CimSession Credential JobName", "Wait Force UseExisting", "Path"
     ),
 )
-TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
+TAKE: dict[str, Callable[[Shell, Stage, PSValue], None]] = {
     "Start-Process": _start,
     "Start-DscConfiguration": _configure,
 }
@@ -250,7 +251,7 @@ def report_skipped(shell: Shell, text: str, why: str, line: int | None = None) -
 _GET_CONTENT = cmdlet("Get-Content", "Path LiteralPath Encoding TotalCount|First|Head Tail|Last", "Raw Force", "Path")
 
 
-def get_content(shell: Shell, stage: Stage, item: Any) -> None:
+def get_content(shell: Shell, stage: Stage, item: PSValue) -> None:
     """Run `Get-Content`, for example on a file in the script's folder."""
     given = bind(shell, stage.call, _GET_CONTENT)
     if "*" in given:

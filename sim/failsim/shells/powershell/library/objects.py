@@ -19,6 +19,7 @@ from failsim.shells.powershell.runtime.values import (
     Array,
     Hashtable,
     PSObject,
+    PSValue,
     ScriptBlock,
     ScriptError,
     Unknown,
@@ -56,7 +57,7 @@ def _begin_for_each(shell: Shell, stage: Stage) -> None:
         shell.call_block(given["Begin"], NOTHING, stage.out)
 
 
-def _for_each(shell: Shell, stage: Stage, item: Any) -> None:
+def _for_each(shell: Shell, stage: Stage, item: PSValue) -> None:
     process = stage.given["Process"]
     if isinstance(process, ScriptBlock):
         shell.call_block(process, None if item is NOTHING else item, stage.out)
@@ -68,7 +69,7 @@ def _is_method(name: str) -> bool:
     return name.lower() in builtin_methods.PURE or name.lower() in builtin_methods.MUTATING
 
 
-def _member_of(shell: Shell, stage: Stage, item: Any, name: str) -> None:
+def _member_of(shell: Shell, stage: Stage, item: PSValue, name: str) -> None:
     """Run `ForEach-Object NAME`, which reads a property or calls a method."""
     given = stage.given.get("ArgumentList")
     value = members.get(item, name)
@@ -116,8 +117,8 @@ _TESTS = frozenset(
 
 def _begin_where(shell: Shell, stage: Stage) -> None:
     """Bind either form of `Where-Object`: `{ $_.State -eq 'Online' }` or `State -eq Online`."""
-    loose: list[Any] = []
-    named: dict[str, Any] = {}
+    loose: list[PSValue] = []
+    named: dict[str, PSValue] = {}
     test, rest = "", list(expand_arguments(shell, stage.call))
     while rest:
         kind, name, value, _ = rest.pop(0)
@@ -143,12 +144,12 @@ def _begin_where(shell: Shell, stage: Stage) -> None:
     stage.given = {"What": loose[0], "Test": test, "Value": loose[1] if test else None}
 
 
-def _where(shell: Shell, stage: Stage, item: Any) -> None:
+def _where(shell: Shell, stage: Stage, item: PSValue) -> None:
     if item is NOTHING:
         return
     what = stage.given["What"]
     if isinstance(what, ScriptBlock):
-        found: list[Any] = []
+        found: list[PSValue] = []
         shell.frames.append(Continuation("where", [stage, item, found]))
         shell.call_block(what, item, found)
         return
@@ -158,7 +159,7 @@ def _where(shell: Shell, stage: Stage, item: Any) -> None:
         shell.write([item], stage.out)
 
 
-def _where_then(shell: Shell, stage: Stage, item: Any, found: list[Any]) -> None:
+def _where_then(shell: Shell, stage: Stage, item: PSValue, found: list[PSValue]) -> None:
     if truth(found if len(found) > 1 else found[0] if found else None):
         shell.write([item], stage.out)
 
@@ -166,7 +167,7 @@ def _where_then(shell: Shell, stage: Stage, item: Any, found: list[Any]) -> None
 # --- collections --------------------------------------------------------------------------------------------
 
 
-def _keep(_: Shell, stage: Stage, item: Any) -> None:
+def _keep(_: Shell, stage: Stage, item: PSValue) -> None:
     """Buffer an object until the input ends."""
     if item is not NOTHING and item is not None:
         stage.kept.append(item)
@@ -174,7 +175,7 @@ def _keep(_: Shell, stage: Stage, item: Any) -> None:
             raise operators.SizeLimitError
 
 
-def _select(shell: Shell, stage: Stage, item: Any) -> None:
+def _select(shell: Shell, stage: Stage, item: PSValue) -> None:
     if item is NOTHING or item is None:
         return
     given = stage.given
@@ -231,13 +232,13 @@ def _end_select(shell: Shell, stage: Stage) -> None:
         first = convert("int", given["First"])
         items = [*stage.kept[: min(first, len(stage.kept) - len(items))], *items] if "Last" in given else items[:first]
     if given.get("Unique"):
-        chosen: list[Any] = []
+        chosen: list[PSValue] = []
         shell.frames.append(Continuation("unique", [stage, chosen, stage.out]))
         stage.out = chosen
     _selected(shell, stage, items)
 
 
-def _unique_then(shell: Shell, stage: Stage, chosen: list[Any], out: Any) -> None:
+def _unique_then(shell: Shell, stage: Stage, chosen: list[PSValue], out: Any) -> None:
     """Apply `-Unique`, which compares the selected properties rather than the input."""
     stage.out = out
     shell.write(
@@ -250,13 +251,13 @@ def _unique_then(shell: Shell, stage: Stage, chosen: list[Any], out: Any) -> Non
     )
 
 
-def _same(one: Any, other: Any, *, whole: bool) -> bool:
+def _same(one: PSValue, other: PSValue, *, whole: bool) -> bool:
     if isinstance(one, PSObject) and isinstance(other, PSObject):
         return text_of(one) == text_of(other) if whole else one.text == other.text
     return type(one) is type(other) and operators.equal(one, other, True)
 
 
-def _selected(shell: Shell, stage: Stage, items: list[Any]) -> None:
+def _selected(shell: Shell, stage: Stage, items: list[PSValue]) -> None:
     """Output whole objects, some of their properties, or the value of `-ExpandProperty`."""
     given = stage.given
     if "ExpandProperty" in given:
@@ -265,7 +266,7 @@ def _selected(shell: Shell, stage: Stage, items: list[Any]) -> None:
             raise UnknownValueError(
                 Unknown("depends on -ExpandProperty with -Property or a wildcard, which is not supported")
             )
-        found: list[Any] = []
+        found: list[PSValue] = []
         for item in items:
             value = members.get(item, name)
             own = isinstance(item, PSObject | Hashtable) and item.has(name)
@@ -281,19 +282,19 @@ def _selected(shell: Shell, stage: Stage, items: list[Any]) -> None:
     if not wanted:
         shell.write(items, stage.out)
         return
-    made: list[Any] = []
+    made: list[PSValue] = []
     shell.frames.append(Continuation("write", [made, stage.out]))  # runs after the calculated properties are filled in
     made += [_with_properties(shell, item, wanted) for item in items]
 
 
-def _with_properties(shell: Shell, item: Any, wanted: list[Any]) -> PSObject:
+def _with_properties(shell: Shell, item: PSValue, wanted: list[PSValue]) -> PSObject:
     made = PSObject(CUSTOM)
     for name in wanted:
         if isinstance(name, Hashtable | ScriptBlock):
             label, what = _calculated(name)
             made.put(label, None if isinstance(what, ScriptBlock) else members.get(item, text_of(what)))
             if isinstance(what, ScriptBlock):
-                found: list[Any] = []
+                found: list[PSValue] = []
                 shell.frames.append(Continuation("property", [made, label, found]))
                 shell.call_block(what, item, found, own=True)
                 # An error ends only the expression.
@@ -311,14 +312,14 @@ def _with_properties(shell: Shell, item: Any, wanted: list[Any]) -> PSObject:
     return made
 
 
-def _calculated(wanted: Hashtable | ScriptBlock) -> tuple[str, Any]:
+def _calculated(wanted: Hashtable | ScriptBlock) -> tuple[str, PSValue]:
     """Return the name and expression of a calculated property. Its keys may be abbreviated."""
     pairs = wanted.pairs() if isinstance(wanted, Hashtable) else [("e", wanted)]
     parts = {text_of(key).lower()[:1]: value for key, value in pairs}
     return text_of(parts.get("n", parts.get("l", parts.get("e")))), parts.get("e")
 
 
-def _property_then(_: Shell, made: PSObject, name: str, found: list[Any]) -> None:
+def _property_then(_: Shell, made: PSObject, name: str, found: list[PSValue]) -> None:
     made.put(name, values.collected(found) if found else None)
 
 
@@ -331,7 +332,7 @@ def _end_measure(shell: Shell, stage: Stage) -> None:
         shell.write([found], stage.out)
 
 
-def _measured(items: list[Any], given: dict[str, Any]) -> list[tuple[str, Any]]:
+def _measured(items: list[PSValue], given: dict[str, PSValue]) -> list[tuple[str, PSValue]]:
     """Raises ScriptError and UnknownValueError."""
     name = given.get("Property")
     if isinstance(name, list | ScriptBlock) or "*" in text_of(name):
@@ -340,7 +341,7 @@ def _measured(items: list[Any], given: dict[str, Any]) -> list[tuple[str, Any]]:
         )
     items = items if name is None else [members.get(item, text_of(name)) for item in items]
     items = [item for item in items if item is not None]
-    result: list[tuple[str, Any]] = [("Count", len(items))]
+    result: list[tuple[str, PSValue]] = [("Count", len(items))]
     if any(given.get(each) for each in ("Sum", "Average", "Maximum", "Minimum")):
         if any(type(item) is str and values.parse_number(item) is None for item in items):
             raise UnknownValueError(Unknown("depends on Measure-Object with text input, which is not supported"))
@@ -373,7 +374,7 @@ CMDLETS = (
     cmdlet("Measure-Object", "Property", "Sum Average Maximum Minimum", "Property"),
 )
 BEGIN: dict[str, Callable[[Shell, Stage], None]] = {"ForEach-Object": _begin_for_each, "Where-Object": _begin_where}
-TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
+TAKE: dict[str, Callable[[Shell, Stage, PSValue], None]] = {
     "ForEach-Object": _for_each,
     "Where-Object": _where,
     "Select-Object": _select,

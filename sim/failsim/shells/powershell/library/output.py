@@ -12,7 +12,16 @@ from failsim.shells.powershell.library import files
 from failsim.shells.powershell.runtime.binding import expand_arguments
 from failsim.shells.powershell.runtime.frames import Stage
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import NOTHING, Hashtable, PSObject, Unknown, collected, text_of, unroll
+from failsim.shells.powershell.runtime.values import (
+    NOTHING,
+    Hashtable,
+    PSObject,
+    PSValue,
+    Unknown,
+    collected,
+    text_of,
+    unroll,
+)
 from failsim.shells.reasons import Reason
 
 _LAYOUT = Reason(
@@ -21,7 +30,7 @@ _LAYOUT = Reason(
 )
 
 
-def display_text(item: Any) -> Any:
+def display_text(item: PSValue) -> Any:
     """Return the text that the console would show for an object, or Unknown."""
     if isinstance(item, Hashtable) or (
         isinstance(item, PSObject) and not item.kind.endswith(("MatchInfo", "ErrorRecord"))
@@ -30,7 +39,7 @@ def display_text(item: Any) -> Any:
     return item if type(item) is Unknown else text_of(item)
 
 
-def _given(shell: Shell, stage: Stage, name: str) -> list[Any]:
+def _given(shell: Shell, stage: Stage, name: str) -> list[PSValue]:
     """Return a parameter's value in a list, which is empty if it is absent. An empty name means position 0."""
     given = [*expand_arguments(shell, stage.call), ("", "", None, None)]
     for at, (kind, typed, value, _) in enumerate(given):
@@ -39,7 +48,7 @@ def _given(shell: Shell, stage: Stage, name: str) -> list[Any]:
     return []
 
 
-def _keep(shell: Shell, stage: Stage, item: Any) -> None:
+def _keep(shell: Shell, stage: Stage, item: PSValue) -> None:
     items = (
         [item] if item is not NOTHING else [one for all_ in _given(shell, stage, "inputobject") for one in unroll(all_)]
     )

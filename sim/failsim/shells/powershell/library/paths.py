@@ -26,6 +26,7 @@ from failsim.shells.powershell.runtime.values import (
     NOTHING,
     Assumed,
     PSObject,
+    PSValue,
     ScriptError,
     Unknown,
     UnknownValueError,
@@ -53,7 +54,7 @@ _OTHER_ROOTS = (
 # --- paths --------------------------------------------------------------------------------------------------
 
 
-def resolve_key(shell: Shell, path: Any) -> KeyPath | None:
+def resolve_key(shell: Shell, path: PSValue) -> KeyPath | None:
     """Return the key below HKEY_LOCAL_MACHINE that a path names, or None for a file or another root."""
     if isinstance(path, PSObject):
         path = path.get("PSPath") or path.get("Name")
@@ -90,7 +91,7 @@ def normalize_key(text: str) -> KeyPath:
     return KeyPath(tuple(names))
 
 
-def is_other_root(path: Any) -> bool:
+def is_other_root(path: PSValue) -> bool:
     """Return whether a path is under a registry root other than HKLM, such as HKCU."""
     text = text_of(path).lower().removeprefix("microsoft.powershell.core\\").removeprefix("registry::")
     return text.startswith(_OTHER_ROOTS)
@@ -137,7 +138,7 @@ def peek_key(shell: Shell, at: Target, then: str, given: list[Any]) -> None:
     shell.frames.append(Continuation(then, given, Query(command, shell.node, instant=True)))
 
 
-def paths_of(stage: Stage, item: Any) -> list[Any]:
+def paths_of(stage: Stage, item: PSValue) -> list[PSValue]:
     """Return a cmdlet's paths, from its arguments or from the pipeline."""
     given = stage.given.get("LiteralPath", stage.given.get("Path"))
     if given is None and ("LiteralPath" in stage.given or "Path" in stage.given):
@@ -153,7 +154,7 @@ def paths_of(stage: Stage, item: Any) -> list[Any]:
 # --- path and location cmdlets ---
 
 
-def _join_path(shell: Shell, stage: Stage, item: Any) -> None:
+def _join_path(shell: Shell, stage: Stage, item: PSValue) -> None:
     parts = [
         text_of(part) for part in (stage.given.get("ChildPath"), *unroll(stage.given.get("AdditionalChildPath") or []))
     ]
@@ -164,7 +165,7 @@ def _join_path(shell: Shell, stage: Stage, item: Any) -> None:
         shell.write([joined], stage.out)
 
 
-def _split_path(shell: Shell, stage: Stage, item: Any) -> None:
+def _split_path(shell: Shell, stage: Stage, item: PSValue) -> None:
     for path in paths_of(stage, item):
         parent, _, leaf = text_of(path).rstrip("\\").rpartition("\\")
         if stage.given.get("Qualifier"):
@@ -192,7 +193,7 @@ def forget_location(shell: Shell, why: str) -> None:
     process.stacks = {name: (unknown,) * len(stack) for name, stack in process.stacks.items()}
 
 
-def _move(shell: Shell, stage: Stage, item: Any) -> None:
+def _move(shell: Shell, stage: Stage, item: PSValue) -> None:
     """Run `Set-Location` or `Push-Location`, checking first that a key exists. Raises UnknownValueError."""
     paths = paths_of(stage, item)
     key = resolve_key(shell, paths[0]) if paths else None
@@ -204,7 +205,7 @@ def _move(shell: Shell, stage: Stage, item: Any) -> None:
         peek_key(shell, target(key), "move", [stage, item, key])
 
 
-def _move_then(shell: Shell, stage: Stage, item: Any, key: KeyPath) -> None:
+def _move_then(shell: Shell, stage: Stage, item: PSValue, key: KeyPath) -> None:
     if (
         shell.answer is not None
         and shell.answer.error == protocol.NOT_FOUND_ERROR
@@ -219,7 +220,7 @@ def path_not_found(key: KeyPath) -> ScriptError:
     return ScriptError("PathNotFound", f"Cannot find path 'HKLM:\\{key}' because it does not exist.", NOT_FOUND)
 
 
-def _location(shell: Shell, stage: Stage, item: Any) -> None:
+def _location(shell: Shell, stage: Stage, item: PSValue) -> None:
     paths, process = paths_of(stage, item), shell.process
     name = text_of(stage.given.get("StackName", process.stack)).lower()
     saved = process.stacks.get(name, ())
@@ -247,14 +248,14 @@ def _location(shell: Shell, stage: Stage, item: Any) -> None:
         shell.write([path_info(shell.process.location[-1])], stage.out)
 
 
-def _full_path(shell: Shell, path: Any) -> str:
+def _full_path(shell: Shell, path: PSValue) -> str:
     key, here = resolve_key(shell, path), shell.process.location[-1]
     if type(here) is Assumed and not ABSOLUTE.match(text_of(path)):
         return here
     return text_of(path) if key is None else f"HKLM:\\{key}"
 
 
-def _resolve_path(shell: Shell, stage: Stage, item: Any) -> None:
+def _resolve_path(shell: Shell, stage: Stage, item: PSValue) -> None:
     for path in reversed(paths_of(stage, item)):
         key = resolve_key(shell, path)
         if key is not None and is_pattern(stage, path, key):
@@ -273,7 +274,7 @@ def path_info(path: str) -> PSObject:
     return PSObject("PathInfo", (("Path", path), ("ProviderPath", path)), path)
 
 
-def _drive(shell: Shell, stage: Stage, item: Any) -> None:
+def _drive(shell: Shell, stage: Stage, item: PSValue) -> None:
     r"""Add or remove a drive, as in `New-PSDrive App -PSProvider Registry -Root HKLM:\SOFTWARE\App`."""
     for name in unroll(stage.given.get("Name", None if item is NOTHING else item)):
         share = text_of(stage.given.get("Root"))
@@ -301,7 +302,7 @@ CMDLETS = (
     cmdlet("Pop-Location", "StackName", "PassThru"),
     cmdlet("Get-Location"),
 )
-TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
+TAKE: dict[str, Callable[[Shell, Stage, PSValue], None]] = {
     "Join-Path": _join_path,
     "Split-Path": _split_path,
     **dict.fromkeys(("New-PSDrive", "Remove-PSDrive"), _drive),

@@ -68,6 +68,7 @@ from failsim.shells.powershell.runtime.values import (
     CUSTOM,
     NOTHING,
     PSObject,
+    PSValue,
     ScriptError,
     Unknown,
     UnknownValueError,
@@ -86,7 +87,7 @@ CMDLETS = (
 # --- the cmdlets on values ----------------------------------------------------------------------------------
 
 
-def _at_keys(shell: Shell, stage: Stage, item: Any, then: str) -> None:
+def _at_keys(shell: Shell, stage: Stage, item: PSValue, then: str) -> None:
     """Query each named key, expanding wildcards, and run the continuation `then` for it."""
     for path in reversed(paths_of(stage, item)):
         key = _key(shell, stage, path)
@@ -102,7 +103,7 @@ _NOT_ON_KEYS = ("Filter", "ToSession", "FromSession", "Container")
 """Parameters that the registry provider refuses, or that are not modelled for it."""
 
 
-def _key(shell: Shell, stage: Stage, path: Any) -> KeyPath | None:
+def _key(shell: Shell, stage: Stage, path: PSValue) -> KeyPath | None:
     """Return the key that a path names. Raises UnknownValueError for arguments that are not modelled for keys."""
     key, given = resolve_key(shell, path), stage.given
     if key is None:
@@ -194,7 +195,7 @@ def _changed_then(shell: Shell, stage: Stage, key: KeyPath, missing: tuple[str, 
     report_result(shell, stage, Unknown(why) if stage.given.get("PassThru") else None)
 
 
-def _set_property(shell: Shell, stage: Stage, item: Any) -> None:
+def _set_property(shell: Shell, stage: Stage, item: PSValue) -> None:
     given = stage.given
     if "Name" not in given:
         source = given.get("InputObject", None if item is NOTHING else item)
@@ -219,7 +220,7 @@ def _set_property(shell: Shell, stage: Stage, item: Any) -> None:
     _at_keys(shell, stage, item if "Path" not in given and "LiteralPath" not in given else NOTHING, "set property")
 
 
-def _new_property(shell: Shell, stage: Stage, item: Any) -> None:
+def _new_property(shell: Shell, stage: Stage, item: PSValue) -> None:
     if "Name" not in stage.given:
         kind = "System.Management.Automation.ParameterBindingException"
         raise ScriptError("MissingMandatoryParameter", "New-ItemProperty requires -Name.", kind)
@@ -351,7 +352,7 @@ def _get_item_then(shell: Shell, stage: Stage, key: KeyPath, thing: protocol.Cmd
         shell.write([key_object(found, environment_on(shell))], stage.out)
 
 
-def _children(shell: Shell, stage: Stage, item: Any) -> None:
+def _children(shell: Shell, stage: Stage, item: PSValue) -> None:
     recurse = bool(stage.given.get("Recurse"))
     for path in reversed(paths_of(stage, item) or [shell.process.location[-1]]):
         key = _key(shell, stage, path)
@@ -406,7 +407,7 @@ def _list(shell: Shell, stage: Stage, found: Iterable[protocol.CmdletObject], de
     shell.write(listed if more is None else [*listed, undescribed(shell, more)], stage.out)
 
 
-def _test_path(shell: Shell, stage: Stage, item: Any) -> None:
+def _test_path(shell: Shell, stage: Stage, item: PSValue) -> None:
     kind = text_of(stage.given.get("PathType", "Any")).lower()
     kinds = [name for number, name in enumerate(_PATH_TYPES) if name.startswith(kind) or kind == str(number)]
     if len(kinds) != 1:
@@ -447,7 +448,7 @@ def _tested_then(shell: Shell, stage: Stage, key: KeyPath, is_pattern: bool, kin
     shell.write([there], stage.out)
 
 
-def _new_item(shell: Shell, stage: Stage, item: Any) -> None:
+def _new_item(shell: Shell, stage: Stage, item: PSValue) -> None:
     for path in reversed(paths_of(stage, item) or [shell.process.location[-1]]):
         key = _key(shell, stage, path)
         if key is None:
@@ -537,7 +538,7 @@ def _on_item_then(shell: Shell, stage: Stage, key: KeyPath, thing: protocol.Cmdl
     send_change(shell, text, request, stage.call.line, "item changed", [stage, key, _parts(missing)])
 
 
-TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
+TAKE: dict[str, Callable[[Shell, Stage, PSValue], None]] = {
     "Set-ItemProperty": _set_property,
     "New-ItemProperty": _new_property,
     **dict.fromkeys(

@@ -5,8 +5,6 @@ Sources:  about_Registry_Provider, fact 184 (which type a value gets); recorded 
 
 from __future__ import annotations
 
-from typing import Any
-
 from failsim.commands.cmdlets import TYPES
 from failsim.registry import KeyPath, Type, Value
 from failsim.registry.placeholders import is_placeholder
@@ -22,6 +20,7 @@ from failsim.shells.powershell.runtime.values import (
     Hashtable,
     Int64,
     PSObject,
+    PSValue,
     ScriptError,
     Unknown,
     as_number,
@@ -39,7 +38,7 @@ NAMES = {kind: name for name, kind in TYPES.items()}
 # --- registry to PowerShell ---
 
 
-def to_ps_data(value: Value) -> Any:
+def to_ps_data(value: Value) -> PSValue:
     """Convert a registry value to a PowerShell value, expanding system variables in REG_EXPAND_SZ."""
     if is_placeholder(value):
         return Unknown(HIDDEN_DATA)
@@ -75,7 +74,7 @@ def key_object(found: protocol.CmdletObject, around: ScriptEnvironment, node: st
     place = KeyPath.parse(path)
     more = around.described().reason(place) if around.has_more(place) else ""
 
-    def all_of(what: Any) -> Any:
+    def all_of(what: PSValue) -> PSValue:
         return Unknown(more) if more else what
 
     properties = (
@@ -98,7 +97,7 @@ def key_object(found: protocol.CmdletObject, around: ScriptEnvironment, node: st
     return PSObject(members.KEY, properties, full)
 
 
-def _unexpanded(value: Value) -> Any:
+def _unexpanded(value: Value) -> PSValue:
     """Return the data without expanding environment variables."""
     plain = value.plain()
     return plain if value.type == Type.EXPAND_SZ and plain is not None else to_ps_data(value)
@@ -126,7 +125,7 @@ def values_object(found: protocol.CmdletObject, around: ScriptEnvironment, names
 _INVALID_CAST = "System.Management.Automation.PSInvalidCastException"
 
 
-def to_registry_type(value: Any, written: str | None, kind: int) -> Value | None:
+def to_registry_type(value: PSValue, written: str | None, kind: int) -> Value | None:
     """Convert a value to registry data of this type, or return None if that is impossible."""
     try:
         match kind:
@@ -158,7 +157,7 @@ def to_registry_type(value: Any, written: str | None, kind: int) -> Value | None
     return Value(Type.NONE, bytes(convert("byte", item) for item in unroll(value)) if isinstance(value, list) else b"")
 
 
-def _whole(value: Any) -> int:
+def _whole(value: PSValue) -> int:
     if isinstance(value, list):
         raise ScriptError("PSInvalidCastException", "Cannot convert an array to a number.")
     number = as_number(value)
@@ -168,7 +167,7 @@ def _whole(value: Any) -> int:
     return whole
 
 
-def infer_value(value: Any) -> Value:
+def infer_value(value: PSValue) -> Value:
     """Convert a value to registry data, inferring the type (fact 184). Raises ScriptError."""
     if isinstance(value, bool) or value is None:
         return Value.sz(text_of(value))
@@ -213,7 +212,7 @@ def value_from_args(stage: Stage, before: Value | None) -> Value:
     return infer_value(value)
 
 
-def name_of(name: Any) -> str:
+def name_of(name: PSValue) -> str:
     """Return a value's name, or "" for `(default)`."""
     text = text_of(name)
     return "" if text.lower() == "(default)" else text

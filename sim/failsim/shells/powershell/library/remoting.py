@@ -29,6 +29,7 @@ from failsim.shells.powershell.runtime.state import Shell
 from failsim.shells.powershell.runtime.values import (
     NOTHING,
     PSObject,
+    PSValue,
     ScriptBlock,
     ScriptError,
     Unknown,
@@ -42,7 +43,7 @@ from failsim.shells.windows_defaults import UNSUPPORTED_32_BIT
 SESSION = "System.Management.Automation.Runspaces.PSSession"
 
 
-def _machines(given: dict[str, Any]) -> list[tuple[str, int | None]]:
+def _machines(given: dict[str, PSValue]) -> list[tuple[str, int | None]]:
     """Return the name and session id of each computer in `-ComputerName` and `-Session`."""
     sessions = (one for one in _given(given, "Session") if isinstance(one, PSObject))
     return [
@@ -51,11 +52,11 @@ def _machines(given: dict[str, Any]) -> list[tuple[str, int | None]]:
     ]
 
 
-def _is_session(value: Any) -> bool:
+def _is_session(value: PSValue) -> bool:
     return isinstance(value, PSObject) and value.kind == SESSION
 
 
-def _given(given: dict[str, Any], name: str) -> list[Any]:
+def _given(given: dict[str, PSValue], name: str) -> list[PSValue]:
     return [] if given.get(name) is None else unroll(given[name])
 
 
@@ -64,7 +65,7 @@ def node_of(shell: Shell, name: str) -> str | None:
     return shell.disks.machine(name, shell.here)
 
 
-def new_session(shell: Shell, stage: Stage, item: Any) -> None:
+def new_session(shell: Shell, stage: Stage, item: PSValue) -> None:
     """Run `New-PSSession`."""
     if _is_other_endpoint(shell, stage):
         return
@@ -77,7 +78,7 @@ def new_session(shell: Shell, stage: Stage, item: Any) -> None:
     shell.write(opened, stage.out)
 
 
-def _close(shell: Shell, stage: Stage, item: Any) -> None:
+def _close(shell: Shell, stage: Stage, item: PSValue) -> None:
     """Run `Remove-PSSession`. If the session is unknown, treat all sessions as closed."""
     values = [value for kind, _, value, _ in expand_arguments(shell, stage.call) if kind == "value"]
     given = [one for value in (item, *values) for one in unroll(value) if one is not None]
@@ -86,7 +87,7 @@ def _close(shell: Shell, stage: Stage, item: Any) -> None:
         process.closed = process.closed or (number in named if named else bool(given))
 
 
-def _import(shell: Shell, stage: Stage, _: Any) -> None:
+def _import(shell: Shell, stage: Stage, _: object) -> None:
     why = needs_edit("importing commands from a remote session is not supported", "run them with Invoke-Command")
     report_skipped(shell, stage.call.text, why, stage.call.line)
 
@@ -104,7 +105,7 @@ def _is_other_endpoint(shell: Shell, stage: Stage) -> bool:
     return True
 
 
-def invoke_command(shell: Shell, stage: Stage, item: Any) -> None:
+def invoke_command(shell: Shell, stage: Stage, item: PSValue) -> None:
     """Run the block on each computer in turn. Raises ScriptError."""
     from failsim.shells.powershell.library import scripts, skipped  # noqa: PLC0415 - they need all cmdlets
 
@@ -145,7 +146,7 @@ def invoke_command(shell: Shell, stage: Stage, item: Any) -> None:
         shell.frames.append(Continuation("remote", [stage, block, given, node, number], _reach(node)))
 
 
-def enter_session(shell: Shell, stage: Stage, item: Any) -> None:
+def enter_session(shell: Shell, stage: Stage, item: PSValue) -> None:
     """Handle `Enter-PSSession` in a script, where the following lines still run locally."""
     from failsim.shells.powershell.library import skipped  # noqa: PLC0415 - it needs all cmdlets
 
@@ -158,7 +159,7 @@ def enter_session(shell: Shell, stage: Stage, item: Any) -> None:
         report_skipped(shell, stage.call.text, why, stage.call.line)
 
 
-def test_connection(shell: Shell, stage: Stage, item: Any) -> None:
+def test_connection(shell: Shell, stage: Stage, item: PSValue) -> None:
     """Run `Test-Connection`, `Test-NetConnection` or `Test-WSMan`. Only cluster nodes give a known result."""
     named = _given(stage.given, "ComputerName") or ([] if item is NOTHING else [item]) or ["."]
     for name in reversed(named):
@@ -213,7 +214,7 @@ def remote_scope(shell: Shell) -> Scope:
 
 
 def _remote_then(
-    shell: Shell, stage: Stage, block: ScriptBlock, given: list[Any], node: str, number: int | None
+    shell: Shell, stage: Stage, block: ScriptBlock, given: list[PSValue], node: str, number: int | None
 ) -> None:
     answer = shell.answer
     if answer is not None and answer.error:
@@ -285,7 +286,7 @@ CMDLETS = (
     ),
 )
 _TESTS = ("Test-Connection", "Test-NetConnection", "Test-WSMan")
-TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
+TAKE: dict[str, Callable[[Shell, Stage, PSValue], None]] = {
     "Invoke-Command": invoke_command,
     "New-PSSession": new_session,
     "Enter-PSSession": enter_session,

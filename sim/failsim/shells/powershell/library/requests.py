@@ -8,7 +8,7 @@ from failsim.commands.requests import Command, Request
 from failsim.commands.requests import Shell as Tool
 from failsim.shells.powershell.runtime.frames import Continuation, Stage
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import ScriptError, text_of
+from failsim.shells.powershell.runtime.values import PSValue, ScriptError, text_of
 from failsim.shells.protocol import NOT_FOUND_ERROR, Execute, Query
 from failsim.shells.reasons import DESCRIBE_INPUT, Reason
 from failsim.syntax.quoting import quote_powershell
@@ -31,7 +31,7 @@ def send_change(shell: Shell, text: str, request: Request, line: int, then: str,
     shell.frames.append(Continuation(then, given, Execute(command, label, node)))
 
 
-def format_command(name: str, *given: tuple[str, Any]) -> str:
+def format_command(name: str, *given: tuple[str, PSValue]) -> str:
     """Format a command line with its variables expanded."""
     words = [name]
     for parameter, value in given:
@@ -42,7 +42,7 @@ def format_command(name: str, *given: tuple[str, Any]) -> str:
     return " ".join(words)
 
 
-def format_argument(value: Any) -> str:
+def format_argument(value: PSValue) -> str:
     """Format a value as a PowerShell argument."""
     if isinstance(value, list):
         return ",".join(map(format_argument, value)) or "@()"
@@ -58,7 +58,7 @@ def format_argument(value: Any) -> str:
     return text
 
 
-def report_result(shell: Shell, stage: Stage, hands_on: Any = None) -> None:
+def report_result(shell: Shell, stage: Stage, hands_on: PSValue = None) -> None:
     """Report the error of a completed change, or output `hands_on` if it succeeded."""
     answer = shell.answer
     assert answer is not None

@@ -6,7 +6,6 @@ Sources:  the documentation of Get-, Set-, Start-, Stop- and Restart-Service for
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any
 
 from msgspec import Struct
 
@@ -20,7 +19,7 @@ from failsim.shells.powershell.runtime import enumerations, operators
 from failsim.shells.powershell.runtime.binding import BINDING, cmdlet
 from failsim.shells.powershell.runtime.frames import Continuation, Stage
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import NOTHING, PSObject, ScriptError, Unknown, text_of, unroll
+from failsim.shells.powershell.runtime.values import NOTHING, PSObject, PSValue, ScriptError, Unknown, text_of, unroll
 from failsim.shells.reasons import needs_edit
 
 CMDLETS = (
@@ -43,7 +42,7 @@ class _Selected(Struct, frozen=True):
     machine: str
 
 
-def _selected(shell: Shell, stage: Stage, item: Any) -> list[_Selected]:
+def _selected(shell: Shell, stage: Stage, item: PSValue) -> list[_Selected]:
     """Return the services that a cmdlet targets. Raises ScriptError."""
     display = "DisplayName" in stage.given
     default = "*" if stage.does == "Get-Service" else None
@@ -54,7 +53,7 @@ def _selected(shell: Shell, stage: Stage, item: Any) -> list[_Selected]:
     return [_resolved(shell, one, display=display) for one in named]
 
 
-def _resolved(shell: Shell, given: Any, *, display: bool) -> _Selected:
+def _resolved(shell: Shell, given: PSValue, *, display: bool) -> _Selected:
     names, is_object = shell.surroundings.names, isinstance(given, PSObject)
     name = text_of(given.get("Name") if is_object and given.has("Name") else given)
     machine = text_of(given.get("MachineName")) if is_object else ""
@@ -85,7 +84,7 @@ def _can_model(shell: Shell, stage: Stage, selected: _Selected) -> bool:
     return bool(selected.services)
 
 
-def _change(shell: Shell, stage: Stage, item: Any) -> None:
+def _change(shell: Shell, stage: Stage, item: PSValue) -> None:
     """`Start-Service`, `Stop-Service`, `Restart-Service`."""
     for selected in reversed(_selected(shell, stage, item)):
         if stage.given.get("PassThru"):
@@ -100,7 +99,7 @@ _START_TYPES = {"automatic": "auto", "automaticdelayedstart": "delayed-auto", "m
 _VERBS = {"running": "start", "stopped": "stop"}
 
 
-def _set(shell: Shell, stage: Stage, item: Any) -> None:
+def _set(shell: Shell, stage: Stage, item: PSValue) -> None:
     """Run `Set-Service` as the equivalent `sc config` and `net` commands."""
     start, status = (text_of(stage.given.get(name)).lower() for name in ("StartupType", "Status"))
     for selected in reversed(_selected(shell, stage, item)):
@@ -116,7 +115,7 @@ def _set(shell: Shell, stage: Stage, item: Any) -> None:
             shell.frames.append(Continuation("program", [stage, words]))
 
 
-def _get(shell: Shell, stage: Stage, item: Any) -> None:
+def _get(shell: Shell, stage: Stage, item: PSValue) -> None:
     for machine in reversed(unroll(stage.given.get("ComputerName") or "")):
         for selected in reversed(_selected(shell, stage, item)):
             _write(shell, stage, selected, text_of(machine) or selected.machine or ".")
@@ -137,7 +136,7 @@ def _write(shell: Shell, stage: Stage, selected: _Selected, machine: str) -> Non
         send_query(shell, request, "service", [stage, service, node])
 
 
-def _service_object(name: str, status: Any, machine: str) -> PSObject:
+def _service_object(name: str, status: PSValue, machine: str) -> PSObject:
     properties = (("Name", name), ("ServiceName", name), ("MachineName", machine), ("Status", status))
     return PSObject("System.ServiceProcess.ServiceController.Service", properties, name)
 
@@ -152,7 +151,7 @@ def _service_then(shell: Shell, stage: Stage, name: str, node: str) -> None:
     shell.write([_service_object(name, status, "." if node == shell.here else node)], stage.out)
 
 
-TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
+TAKE: dict[str, Callable[[Shell, Stage, PSValue], None]] = {
     **{known.name: _change for known in CMDLETS},
     "Get-Service": _get,
     "Set-Service": _set,

@@ -18,6 +18,7 @@ from failsim.shells.powershell.runtime.values import (
     Array,
     Hashtable,
     PSObject,
+    PSValue,
     ScriptBlock,
     ScriptError,
     text_of,
@@ -26,19 +27,19 @@ from failsim.shells.powershell.runtime.values import (
 )
 
 
-def _wanted(stage: Stage) -> list[Any]:
+def _wanted(stage: Stage) -> list[PSValue]:
     return [] if stage.given.get("Property") is None else unroll(stage.given["Property"])
 
 
 def _with_keys(shell: Shell, stage: Stage) -> None:
     """Evaluate `-Property` for each object, which may run script blocks, then sort or group."""
-    keys: list[list[list[Any]]] = []
+    keys: list[list[list[PSValue]]] = []
     blocks = []
     for item in stage.kept:
         keys.append([])
         for wanted in _wanted(stage) or [None]:
             name = wanted.get("Expression") or wanted.get("e") if isinstance(wanted, Hashtable) else wanted
-            found: list[Any] = []
+            found: list[PSValue] = []
             if isinstance(name, ScriptBlock):
                 blocks.append(Continuation("call block", [name, item, found]))
             else:
@@ -47,13 +48,13 @@ def _with_keys(shell: Shell, stage: Stage) -> None:
     shell.frames += [Continuation("keyed", [stage, keys]), *reversed(blocks)]
 
 
-def _keyed_then(shell: Shell, stage: Stage, keys: list[list[list[Any]]]) -> None:
+def _keyed_then(shell: Shell, stage: Stage, keys: list[list[list[PSValue]]]) -> None:
     plain = ([values.collected(found) if found else None for found in key] for key in keys)
     rows = list(zip(plain, stage.kept, strict=True))
     shell.write((_sorted if stage.does == "Sort-Object" else _grouped)(stage, rows), stage.out)
 
 
-def _sorted(stage: Stage, rows: list[Any]) -> list[Any]:
+def _sorted(stage: Stage, rows: list[Any]) -> list[PSValue]:
     signs = [-1 if _descends(one, stage) else 1 for one in _wanted(stage) or [None]]
 
     def compare(one: Any, other: Any) -> int:
@@ -66,21 +67,21 @@ def _sorted(stage: Stage, rows: list[Any]) -> list[Any]:
     ]
 
 
-def _descends(wanted: Any, stage: Stage) -> bool:
+def _descends(wanted: PSValue, stage: Stage) -> bool:
     for key, value in wanted.pairs() if isinstance(wanted, Hashtable) else ():
         if text_of(key).lower().startswith(("a", "d")):
             return truth(value) is text_of(key).lower().startswith("d")
     return bool(stage.given.get("Descending"))
 
 
-def _order(one: Any, other: Any) -> int:
+def _order(one: PSValue, other: PSValue) -> int:
     try:
         return -operators.order(other, one)  # the earlier operand determines the type of the comparison
     except ScriptError:
         return operators.order_texts(values.nested_text(one), values.nested_text(other))
 
 
-def _grouped(stage: Stage, rows: list[Any]) -> list[Any]:
+def _grouped(stage: Stage, rows: list[Any]) -> list[PSValue]:
     groups = Hashtable()
     for key, item in rows:
         name = ", ".join(map(text_of, key))
@@ -114,10 +115,10 @@ def _compare(shell: Shell, stage: Stage) -> None:
     if any(side is None for side in sides):
         raise ScriptError("ParameterArgumentValidationError", "Cannot bind argument because it is null.", BINDING)
 
-    def said(item: Any) -> list[tuple[str, Any]]:
+    def said(item: PSValue) -> list[tuple[str, PSValue]]:
         return [(name, members.get(item, name)) for name in names] or [("InputObject", item)]
 
-    def key(item: Any) -> list[str]:
+    def key(item: PSValue) -> list[str]:
         return [
             "" if isinstance(one, PSObject) and one.kind == CUSTOM else text_of(one).lower() for _, one in said(item)
         ]

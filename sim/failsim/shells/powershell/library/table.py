@@ -10,7 +10,6 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import partial
-from typing import Any
 
 from failsim.commands.harmless_cmdlets import QUIET, UNSIMULATED_READS
 from failsim.commands.side_effects import is_harmless, may_change
@@ -39,7 +38,7 @@ from failsim.shells.powershell.library import (
 from failsim.shells.powershell.runtime.binding import Cmdlet, expand_arguments
 from failsim.shells.powershell.runtime.frames import Stage
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import ScriptError, Unknown, text_of, unroll
+from failsim.shells.powershell.runtime.values import PSValue, ScriptError, Unknown, text_of, unroll
 from failsim.shells.reasons import Reason
 
 __all__ = ["BEGIN", "CMDLETS", "FINISH", "OWN_BINDING", "QUIET", "TAKE", "THEN", "UNSIMULATED_READS"]
@@ -70,10 +69,10 @@ CMDLETS: dict[str, Cmdlet] = {
 }
 
 
-Take = Callable[[Shell, Stage, Any], None]
+Take = Callable[[Shell, Stage, PSValue], None]
 
 
-def _if_allowed(take: Take, shell: Shell, stage: Stage, item: Any) -> None:
+def _if_allowed(take: Take, shell: Shell, stage: Stage, item: PSValue) -> None:
     """Run a cmdlet that is harmless only with some arguments, and report it if it has others."""
     words: list[str | None] = []
     for kind, name, value, _ in expand_arguments(shell, stage.call):
@@ -90,11 +89,11 @@ def _if_allowed(take: Take, shell: Shell, stage: Stage, item: Any) -> None:
     _look_up(shell, stage, item)
 
 
-def _swallow(_: Shell, __: Stage, ___: Any) -> None:
+def _swallow(_: Shell, __: Stage, ___: object) -> None:
     """Discard output that goes to the screen, to a file or nowhere."""
 
 
-def _look_up(shell: Shell, stage: Stage, _: Any) -> None:
+def _look_up(shell: Shell, stage: Stage, _: object) -> None:
     """Output one Unknown in place of any number of results."""
     if not stage.kept:
         stage.kept = [True]

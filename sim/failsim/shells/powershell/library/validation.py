@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
-from typing import Any
 
 from failsim.shells.powershell.library import scripts
 from failsim.shells.powershell.runtime.binding import BINDING
@@ -16,7 +15,15 @@ from failsim.shells.powershell.runtime.compiler import Parameter
 from failsim.shells.powershell.runtime.frames import CallFrame, Continuation
 from failsim.shells.powershell.runtime.parameters import binding_error
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import Assumed, ScriptError, Unknown, UnknownValueError, truth, unroll
+from failsim.shells.powershell.runtime.values import (
+    Assumed,
+    PSValue,
+    ScriptError,
+    Unknown,
+    UnknownValueError,
+    truth,
+    unroll,
+)
 
 _CHECKS = {
     "set": "$_ -in @(GIVEN)",
@@ -34,7 +41,7 @@ _ATTRIBUTE = re.compile(
 )
 
 
-def validate(shell: Shell, parameter: Parameter, value: Any, line: int) -> None:
+def validate(shell: Shell, parameter: Parameter, value: PSValue, line: int) -> None:
     """Validate a value before the frames already on the stack run. Raises ScriptError."""
     said = "".join(parameter.attributes).lower()
     items = unroll(value)
@@ -53,12 +60,12 @@ def validate(shell: Shell, parameter: Parameter, value: Any, line: int) -> None:
         block = scripts.compile_block(test.replace("GIVEN", found[2].strip()), line)
         for item in items:
             if type(item) not in (Unknown, Assumed):
-                holds: list[Any] = []
+                holds: list[PSValue] = []
                 shell.frames.append(Continuation("validated", [parameter.name, holds, found[1].lower() == "pattern"]))
                 shell.call_block(block, item, holds, own=True)
 
 
-def _validated_then(_: Shell, name: str, said: list[Any], is_pattern: bool) -> None:
+def _validated_then(_: Shell, name: str, said: list[PSValue], is_pattern: bool) -> None:
     unknown = next((one for one in said if type(one) is Unknown), None)
     if unknown is not None and is_pattern:  # the value is known, so the pattern is unsupported or exceeds a limit
         raise UnknownValueError(unknown)

@@ -6,7 +6,6 @@ Sources:  the cmdlets' documentation (Microsoft.PowerShell.Core and Utility).
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any
 
 from failsim.commands.cmdlet_specs import ALIASES
 from failsim.shells.powershell.runtime import operators, statics
@@ -18,6 +17,7 @@ from failsim.shells.powershell.runtime.values import (
     OPAQUE,
     Hashtable,
     PSObject,
+    PSValue,
     ScriptError,
     Unknown,
     UnknownValueError,
@@ -31,7 +31,7 @@ from failsim.shells.windows_defaults import is_program
 # --- objects and variables ----------------------------------------------------------------------------------
 
 
-def _new_object(shell: Shell, stage: Stage, _: Any) -> None:
+def _new_object(shell: Shell, stage: Stage, _: object) -> None:
     given = stage.given.get("ArgumentList")
     if "ComObject" in stage.given:
         name = text_of(stage.given["ComObject"])
@@ -52,7 +52,7 @@ def _new_object(shell: Shell, stage: Stage, _: Any) -> None:
     shell.write([made], stage.out)
 
 
-def _add_member(shell: Shell, stage: Stage, item: Any) -> None:
+def _add_member(shell: Shell, stage: Stage, item: PSValue) -> None:
     to = stage.given.get("InputObject") if item is NOTHING else item
     name = stage.given.get("NotePropertyName", stage.given.get("Name"))
     value, kind = stage.given.get("NotePropertyValue", stage.given.get("Value")), stage.given.get("MemberType")
@@ -90,7 +90,7 @@ def _names(stage: Stage) -> list[str]:
     return [] if given.get("WhatIf") else names
 
 
-def _set_variable(shell: Shell, stage: Stage, item: Any) -> None:
+def _set_variable(shell: Shell, stage: Stage, item: PSValue) -> None:
     stage.kept += [] if item is NOTHING else [item]
     for name in _names(stage):
         scope = _scope(shell, stage)
@@ -101,7 +101,7 @@ def _set_variable(shell: Shell, stage: Stage, item: Any) -> None:
             shell.write([PSObject("PSVariable", (("Name", name), ("Value", value)))], stage.out)
 
 
-def _set(shell: Shell, stage: Stage, scope: Scope, name: str, value: Any) -> None:
+def _set(shell: Shell, stage: Stage, scope: Scope, name: str, value: PSValue) -> None:
     if stage.does == "New-Variable" and name in scope.variables and not stage.given.get("Force"):
         shell.complain(
             ScriptError("VariableAlreadyExists", f"A variable with name '{name}' already exists."), stage.action
@@ -123,12 +123,12 @@ def _scope(shell: Shell, stage: Stage) -> Scope:
     return scope.root if named in ("script", "global") else scope
 
 
-def _strict_mode(shell: Shell, stage: Stage, _: Any) -> None:
+def _strict_mode(shell: Shell, stage: Stage, _: object) -> None:
     given = next((text_of(value) for _, _, value, _ in expand_arguments(shell, stage.call) if value is not None), "")
     shell.run_frame().scope.variables["*strict"] = {"": 0, "1": 1, "2": 2}.get(given[:1], 3)
 
 
-def _get_variable(shell: Shell, stage: Stage, _: Any) -> None:
+def _get_variable(shell: Shell, stage: Stage, _: object) -> None:
     name = text_of(stage.given.get("Name"))
     if "Name" not in stage.given or any(mark in name for mark in "*?["):
         shell.write([Unknown("depends on the full list of variables, which is unknown")], stage.out)
@@ -152,7 +152,7 @@ def _begin_remove(_: Shell, stage: Stage) -> None:
     _names(stage)  # report an unknown argument, which would otherwise just skip the cmdlet
 
 
-def _remove_variable(shell: Shell, stage: Stage, _: Any) -> None:
+def _remove_variable(shell: Shell, stage: Stage, _: object) -> None:
     scope, patterns = _scope(shell, stage), [operators.wildcard(name) for name in _names(stage)]
     for name in [name for name in scope.variables if any(pattern.fullmatch(name) for pattern in patterns)]:
         if name.startswith("*") or (f"*constant {name}" in scope.variables and not stage.given.get("Force")):
@@ -165,11 +165,11 @@ def _remove_variable(shell: Shell, stage: Stage, _: Any) -> None:
             shell.assign(name, None, scope=scope)
 
 
-def _module(shell: Shell, stage: Stage, _: Any) -> None:
+def _module(shell: Shell, stage: Stage, _: object) -> None:
     """Run `Get-Module` or `Get-Command`. Anything that comes with Windows or the cluster is present."""
     from failsim.shells.powershell.library.table import CMDLETS as ALL  # noqa: PLC0415 - it has these
 
-    found: list[Any] = []
+    found: list[PSValue] = []
     for name in map(text_of, unroll(stage.given.get("Name", "*"))):
         own = shell.run_frame().scope.function(name.lower()) is not None
         command = own or ALIASES.get(name.lower(), name).lower() in ALL or is_program(name)
@@ -201,7 +201,7 @@ CMDLETS = (
     cmdlet("Get-Module", "Name", "ListAvailable All Refresh", "Name"),
     cmdlet("Get-Command", "Name", "All", "Name"),
 )
-TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
+TAKE: dict[str, Callable[[Shell, Stage, PSValue], None]] = {
     "New-Object": _new_object,
     "Add-Member": _add_member,
     **dict.fromkeys(("Set-Variable", "New-Variable"), _set_variable),

@@ -6,7 +6,6 @@ Sources:  about_Wildcards, about_Path_Syntax.
 from __future__ import annotations
 
 import re
-from typing import Any
 
 from failsim.commands.requests import Listing, QueryKey, Target
 from failsim.registry import KeyPath, physical
@@ -14,16 +13,16 @@ from failsim.shells import protocol
 from failsim.shells.powershell.runtime import operators
 from failsim.shells.powershell.runtime.frames import Stage
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import PSObject
+from failsim.shells.powershell.runtime.values import PSObject, PSValue
 
 _WILDCARD = re.compile(r"[*?\[]")
 
 
-def has_wildcards(path: Any) -> bool:
+def has_wildcards(path: PSValue) -> bool:
     return not isinstance(path, PSObject) and _WILDCARD.search(str(path)) is not None
 
 
-def is_pattern(stage: Stage, path: Any, key: KeyPath) -> bool:
+def is_pattern(stage: Stage, path: PSValue, key: KeyPath) -> bool:
     """Return whether a cmdlet expands this path, which names `key`."""
     return "LiteralPath" not in stage.given and not isinstance(path, PSObject) and has_wildcards(key)
 

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from typing import Any
 
 from failsim.shells.powershell.runtime import opaque_types, values
-from failsim.shells.powershell.runtime.values import Assumed, Hashtable, PSObject, Unknown
+from failsim.shells.powershell.runtime.values import Assumed, Hashtable, PSObject, PSValue, Unknown
 from failsim.shells.windows_defaults import ENVIRONMENT, SCRIPT_FOLDER, SERVER_SPECIFIC, server_specific_reason
 from failsim.syntax.powershell.parser import required_version
 
@@ -92,7 +92,7 @@ def is_builtin_variable(name: str) -> bool:
     return name in AUTOMATIC or name in ("null", "_", "input", "args") or name.endswith("preference") or ":" in name
 
 
-AUTOMATIC: dict[str, Callable[[Any], Any]] = {
+AUTOMATIC: dict[str, Callable[[Any], PSValue]] = {
     "true": lambda _: True,
     "false": lambda _: False,
     "?": lambda shell: shell.well,

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from fnmatch import fnmatchcase
-from typing import Any
 
 from failsim.commands import binding
 from failsim.commands.arguments import CommandErrorCode
@@ -18,6 +17,7 @@ from failsim.shells.powershell.runtime.state import Shell
 from failsim.shells.powershell.runtime.values import (
     Dashed,
     Hashtable,
+    PSValue,
     ScriptBlock,
     ScriptError,
     Unknown,
@@ -30,7 +30,7 @@ __all__ = ["BINDING", "COMMON", "COMMON_SWITCHES", "Cmdlet", "bind", "cmdlet", "
 
 BINDING = "System.Management.Automation.ParameterBindingException"
 
-Argument = tuple[str, str, Any, str | None]
+Argument = tuple[str, str, PSValue, str | None]
 """The kind (`value`, `named`, `parameter` or `rest`), name, value, and source text of a number."""
 
 
@@ -50,7 +50,7 @@ def expand_arguments(shell: Shell, call: Invocation) -> Iterator[Argument]:
             yield "value", "", spread, None
 
 
-def bind(shell: Shell, call: Invocation, wanted: Cmdlet) -> dict[str, Any]:
+def bind(shell: Shell, call: Invocation, wanted: Cmdlet) -> dict[str, PSValue]:
     """Return the arguments by parameter name, including common ones such as `WhatIf`. Raises ScriptError.
 
     `*NAME` contains the source text of a number. `*` contains an Unknown if a given parameter is not modelled.
@@ -59,7 +59,7 @@ def bind(shell: Shell, call: Invocation, wanted: Cmdlet) -> dict[str, Any]:
         bound = binding.bind(wanted, [_argument(*each) for each in expand_arguments(shell, call)])
     except BindingError as error:
         raise ScriptError(error.code.value, _message(wanted, error), BINDING) from None
-    given: dict[str, Any] = {}
+    given: dict[str, PSValue] = {}
     for name, argument in bound.given.items():
         switch = name in wanted.switches or name in COMMON_SWITCHES.values()
         given[name] = truth(argument.value) if switch else argument.value
@@ -79,7 +79,7 @@ def bind(shell: Shell, call: Invocation, wanted: Cmdlet) -> dict[str, Any]:
     return given
 
 
-def _argument(kind: str, name: str, value: Any, written: str | None) -> binding.Argument:
+def _argument(kind: str, name: str, value: PSValue, written: str | None) -> binding.Argument:
     if kind == "parameter":
         return binding.Argument(name)
     if kind == "rest":
@@ -105,7 +105,7 @@ def _message(wanted: Cmdlet, error: BindingError) -> str:
     return f"Cannot convert '{full_name(value)}' to the type '{kind}' required by parameter '{names}'."
 
 
-def default_arguments(shell: Shell, command: str) -> Iterator[tuple[str, Any]]:
+def default_arguments(shell: Shell, command: str) -> Iterator[tuple[str, PSValue]]:
     """Yield the `$PSDefaultParameterValues` entries for a command, with lowercase parameter names."""
     table = shell.variable("psdefaultparametervalues")
     for key, value in table.pairs() if isinstance(table, Hashtable) and not table.get("Disabled") else ():

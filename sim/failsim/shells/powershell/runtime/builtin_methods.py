@@ -26,6 +26,7 @@ from failsim.shells.powershell.runtime.values import (
     Date,
     Hashtable,
     PSObject,
+    PSValue,
     ScriptBlock,
     ScriptError,
     Unknown,
@@ -35,7 +36,7 @@ from failsim.shells.powershell.runtime.values import (
 )
 
 
-def call(of: Any, name: str, given: list[Any]) -> Any:
+def call(of: PSValue, name: str, given: list[PSValue]) -> PSValue:
     """Evaluate `$of.name(...)`. Raises ScriptError."""
     try:
         found = _called(of, name, given)
@@ -49,7 +50,7 @@ def call(of: Any, name: str, given: list[Any]) -> Any:
     return Unknown(assumed.why) if isinstance(found, bool | int) else values.mark_assumed(found, assumed)
 
 
-def _called(of: Any, name: str, given: list[Any]) -> Any:
+def _called(of: PSValue, name: str, given: list[PSValue]) -> PSValue:
     low = name.lower()
     if of is None:
         raise ScriptError("InvokeMethodOnNull", "You cannot call a method on a null-valued expression.")
@@ -69,7 +70,7 @@ def _called(of: Any, name: str, given: list[Any]) -> Any:
         return members.get_at(of, given[0])
     if isinstance(of, Hashtable):
         _check_table(of, low, given)
-    tables: tuple[tuple[type | tuple[type, ...], dict[str, Callable[..., Any]]], ...] = (
+    tables: tuple[tuple[type | tuple[type, ...], dict[str, Callable[..., PSValue]]], ...] = (
         (str, _TEXT),
         (Hashtable, _TABLE),
         (ArrayList, _ARRAY_LIST),
@@ -95,7 +96,7 @@ def _called(of: Any, name: str, given: list[Any]) -> Any:
     raise _no_method(of, name)
 
 
-def apply_method(method: Callable[..., Any], name: str, given: list[Any], *of: Any) -> Any:
+def apply_method(method: Callable[..., PSValue], name: str, given: list[PSValue], *of: PSValue) -> PSValue:
     """Call a library method. Raises ScriptError for unsupported arguments instead of guessing."""
     unsupported = ScriptError("NotFollowed", f"method .{name}() is not supported with these arguments")
     if any(isinstance(each, ScriptBlock) for each in given) and name.lower() not in MUTATING:
@@ -113,7 +114,7 @@ def _is_number(value: Any) -> bool:
     return isinstance(value, int | float) and not isinstance(value, bool)
 
 
-def _same(one: Any, other: Any) -> bool:
+def _same(one: PSValue, other: PSValue) -> bool:
     """Compare as `Object.Equals` does, without conversion: 1 is not '1'. Raises UnknownValueError."""
     if isinstance(one, PSObject) and one.kind == CUSTOM:
         return one is other
@@ -121,7 +122,7 @@ def _same(one: Any, other: Any) -> bool:
     return operators.equal(one, other, True) and len(kinds) == 1
 
 
-def _check_table(table: Hashtable, method: str, given: list[Any]) -> None:
+def _check_table(table: Hashtable, method: str, given: list[PSValue]) -> None:
     """Raise ScriptError for an invalid call, and UnknownValueError for a query on unknown contents."""
     if table.ordered and method in ("containskey", "containsvalue", "clone"):
         raise _no_method(table, method)
@@ -131,21 +132,21 @@ def _check_table(table: Hashtable, method: str, given: list[Any]) -> None:
         raise UnknownValueError(table.unknown)
 
 
-def _call_each(of: list[Any], name: str, given: list[Any]) -> Any:
+def _call_each(of: list[PSValue], name: str, given: list[PSValue]) -> PSValue:
     """Call a method on each element of an array (member-access enumeration)."""
     if not of or name.lower() in _ARRAY_LIST:  # an array has these, but its size is fixed
         raise _no_method(of, name)
     return values.collected([result for item in of for result in values.unroll(call(item, name, given))])
 
 
-def _no_method(of: Any, name: str) -> ScriptError:
+def _no_method(of: PSValue, name: str) -> ScriptError:
     return ScriptError(
         "MethodNotFound",
         f"Method invocation failed because [{values.full_name(of)}] does not contain a method named '{name}'.",
     )
 
 
-def _split(text: str, *by: Any) -> Array:
+def _split(text: str, *by: PSValue) -> Array:
     if by and isinstance(by[0], list) and any(len(text_of(mark)) > 1 for mark in by[0]):  # whole strings separate
         if len(by) != 2:
             raise TypeError
@@ -169,7 +170,7 @@ def _split(text: str, *by: Any) -> Array:
     return Array(parts, "string")
 
 
-def _substring(text: str, start: Any, length: Any = None) -> str:
+def _substring(text: str, start: PSValue, length: PSValue = None) -> str:
     first = convert("int", start)
     last = len(text) if length is None else first + convert("int", length)
     if first < 0 or last > len(text) or last < first:
@@ -181,14 +182,14 @@ def _substring(text: str, start: Any, length: Any = None) -> str:
     return text[first:last]
 
 
-def _replace(text: str, old: Any, new: Any) -> str:
+def _replace(text: str, old: PSValue, new: PSValue) -> str:
     if not text_of(old):
         raise ValueError
     return text.replace(text_of(old), text_of(new))
 
 
 def _strip(side: str) -> Callable[..., str]:
-    def strip(text: str, *chars: Any) -> str:
+    def strip(text: str, *chars: PSValue) -> str:
         given = "".join(text_of(item) for each in chars for item in values.unroll(each))
         return str(getattr(text, side)(given or None))
 
@@ -196,7 +197,7 @@ def _strip(side: str) -> Callable[..., str]:
 
 
 def _pad(side: str) -> Callable[..., str]:
-    def pad(text: str, width: Any, char: Any = " ") -> str:
+    def pad(text: str, width: PSValue, char: PSValue = " ") -> str:
         length = convert("int", width)
         if length > operators.MAX_LENGTH:
             raise operators.SizeLimitError
@@ -205,7 +206,7 @@ def _pad(side: str) -> Callable[..., str]:
     return pad
 
 
-def fold_case(text: Any, more: tuple[Any, ...]) -> str:
+def fold_case(text: PSValue, more: tuple[PSValue, ...]) -> str:
     """Return the string, in lowercase if the extra argument (a StringComparison or `$true`) ignores case."""
     if not more:
         return text_of(text)
@@ -213,7 +214,7 @@ def fold_case(text: Any, more: tuple[Any, ...]) -> str:
     return text_of(text).lower() if how else text_of(text)
 
 
-def _index_of(text: str, part: Any, *more: Any) -> int:
+def _index_of(text: str, part: PSValue, *more: PSValue) -> int:
     """Numbers are the start and the count; a StringComparison may follow."""
     limits = [each for each in more if _is_number(each)]
     how = more[len(limits) :]
@@ -223,7 +224,7 @@ def _index_of(text: str, part: Any, *more: Any) -> int:
     return fold_case(text, how).find(fold_case(part, how), start, start + limits[1] if len(limits) > 1 else None)
 
 
-def _text(text: str, *form: Any) -> Any:
+def _text(text: str, *form: PSValue) -> Any:
     if form and isinstance(text, Member):
         return (
             str(text.number)
@@ -233,7 +234,7 @@ def _text(text: str, *form: Any) -> Any:
     return str(text)
 
 
-_TEXT: dict[str, Callable[..., Any]] = {
+_TEXT: dict[str, Callable[..., PSValue]] = {
     "split": _split,
     "replace": _replace,
     "substring": _substring,
@@ -262,20 +263,20 @@ _TEXT: dict[str, Callable[..., Any]] = {
 }
 
 
-def _add_entry(table: Hashtable, key: Any, value: Any) -> Any:
+def _add_entry(table: Hashtable, key: PSValue, value: PSValue) -> Any:
     if table.has(key):
         raise ScriptError("ArgumentException", f"Item has already been added. Key in dictionary: '{text_of(key)}'")
     table.put(key, value)
     return NOTHING
 
 
-def _remove_entry(table: Hashtable, key: Any) -> Any:
+def _remove_entry(table: Hashtable, key: PSValue) -> Any:
     had = table.has(key)
     table.drop(key)
     return (table.unknown or had) if table.generic else NOTHING
 
 
-_TABLE: dict[str, Callable[..., Any]] = {
+_TABLE: dict[str, Callable[..., PSValue]] = {
     "containskey": lambda table, key: table.has(key),
     "contains": lambda table, key: table.has(key),
     "containsvalue": lambda table, wanted: any(_same(value, wanted) for _, value in table.pairs()),
@@ -296,45 +297,45 @@ def entries(table: Hashtable) -> Array:
     )
 
 
-def _grow(items: list[Any], more: list[Any]) -> Any:
+def _grow(items: list[PSValue], more: list[PSValue]) -> Any:
     items.extend(more)
     if len(items) > operators.MAX_LENGTH:
         raise operators.SizeLimitError
     return NOTHING
 
 
-def _add(items: ArrayList, item: Any) -> Any:
+def _add(items: ArrayList, item: PSValue) -> Any:
     _grow(items, [item if not items.of or type(item) is Unknown else convert(items.of, item)])
     return NOTHING if items.of else len(items) - 1
 
 
-def _insert(items: ArrayList, place: int, item: Any) -> Any:
+def _insert(items: ArrayList, place: int, item: PSValue) -> Any:
     if not 0 <= place <= len(items):
         raise IndexError
     items.insert(place, item)
     return NOTHING
 
 
-def _add_range(items: ArrayList, more: Any) -> Any:
+def _add_range(items: ArrayList, more: PSValue) -> Any:
     if type(more) is Unknown:  # not even their number is known
         raise UnknownValueError(more)
     return _grow(items, values.unroll(more))
 
 
-def index_of(items: list[Any], wanted: Any) -> int:
+def index_of(items: list[PSValue], wanted: PSValue) -> int:
     kind = getattr(items, "of", "")
     wanted = convert(kind, wanted) if isinstance(items, ArrayList) and kind else wanted
     return next((at for at, item in enumerate(items) if _same(item, wanted)), -1)
 
 
-def _drop(items: ArrayList, wanted: Any) -> Any:
+def _drop(items: ArrayList, wanted: PSValue) -> Any:
     place = index_of(items, wanted)
     if place >= 0:
         del items[place]
     return place >= 0 if items.of else NOTHING
 
 
-_ARRAY: dict[str, Callable[..., Any]] = {
+_ARRAY: dict[str, Callable[..., PSValue]] = {
     "contains": lambda items, wanted: index_of(items, wanted) >= 0,
     "indexof": index_of,
     "getvalue": lambda items, place: items[place],
@@ -345,7 +346,7 @@ _ARRAY: dict[str, Callable[..., Any]] = {
     "getupperbound": lambda items, _: len(items) - 1,
     "tostring": values.full_name,
 }
-_ARRAY_LIST: dict[str, Callable[..., Any]] = {
+_ARRAY_LIST: dict[str, Callable[..., PSValue]] = {
     "add": _add,
     "addrange": _add_range,
     "remove": _drop,
@@ -358,11 +359,11 @@ _ARRAY_LIST: dict[str, Callable[..., Any]] = {
 }
 
 
-def _date_adder(unit: int) -> Callable[[Date, Any], Date]:
+def _date_adder(unit: int) -> Callable[[Date, PSValue], Date]:
     return lambda date, count: Date(date.at + round(values.as_number(count) * unit))
 
 
-_DATE: dict[str, Callable[..., Any]] = {
+_DATE: dict[str, Callable[..., PSValue]] = {
     "addmilliseconds": _date_adder(1000),
     "addseconds": _date_adder(1_000_000),
     "addminutes": _date_adder(60_000_000),
@@ -380,7 +381,7 @@ _DATE: dict[str, Callable[..., Any]] = {
 }
 
 
-def _value_of(key: PSObject, name: Any, default: Any = None, *options: Any) -> Any:
+def _value_of(key: PSObject, name: PSValue, default: PSValue = None, *options: PSValue) -> PSValue:
     found = key.get("*raw" if any(text_of(each).lower().startswith("donotexpand") for each in options) else "*values")
     wanted = text_of(name).lower()
     if isinstance(found, Hashtable) and found.has(wanted):
@@ -388,7 +389,7 @@ def _value_of(key: PSObject, name: Any, default: Any = None, *options: Any) -> A
     return unknown_property(key, text_of(name)) if key.has(MORE) else default
 
 
-def _kind_of(key: PSObject, name: Any) -> str:
+def _kind_of(key: PSObject, name: PSValue) -> str:
     kinds = key.get("*kinds")
     if not isinstance(kinds, Hashtable) or not kinds.has(text_of(name)):
         raise ScriptError("IOException", "The specified registry key does not exist.", "System.IO.IOException")
@@ -403,13 +404,13 @@ def _names_of(key: PSObject) -> Any:
     return Array((text_of(name) for name, _ in held.pairs()) if isinstance(held, Hashtable) else (), "string")
 
 
-def _is_in_role(who: PSObject, role: Any) -> Any:
+def _is_in_role(who: PSObject, role: PSValue) -> Any:
     """Implement `IsInRole`. The user is assumed to be an administrator."""
     administrators = re.search("admin|544", text_of(role), re.IGNORECASE) is not None
     return administrators or Unknown(f"depends on whether the user is a member of {text_of(role)}, which is unknown")
 
 
-_OBJECT: dict[str, Callable[..., Any]] = {
+_OBJECT: dict[str, Callable[..., PSValue]] = {
     "isinrole": _is_in_role,
     "getvalue": _value_of,
     "getvaluekind": _kind_of,

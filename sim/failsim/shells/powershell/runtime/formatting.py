@@ -7,10 +7,10 @@ from __future__ import annotations
 
 import re
 from decimal import Decimal
-from typing import Any
 
 from failsim.shells.powershell.runtime.values import (
     Date,
+    PSValue,
     ScriptError,
     TimeSpan,
     float_text,
@@ -23,7 +23,7 @@ _PLACEHOLDER = re.compile(r"\{\{|\}\}|\{(\d+)(?:,\s*(-?\d+))?(?::((?:[^{}]|\{\{|
 MAX_WIDTH = 10_000
 
 
-def format_string(template: str, given: list[Any]) -> str:
+def format_string(template: str, given: list[PSValue]) -> str:
     """Fill the placeholders of a composite format string. Raises ScriptError."""
 
     def filled(hole: re.Match[str]) -> str:
@@ -50,7 +50,7 @@ def _format_error(text: str) -> ScriptError:
     return ScriptError("FormatError", f"Error formatting a string: {text}", "System.FormatException")
 
 
-def _format_value(value: Any, form: str) -> str:
+def _format_value(value: PSValue, form: str) -> str:
     if isinstance(value, bool) or not isinstance(value, int | float | Decimal | Date | TimeSpan) or not form:
         return text_of(value)
     if isinstance(value, Date):

@@ -9,7 +9,7 @@ from typing import Any
 
 from failsim.history.account import Location
 from failsim.shells.powershell.runtime.compiler import Code, SkippedBranch
-from failsim.shells.powershell.runtime.values import Date, Hashtable, Nothing, ScriptBlock, TimeSpan
+from failsim.shells.powershell.runtime.values import Date, Hashtable, Nothing, PSValue, ScriptBlock, TimeSpan
 from failsim.shells.windows_defaults import SCRIPT_FOLDER
 
 
@@ -24,7 +24,7 @@ class Scope:
     def __init__(self, outer: Scope | None) -> None:
         self.outer = outer
         self.root: Scope = self if outer is None else outer.root
-        self.variables: dict[str, Any] = {}
+        self.variables: dict[str, PSValue] = {}
         self.kinds: dict[str, str] = {}
         self.functions: dict[str, Code] = {}
 
@@ -54,7 +54,7 @@ class Invocation:
 
     __slots__ = ("arguments", "line", "location", "name", "operator", "point", "source", "text")
 
-    def __init__(self, name: Any, operator: str, arguments: list[Any], text: str, line: int) -> None:
+    def __init__(self, name: PSValue, operator: str, arguments: list[Any], text: str, line: int) -> None:
         self.name = name
         self.operator = operator
         self.arguments = arguments
@@ -83,13 +83,13 @@ class Stage:
         self.call = call  # an Invocation; None where a method was called
         self.out = out
         self.does = ""
-        self.given: dict[str, Any] = {}
+        self.given: dict[str, PSValue] = {}
         self.kept: list[Any] = []
         self.full = False
         self.harmless = self.took = self.proved = False
         self.failed = ""
         self.waiting: tuple[Code, ...] = ()
-        self.errors: list[Any] | None = None
+        self.errors: list[PSValue] | None = None
         self.action = ""
         self.scope: Scope | None = None
         self.where: Code | None = None
@@ -106,7 +106,7 @@ class Process:
     __slots__ = ("closed", "defaults", "drives", "environment", "location", "scope", "stack", "stacks")
 
     def __init__(self) -> None:
-        self.environment: dict[str, Any] = {}
+        self.environment: dict[str, PSValue] = {}
         self.location: list[str] = [SCRIPT_FOLDER]
         self.stack = ""
         self.stacks: dict[str, tuple[str, ...]] = {}
@@ -144,7 +144,7 @@ class PipelineFrame:
 
     __slots__ = ("first", "line", "phase", "stages", "well")
 
-    def __init__(self, stages: list[Stage], first: list[Any] | None, line: int) -> None:
+    def __init__(self, stages: list[Stage], first: list[PSValue] | None, line: int) -> None:
         self.stages = stages
         self.first = first
         self.phase = -len(stages)
@@ -157,7 +157,7 @@ class FeedFrame:
 
     __slots__ = ("at", "items", "to")
 
-    def __init__(self, items: list[Any], to: Any) -> None:
+    def __init__(self, items: list[PSValue], to: Any) -> None:
         self.items = items
         self.to = to
         self.at = 0

@@ -6,8 +6,6 @@ Sources:  about_Properties, about_Arrays, about_Hash_Tables, about_Member-Access
 
 from __future__ import annotations
 
-from typing import Any
-
 from failsim.registry import NATIVE
 from failsim.shells.powershell.runtime import dates, values
 from failsim.shells.powershell.runtime.enumerations import Member
@@ -23,6 +21,7 @@ from failsim.shells.powershell.runtime.values import (
     Hashtable,
     Int64,
     PSObject,
+    PSValue,
     Reference,
     ScriptBlock,
     ScriptError,
@@ -51,7 +50,7 @@ def base_key(node: str | None = None, view: int = NATIVE) -> PSObject:
     return PSObject(KEY, (("Name", root), (NODE, node), (VIEW, view), (WRITABLE, True)), root)
 
 
-def matches_catch(thrown: Any, kind: str) -> bool:
+def matches_catch(thrown: PSValue, kind: str) -> bool:
     """Return whether `catch [kind]` catches the thrown object."""
     wanted = kind.lower().rpartition(".")[2]
     if wanted in ("exception", "systemexception", "runtimeexception") or not isinstance(thrown, PSObject):
@@ -62,7 +61,7 @@ def matches_catch(thrown: Any, kind: str) -> bool:
 # --- properties ---------------------------------------------------------------------------------------------
 
 
-def get(of: Any, name: str) -> Any:
+def get(of: PSValue, name: str) -> PSValue:
     """`$of.name`."""
     low = name.lower()
     if low in _INTRINSIC and of is not None and not (isinstance(of, PSObject | Hashtable) and of.has(name)):
@@ -99,7 +98,7 @@ def get(of: Any, name: str) -> Any:
     return 1 if low in ("count", "length") else None
 
 
-def get_stored(of: Any, name: Any) -> Any:
+def get_stored(of: PSValue, name: PSValue) -> PSValue:
     """Evaluate `$of.name` in an expression. Hashtable keys need not be strings, and NOTHING is preserved."""
     key = name if isinstance(of, Hashtable) and isinstance(name, int) else text_of(name)
     if isinstance(of, Hashtable | PSObject) and of.has(key) and of.held(key) is NOTHING:  # type: ignore[arg-type]
@@ -114,11 +113,11 @@ _OWNER = "*owner"
 """The member of an entry of `PSObject.Properties` that holds the object."""
 
 
-def _unmodelled(of: Any, name: str) -> Unknown:
+def _unmodelled(of: PSValue, name: str) -> Unknown:
     return Unknown(f"depends on the {name} property of [{values.type_name(of)}], which is not supported")
 
 
-def _intrinsic(of: Any, name: str) -> Any:
+def _intrinsic(of: PSValue, name: str) -> PSValue:
     if name == "pstypenames":
         return ArrayList([_unmodelled(of, "PSTypeNames")], "string")
     if name == "psobject" and isinstance(of, PSObject):
@@ -128,7 +127,7 @@ def _intrinsic(of: Any, name: str) -> Any:
     return _unmodelled(of, name)
 
 
-def _of_table(of: Hashtable, name: str) -> Any:
+def _of_table(of: Hashtable, name: str) -> PSValue:
     """A property of the table itself."""
     low = name.lower()
     if low in _OF_TABLES:
@@ -136,7 +135,7 @@ def _of_table(of: Hashtable, name: str) -> Any:
     return _unmodelled(of, name) if low in _OF_COLLECTIONS else {"count": len(of.items), "length": 1}.get(low)
 
 
-def _of_thing(of: PSObject, name: str) -> Any:
+def _of_thing(of: PSObject, name: str) -> PSValue:
     low = name.lower()
     if of.has(_OWNER) and low == "value":
         return of.get(_OWNER).get(of.get("Name"))
@@ -179,9 +178,9 @@ def unknown_property(of: PSObject, name: str) -> Unknown:
 _OF_TABLES = ("keys", "values")
 
 
-def _of_each(items: list[Any], name: str) -> Any:
+def _of_each(items: list[PSValue], name: str) -> PSValue:
     """The property of every element that has it."""
-    found: list[Any] = []
+    found: list[PSValue] = []
     for item in items:
         if isinstance(item, list):
             found += values.unroll(_of_each(item, name))
@@ -198,7 +197,7 @@ def _of_each(items: list[Any], name: str) -> Any:
         if isinstance(item, str | int | float) and name.lower() != "length":
             continue
         if isinstance(item, int | float):
-            value: Any = 1
+            value: PSValue = 1
         else:
             value = get(item, name)
         found += value if isinstance(value, list) else [value]
@@ -214,7 +213,7 @@ def _properties(of: PSObject) -> Array:
     )
 
 
-def _of_date(of: Date, name: str) -> Any:
+def _of_date(of: Date, name: str) -> PSValue:
     if name in ("year", "month", "day", "dayofyear", "dayofweek") and dates.is_today(of):
         return Unknown(dates.UNKNOWN_DATE)
     moment = dates.to_datetime(of)
@@ -233,7 +232,7 @@ def _of_date(of: Date, name: str) -> Any:
     return Int64(of.at * 10) if name == "ticks" else _unmodelled(of, name)
 
 
-def _of_span(of: TimeSpan, name: str) -> Any:
+def _of_span(of: TimeSpan, name: str) -> PSValue:
     units = {
         "days": 86_400_000_000,
         "hours": 3_600_000_000,
@@ -254,7 +253,7 @@ _OF_WINDOWS = ("windowtitle", "foregroundcolor", "backgroundcolor", "buffersize"
 """Properties of the console window."""
 
 
-def put(of: Any, name: str, value: Any) -> None:
+def put(of: PSValue, name: str, value: PSValue) -> None:
     """Execute `$of.name = value`. Raises ScriptError, or UnknownValueError if the object is unknown."""
     match of:
         case Hashtable():
@@ -288,7 +287,7 @@ def put(of: Any, name: str, value: Any) -> None:
             raise ScriptError("PropertyNotFound", text)
 
 
-def get_at(of: Any, index: Any) -> Any:
+def get_at(of: PSValue, index: PSValue) -> PSValue:
     """Evaluate `$of[index]`. Raises ScriptError."""
     if of is None:
         raise ScriptError("NullArray", "Cannot index into a null array.")
@@ -317,7 +316,7 @@ def get_at(of: Any, index: Any) -> Any:
     return of if index in (0, -1) else NOTHING
 
 
-def put_at(of: Any, index: Any, value: Any) -> None:
+def put_at(of: PSValue, index: PSValue, value: PSValue) -> None:
     """Execute `$of[index] = value`. Raises ScriptError or UnknownValueError."""
     if of is None:
         raise ScriptError("NullArray", "Cannot index into a null array.")

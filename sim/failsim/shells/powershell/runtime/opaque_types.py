@@ -8,22 +8,20 @@ The types are listed in `failsim.commands.harmless_methods`.
 
 from __future__ import annotations
 
-from typing import Any
-
 from failsim.commands import harmless_methods
-from failsim.shells.powershell.runtime.values import NOTHING, OPAQUE, PSObject, Reference, Unknown
+from failsim.shells.powershell.runtime.values import NOTHING, OPAQUE, PSObject, PSValue, Reference, Unknown
 
 _PARTS = {"Net.Mail.MailMessage": ("To", "CC", "Bcc", "Attachments"), "Data.DataTable": ("Columns", "Rows")}
 """Properties that hold collections to which scripts add."""
 _RETURNS_NOTHING = ("open", "close", "dispose", "connect", "load", "loadxml", "appendchar", "makereadonly", "start")
 
 
-def opaque_object(kind: str, methods: str = harmless_methods.ALL, **properties: Any) -> PSObject:
+def opaque_object(kind: str, methods: str = harmless_methods.ALL, **properties: PSValue) -> PSObject:
     """Create an opaque object with the given harmless methods. By default, all methods are harmless."""
     return PSObject(kind, ((OPAQUE, methods), *properties.items()))
 
 
-def create(kind: str, given: list[Any]) -> PSObject | None:
+def create(kind: str, given: list[PSValue]) -> PSObject | None:
     """Create an instance of a listed type. Return None for any other type."""
     name = harmless_methods.type_named(kind)
     if name is None:
@@ -34,13 +32,13 @@ def create(kind: str, given: list[Any]) -> PSObject | None:
     return opaque_object(f"System.{name}", harmless_methods.OBJECTS[name], **known)
 
 
-def is_harmless(of: Any, method: str) -> bool:
+def is_harmless(of: PSValue, method: str) -> bool:
     """Whether this is a harmless method of such an object."""
     listed = of.get(OPAQUE) if isinstance(of, PSObject) else None
     return listed is not None and (listed == harmless_methods.ALL or method.lower() in (*listed.split(), "tostring"))
 
 
-def method_result(kind: str, method: str, given: list[Any]) -> Any:
+def method_result(kind: str, method: str, given: list[PSValue]) -> PSValue:
     """Return the result of a harmless method, and set its `[ref]` arguments to Unknown."""
     unknown = Unknown(f"depends on the result of method .{method}() of [{kind}], which is not simulated")
     for each in given:

@@ -11,7 +11,6 @@ import math
 import re
 from collections.abc import Callable
 from decimal import Decimal
-from typing import Any
 
 from failsim.shells import safe_patterns
 from failsim.shells.powershell.runtime import dates, enumerations
@@ -27,6 +26,7 @@ from failsim.shells.powershell.runtime.values import (
     Hashtable,
     Int64,
     PSObject,
+    PSValue,
     ScriptBlock,
     ScriptError,
     Single,
@@ -53,7 +53,7 @@ MAX_LENGTH = 1_000_000
 """The maximum length of a string or an array. A script that exceeds it is stopped."""
 
 
-def binary(operator: str, left: Any, right: Any) -> Any:
+def binary(operator: str, left: PSValue, right: PSValue) -> PSValue:
     """Evaluate `left OPERATOR right`. Raises ScriptError."""
     if operator in _ARITHMETIC:
         return _ARITHMETIC[operator](left, right)
@@ -95,7 +95,7 @@ def binary(operator: str, left: Any, right: Any) -> Any:
     return compare(left, right, cased)
 
 
-def unary(operator: str, value: Any) -> Any:
+def unary(operator: str, value: PSValue) -> PSValue:
     """Evaluate `OPERATOR value`. Raises ScriptError."""
     match operator:
         case "not":
@@ -118,7 +118,7 @@ def unary(operator: str, value: Any) -> Any:
 # --- arithmetic ---------------------------------------------------------------------------------------------
 
 
-def add(left: Any, right: Any) -> Any:
+def add(left: PSValue, right: PSValue) -> PSValue:
     match left:
         case None:
             return right
@@ -148,7 +148,7 @@ def add(left: Any, right: Any) -> Any:
     return _calculated("+", left, right)
 
 
-def subtract(left: Any, right: Any) -> Any:
+def subtract(left: PSValue, right: PSValue) -> PSValue:
     if isinstance(left, Date):
         if isinstance(right, Date):
             _require_known(left, right)
@@ -160,7 +160,7 @@ def subtract(left: Any, right: Any) -> Any:
     return _calculated("-", left, right)
 
 
-def _multiply(left: Any, right: Any) -> Any:
+def _multiply(left: PSValue, right: PSValue) -> PSValue:
     if left is None:
         return None
     if isinstance(left, str | list):
@@ -183,7 +183,7 @@ def _multiply(left: Any, right: Any) -> Any:
     return _calculated("*", left, right)
 
 
-def _calculated(operator: str, left: Any, right: Any) -> Any:
+def _calculated(operator: str, left: PSValue, right: PSValue) -> PSValue:
     """Apply an arithmetic operator after converting both operands to numbers."""
     wanted = "System.Double" if isinstance(left, float) or isinstance(right, float) else "System.Int32"
     one = as_number(left, wanted)
@@ -201,7 +201,7 @@ def _calculated(operator: str, left: Any, right: Any) -> Any:
     return _with_whole(operator, one, other)
 
 
-def _with_whole(operator: str, one: int, other: int) -> Any:
+def _with_whole(operator: str, one: int, other: int) -> PSValue:
     kind = _wider(type(one), type(other))
     match operator:
         case "+":
@@ -259,7 +259,7 @@ def _with_decimals(operator: str, one: Decimal, other: Decimal) -> Decimal:
 _METHODS = {"+": "op_Addition", "-": "op_Subtraction", "*": "op_Multiply", "/": "op_Division", "%": "op_Modulus"}
 
 
-def _no_method(operator: str, left: Any) -> ScriptError:
+def _no_method(operator: str, left: PSValue) -> ScriptError:
     method = _METHODS.get(operator, operator)
     return ScriptError(
         "MethodNotFound",
@@ -267,7 +267,7 @@ def _no_method(operator: str, left: Any) -> ScriptError:
     )
 
 
-def _range(left: Any, right: Any) -> Array:
+def _range(left: PSValue, right: PSValue) -> Array:
     letters = isinstance(left, str) and isinstance(right, str) and len(left) == len(right) == 1
     if letters and (isinstance(left, Char) or not left.isdigit()):
         return Array(Char(chr(code)) for code in _between(ord(left), ord(right)))
@@ -295,7 +295,7 @@ def _wrapped(number: int) -> int:
     return (number + 2**31) % 2**32 - 2**31
 
 
-def _bits(operator: str, left: Any, right: Any) -> Any:
+def _bits(operator: str, left: PSValue, right: PSValue) -> PSValue:
     one = as_number(left)
     other = as_number(right) if one is not None or isinstance(right, str) else None
     if one is None or other is None:
@@ -311,7 +311,7 @@ def _bits(operator: str, left: Any, right: Any) -> Any:
     return _wider(type(one), type(other))(result)
 
 
-def _bit_pattern(number: Any) -> int:
+def _bit_pattern(number: PSValue) -> int:
     return round(number) if isinstance(number, float | Decimal) else int(number)
 
 
@@ -319,7 +319,7 @@ class SizeLimitError(Exception):
     """A string or an array exceeds MAX_LENGTH."""
 
 
-def _short_enough(value: Any) -> Any:
+def _short_enough(value: PSValue) -> PSValue:
     if len(value) > MAX_LENGTH:
         raise SizeLimitError
     return value
@@ -328,7 +328,7 @@ def _short_enough(value: Any) -> Any:
 # --- comparing ----------------------------------------------------------------------------------------------
 
 
-def _require_known(*both: Any) -> None:
+def _require_known(*both: PSValue) -> None:
     """Raise UnknownValueError if the comparison depends on an Unknown or Assumed value, or on today's date."""
     for value, other in (both, both[::-1]):
         if type(value) is Unknown:
@@ -339,7 +339,7 @@ def _require_known(*both: Any) -> None:
             raise UnknownValueError(Unknown(dates.UNKNOWN_DATE))
 
 
-def _numbers(left: Any, right: Any) -> tuple[Any, Any]:
+def _numbers(left: PSValue, right: PSValue) -> tuple[PSValue, PSValue]:
     """Replace enum members with their numbers for a comparison, converting the other operand if needed."""
     if isinstance(left, Member) and isinstance(right, str):
         if isinstance(right, Member):
@@ -361,7 +361,7 @@ def order_texts(one: str, other: str, *, cased: bool = False) -> int:
     return (left > right) - (left < right)
 
 
-def order(left: Any, right: Any, *, cased: bool = False) -> int:
+def order(left: PSValue, right: PSValue, *, cased: bool = False) -> int:
     """Compare two values three-way, converting the right one to the left one's type. Raises ScriptError."""
     _require_known(left, right)
     left, right = _numbers(left, right)
@@ -386,7 +386,7 @@ def order(left: Any, right: Any, *, cased: bool = False) -> int:
         number = as_number(right)
         if number is None:
             raise ScriptError("ComparisonFailure", f'Could not compare "{text_of(left)}" to "{text_of(right)}".')
-        apart: Any = Decimal(left) - Decimal(number) if isinstance(left, Decimal) else left - number
+        apart: PSValue = Decimal(left) - Decimal(number) if isinstance(left, Decimal) else left - number
         return int(apart > 0) - int(apart < 0)
     if isinstance(left, Date | TimeSpan) and type(left) is type(right):
         mine, theirs = (each.at if isinstance(each, Date) else each.length for each in (left, right))
@@ -397,7 +397,7 @@ def order(left: Any, right: Any, *, cased: bool = False) -> int:
     raise ScriptError(name, f'Cannot compare "{text_of(left)}" because it is not IComparable.')
 
 
-def _order_null(left: Any, right: Any) -> int:
+def _order_null(left: PSValue, right: PSValue) -> int:
     """Compare with `$null`, which is less than everything except negative numbers."""
     if left is None and right is None:
         return 0
@@ -406,7 +406,7 @@ def _order_null(left: Any, right: Any) -> int:
     return (1 if below else -1) * (1 if left is None else -1)
 
 
-def equal(left: Any, right: Any, cased: bool = False) -> bool:
+def equal(left: PSValue, right: PSValue, cased: bool = False) -> bool:
     """Evaluate `left -eq right` for scalars."""
     _require_known(left, right)
     left, right = _numbers(left, right)
@@ -449,7 +449,7 @@ def full_name_of(kind: TypeLiteral) -> str:
     return text_of(kind).lower()
 
 
-def like(text: Any, pattern: Any, cased: bool) -> bool:
+def like(text: PSValue, pattern: PSValue, cased: bool) -> bool:
     """`text -like pattern`."""
     _require_known(text, pattern)
     return wildcard(text_of(pattern), cased).fullmatch(text_of(text)) is not None
@@ -500,12 +500,12 @@ def compile_regex(pattern: str, cased: bool = False) -> safe_patterns.Pattern:
         raise ScriptError("InvalidRegularExpression", text) from None
 
 
-def regex_search(text: Any, pattern: Any, cased: bool) -> re.Match[str] | None:
+def regex_search(text: PSValue, pattern: PSValue, cased: bool) -> re.Match[str] | None:
     _require_known(text, pattern)
     return compile_regex(text_of(pattern), cased).search(text_of(text))
 
 
-_COMPARE: dict[str, Callable[[Any, Any, bool], bool]] = {
+_COMPARE: dict[str, Callable[[PSValue, PSValue, bool], bool]] = {
     "eq": equal,
     "ne": lambda left, right, cased: not equal(left, right, cased),
     "lt": lambda left, right, cased: order(left, right, cased=cased) < 0,
@@ -519,11 +519,11 @@ _COMPARE: dict[str, Callable[[Any, Any, bool], bool]] = {
 }
 
 
-def _contains(left: Any, right: Any, cased: bool) -> bool:
+def _contains(left: PSValue, right: PSValue, cased: bool) -> bool:
     return any(equal(item, right, cased) for item in (left if isinstance(left, list) else [left]))
 
 
-def _replace(left: Any, right: Any, cased: bool) -> Any:
+def _replace(left: PSValue, right: PSValue, cased: bool) -> PSValue:
     given = list(right) if isinstance(right, list) else [right]
     if len(given) > 2:
         raise ScriptError("BadReplaceArgument", "The -replace operator takes only a pattern and a replacement.")
@@ -556,7 +556,7 @@ def _substituted(template: str, found: re.Match[str]) -> str:
     return re.sub(r"\$(?:([0-9]+|[&$_+`'])|\{(\w+)\})", lambda it: parts.get(it[1] or it[2], it[0]) or "", template)
 
 
-def _split(left: Any, right: Any, cased: bool) -> Array:
+def _split(left: PSValue, right: PSValue, cased: bool) -> Array:
     given = list(right) if isinstance(right, list) else [right]
     if not 0 < len(given) < 4 or given[2:] == [3]:  # 3 is SimpleMatch and RegexMatch at once
         raise ScriptError("BadOperatorArgument", "The -split operator takes a pattern, a count and compatible options.")
@@ -590,11 +590,11 @@ def _split_text(found: safe_patterns.Pattern, text: str, most: int) -> list[str]
     return [*parts, text[start:]]
 
 
-def _contains_in(left: Any, right: Any, cased: bool) -> bool:
+def _contains_in(left: PSValue, right: PSValue, cased: bool) -> bool:
     return any(equal(item, left, cased) for item in (right if isinstance(right, list) else [right]))
 
 
-_OTHERS: dict[str, Callable[[Any, Any, bool], Any]] = {
+_OTHERS: dict[str, Callable[[PSValue, PSValue, bool], PSValue]] = {
     "contains": _contains,
     "notcontains": lambda left, right, cased: not _contains(left, right, cased),
     "in": _contains_in,
@@ -604,7 +604,7 @@ _OTHERS: dict[str, Callable[[Any, Any, bool], Any]] = {
 }
 
 
-_ARITHMETIC: dict[str, Callable[[Any, Any], Any]] = {
+_ARITHMETIC: dict[str, Callable[[PSValue, PSValue], PSValue]] = {
     "+": add,
     "-": subtract,
     "*": _multiply,

@@ -5,7 +5,7 @@ Sources:  about_Functions_Advanced_Parameters, about_Functions.
 
 from __future__ import annotations
 
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from failsim.shells.powershell.runtime.compiler import Code, Parameter
 from failsim.shells.powershell.runtime.frames import Scope
@@ -13,6 +13,7 @@ from failsim.shells.powershell.runtime.parameter_sets import is_in_set, possible
 from failsim.shells.powershell.runtime.values import (
     NOTHING,
     Array,
+    PSValue,
     Reference,
     ScriptError,
     Switch,
@@ -26,17 +27,17 @@ from failsim.shells.powershell.runtime.values import (
 class NumberArgument(NamedTuple):
     """A numeric argument with its source text: a `[string]` parameter gets `1.10`, not 1.1."""
 
-    value: Any
+    value: PSValue
     text: str
 
 
 class ExtraArgument(NamedTuple):
     """An unknown `-Name`, or the value after it: it goes to `$args`, and to no positional parameter."""
 
-    value: Any
+    value: PSValue
 
 
-def convert_lenient(kind: str, value: Any) -> Any:
+def convert_lenient(kind: str, value: PSValue) -> PSValue:
     """Convert a value to a type. An unknown value is assumed to fit. Raises ScriptError."""
     try:
         return convert(kind, None if value is NOTHING else value)
@@ -49,7 +50,7 @@ def binding_error(why: str) -> ScriptError:
     return ScriptError("Refused", why, "System.Management.Automation.ParameterBindingException")
 
 
-def bind_parameters(scope: Scope, code: Code, loose: list[Any], named: dict[str, Any]) -> list[Parameter]:
+def bind_parameters(scope: Scope, code: Code, loose: list[PSValue], named: dict[str, PSValue]) -> list[Parameter]:
     """Bind arguments to a function's parameters, and return those that got a value. Raises ScriptError."""
     bound = []
     placed = any(each.position is not None for each in code.parameters) or "positionalbinding=$false" in code.attributes
@@ -92,7 +93,7 @@ def bind_parameters(scope: Scope, code: Code, loose: list[Any], named: dict[str,
     return bound
 
 
-def convert_argument(parameter: Parameter, value: Any) -> Any:
+def convert_argument(parameter: Parameter, value: PSValue) -> PSValue:
     """Convert a value to a parameter's type. Raises ScriptError."""
     if not parameter.kind:
         return None if value is NOTHING else value

@@ -13,7 +13,7 @@ from typing import Any
 from failsim.shells.powershell.runtime import values
 from failsim.shells.powershell.runtime.automatic import default_env_var
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import NOTHING, PSObject, TypeLiteral, Unknown, text_of
+from failsim.shells.powershell.runtime.values import NOTHING, PSObject, PSValue, TypeLiteral, Unknown, text_of
 
 _PROCESS_TYPES = frozenset(["environment", "console", "cultureinfo", "timezoneinfo", "thread", "process", "encoding"])
 """Types whose static properties are not constants."""
@@ -33,7 +33,7 @@ def _system(_: Shell) -> PSObject:
     return PSObject("System.OperatingSystem", said, "Microsoft Windows NT")
 
 
-_PROPERTIES: dict[str, Callable[[Shell], Any]] = {
+_PROPERTIES: dict[str, Callable[[Shell], PSValue]] = {
     "machinename": lambda shell: shell.here,
     "username": lambda _: default_env_var("username"),
     "userdomainname": lambda _: default_env_var("userdomain"),
@@ -58,7 +58,7 @@ def is_process_type(of: TypeLiteral) -> bool:
     return _name(of) in _PROCESS_TYPES
 
 
-def get(shell: Shell, of: TypeLiteral, name: str) -> Any:
+def get(shell: Shell, of: TypeLiteral, name: str) -> PSValue:
     """Evaluate a static property such as `[Environment]::MachineName`. An encoding evaluates to its name."""
     if _name(of) == "encoding":
         return name
@@ -66,13 +66,13 @@ def get(shell: Shell, of: TypeLiteral, name: str) -> Any:
     return Unknown(f"depends on [{of.name}]::{name}, which is unknown") if found is None else found(shell)
 
 
-def _variable(shell: Shell, name: Any, target: Any = "Process") -> Any:
+def _variable(shell: Shell, name: PSValue, target: PSValue = "Process") -> PSValue:
     if text_of(target).lower() not in ("process", "0"):
         return Unknown(f"depends on the {text_of(target)} environment variable {text_of(name)}, which is unknown")
     return shell.variable(f"env:{text_of(name)}")
 
 
-def _expanded(shell: Shell, text: Any) -> str:
+def _expanded(shell: Shell, text: PSValue) -> str:
     def value(found: re.Match[str]) -> str:
         held = shell.variable(f"env:{found[1]}")
         return found[0] if held is None else text_of(held)
@@ -80,17 +80,17 @@ def _expanded(shell: Shell, text: Any) -> str:
     return re.sub("%([^%]+)%", value, text_of(text))
 
 
-def _set(shell: Shell, name: Any, value: Any = None, *_: Any) -> Any:
+def _set(shell: Shell, name: PSValue, value: PSValue = None, *_: Any) -> Any:
     shell.assign(f"env:{text_of(name)}", value)
     return NOTHING
 
 
-def _exit(shell: Shell, status: Any = 0) -> Any:
+def _exit(shell: Shell, status: PSValue = 0) -> Any:
     shell.leave(("exit", values.convert("int", status)))
     return NOTHING
 
 
-CALLS: dict[tuple[str, str], Callable[..., Any]] = {
+CALLS: dict[tuple[str, str], Callable[..., PSValue]] = {
     ("dns", "gethostname"): lambda shell: shell.here,
     ("environment", "getenvironmentvariable"): _variable,
     ("environment", "expandenvironmentvariables"): _expanded,
@@ -101,7 +101,7 @@ CALLS: dict[tuple[str, str], Callable[..., Any]] = {
 }
 
 
-def find_method(of: TypeLiteral, name: str, given: list[Any]) -> Callable[..., Any] | None:
+def find_method(of: TypeLiteral, name: str, given: list[PSValue]) -> Callable[..., PSValue] | None:
     """Return the implementation of a static method, or None if it does not concern the process."""
     for_the_machine = (
         name.lower() == "setenvironmentvariable" and len(given) > 2 and text_of(given[2]).lower() != "process"

@@ -36,6 +36,7 @@ from failsim.shells.powershell.runtime.values import (
     Array,
     Assumed,
     PSObject,
+    PSValue,
     ScriptBlock,
     ScriptError,
     Unknown,
@@ -99,7 +100,7 @@ class Shell:
     def __init__(self, code: Code, surroundings: ScriptEnvironment, *, collects: bool = False) -> None:
         self.surroundings = surroundings
         self.root = Scope(None)
-        self.result: list[Any] | None = [] if collects else None
+        self.result: list[PSValue] | None = [] if collects else None
         self.code = code
         self.processes: dict[int | None, Process] = {None: Process()}
         self.frames: list[Any] = [CallFrame(code, self.root, self.result, None, self.processes[None])]
@@ -111,7 +112,7 @@ class Shell:
         self.said: list[str] = []
         self.told: tuple[tuple[int, str], ...] = ()
         self.well: Any = True
-        self.status: Any = None
+        self.status: PSValue = None
         self.asks = 0
         self.wanted: ShellRequest | None = None
         self.answer: Answer | None = None
@@ -274,7 +275,7 @@ class Shell:
 
     # --- output
 
-    def write(self, items: list[Any], out: Any) -> None:
+    def write(self, items: list[PSValue], out: Any) -> None:
         """Send objects to an output target."""
         if items and type(items[0]) is Unknown:
             self._may_fail(items[0], out)
@@ -516,7 +517,7 @@ class Shell:
         del frame.values[depth:]
         del frame.outs[outs:]
 
-    def restore(self, frame: CallFrame, name: str, had: bool, value: Any) -> None:
+    def restore(self, frame: CallFrame, name: str, had: bool, value: PSValue) -> None:
         if had:
             frame.scope.variables[name] = value
         else:
@@ -524,7 +525,7 @@ class Shell:
 
     # --- variables
 
-    def variable(self, name: str, scope: Scope | None = None) -> Any:
+    def variable(self, name: str, scope: Scope | None = None) -> PSValue:
         """Return the value of `$name`, or None if it is not set."""
         if scope is None:
             scope = next((frame.scope for frame in self._runs()), self.root)
@@ -556,7 +557,7 @@ class Shell:
         )
         return Unknown(why, among=(None,), about=f"using:{name}")
 
-    def _environment(self, name: str) -> Any:
+    def _environment(self, name: str) -> PSValue:
         node = self.node or self.surroundings.node
         if name in self.process.environment:
             return self.process.environment[name]
@@ -566,7 +567,7 @@ class Shell:
         why = Reason(f"depends on $env:{name}, which the script does not set", f"set it with --env {name}=VALUE")
         return Unknown(why, among=(None, Assumed(name, why)), about=f"env:{name}")
 
-    def assign(self, name: str, value: Any, kind: str | None = None, scope: Scope | None = None) -> Any:
+    def assign(self, name: str, value: PSValue, kind: str | None = None, scope: Scope | None = None) -> PSValue:
         """Execute `$name = value`. Return the value converted to the variable's type. Raises ScriptError."""
         scope, (space, colon, plain) = scope or self.run_frame().scope, name.lower().partition(":")
         if colon:
@@ -625,7 +626,7 @@ class Shell:
             self.evidence[stage.call.source].execute(stage.call.point)
 
     def call_block(
-        self, block: ScriptBlock, item: Any, out: Any, arguments: list[Any] | None = None, *, own: bool = False
+        self, block: ScriptBlock, item: PSValue, out: Any, arguments: list[PSValue] | None = None, *, own: bool = False
     ) -> None:
         """Run a script block with `$_` set, in the current scope or in its own."""
         outer = self.run_frame().scope
@@ -647,12 +648,12 @@ class Shell:
         self.frames.append(Continuation("nothing", [], Print(text, output, f"line {self.line()}", status)))
 
 
-def _passed_on(outs: list[Any]) -> list[Any]:
+def _passed_on(outs: list[Any]) -> list[PSValue]:
     """Return the collected output that a jump out of an assignment passes on. `@( )` drops it (recorded)."""
     return [item for out in takewhile(lambda out: type(out) is not Array, outs) for item in out]
 
 
-def _is_reported(record: Any) -> bool:
+def _is_reported(record: PSValue) -> bool:
     """Whether the script itself has reported this error, with Write-Error."""
     thrown = record.get("Exception") if isinstance(record, PSObject) else None
     return isinstance(thrown, PSObject) and thrown.kind.endswith("WriteErrorException")

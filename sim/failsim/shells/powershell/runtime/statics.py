@@ -25,6 +25,7 @@ from failsim.shells.powershell.runtime.values import (
     Hashtable,
     Int64,
     PSObject,
+    PSValue,
     Reference,
     ScriptBlock,
     ScriptError,
@@ -49,7 +50,7 @@ _TIMES = {"now": "now", "utcnow": "now", "today": "today"}
 STOPWATCH = "System.Diagnostics.Stopwatch"
 
 
-def clock_property(of: Any, name: str) -> str:
+def clock_property(of: PSValue, name: str) -> str:
     """Return which clock reading a DateTime or Stopwatch property needs, or an empty string for none."""
     if isinstance(of, PSObject) and of.kind == STOPWATCH and not of.has(OPAQUE):
         return name.lower() if name.lower() in ("elapsed", "elapsedmilliseconds") else ""
@@ -58,14 +59,14 @@ def clock_property(of: Any, name: str) -> str:
     return _TIMES.get(name.lower(), "") if text_of(of).lower() == "system.datetime" else ""
 
 
-def static_property(of: TypeLiteral, name: str) -> Any:
+def static_property(of: TypeLiteral, name: str) -> PSValue:
     """Evaluate `[of]::name`."""
     full, low = text_of(of).lower(), name.lower()
     for kind, (least, most) in values.INTEGER_RANGES.items():
         known = "System.Int32" if kind is int else f"System.{kind.__name__}"
         if full == known.lower() and low in ("maxvalue", "minvalue"):
             return kind(most if low == "maxvalue" else least)
-    constants: dict[tuple[str, str], Any] = {
+    constants: dict[tuple[str, str], PSValue] = {
         ("string", "empty"): "",
         ("math", "pi"): math.pi,
         ("math", "e"): math.e,
@@ -86,7 +87,7 @@ def static_property(of: TypeLiteral, name: str) -> Any:
     return Unknown(f"depends on [{of.name}]::{name}, which is unknown") if found is None else found
 
 
-def static_call(of: TypeLiteral, name: str, given: list[Any]) -> Any:
+def static_call(of: TypeLiteral, name: str, given: list[PSValue]) -> PSValue:
     """Evaluate `[of]::name(...)` for a method that needs no simulator request. Raises ScriptError."""
     full, low = text_of(of).lower(), name.lower()
     found = _STATIC.get((full.removeprefix("system.").removeprefix("text.regularexpressions."), low))
@@ -125,7 +126,7 @@ _TABLES = re.compile(
 )
 
 
-def new_object(kind: str, given: list[Any]) -> Any:
+def new_object(kind: str, given: list[PSValue]) -> PSValue:
     """Create an instance of a type. Raises ScriptError."""
     low = kind.lower()
     if (found := opaque_types.create(kind, given)) is not None:
@@ -159,11 +160,11 @@ def new_object(kind: str, given: list[Any]) -> Any:
     raise ScriptError("TypeNotFound", f"Cannot find type [{kind}].", why=f"creating a [{kind}] object is not supported")
 
 
-def _span_of(unit: int) -> Callable[[Any], TimeSpan]:
+def _span_of(unit: int) -> Callable[[PSValue], TimeSpan]:
     return lambda count: TimeSpan(round(values.as_number(count) * unit))
 
 
-def _extreme(pick: Callable[..., Any]) -> Callable[..., Any]:
+def _extreme(pick: Callable[..., PSValue]) -> Callable[..., PSValue]:
     return lambda one, other: pick(values.as_number(one), values.as_number(other))
 
 
@@ -182,7 +183,7 @@ def match_object(found: re.Match[str] | None) -> PSObject:
     return PSObject(f"{of}Match", (*whole, ("Index", 0 if found is None else found.start())), text)
 
 
-def _is_cased(options: tuple[Any, ...]) -> bool:
+def _is_cased(options: tuple[PSValue, ...]) -> bool:
     """Whether a regular expression with these RegexOptions is case-sensitive. Other options are not supported."""
     named = [text_of(each).lower() for each in options]
     if named not in ([], ["none"], ["ignorecase"]):
@@ -190,18 +191,18 @@ def _is_cased(options: tuple[Any, ...]) -> bool:
     return named != ["ignorecase"]
 
 
-def _to_int32(value: Any, base: int = 10) -> Any:
+def _to_int32(value: PSValue, base: int = 10) -> PSValue:
     number = int(text_of(value), base) if isinstance(value, str) else value
     return convert("int", number - 2**32 if base != 10 and 2**31 <= number < 2**32 else number)
 
 
-def _to_boolean(value: Any) -> bool:
+def _to_boolean(value: PSValue) -> bool:
     if not isinstance(value, str):
         return values.truth(value)
     return bool(("false", "true").index(value.strip().lower()))
 
 
-def _compare(one: Any, other: Any, how: Any = False) -> Any:
+def _compare(one: PSValue, other: PSValue, how: PSValue = False) -> Any:
     if not isinstance(how, bool) and builtin_methods.fold_case(one, (how,)) != builtin_methods.fold_case(other, (how,)):
         raise TypeError
     return operators.order_texts(
@@ -209,17 +210,17 @@ def _compare(one: Any, other: Any, how: Any = False) -> Any:
     )
 
 
-def _combine(*parts: Any) -> str:
+def _combine(*parts: PSValue) -> str:
     return ntpath.join(*map(text_of, parts))
 
 
-def _round(value: Any, digits: Any = 0) -> float:
+def _round(value: PSValue, digits: PSValue = 0) -> float:
     if isinstance(digits, str):  # a MidpointRounding
         raise TypeError
     return float(round(values.as_number(value), convert("int", digits)))
 
 
-_STATIC: dict[tuple[str, str], Callable[..., Any]] = {
+_STATIC: dict[tuple[str, str], Callable[..., PSValue]] = {
     ("math", "max"): _extreme(max),
     ("math", "min"): _extreme(min),
     ("math", "abs"): lambda value: abs(values.as_number(value)),
@@ -288,7 +289,7 @@ _STATIC: dict[tuple[str, str], Callable[..., Any]] = {
 }
 
 
-def _in_base(value: Any, base: int) -> str:
+def _in_base(value: PSValue, base: int) -> str:
     if base == 10:
         return text_of(value)
     whole = convert("long", value) % 2 ** (32 if type(value) is int else 64)

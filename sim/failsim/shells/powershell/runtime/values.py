@@ -86,7 +86,7 @@ INTEGER_RANGES: dict[type, tuple[int, int]] = {
 """The minimum and maximum of each integer type."""
 
 
-class Array(list[Any]):
+class Array(list[PSValue]):
     """A fixed-size array. `of` is the element type as written in brackets.
 
     `gaps`: the indexes filled by an empty pipeline. A `$null` there is not sent down a pipeline.
@@ -94,18 +94,18 @@ class Array(list[Any]):
 
     __slots__ = ("gaps", "of")
 
-    def __init__(self, items: Iterable[Any] = (), of: str = "object", gaps: tuple[int, ...] = ()) -> None:
+    def __init__(self, items: Iterable[PSValue] = (), of: str = "object", gaps: tuple[int, ...] = ()) -> None:
         super().__init__(items)
         self.gaps = gaps
         self.of = of
 
 
-class ArrayList(list[Any]):
+class ArrayList(list[PSValue]):
     """An ArrayList, or a List of some type."""
 
     __slots__ = ("of",)
 
-    def __init__(self, items: Iterable[Any] = (), of: str = "") -> None:
+    def __init__(self, items: Iterable[PSValue] = (), of: str = "") -> None:
         super().__init__(items)
         self.of = of
 
@@ -127,34 +127,34 @@ class Hashtable:
 
     def __init__(
         self,
-        items: Iterable[tuple[Any, Any]] = (),
+        items: Iterable[tuple[PSValue, PSValue]] = (),
         *,
         ordered: bool = False,
         cased: bool = False,
         generic: bool = False,
     ) -> None:
-        self.items: dict[Any, tuple[Any, Any]] = {}
+        self.items: dict[Any, tuple[PSValue, PSValue]] = {}
         self.ordered, self.cased, self.generic = ordered, cased, generic
         self.unknown: Unknown | None = None
         self.views: tuple[Array, ...] = ()
         for key, value in items:
             self.put(key, value)
 
-    def _slot(self, key: Any) -> Any:
+    def _slot(self, key: PSValue) -> Any:
         return str(key) if self.cased and isinstance(key, str) else hash_key(key)
 
-    def get(self, key: Any) -> Any:
+    def get(self, key: PSValue) -> PSValue:
         return or_null(self.held(key))
 
-    def held(self, key: Any) -> Any:
+    def held(self, key: PSValue) -> PSValue:
         """The value as it was stored, which may be NOTHING."""
         found = self.items.get(self._slot(key))
         return self.unknown or (None if found is None else found[1])
 
-    def has(self, key: Any) -> bool:
+    def has(self, key: PSValue) -> bool:
         return self._slot(key) in self.items
 
-    def put(self, key: Any, value: Any) -> None:
+    def put(self, key: PSValue, value: PSValue) -> None:
         if type(key) is Unknown:
             self.unknown = Unknown(key.why)
         else:
@@ -162,7 +162,7 @@ class Hashtable:
             self.items[self._slot(key)] = (key if known is None else known[0], value)
         self._changed()
 
-    def drop(self, key: Any) -> None:
+    def drop(self, key: PSValue) -> None:
         if type(key) is Unknown:
             self.unknown = Unknown(key.why)
         self.items.pop(self._slot(key), None)
@@ -172,7 +172,7 @@ class Hashtable:
         self.items, self.unknown = {}, None
         self._changed()
 
-    def pairs(self) -> Iterator[tuple[Any, Any]]:
+    def pairs(self) -> Iterator[tuple[PSValue, PSValue]]:
         """Return the keys and values. Raises UnknownValueError."""
         if self.unknown is not None:
             raise UnknownValueError(self.unknown)
@@ -198,15 +198,15 @@ class PSObject:
 
     __slots__ = ("kind", "members", "text")
 
-    def __init__(self, kind: str, members: Iterable[tuple[str, Any]] = (), text: str | None = None) -> None:
+    def __init__(self, kind: str, members: Iterable[tuple[str, PSValue]] = (), text: str | None = None) -> None:
         self.kind = kind
-        self.members: dict[str, tuple[str, Any]] = {name.lower(): (name, value) for name, value in members}
+        self.members: dict[str, tuple[str, PSValue]] = {name.lower(): (name, value) for name, value in members}
         self.text = text
 
-    def get(self, name: str) -> Any:
+    def get(self, name: str) -> PSValue:
         return or_null(self.held(name))
 
-    def held(self, name: str) -> Any:
+    def held(self, name: str) -> PSValue:
         """The value as it was stored, which may be NOTHING."""
         found = self.members.get(name.lower())
         return None if found is None else found[1]
@@ -214,11 +214,11 @@ class PSObject:
     def has(self, name: str) -> bool:
         return name.lower() in self.members
 
-    def put(self, name: str, value: Any) -> None:
+    def put(self, name: str, value: PSValue) -> None:
         known = self.members.get(name.lower())
         self.members[name.lower()] = (name if known is None else known[0], value)
 
-    def pairs(self) -> list[tuple[str, Any]]:
+    def pairs(self) -> list[tuple[str, PSValue]]:
         """The properties that a script can see."""
         return [(name, or_null(value)) for name, value in self.members.values() if not name.startswith("*")]
 
@@ -271,7 +271,7 @@ class Reference:
 
     __slots__ = ("name", "variables")
 
-    def __init__(self, variables: dict[str, Any], name: str) -> None:
+    def __init__(self, variables: dict[str, PSValue], name: str) -> None:
         self.variables, self.name = variables, name
 
 
@@ -299,7 +299,7 @@ class Unknown:
 
     __slots__ = ("about", "among", "begins", "why")
 
-    def __init__(self, why: str, begins: str = "", among: tuple[Any, ...] = (), about: str = "") -> None:
+    def __init__(self, why: str, begins: str = "", among: tuple[PSValue, ...] = (), about: str = "") -> None:
         self.why = why
         self.begins = begins
         self.among = among
@@ -326,7 +326,7 @@ class Assumed(str):
         return Assumed, (str(self), self.why, self.marks)
 
 
-def mark_assumed(made: Any, assumed: Assumed) -> Any:
+def mark_assumed(made: PSValue, assumed: Assumed) -> PSValue:
     """Mark a result that was derived from an Assumed string as Assumed too."""
     if isinstance(made, list):
         return Array((mark_assumed(each, assumed) for each in made), getattr(made, "of", "object"))
@@ -359,7 +359,7 @@ class Nothing:
 NOTHING = Nothing()
 
 
-def or_null(value: Any) -> Any:
+def or_null(value: PSValue) -> PSValue:
     """The value, with `$null` for the output of an empty pipeline."""
     return None if value is NOTHING else value
 
@@ -377,20 +377,20 @@ def is_list(value: Any) -> bool:
     return isinstance(value, list)
 
 
-def unroll(value: Any) -> list[Any]:
+def unroll(value: PSValue) -> list[PSValue]:
     """Return the objects that a pipeline enumerates from a value."""
     if isinstance(value, list):
         return list(value)
     return [] if value is NOTHING else [value]
 
 
-def pipeline_items(value: Any) -> list[Any]:
+def pipeline_items(value: PSValue) -> list[PSValue]:
     """Like `unroll`, but omit the gaps of an array."""
     gaps = value.gaps if isinstance(value, Array) else ()
     return [item for at, item in enumerate(value) if item is not None or at not in gaps] if gaps else unroll(value)
 
 
-def collected(items: list[Any]) -> Any:
+def collected(items: list[PSValue]) -> PSValue:
     """Combine pipeline output into one value. If any item is unknown, so is the result, even its count."""
     if not items:
         return NOTHING
@@ -404,8 +404,8 @@ def collected(items: list[Any]) -> Any:
 
 _SHORT = {
     bool: "Boolean", int: "Int32", float: "Double", str: "String", Decimal: "Decimal", Char: "Char", Single: "Single",
-    Hashtable: "Hashtable", ScriptBlock: "ScriptBlock", Date: "DateTime", TimeSpan: "TimeSpan", TypeLiteral: "RuntimeType",
-    Switch: "SwitchParameter", ArrayList: "ArrayList",
+    Hashtable: "Hashtable", ScriptBlock: "ScriptBlock", Date: "DateTime", TimeSpan: "TimeSpan",
+    TypeLiteral: "RuntimeType", Switch: "SwitchParameter", ArrayList: "ArrayList",
 }  # fmt: skip
 ALIASES = {
     "int": "System.Int32", "int32": "System.Int32", "long": "System.Int64", "int64": "System.Int64",
@@ -424,7 +424,7 @@ ALIASES = {
 }  # fmt: skip
 
 
-def type_name(value: Any) -> str:
+def type_name(value: PSValue) -> str:
     """Return `.GetType().Name`."""
     if isinstance(value, Array):
         return f"{short_type_name(value.of)}[]"
@@ -437,7 +437,7 @@ def type_name(value: Any) -> str:
     return _SHORT.get(type(value), type(value).__name__)
 
 
-def full_name(value: Any) -> str:
+def full_name(value: PSValue) -> str:
     """Return `.GetType().FullName`."""
     if isinstance(value, PSObject):
         return value.kind
@@ -462,7 +462,7 @@ def short_type_name(name: str) -> str:
 # --- texts --------------------------------------------------------------------------------------------------
 
 
-def text_of(value: Any, joint: str = " ") -> str:
+def text_of(value: PSValue, joint: str = " ") -> str:
     """Convert a value to a string, as `"$value"` does."""
     match value:
         case None | Nothing():
@@ -509,7 +509,7 @@ def object_text(value: PSObject) -> str:
     return value.kind
 
 
-def nested_text(value: Any) -> str:
+def nested_text(value: PSValue) -> str:
     """Return the string form of a value that is nested in an object or array."""
     if isinstance(value, PSObject) and value.kind == CUSTOM:
         return ""
@@ -550,7 +550,7 @@ def float_text(value: float) -> str:
 # --- truth and numbers --------------------------------------------------------------------------------------
 
 
-def truth(value: Any) -> bool:
+def truth(value: PSValue) -> bool:
     """Convert a value to a Boolean (about_Booleans)."""
     match value:
         case None:
@@ -608,7 +608,7 @@ def fit_integer(number: int) -> int | float:
     return float(number)
 
 
-def as_number(value: Any, wanted: str = "System.Int32") -> Any:
+def as_number(value: PSValue, wanted: str = "System.Int32") -> PSValue:
     """Convert an arithmetic operand to a number. Raises ScriptError."""
     match value:
         case None:
@@ -635,7 +635,7 @@ def as_number(value: Any, wanted: str = "System.Int32") -> Any:
     return None
 
 
-def cannot_convert(value: Any, wanted: str) -> ScriptError:
+def cannot_convert(value: PSValue, wanted: str) -> ScriptError:
     """Return the error for a failed conversion."""
     name = "InvalidCastFromStringToInteger" if isinstance(value, str) else "ConvertToFinalInvalidCastException"
     if isinstance(value, str) and wanted in ("System.Double", "System.Single"):
@@ -650,7 +650,7 @@ def rounded(number: float | Decimal) -> int:
     return round(number)
 
 
-def to_integer(value: Any, kind: type, name: str) -> int:
+def to_integer(value: PSValue, kind: type, name: str) -> int:
     """Convert a value to the given integer type. Raises ScriptError."""
     number = as_number(value, name)
     if number is None:
@@ -688,7 +688,7 @@ _USUAL_FORMS = {
 """Types that are kept as their text, and the texts that are certainly valid for each."""
 
 
-def convert(name: str, value: Any) -> Any:
+def convert(name: str, value: PSValue) -> PSValue:
     """Evaluate the cast `[name]value`. Raises ScriptError."""
     if type(value) is Unknown:
         raise UnknownValueError(value)
@@ -805,7 +805,7 @@ def convert(name: str, value: Any) -> Any:
     raise ScriptError("TypeNotFound", f"Unable to find type [{name}].", why=f"type [{name}] is not supported")
 
 
-def _stored(table: Hashtable) -> list[tuple[Any, Any]]:
+def _stored(table: Hashtable) -> list[tuple[PSValue, PSValue]]:
     return [(key, table.held(key)) for key, _ in table.pairs()]
 
 
@@ -827,7 +827,7 @@ def version(text: str) -> PSObject:
     return PSObject("System.Version", zip(names, numbers, strict=True), text)
 
 
-def is_instance(value: Any, name: str) -> bool:
+def is_instance(value: PSValue, name: str) -> bool:
     """`value -is [name]`."""
     full = ALIASES.get(name.lower(), name if name.lower().startswith("system.") else f"System.{name}").lower()
     if value is None:
@@ -853,7 +853,7 @@ def is_instance(value: Any, name: str) -> bool:
     return full_name(value).lower() == full or type_name(value).lower() == full.rpartition(".")[2]
 
 
-def comparable_text(value: Any) -> str:
+def comparable_text(value: PSValue) -> str:
     """Return any value as a string for comparing two runs, or `?` if it is unknown."""
     try:
         return "?" if type(value) is Unknown else text_of(value)

@@ -36,6 +36,7 @@ from failsim.shells.powershell.runtime.values import (
     Dashed,
     Hashtable,
     PSObject,
+    PSValue,
     ScriptError,
     Switch,
     text_of,
@@ -111,7 +112,7 @@ _PREFERENCES = {
 """The variables that common parameters set within a function."""
 
 
-def _by_name(action: Any) -> Any:
+def _by_name(action: PSValue) -> PSValue:
     """Return the full name of an action preference that is given as a number or abbreviated."""
     if type(action) not in (str, int):
         return action
@@ -121,15 +122,15 @@ def _by_name(action: Any) -> Any:
     )
 
 
-def _common(named: dict[str, Any]) -> list[tuple[str, Any]]:
+def _common(named: dict[str, PSValue]) -> list[tuple[str, PSValue]]:
     """Return the common parameters among the arguments. Only their names contain capitals."""
     return [(name, value) for name, value in named.items() if name != name.lower()]
 
 
-def _split_arguments(shell: Shell, stage: Stage, code: Any) -> tuple[list[Any], dict[str, Any]]:
+def _split_arguments(shell: Shell, stage: Stage, code: Any) -> tuple[list[PSValue], dict[str, PSValue]]:
     """Split a call's arguments into positional and named ones. Raises ScriptError."""
-    loose: list[Any] = []
-    named: dict[str, Any] = {}
+    loose: list[PSValue] = []
+    named: dict[str, PSValue] = {}
     rest = list(expand_arguments(shell, stage.call))
     while rest:
         kind, name, value, written = rest.pop(0)
@@ -177,7 +178,7 @@ def _parameter_of(code: Any, name: str) -> Any:
     return begun[0] if begun else None
 
 
-def process_input(shell: Shell, stage: Stage, item: Any) -> None:
+def process_input(shell: Shell, stage: Stage, item: PSValue) -> None:
     """Process one pipeline object, or run without input if `item` is NOTHING. Raises ScriptError."""
     code, scope = stage.where, stage.scope
     assert code is not None

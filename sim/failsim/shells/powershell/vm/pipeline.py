@@ -6,7 +6,6 @@ Sources:  about_Pipelines, about_CommonParameters.
 from __future__ import annotations
 
 from itertools import pairwise
-from typing import Any
 
 from failsim.commands.cmdlet_specs import ALIASES
 from failsim.shells import tracing
@@ -28,6 +27,7 @@ from failsim.shells.powershell.runtime.state import Shell
 from failsim.shells.powershell.runtime.values import (
     NOTHING,
     ArrayList,
+    PSValue,
     ScriptBlock,
     ScriptError,
     Unknown,
@@ -93,7 +93,7 @@ def _set_variables(shell: Shell, stage: Stage) -> None:
         common = COMMON.get(name.lower(), "")
         variable = value if kind == "named" else behind[2]
         if common.endswith("Variable") and isinstance(variable, str):
-            held: Any = Unknown(f"depends on the -{common} parameter, which is not supported")
+            held: PSValue = Unknown(f"depends on the -{common} parameter, which is not supported")
             known = CMDLETS.get(ALIASES.get(called := text_of(stage.call.name).lower(), called).lower())
             modelled = (
                 shell.run_frame().scope.function(called)
@@ -106,7 +106,7 @@ def _set_variables(shell: Shell, stage: Stage) -> None:
             shell.assign(variable.lstrip("+"), held)
 
 
-def process_input(shell: Shell, stage: Stage, item: Any) -> None:
+def process_input(shell: Shell, stage: Stage, item: PSValue) -> None:
     """Pass one object to a command. `item` is NOTHING for a first command, which has no input."""
     stage.took = True
     if stage.does != "function":
@@ -129,7 +129,7 @@ def process_input(shell: Shell, stage: Stage, item: Any) -> None:
     skipped.skip_command(shell, stage, unknown, item)
 
 
-def _traced(shell: Shell, stage: Stage, item: Any) -> list[str]:
+def _traced(shell: Shell, stage: Stage, item: PSValue) -> list[str]:
     """Format a command's arguments and pipeline input for the trace."""
     given = [*((name, value) for _, name, value, _ in expand_arguments(shell, stage.call)), ("", item)]
     return [f"{name}={comparable_text(value)}" for name, value in given]
@@ -186,7 +186,7 @@ _NO_OP_WITH_WHAT_IF = (
 """Cmdlets that do nothing with `-WhatIf`, not even a query."""
 
 
-def _take(shell: Shell, stage: Stage, item: Any) -> None:
+def _take(shell: Shell, stage: Stage, item: PSValue) -> None:
     if stage.does == "function":
         functions.process_input(shell, stage, item)
     elif stage.does == "program":

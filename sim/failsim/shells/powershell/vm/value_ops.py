@@ -25,6 +25,7 @@ from failsim.shells.powershell.runtime.values import (
     Assumed,
     Hashtable,
     PSObject,
+    PSValue,
     ScriptBlock,
     ScriptError,
     TypeLiteral,
@@ -164,7 +165,7 @@ def _unary(_: Shell, frame: CallFrame, operator: str) -> None:
     frame.values[-1] = operators.unary(operator, or_null(frame.values[-1]))
 
 
-def match_and_capture(frame: CallFrame, text: Any, pattern: Any, cased: bool) -> bool:
+def match_and_capture(frame: CallFrame, text: PSValue, pattern: PSValue, cased: bool) -> bool:
     """Match a pattern, and on success set `$Matches`. Only unnamed groups are numbered."""
     found = operators.regex_search(text, pattern, cased)
     if found is not None:
@@ -200,7 +201,7 @@ def _truth(_: Shell, frame: CallFrame) -> None:
     frame.values[-1] = values.truth(or_null(frame.values[-1]))
 
 
-def truth_or_unknown(shell: Shell, value: Any) -> Any:
+def truth_or_unknown(shell: Shell, value: PSValue) -> Any:
     """Return the truth value of a condition, or Unknown."""
     value = or_null(value)
     try:
@@ -356,7 +357,9 @@ def compute(shell: Shell, frame: CallFrame, step: tuple[Any, ...]) -> None:
     frame.values.append(unknown)
 
 
-def _in_each_case(shell: Shell, frame: CallFrame, step: tuple[Any, ...], given: list[Any], unknown: Unknown) -> Any:
+def _in_each_case(
+    shell: Shell, frame: CallFrame, step: tuple[Any, ...], given: list[PSValue], unknown: Unknown
+) -> PSValue:
     """Execute an instruction for each candidate of an Unknown. The result is known if all cases agree."""
     place = next(at for at, value in enumerate(given) if value is unknown)
     depth, running, made = len(frame.values) - len(given), len(shell.frames), []
@@ -373,7 +376,7 @@ def _in_each_case(shell: Shell, frame: CallFrame, step: tuple[Any, ...], given: 
     return merge_cases(shell, made, unknown)
 
 
-def merge_cases(shell: Shell, made: list[Any], unknown: Unknown) -> Any:
+def merge_cases(shell: Shell, made: list[PSValue], unknown: Unknown) -> PSValue:
     """Return the common value of `made`, or an Unknown with them as candidates if they differ."""
     if any(type(each) is Unknown for each in made):
         return Unknown(unknown.why)
