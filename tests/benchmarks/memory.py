@@ -1,8 +1,7 @@
-"""What a run holds while it goes on: the peak of its memory above what it holds at its first instant.
+"""Peak memory of a run above its initial usage.
 
-At its first instant a run holds its scenario, with a step for everything that will happen, and the cluster. What
-grows in a streamed run is the time at which each step was done, what stands in the registries (a write of equal data
-stands beside the one before), and, where it has a seed, its choices: they repeat it.
+Initial usage covers the scenario, with all its steps, and the cluster. A streamed run grows only by step completion
+times, writes present in the registries (equal writes are all kept) and, if seeded, the choices needed for replay.
 """
 
 from __future__ import annotations

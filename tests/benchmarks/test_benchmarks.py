@@ -1,4 +1,4 @@
-"""The benchmarks run, and measure what they say: on a size that takes no time. What they measure is never asserted."""
+"""Smoke tests of the benchmarks on tiny inputs. Timings are never asserted."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The benchmark of sweeps runs, on a size that takes no time. What it measures is never asserted."""
+"""Smoke tests of the sweep benchmark on tiny inputs. Timings are never asserted."""
 
 from __future__ import annotations
 

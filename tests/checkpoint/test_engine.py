@@ -1,6 +1,6 @@
-"""The checkpoint engine without a world: effects in, answers out, no clock and no simulator.
+"""The checkpoint engine in isolation, driven effect by effect without a clock or simulator.
 
-A crash is to send nothing more, so an order of effects is all that there is to test.
+A crash only stops the sequence, so the order of effects is all there is to test.
 """
 
 from __future__ import annotations

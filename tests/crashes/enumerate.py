@@ -1,20 +1,24 @@
-"""Every crash of the store: before and after each effect of each operation, with everything that may survive it.
+"""Enumerate store crashes before and after each effect, with every disk state that can result.
 
-A *script* (`scripts`) is what owners of the disk do. It is stopped before every effect and after the last one. For
-every disk that the power loss may leave (`Disk.crashes`) the next owner recovers, and is stopped in the same way; then
-the one after it recovers in peace, and the laws are asked. Or the process alone is killed: the next owner finds all
-that was done, flushed or not, and the power fails when it has taken over.
+A script (see `scripts`) lists the operations of the disk's owners. It is interrupted before every effect and after the
+last. For each state that a power loss can leave (`Disk.crashes`), the next owner recovers and is interrupted in the
+same way. A third owner then recovers undisturbed, and the invariants are checked. Alternatively, only the process is
+killed: the next owner sees all writes, flushed or not, and power fails after its takeover.
 
-Laws:    what is read is the last acknowledged image or the one that was being saved, whole; nothing acknowledged is
-         lost, nothing removed comes back, nothing refused is read; an undo file whose name was answered is there,
-         whole; what one recovery found, the next finds too, and who only reads (`as_left`) finds the same; no damage
-         is reported where there was none; a damaged image is heard of by whoever loads what it held, a damaged index
-         by whoever takes over, and no other file matters; a recovery leaves nothing that is of no use; the published
-         copy is the truth, after every act and after every recovery.
-Reduced: disks that are equal in all that can still happen are tried once (their fingerprints); unflushed contents
-         have three outcomes instead of one for each subset of sectors (see `disk`).
-`python -m tests.crashes.enumerate` prints the counts, `... REPLAY` repeats one case and shows the files that are left
-(1: a law is broken there, 0: they hold, 2: there is no such case).
+Invariants:
+- A read returns the complete last acknowledged image or the one being saved.
+- No acknowledged save is lost, no removed checkpoint returns, and no rejected save is read.
+- An acknowledged undo file exists and is complete.
+- Successive recoveries and read-only access (`as_left`) see the same state.
+- A damaged image is reported on load and a damaged index on takeover. Nothing else is reported as damage.
+- Recovery leaves no unused files.
+- The published copy is correct after every operation and recovery.
+
+Equivalent disk states are tried once, by fingerprint. Unflushed contents have three outcomes instead of one per subset
+of sectors (see `disk`).
+
+`python -m tests.crashes.enumerate` prints the counts. `... REPLAY` repeats one case and lists the remaining files (exit
+status 0: invariants hold, 1: violation, 2: unknown case).
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
-"""Mistakes that a store can have, each planted in one line, and which the enumerator has to find.
+"""One-line bugs planted in the store, which the crash enumerator must find.
 
-`python -m tests.crashes.planted` prints each mistake and the smallest case found for it: the law that is broken, the
-files that the power loss left, and the command that repeats it. With `--mistake TITLE REPLAY`, it repeats that case
-(1: a law is broken there, 0: they hold, 2: there is no such case or mistake).
+`python -m tests.crashes.planted` prints each bug with its smallest case: the violated invariant, the remaining files
+and the replay command. `--mistake TITLE REPLAY` repeats that case (exit status 0: invariants hold, 1: violation, 2:
+unknown case or bug).
 """
 
 from __future__ import annotations

@@ -1,13 +1,15 @@
-"""Several owners at once, as on a disk that ignores reservations: interleavings of what they do, effect by effect.
+"""Interleave the effects of concurrent owners, as on a disk that ignores reservations.
 
-Laws:    what the owner of an epoch reads first is the last save that was acknowledged to an owner of an earlier one, or
-         one of theirs that was not acknowledged and came later; what it saves it reads; so does whoever comes after
-         all of them. No epoch has two owners. An undo file whose name was answered is there, whole. Nobody meets an
-         error other than `Contested`, and nobody reports damage.
-Reduced: states are equal, and are continued once, where the disk looks the same and each party has been given the same
-         answers. A flush changes nothing that anybody sees, so it follows at once what was written (a file that is
-         swept away in between is missed by the rename as well as by the flush). Races of which that leaves too many
-         are bounded in how often the disk changes hands (`switches`).
+Invariants:
+- An owner first reads the last save acknowledged in an earlier epoch, or a later unacknowledged one from such an epoch.
+- An owner reads back its own saves, and so does an owner that follows all the others.
+- No epoch has two owners.
+- An acknowledged undo file exists and is complete.
+- The only error is `Contested`, and no damage is reported.
+
+States with the same disk and the same results for each party are explored once. A flush has no visible effect, so it
+directly follows its write (a file deleted in between fails the rename as well as the flush). Races that are still too
+large have a bound on context switches (`switches`).
 """
 
 from __future__ import annotations

@@ -1,10 +1,10 @@
-"""What owners of the disk do, in an order: the scripts that are stopped at every effect.
+"""Sequences of store operations for the crash enumerator to interrupt.
 
-A script is a line of acts:
-    NODE1         NODE1 takes the disk over
-    App=3         its owner saves tree 3 as checkpoint App; `App=-`: the checkpoint is removed
-    App:undo3     its owner keeps local changes of App as an undo file
-    late:App=3    the owner before, who has heard of nothing, saves tree 3: it has to be refused
+A script is a line of operations:
+    NODE1         NODE1 takes over the disk
+    App=3         the owner saves tree 3 as checkpoint App; `App=-` removes the checkpoint
+    App:undo3     the owner stores local changes of App as an undo file
+    late:App=3    the previous owner, unaware of the takeover, saves tree 3 and must be rejected
 """
 
 from __future__ import annotations

@@ -1,7 +1,6 @@
-"""What was enumerated on values holds on files: every crash state, with its torn bytes, recovered by the same store.
+"""Write every enumerated crash state to real files and check that the store recovers in the same way.
 
-A torn file keeps some of its sectors of 512 bytes, whole or in part; the others are as the disk had them: zero, or the
-old contents.
+A torn file keeps some of its 512-byte sectors, whole or in part. The others hold zeros or the old contents.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Who may save: in a run, and on real files where two owners meet because the disk ignores reservations."""
+"""Disk ownership for saves, in simulation and on real files when the disk ignores reservations."""
 
 from __future__ import annotations
 

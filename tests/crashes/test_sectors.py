@@ -1,7 +1,7 @@
-"""A file of the store reads if all of it is there, and only then: what makes three outcomes of a torn write enough.
+"""A store file decodes only if it is complete, so three outcomes cover every torn write.
 
-Every subset of the sectors in which two images differ is tried (each sector old or new), every single torn sector,
-every cut, every flipped bit of a small image.
+The tests try every old/new combination of differing sectors, every torn sector, every truncation, and every bit flip in
+a small image.
 """
 
 from __future__ import annotations

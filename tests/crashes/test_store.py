@@ -1,4 +1,4 @@
-"""The store in peace, under damage, and against its own page: STORE.md lists the effects that it really makes."""
+"""The store in normal operation and with damaged files, and its effects as listed in STORE.md."""
 
 from __future__ import annotations
 

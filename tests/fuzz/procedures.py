@@ -1,9 +1,9 @@
-"""Procedures with a few things wrong, one for each number, given to the whole of `failsim runbook` in one process.
+"""Run `failsim runbook` in one process on mutated procedures, one per seed.
 
     python -m tests.fuzz.procedures [FIRST [COUNT]]
 
-Prints each that ends in something else than a result or one line with its place, that takes too long or too much
-memory, and goes on. To look at one again, name its number and 1.
+Prints each case that uses too much time or memory, or that gives neither a result nor a one-line error with a location.
+To repeat a case, pass its number and 1.
 """
 
 from __future__ import annotations

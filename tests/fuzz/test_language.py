@@ -1,7 +1,7 @@
-"""The command language against garbage and against itself: one line for each mistake, and a run that always ends.
+"""Fuzz the command language: every error is one line, and every run terminates.
 
-Garbled lines are documented ones with a few words or letters changed. A day types documented lines in any order, with
-faults and applications among them, at the same instants.
+Garbled lines are documented commands with a few words or letters changed. A simulated day runs documented commands in
+random order, at the same instants as faults and application writes.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Scripts, batch files and tickets with a few things wrong: a verdict, or one line with its place."""
+"""Mutated scripts, batch files and tickets give a verdict or a one-line error with a location."""
 
 import pytest
 

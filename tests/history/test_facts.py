@@ -1,4 +1,4 @@
-"""What a run is recognised by: not a word of what is told, and no field that came later."""
+"""The digest that identifies a run ignores message wording and fields added later."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
-"""Trees for comparison with other tools, by number: every kind of name, value and shape that a hive can hold.
+"""Numbered trees for comparison with other tools, covering every kind of name, value and shape.
 
-Never: lone surrogates in names, which tools that speak UTF-8 cannot say (tests/registry/test_hive.py has them).
+Names have no lone surrogates, which UTF-8 tools cannot represent (tests/registry/test_hive.py covers them).
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
-"""Independent readers of hives, and what each is known to say wrongly: `agreement(data)` compares them all with ours.
+"""Independent hive readers and their known defects. `agreement(data)` compares them with our reader.
 
-Every tool reads the file by itself and gives rows, one a key: path, class name, values. From our tree comes what the
-tool must say. Where a tool has a defect of its own, that is modelled exactly here and named in `DEFECTS`: all that
-goes beyond it is a difference. dissect.regf and hivex have none but in names, and their data must be the very bytes.
+Each tool returns one row per key (path, class name, values), and the expected rows come from our tree. Known defects
+are modeled exactly and listed in `DEFECTS`; any other mismatch is a difference. dissect.regf and hivex have defects
+only in names, so their data must match byte for byte.
 """
 
 from __future__ import annotations

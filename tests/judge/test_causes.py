@@ -1,4 +1,4 @@
-"""The cause of a loss is what made the difference."""
+"""Each lost write is attributed to the cause that decided its fate."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What survives and may not be meant: a value of another type than before, a key that is almost one that is there."""
+"""Warnings for kept writes that may be unintended: a changed value type or a likely misspelled key."""
 
 import pytest
 

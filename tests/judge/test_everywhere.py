@@ -1,4 +1,4 @@
-"""What no checkpoint covers: kept where every node that can run the service has it, and advice where some have not."""
+"""Writes outside checkpoints are kept if all possible owners have them, and get advice otherwise."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""The judge event by event: a copy goes on by itself, and equal keys come to equal verdicts.
+"""The incremental judge: copies are independent, and equal state keys give equal verdicts.
 
-Timelines of which the first half happens at other times, or with other commands to the cluster, come to the same states
-again and again; their second half is the same.
+The timelines differ in the timing or commands of their first half, often reach the same state, and share their second
+half.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""A procedure whose commands to the cluster are refused has not done what it was to do."""
+"""A procedure fails if the cluster rejects its commands."""
 
 from __future__ import annotations
 

@@ -1,9 +1,7 @@
-"""Clusters in which anything may break, at random, and what has to hold of their histories whatever does.
+"""Random fault timelines and the invariants that their histories must satisfy.
 
-`timeline` draws a cluster and its faults; then the network is mended, the disk is well, and every node is started. The
-oracles read histories alone (`Sight` is what one may know at each event), each its own law.
-
-Units: microseconds where they are integers.
+`timeline` generates a cluster and its faults, then repairs the network and disk and starts every node. Each oracle
+checks one invariant from the history alone (`Sight` is the state known at each event). Integer times are microseconds.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Quiet time is free: beats that nobody notices are not simulated, and the history is the same to the byte."""
+"""Skipping heartbeats that have no effect leaves the history byte-identical."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
-"""Where votes are counted: whatever breaks, a majority acts and nobody else, and all comes back when it is mended.
+"""Majority quorum: only a majority acts under any fault, and the cluster recovers after repair.
 
-The oracle reads histories alone.
+The oracle reads only the history.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
-"""Cuts, stalls, losses, crashes and restarts, at random: one side goes on, nothing runs twice, and all comes back.
+"""Membership under random faults: one partition survives, nothing runs twice, and the cluster recovers.
 
-The timelines and the oracles are in `tests.laws.membership`.
+The timelines and oracles are in `tests.laws.membership`.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
-"""Policies beyond the product: nothing that was changed locally is lost without a trace.
+"""Restore policies that the product lacks: every lost local change is reported.
 
-`python -m tests.laws.test_policies N` prints what becomes of the writes of N timelines under each policy.
+`python -m tests.laws.test_policies N` prints the fates of the writes of N timelines under each policy.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Persistent reservations: one holder, which stays while it defends."""
+"""Persistent reservations: a disk has one holder, which keeps it as long as it defends it."""
 
 from __future__ import annotations
 

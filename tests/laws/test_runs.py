@@ -1,4 +1,4 @@
-"""Laws of a run: pure, copyable at any point, and told whole by its history."""
+"""A run is deterministic, can be copied at any point, and is fully described by its history."""
 
 from __future__ import annotations
 

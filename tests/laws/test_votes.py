@@ -1,4 +1,4 @@
-"""Votes: of sets of nodes that do not hear each other, at most one has quorum, whatever was agreed on before."""
+"""Quorum votes: at most one partition has quorum, regardless of earlier vote assignments."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A live run on files says what the simulation says, and loses no acknowledged save to SIGKILL at any moment."""
+"""A live run on files matches the simulation and loses no acknowledged save to SIGKILL."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""A live run on Wine says what the simulation says, whatever dies in it, and leaves no process of Wine's behind.
+"""A live run on Wine matches the simulation when processes are killed, and leaves no Wine process behind.
 
-The nodes' prefixes are copies of one that is made once and kept (`Prefix.installed`). Without Wine: a skip, in CI a
-failure (tests/wine/conftest.py).
+Node prefixes are copies of one cached prefix (`Prefix.installed`). Without Wine these tests skip, or fail in CI
+(tests/wine/conftest.py).
 """
 
 from __future__ import annotations

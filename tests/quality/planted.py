@@ -1,6 +1,6 @@
-"""All planted mistakes of the engine and the cluster, by the part of the product in which they are.
+"""All planted engine and cluster bugs, grouped by component, for measuring search strategies.
 
-Each module says what it breaks and what is named to catch it; here they stand together, for who measures searches.
+Each source module describes its bugs and the checks that must catch them.
 """
 
 from __future__ import annotations

@@ -1,8 +1,7 @@
-r"""Scenarios with room to search: their steps lie in windows, their faults may strike at any time.
+"""Scenarios with time windows for steps and faults, used by `tests.quality.finding_power`.
 
-Each is a day on which one thing after another may go wrong with one part of the product: its registry checkpoints, the
-policies of its resources, who is a member, who has the votes, what the cluster database keeps. What planted mistakes do
-to them is measured by `tests.quality.finding_power`. Nothing is expected of them but what the right model shows.
+Each exercises one component: registry checkpoints, resource policies, membership, votes or the cluster database. The
+only expectation is the behavior of the correct model.
 """
 
 from __future__ import annotations

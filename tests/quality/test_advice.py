@@ -1,8 +1,7 @@
-"""The advice cures, and where there is none, nothing would have.
+"""Suggested commands fix the loss, and standard fixes do not help where there is no advice.
 
-A rerun types the advised commands in place of the step that made the write, one after the other, everything else as it
-was. Where no command would have helped, the standard cures are tried all the same: what they are is `cures`.
-`python -m tests.quality.test_advice N` prints counts by cause, and which of the cures helped after all.
+A rerun replaces the step that made the write with the suggested commands. Where there is no advice, it tries the
+standard fixes in `cures`. `python -m tests.quality.test_advice N` prints counts by cause and any fixes that did help.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Whoever looks up a citation finds it: each `fact N` is on the page of facts, with its strength."""
+"""Citations resolve: each `fact N` is on the facts page with its strength."""
 
 from __future__ import annotations
 

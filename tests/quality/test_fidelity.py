@@ -1,4 +1,4 @@
-"""The fidelity ledger is true: what it cites is there, and what the code cites is in it."""
+"""Everything the fidelity ledger cites exists, and every fact the code cites is in the ledger."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The generations as data: every number has a source, and acts as it stands there."""
+"""Generation profiles: every setting has a source and takes effect as listed."""
 
 from __future__ import annotations
 

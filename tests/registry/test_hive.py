@@ -1,6 +1,6 @@
-"""Hives: what is written is read again, to the byte the same; each kind of damage is refused and named with its place.
+"""Hive files: byte-exact round trips, and errors with offsets for each kind of corruption.
 
-What other tools make of our hives is shown in tests/hives.
+Compatibility with other tools is tested in tests/hives.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
-r"""`.reg` files as reg.exe imports them: what it takes, what it passes over, and what is said of it.
+"""Importing `.reg` files like reg.exe: accepted lines, skipped lines and warnings.
 
-The outcomes are those of Wine's reg.exe, whose own tests are run on Windows as well, unless a case says otherwise.
+Unless noted, expected results come from Wine's reg.exe, whose own tests also run on Windows.
 """
 
 from __future__ import annotations

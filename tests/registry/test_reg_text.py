@@ -1,4 +1,4 @@
-r"""`.reg` files: every form is read, what is written is read back, what is wrong is told with its place."""
+"""`.reg` files: parsing every form, round trips, and error positions."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The verbs of Win32: each example cites the fact it shows."""
+"""Win32 registry operations. Each test cites the fact that it covers."""
 
 from __future__ import annotations
 

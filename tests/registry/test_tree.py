@@ -1,4 +1,4 @@
-"""Trees: equality is contents, changes share, differences are exact and enough to repeat the change."""
+"""Registry trees: equality by content, structural sharing, and exact, replayable diffs."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Values: friendly forms say the bytes exactly or not at all, and the exact form is reversible."""
+"""Registry values: friendly forms exist only when lossless, and the exact form round-trips."""
 
 from __future__ import annotations
 

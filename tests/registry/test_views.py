@@ -1,4 +1,4 @@
-"""Where paths lead: the 32-bit view and the CurrentControlSet link."""
+"""Path redirection by the 32-bit view and the CurrentControlSet link."""
 
 from __future__ import annotations
 

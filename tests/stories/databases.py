@@ -1,7 +1,7 @@
-r"""Short schedules for the cluster database, and what each tells: one line an event, times in seconds.
+"""Short cluster database scenarios with their expected events, one per line, with times in seconds.
 
-Three nodes N1, N2, N3 (or two), one group G that prefers N1, in it R with one checkpoint. What R's private property
-Port is set to is a global update; a node that is lost is missed 7 s later, and 10 s more if it owned the quorum disk.
+Two or three nodes N1, N2, N3 host group G, which prefers N1 and contains R with one checkpoint. Setting R's private
+property Port is a global update. Detecting a lost node takes 7 s, plus 10 s if it owned the quorum disk.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""Short schedules for the policies of resources and groups, and what each tells: one line an event, times in seconds.
+"""Short resource and group policy scenarios with their expected events, one per line, with times in seconds.
 
-Three nodes, one group G that prefers N1, in it R, without checkpoints unless the story has some. A process takes 1 s to
-start and 1 s to stop; LooksAlive is asked at 5, 10, 15 s and so on, IsAlive at 60, 120 s.
+Three nodes host group G, which prefers N1 and contains R, by default without checkpoints. A process takes 1 s to start
+and 1 s to stop. LooksAlive runs every 5 s and IsAlive every 60 s.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Clauses of the fidelity ledger that no story tells: each in as few steps as show it."""
+"""Minimal tests for fidelity ledger clauses that no library scenario covers."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Clocks of nodes that are not right: what they show in logs, and what they do to timers."""
+"""Effects of clock skew and drift on logs and timers."""
 
 from __future__ import annotations
 

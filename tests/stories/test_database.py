@@ -1,4 +1,4 @@
-"""The cluster database: each story as it is told, and the fate of every write in it."""
+"""Expected events and write fates of the cluster database scenarios."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The generations of the product: the same scenario under both, and where it comes out otherwise."""
+"""Run the same scenarios under both product generations and check the differences."""
 
 from __future__ import annotations
 

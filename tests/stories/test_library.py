@@ -1,6 +1,6 @@
-"""The library of scenarios: every story says all that there is to say. That it comes out so, pytest finds by itself.
+"""Completeness of the scenario library and its expectations.
 
-`pytest scenarios` runs each as a test and compares its golden verdict (`failsim.pytest_plugin`).
+`pytest scenarios` runs each scenario and compares its golden verdict (`failsim.pytest_plugin`).
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""A file of many values, imported at the wrong moment: one story, and one command to type instead."""
+"""A badly timed import of many values gives one explanation and one suggested command."""
 
 from __future__ import annotations
 

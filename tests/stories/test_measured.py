@@ -1,4 +1,4 @@
-"""What was measured on a real cluster (fact 150), row by row, and what is assumed beside it."""
+"""Behavior measured on a real cluster (fact 150), and the related assumptions."""
 
 from __future__ import annotations
 

@@ -1,8 +1,6 @@
-r"""A resource that is offline when time starts is as one that was taken offline by command.
+"""An initially offline resource behaves like one that was taken offline by a command.
 
-Nothing watches its keys, and it stays offline until somebody brings it online.
-
-Facts: fact 4 (what was written meanwhile is overwritten then).
+Its keys are not watched, and it stays offline until it is brought online, which overwrites earlier edits (fact 4).
 """
 
 from __future__ import annotations

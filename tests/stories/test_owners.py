@@ -1,4 +1,4 @@
-"""Where a group goes when nobody says where to (KB 299631; facts 151 to 153)."""
+"""Node selection when a group moves without an explicit target (KB 299631; facts 151 to 153)."""
 
 from __future__ import annotations
 

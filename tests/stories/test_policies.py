@@ -1,4 +1,4 @@
-"""The policies of resources and groups, story by story: to the instant, and the same with every beat simulated."""
+"""Exact event times of the resource and group policy scenarios, with and without heartbeat skipping."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Quarantine: who leaves without a word three times within an hour may not join for two (fact 169)."""
+"""A node that drops out three times in an hour is quarantined for two hours (fact 169)."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
-"""What an administrator changes while the cluster runs acts: owners, dependencies, properties, what there is.
+"""Reconfiguration of a running cluster: owners, dependencies, properties, and adding or deleting objects.
 
-Facts: facts 8, 67-72, 118-119, 123; refusals and outputs stand in tests/commands/examples.py.
+Covers facts 8, 67-72, 118-119, 123. Errors and outputs are tested in tests/commands/examples.py.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Where Wine and we differ, and which document decides: differences.yaml, counted as it is met."""
+"""Known differences from Wine (differences.yaml), with the deciding document and occurrence counts."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A prefix as a machine: what a power loss takes, what a flush and a shutdown keep, who is left behind."""
+"""A Wine prefix as a machine: data after power loss, flush and shutdown, and process cleanup."""
 
 from __future__ import annotations
 

@@ -1,8 +1,7 @@
-"""`reg` commands as failsim carries them out, against Wine's reg.exe: status, effect, kind of message.
+"""Compare failsim's `reg` commands with Wine's reg.exe by exit status, effect and kind of message.
 
-Cases of tests/wine/command_lines.py, evenly spread, run through the public door, a scenario of one node, and through
-`reg.exe` in a prefix. They come to the same but for tests/wine/differences.yaml. As a program it runs them all and
-prints what was compared.
+An even sample of tests/wine/command_lines.py runs in a one-node scenario and in a Wine prefix. Results must match
+except as listed in tests/wine/differences.yaml. Run as a program, this module compares all cases and prints a summary.
 """
 
 from __future__ import annotations

@@ -1,8 +1,7 @@
-"""The registry room against Wine's registry, call by call.
+"""Compare the simulated registry with Wine's, call by call.
 
-Operations, drawn from a generator that their count seeds, are made on both; results, error numbers, signals and trees
-are the same but for tests/wine/differences.yaml.
-As a program, `python -m tests.wine.test_registry_against_wine 20000` prints what was compared.
+Both run the same random operations, seeded by their count. Results, error codes, signals and trees must match except as
+listed in tests/wine/differences.yaml. `python -m tests.wine.test_registry_against_wine 20000` prints a summary.
 """
 
 from __future__ import annotations
