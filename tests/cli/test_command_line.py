@@ -1,4 +1,4 @@
-"""The command line as a stranger meets it: wrong input, no arguments, a pipe, a narrow terminal."""
+"""The command line for a new user: invalid input, no arguments, pipes and narrow terminals."""
 
 from __future__ import annotations
 

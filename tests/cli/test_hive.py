@@ -1,4 +1,4 @@
-"""`failsim hive` as a stranger meets it: hives and `.reg` files, right ones and wrong ones, in any combination."""
+"""`failsim hive` with valid and invalid hives and `.reg` files, in any combination."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""Ctrl-C, in the middle of every command that may take long: one line says what is complete and what to do.
+"""Ctrl-C during any long-running command prints one line with the progress and the next step.
 
-Nothing is half-written, and no process is left; the terminal sends the signal to all of them, a service to the first.
-How soon it ends is not asserted: on a busy machine that says nothing.
+No file is partially written and no process remains. A terminal signals every process; a service signals only the first.
+The time to exit is not asserted, because it is unreliable on a busy machine.
 """
 
 from __future__ import annotations

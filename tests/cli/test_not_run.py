@@ -1,4 +1,4 @@
-"""A line that is passed over takes the tick away, through whichever door a scenario is judged."""
+"""An unanalyzed line prevents a pass, whichever entry point judges the scenario."""
 
 import json
 import zlib

@@ -1,4 +1,4 @@
-"""`failsim runbook`: the day before a maintenance window, with a procedure as a text and a cluster as a scenario."""
+"""`failsim runbook`: checking a written procedure against a cluster that is given as a scenario."""
 
 from __future__ import annotations
 

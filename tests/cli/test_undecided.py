@@ -1,4 +1,4 @@
-"""No answer has a tick for a procedure with a line in doubt."""
+"""No output shows a pass for a procedure with an unresolved line."""
 
 import subprocess
 import sys

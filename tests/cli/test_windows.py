@@ -1,4 +1,4 @@
-"""Its users sit before Windows: no POSIX module, and no file name that NTFS refuses."""
+"""Windows compatibility: no POSIX-only imports, and no file names that NTFS rejects."""
 
 from __future__ import annotations
 

@@ -1,8 +1,9 @@
 # ruff: noqa: E501 - a table
-"""Every documented switch and cmdlet, typed at a cluster of three nodes: what comes of it, or how it is refused.
+"""Every documented switch and cmdlet, run on a three-node cluster, with its expected result or error.
 
-A row is typed after `before`, one line a step, each when the one before has completed. `status` and `error` are the
-tool's; `said` must be in its output. `@NODE2` before a line: typed there. `refused`: the line is none that the scenario language takes, and says so.
+Each row runs after `before`, one line per step, in sequence. `status` and `error` come from the tool, and `said` must
+appear in its output. The prefix `@NODE2` runs a line on that node. `refused` marks a line that the scenario language
+rejects with an error message.
 """
 
 from __future__ import annotations

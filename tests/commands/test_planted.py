@@ -1,7 +1,7 @@
-"""No command of a ticket is dropped: one that is planted anywhere, in any wrapping, takes the tick away.
+"""No ticket command is dropped: a command planted anywhere, in any markup, prevents a pass.
 
-The command sets a value that no checkpoint holds on one node, so it never survives. Only where a plan for a failure is
-said to hold it may the status be 0. More seeds: `python -m tests.commands.test_planted FIRST AFTER`.
+The command sets a value outside any checkpoint on one node, so the value never survives. The exit code may be 0 only if
+the command is part of a contingency plan. For more seeds: `python -m tests.commands.test_planted FIRST AFTER`.
 """
 
 from __future__ import annotations

@@ -1,14 +1,13 @@
-r"""The attack on `check`: plain runs with explicit times, against what it says of every schedule.
+"""Test `check` against plain runs with explicit times.
 
-    python -m tests.explore.attack 300 100000    # so many random scenarios, so many runs at them all together
+    python -m tests.explore.attack 300 100000    # number of random scenarios, total number of runs
 
-Each scenario has what a change procedure has: steps that follow one another, every third time minutes apart, windows,
-several groups and nodes, writes of applications, drawn latencies, and a fault that may strike at any time. Where
-`check` has explored it whole, runs are made with that fault at a time of ours, evenly spread and close to whatever
-happened in another run: a microsecond before, at and after. What such a run shows and `check` does not is a
-contradiction, told with the smallest scenario that has it.
+Each scenario resembles a change procedure: sequential steps (minutes apart in a third of the cases), time windows,
+several groups and nodes, application writes, random latencies, and a fault that can occur at any time. If `check`
+completes, the scenario is run with the fault at chosen times: evenly spaced, and one microsecond before, at and after
+the events of another run. An outcome that `check` missed is reported with the smallest scenario that shows it.
 
-Source: ours alone, and a function of the seed. `--planted` puts the window back that faults had in the first release.
+Scenarios depend only on the seed and use no external source. `--planted` restores the first release's fault window.
 """
 
 from __future__ import annotations

@@ -1,9 +1,9 @@
-"""Both orders of what `failsim.explore.checker.partial_order` says has none: they must come to one state, and to one verdict.
+"""Verify that orders pruned by `failsim.explore.checker.partial_order` reach the same state and verdict.
 
-    python -m tests.explore.both_orders 500    # so many random scenarios; without a number the library
+    python -m tests.explore.both_orders 500    # number of random scenarios; default: the library
 
-At each tie of which only some are tried first, the others go first here, with all that they wake, in an order that the
-seed draws; then those that are to be first. That is compared with the reverse.
+At each tie where the checker tries only some events first, this runs the other events first, along with everything they
+wake, in a seeded random order. It then compares the result with that of the reverse order.
 """
 
 from __future__ import annotations

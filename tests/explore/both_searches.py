@@ -1,8 +1,8 @@
-"""The search by states beside that by histories: both must come to the same answers.
+"""Verify that the search by states and the search by histories give the same results.
 
-    python -m tests.explore.both_searches 2000 [SEED]    # so many random scenarios, from this seed on
+    python -m tests.explore.both_searches 2000 [SEED]    # number of random scenarios, first seed
 
-Where histories are too many to be followed to the end, nothing is compared.
+Scenarios with too many histories to enumerate are skipped.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Small scenarios with open times, each with another way for times to meet: queues, ties, timeouts, beats, faults."""
+"""Small scenarios with variable times that interact through queues, ties, timeouts, beats or faults."""
 
 from __future__ import annotations
 

@@ -1,12 +1,11 @@
-"""Seeds over the library, and their runs again, whoever makes them: `python -m tests.explore.seeds 100000`.
+"""Verify that library runs are reproducible on every executor: `python -m tests.explore.seeds 100000`.
 
-Every scenario in which seeds differ is swept by a pool of processes, with as many seeds as any other; the rest have one
-run each. What is made again, from its seed and from its token: the first run of each sweep and of each outcome that it
-names, and 1,000 others. Made in this process, by a pool, by a Dask cluster, and by the oldest Python that failsim
-supports and the newest that is here, every history must be the same to the byte. Prints a table; ends with 1 where one
-differs.
+A process pool sweeps each seed-dependent scenario with an equal number of seeds; other scenarios run once. The first
+run of each sweep and of each outcome, plus 1,000 others, are repeated from their seeds and tokens. Each history must be
+byte-identical in this process, a pool, a Dask cluster, the oldest supported Python and the newest installed one. Prints
+a table, and exits with 1 if a history differs.
 
-`FAILSIM_OTHER_PYTHON` names the interpreter to take instead of those that are found; where it is set it must be there.
+`FAILSIM_OTHER_PYTHON` overrides the search for interpreters. If it is set, that interpreter must exist.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""Blame: what is proposed keeps the writes, is at its border to the microsecond, and nothing smaller was left out.
+"""Blame: a proposed fix keeps the writes, is minimal, and is at the boundary to the microsecond.
 
-`python -m tests.explore.test_blame N` prints how many of the losses of N random timelines have a proposal, and how many
-of those hold in every schedule: of every second timeline a step is left open for some seconds.
+`python -m tests.explore.test_blame N` prints how many losses in N random timelines get a proposal, and how many
+proposals hold in every schedule. In every second timeline, one step has a window of a few seconds.
 """
 
 from __future__ import annotations

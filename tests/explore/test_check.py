@@ -1,4 +1,4 @@
-"""The check against what runs show: every run is in one schedule, and no run shows a fate that the check has not."""
+"""`check` agrees with plain runs: each run matches one schedule, and has no fate that the check missed."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""`failsim replay` as people type it."""
+"""The `failsim replay` command."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The corrected text of every procedure that loses something: it runs clean, and is the user's own in another order."""
+"""The fixed text of a losing procedure runs without loss, and only rearranges the user's own text."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""What disturbs a change: commands in `may:`, and the usual disturbances, one at a time."""
+"""Disturbances during a change: commands in `may:`, and the standard disturbances, one at a time."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""The checkpoint engine under any order of effects, writes, transitions, refusals and crashes (Hypothesis, stateful).
+"""Stateful Hypothesis test of the checkpoint engine under any order of effects, writes, transitions and failures.
 
-Two nodes, one resource with one checkpoint, no world and no clock: what is in flight is generators, and each rule lets
-one of them take one effect. Each planted mistake at the end must be found by the machine.
+The model has two nodes and one resource with one checkpoint, and no world or clock. Pending operations are generators,
+and each rule advances one of them by one effect. The state machine must find each planted bug at the end of this file.
 """
 
 from __future__ import annotations

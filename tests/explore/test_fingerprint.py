@@ -1,4 +1,4 @@
-"""What a fingerprint leaves out of an operation that waits: nobody reads it any more."""
+"""A waiting operation never reads the state that its fingerprint omits."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Guided draws: times that lie near one another, and for the rest what a plain draw of the same seed takes."""
+"""Guided sampling draws times close together, and otherwise matches a plain run with the same seed."""
 
 from __future__ import annotations
 

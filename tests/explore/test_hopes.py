@@ -1,4 +1,4 @@
-"""What a check leaves out of its states is back as soon as one schedule needs it, however rare that one is."""
+"""A check restores the details omitted from its states as soon as any schedule needs them."""
 
 from __future__ import annotations
 

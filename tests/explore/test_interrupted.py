@@ -1,4 +1,4 @@
-"""Ctrl-C in the middle of a check or a map: what is done is told, nothing is decided, and nobody is left behind."""
+"""Ctrl-C during a check or map reports partial results, is inconclusive, and leaves no process running."""
 
 from __future__ import annotations
 

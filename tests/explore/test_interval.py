@@ -1,4 +1,4 @@
-"""The exact interval, against binomial tails summed in fractions, and against values that others print."""
+"""The exact confidence interval, compared with exact binomial tail sums and with reference values."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Classes of runs that are joined come to all that runs come to one by one."""
+"""State merging finds the same outcomes as exploring each run separately."""
 
 from __future__ import annotations
 

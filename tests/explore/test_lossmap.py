@@ -1,4 +1,4 @@
-"""Loss maps: their outlines are where runs on both sides of them say they are."""
+"""Loss map outlines agree with runs on both sides of them."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Regions: beats that have to lie on their grids."""
+"""Regions: beats are constrained to their grids."""
 
 from failsim.explore.checker.region import BeatGrid, Region
 from failsim.explore.checker.zone import Zone

@@ -1,4 +1,4 @@
-"""A run from its token: equal to the byte; or what is not as it was is said, and where first."""
+"""A token replays its run byte for byte, or the first difference is reported."""
 
 from __future__ import annotations
 

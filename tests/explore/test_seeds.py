@@ -1,4 +1,4 @@
-"""A slice of `tests.explore.seeds`: the same histories, whoever makes them."""
+"""A small sample of `tests.explore.seeds`: histories are identical on every executor."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Shrinking: the smallest scenario that still shows it, the same each time, and nothing left to take away.
+"""Shrinking deterministically finds a minimal scenario that still shows the failure.
 
 `python -m tests.explore.test_shrink 30` prints a table.
 """

@@ -1,4 +1,4 @@
-"""`failsim.strategies` under Hypothesis: what fails is found, shrinks towards the quiet run, and can be repeated."""
+"""`failsim.strategies` under Hypothesis: failures are found, shrink toward the default run, and replay."""
 
 from __future__ import annotations
 

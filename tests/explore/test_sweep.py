@@ -1,4 +1,4 @@
-"""Sweeps: the same counts whoever runs the seeds, in whatever order, interrupted or not."""
+"""Sweep counts do not depend on the executor, the order of the seeds, or interruptions."""
 
 from __future__ import annotations
 

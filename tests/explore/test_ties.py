@@ -1,4 +1,4 @@
-"""What comes due at one instant: an order that is left out comes to the same state as the one that is tried."""
+"""Simultaneous events: a pruned order reaches the same state as the explored order."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Which node has no vote, where chance decides that: a choice that a seed draws and a check explores."""
+"""The random choice of the node without a vote: a seed draws it, and a check explores it."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Zones against all solutions, counted one by one."""
+"""Zones, compared with a brute-force enumeration of their solutions."""
 
 from __future__ import annotations
 

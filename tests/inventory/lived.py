@@ -1,4 +1,4 @@
-"""Random clusters that have lived on the simulator, with edits planted at the end, for the collector to find."""
+"""Random clusters with a simulated history, and with edits planted at the end for the collector to find."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Whatever somebody has of his cluster is read as it was meant, or refused in a line that says what to bring."""
+"""Loose files that describe a cluster are read correctly, or rejected in one line that says what to supply."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A scenario of a collected cluster begins as that stands."""
+"""An imported scenario starts in the state of the collected cluster."""
 
 from __future__ import annotations
 

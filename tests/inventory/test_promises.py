@@ -1,6 +1,6 @@
-"""No promise on a collected cluster that the cluster itself would not keep.
+"""An edit that is kept on an imported cluster is also kept on the original.
 
-A cluster lives on the simulator and is collected; a procedure is typed on it, and on the scenario that was imported.
+Each test simulates and collects a cluster, then runs one procedure on both the cluster and the imported scenario.
 """
 
 from __future__ import annotations

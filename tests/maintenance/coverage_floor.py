@@ -1,4 +1,4 @@
-"""The floor of branch coverage by room: `python -m tests.maintenance.coverage_floor` runs what tests those rooms, and measures."""
+"""Check each package's minimum branch coverage: `python -m tests.maintenance.coverage_floor`."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""`python -m tests.maintenance.gallery` rebuilds what is committed of the library below `reports/`: golden verdicts and gallery.
+"""Rebuild the golden verdicts and the gallery in `reports/`: `python -m tests.maintenance.gallery`.
 
-Golden verdicts are what `pytest --failsim-update` writes. A thumbnail says which data and which matplotlib it was
-drawn from, so that it can be told from the outside whether it is current: two releases draw the same a little apart.
+Golden verdicts are the output of `pytest --failsim-update`. Each thumbnail records its data and matplotlib version, so
+that a test can tell whether it is current even though matplotlib releases render slightly differently.
 """
 
 from __future__ import annotations

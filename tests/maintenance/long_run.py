@@ -1,7 +1,7 @@
-"""The full counts of the heavy checks, as one table with their commands: `python -m tests.maintenance.long_run [WORD ...]`.
+"""Run the slow checks at full size and tabulate the results: `python -m tests.maintenance.long_run [WORD ...]`.
 
-Runs for most of an hour and writes `reports/out/evidence.md`; ends with 1 where a check fails. With words only the
-checks whose names hold one of them are run, and what the report says of the others stays.
+This takes most of an hour, writes `reports/out/evidence.md`, and exits with 1 if a check fails. If words are given,
+only checks whose names contain one of them run, and the report keeps its other results.
 """
 
 from __future__ import annotations

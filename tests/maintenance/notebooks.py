@@ -1,7 +1,7 @@
-"""`python -m tests.maintenance.notebooks` executes the training notebooks and writes their outputs anew.
+"""Execute the training notebooks and rewrite their outputs: `python -m tests.maintenance.notebooks`.
 
-They are executed as on a trainer's machine: failsim from its wheel with the extra `notebooks`, in an environment that
-has nothing else. What is committed is lean: cells with their ids, outputs, and no time, version or path of a machine.
+They run in a fresh environment with only the failsim wheel and its `notebooks` extra. The committed files contain
+cells, ids and outputs, but no timestamps, versions or machine paths.
 """
 
 from __future__ import annotations

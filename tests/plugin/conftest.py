@@ -1,4 +1,4 @@
-"""A project of somebody else, for pytest's own `pytester`: failsim is installed, and nothing else is known of it."""
+"""An external project for `pytester`, which has failsim installed and no other access to this repository."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""From a wheel, in a fresh environment without extras, in a project that has never heard of this repository."""
+"""failsim installed from a wheel without extras, in a fresh environment and an unrelated project."""
 
 from __future__ import annotations
 

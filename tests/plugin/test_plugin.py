@@ -1,4 +1,4 @@
-"""The pytest plugin as its user meets it: what is collected, what a failure says, goldens, xdist, the fixture."""
+"""The pytest plugin: collection, failure output, golden verdicts, xdist and the fixture."""
 
 from __future__ import annotations
 

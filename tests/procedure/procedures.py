@@ -1,7 +1,7 @@
-r"""Change procedures as people write them, each with what is right, written down before failsim was asked.
+"""Realistic change procedures, with expected results that were recorded before failsim was run on them.
 
-`lines`: the fate of the writes of a line, the worst where it makes several; `not run`: it makes none. `status`: that of
-`failsim runbook`. Scripts run on the first node, or `on` another. All texts and answers are model-written.
+`lines` gives the worst fate among each line's writes, or `not run` if it makes none. `status` is the exit code of
+`failsim runbook`. Scripts run on the first node unless `on` names another. All texts and answers are model-written.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""A runbook is read as a shell reads it: what is typed, where and when; a mistake has the place at which it stands."""
+"""Reading a runbook line by line: each command's text, node and time, and the location of each error."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Procedures as people write them are judged as they were before anybody asked (`procedures.py`)."""
+"""The procedures in `procedures.py` get their expected verdicts."""
 
 import re
 

@@ -1,4 +1,4 @@
-"""A scenario whose every name tries to be something else: Markdown, HTML, a formula, a control character."""
+"""A scenario whose names all attempt injection: Markdown, HTML, formulas and control characters."""
 
 from __future__ import annotations
 

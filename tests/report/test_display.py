@@ -1,4 +1,4 @@
-"""What a notebook shows of a result: HTML that says what the result does, whoever chose the names in it."""
+"""The HTML that a notebook displays matches the result and escapes untrusted names."""
 
 from __future__ import annotations
 

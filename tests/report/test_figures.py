@@ -1,6 +1,6 @@
-"""Figures: their data is the history's, their lines are their data's, and they look as the committed images do.
+"""Figures match the history, their own data, and the committed images.
 
-`FAILSIM_UPDATE_IMAGES=1` rewrites the images; look at each before it is committed.
+`FAILSIM_UPDATE_IMAGES=1` rewrites the images. Review each one before committing it.
 """
 
 from __future__ import annotations

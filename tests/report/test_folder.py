@@ -1,4 +1,4 @@
-"""`failsim report`: a folder of files with names that every file system takes, whole or not at all."""
+"""`failsim report` writes complete files with portable names, or nothing."""
 
 from __future__ import annotations
 

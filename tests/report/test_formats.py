@@ -1,4 +1,4 @@
-"""Each form of a report, read back by somebody else's reader: what it finds is what the history says."""
+"""Each report format matches the history when a third-party parser reads it back."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What is committed below `reports/` is what the library comes to now: `python -m tests.maintenance.gallery` rebuilds it."""
+"""The files in `reports/` are current. `python -m tests.maintenance.gallery` rebuilds them."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
-"""The training notebooks: executed in a fresh environment they come out as they stand in the repository.
+"""The training notebooks reproduce their committed outputs in a fresh environment.
 
-`python -m tests.maintenance.notebooks` writes them anew; look at what has changed before it is committed.
+`python -m tests.maintenance.notebooks` regenerates them. Review the changes before committing them.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""How a verdict is told: answers to those who only ask, which checkpoint it is, and golden verdicts as facts."""
+"""Verdict output: results of read-only commands, checkpoint keys, and golden verdicts that record facts."""
 
 from __future__ import annotations
 

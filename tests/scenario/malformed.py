@@ -1,7 +1,7 @@
 # ruff: noqa: E501 - a table
-"""Malformed scenarios: each is one valid scenario with one thing wrong, and the place where it is.
+"""Malformed scenarios: each is a valid scenario with one error, and the location of that error.
 
-`schema` says whether the JSON Schema alone must reject it; the rest needs the whole.
+`schema` says whether the JSON Schema alone must reject the case. The other cases need the full loader.
 """
 
 from __future__ import annotations

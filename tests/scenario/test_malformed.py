@@ -1,4 +1,4 @@
-"""Every malformed scenario is one line: where, what is wrong, what would be right."""
+"""Each malformed scenario gives a one-line error with the location, the problem and the remedy."""
 
 from __future__ import annotations
 

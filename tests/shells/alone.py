@@ -1,4 +1,4 @@
-"""A PowerShell script without a cluster: one registry, in which its commands do at once what they do in a run."""
+"""Run a PowerShell script without a cluster, against one registry where commands take effect immediately."""
 
 from __future__ import annotations
 

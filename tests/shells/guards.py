@@ -1,6 +1,6 @@
-r"""What administrators ask in change scripts before they write, each with the answer, noted before failsim was asked.
+"""Conditions that scripts test before writing, with answers that were recorded before failsim was run on them.
 
-`yes`, `no`: it is certain on this cluster, on any server. `?`: it may be either, and no scenario says it.
+`yes` and `no` are certain for this cluster on any server. `?` means that the scenario does not determine the answer.
 The scripts run on NODE1, where the role is online.
 """
 

@@ -1,4 +1,4 @@
-"""Procedures that may set one port on two nodes, and what it is there in the end."""
+"""Procedures that may set one port on two nodes, and the port's final value on each."""
 
 import failsim
 

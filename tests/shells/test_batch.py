@@ -1,4 +1,4 @@
-"""Batch files do what cmd.exe does with them: `batch.jsonl` holds what Wine 10's cmd and reg said of each and left."""
+"""Batch files behave as in cmd.exe. `batch.jsonl` holds the output and final state from Wine 10's cmd and reg."""
 
 import json
 import random

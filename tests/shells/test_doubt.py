@@ -1,4 +1,4 @@
-"""What depends on something that nobody knows here is not run, and said by line; what does not is judged as ever."""
+"""Code that depends on an unknown value is skipped and reported by line. Other code is judged normally."""
 
 import json
 

@@ -1,4 +1,4 @@
-"""What a command writes into a file is on its node, until it is copied to another."""
+"""A file exists only on the node that wrote it, until it is copied to another."""
 
 import json
 

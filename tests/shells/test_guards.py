@@ -1,4 +1,4 @@
-"""What is asked before a write is answered where the answer is certain, and else said to be not known."""
+"""A condition before a write is evaluated if its result is certain, and otherwise reported as unknown."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""Scripts in which Windows does something else than a quick reader thinks (`idioms.txt`)."""
+"""Scripts whose behavior on Windows is easy to misread (`idioms.txt`)."""
 
 import re
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""What stands under `do:`: the shell runs a line of PowerShell that is more than a command with its words."""
+"""A `do:` line that is more than a simple command runs in the PowerShell interpreter."""
 
 import json
 import random

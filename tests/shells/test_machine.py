@@ -1,4 +1,4 @@
-"""Whatever a shell is: the world asks it what comes next, tells it what came of it, and copies it in between."""
+"""The shell protocol: the world requests the next command, returns its result, and copies the shell between calls."""
 
 import json
 import sys

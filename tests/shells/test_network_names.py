@@ -1,4 +1,4 @@
-"""The computer name that a cluster gives to a group leads to the node that owns it at that moment."""
+"""A group's network name resolves to the node that currently owns the group."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""Scripts against what PowerShell itself did with them; and one in progress can be copied, compared and garbled."""
+"""Scripts match results recorded in PowerShell. Running scripts can be copied and compared; garbled ones terminate."""
 
 import json
 import random

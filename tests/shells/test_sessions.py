@@ -1,4 +1,4 @@
-"""A PSSession keeps what its blocks have set, for itself alone (about_PSSessions)."""
+"""Each PSSession keeps its own variables between script blocks (about_PSSessions)."""
 
 import pytest
 

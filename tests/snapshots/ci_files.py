@@ -1,4 +1,4 @@
-"""The files for CI services on the how-to page: what each is called, and which commands it has run."""
+"""The CI configuration files on the how-to page: their names and the commands that they run."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
-"""The files for CI services on the how-to page are valid by the services' own schemas.
+"""The CI configuration files on the how-to page are valid against each service's schema.
 
-That their commands fail a build is seen in a project of somebody else: `tests/plugin/test_foreign.py`.
+`tests/plugin/test_foreign.py` verifies that their commands fail a build in an external project.
 """
 
 from __future__ import annotations

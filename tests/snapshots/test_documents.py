@@ -1,6 +1,6 @@
-"""The documentation does not lie: its commands print what it shows, its scenarios and its Python run.
+"""The documentation's commands print the output shown, and its scenarios and Python examples run.
 
-A page is worked through as by a reader: "Save this as `NAME`" keeps the block that follows, for the commands after it.
+Each page is processed in order. "Save this as `NAME`" saves the next block for later commands.
 A console block is one command and its complete output, except where a line "..." replaces omitted lines.
 """
 

@@ -1,4 +1,4 @@
-"""Files beside a scenario, as people have them: exports and hives as a node's registry, and what is imported."""
+"""Files next to a scenario: exports and hives used as a node's registry, and imported files."""
 
 from __future__ import annotations
 

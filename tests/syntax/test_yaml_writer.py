@@ -1,4 +1,4 @@
-"""Documents as YAML: read back equal, and laid out as the library is."""
+"""Written YAML round-trips and has the same layout as the scenario library."""
 
 from __future__ import annotations
 

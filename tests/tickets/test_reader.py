@@ -1,4 +1,4 @@
-"""What a ticket or a wiki page has typed, and on which nodes."""
+"""Extracting commands and their nodes from tickets and wiki pages."""
 
 import random
 

@@ -1,10 +1,10 @@
-"""The sentences of tickets that stand beside this file, each with its label.
+"""Load the labeled ticket sentences in this folder.
 
-A file has those of one kind of house: first what its cluster is called, then a sentence a line. `talk`: nothing on the
-cluster changes because of it, and nothing depends on it. `counts`: all else. Where a third column is there, it has the
-commands that the sentence leads to. All are model-labelled. The files `exam-*` and `sure-*` are held out: the
-classifier is never trained on them. The rules in `prose/ignoring.py` were written with
-the errors on `sure-*` in view, so only `exam-*` is an independent measure of those.
+Each file covers one kind of organization: the names in its cluster, then one sentence per line. The label `talk` means
+that the sentence changes nothing on the cluster and nothing depends on it; `counts` covers the rest. An optional third
+column lists the resulting commands. All labels are model-written. The files `exam-*` and `sure-*` are held out from
+training. The rules in `tickets/commentary.py` were written with the errors on `sure-*` in view, so only `exam-*`
+measures them independently.
 """
 
 from __future__ import annotations

@@ -1,7 +1,6 @@
-"""A real browser, and pages opened in it from `file://`. Without one: a skip, in CI a failure.
+"""Fixtures that open pages from `file://` in a real browser. Without a browser, tests skip, or fail in CI.
 
-Every page that a test opens must have asked for nothing and said nothing on its console; the fixture looks when the
-test is over.
+After each test, the fixture asserts that its pages made no requests and wrote nothing to the console.
 """
 
 from __future__ import annotations

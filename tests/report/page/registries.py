@@ -1,8 +1,7 @@
-"""What the registries hold at any moment, by a fold of the history's JSON lines alone: neither the ledger nor the page
-is asked. And the same as a page shows it.
+"""Registry contents at any time, both as a page shows them and as computed from the history's JSON lines.
 
-A place has the name of its column on the page; a cell is a key's path and a value's name, both in upper case (None: the
-key itself).
+The computation uses neither the ledger nor the page. A place is named after its column on the page. A cell is a key
+path and a value name, both in upper case; the name None stands for the key itself.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""The page of an audit: findings with what to type, on a screen and on a telephone."""
+"""The audit page shows findings and suggested commands, on a desktop and on a phone."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""In front of a class: runs that move together, no tick beside a loss, a question before its answer."""
+"""Classroom use: synchronized runs, no check mark beside a loss, and questions with hidden answers."""
 
 import pytest
 

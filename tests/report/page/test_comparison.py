@@ -1,4 +1,4 @@
-"""Runs side by side: what differs is marked, and they move in time together."""
+"""Side-by-side runs have their differences marked and share one time cursor."""
 
 from __future__ import annotations
 

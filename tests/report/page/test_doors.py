@@ -1,4 +1,4 @@
-"""The commands that write pages: they write where they are told, and a page that cannot be written spoils no story."""
+"""Commands write pages to the given path, and still print their output if a page cannot be written."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What a sweep or a check came to: shares, the loss map, and the way from an outcome to its run."""
+"""Sweep and check pages: shares, the loss map, and links from outcomes to runs."""
 
 from __future__ import annotations
 

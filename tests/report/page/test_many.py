@@ -1,4 +1,4 @@
-"""Very many events: they are gathered, never left out; and what is searched for is found."""
+"""Pages with many events group them without omitting any, and remain searchable."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The page of a run in a real browser: what it shows at any moment, its keys, strangers' text, and its size."""
+"""The run page in a real browser: contents over time, keyboard controls, untrusted text and size."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The page of a procedure, as whoever approves the change sees it."""
+"""The procedure page, which is written for the approver of a change."""
 
 import pytest
 from axe_playwright_python.sync_playwright import Axe

@@ -1,6 +1,6 @@
-"""The scripts of the pages, as a linter that is none of ours reads them: whole, since they share their names.
+"""Lint the pages' scripts together, because they share one namespace.
 
-oxlint comes from npm; `FAILSIM_OXLINT` names its program. Without it: a skip, in CI a failure.
+oxlint comes from npm, and `FAILSIM_OXLINT` names its executable. Without it, the tests skip, or fail in CI.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""A scenario from somebody who means no good: every name and value is markup, script, or turns the text around."""
+"""Pages for a hostile scenario, whose names and values contain markup, scripts or bidirectional overrides."""
 
 from __future__ import annotations
 
