@@ -191,12 +191,12 @@ def flush_folder(folder: str) -> Op[Win32 | None]:
     return _refusal((yield FlushFolder(folder)))
 
 
-def _refusal(answer: Any) -> Win32 | None:
+def _refusal(answer: object) -> Win32 | None:
     assert answer is None or isinstance(answer, Win32), f"a file effect answered with {answer!r}"
     return answer
 
 
-def carry_out(operation: Op[T], perform: Callable[[Any], Any]) -> T:
+def carry_out(operation: Op[T], perform: Callable[[Any], object]) -> T:
     """Run an operation to completion, passing each effect to `perform`."""
     answer = None
     while True:

@@ -202,7 +202,7 @@ def _record(record: LogRecord) -> _LogLine:
     return _LogLine(record.sequence, tuple(map(_plain, record.entries)))
 
 
-def _plain(entry: RegEntry) -> tuple[Any, ...]:
+def _plain(entry: RegEntry) -> tuple[object, ...]:
     match entry:
         case RegSet(key=key, name=name, value=value):
             return "set", str(key), name, value.to_exact()

@@ -7,7 +7,7 @@ the event loop. No two modules handle the same type.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any
+from typing import TypeVar
 
 from failsim.driver.core import world
 from failsim.driver.core.world import CompletionHandlers, EffectHandlers, Interpreter, Listeners
@@ -25,8 +25,10 @@ from failsim.driver.handlers import (
     updates,
 )
 
+T = TypeVar("T")
 
-def _joined(*tables: Mapping[type, Any]) -> dict[type, Any]:
+
+def _joined(*tables: Mapping[type, T]) -> dict[type, T]:
     joined = {kind: what for table in tables for kind, what in table.items()}
     assert len(joined) == sum(map(len, tables)), "an effect type has two handlers"
     return joined

@@ -15,7 +15,6 @@ Units:   microseconds of simulated time.
 from __future__ import annotations
 
 from itertools import islice
-from typing import Any
 
 import msgspec
 from msgspec.structs import replace
@@ -25,6 +24,7 @@ from failsim.explore.repair.counterfactual import LossCase, RepeatableRun, Scena
 from failsim.explore.repair.scenario_candidates import bisect_time, candidate_changes, describe_change
 from failsim.explore.repair.trial import run_baseline
 from failsim.history.fates import Fate
+from failsim.json_types import JsonObject
 from failsim.judge.advice import LOSS_FATES
 from failsim.scenario.model import Scenario
 
@@ -61,7 +61,7 @@ class Cure(msgspec.Struct, frozen=True, kw_only=True):
     def __repr__(self) -> str:
         return f"<fix: {self.sentence}>"
 
-    def to_json(self) -> dict[str, Any]:
+    def to_json(self) -> JsonObject:
         """The fix as it appears in `blame --json`. Times are in seconds."""
         change = self.change
         return {

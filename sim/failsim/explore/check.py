@@ -11,7 +11,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 from functools import cache
-from typing import Any
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -49,6 +48,7 @@ from failsim.explore.runs.outcome import Outcome
 from failsim.explore.runs.rerun import make_token
 from failsim.history.account import Entry
 from failsim.history.fates import Fate
+from failsim.json_types import JsonObject
 from failsim.judge.result import decide
 from failsim.scenario.model import Scenario
 from failsim.simulated.run import start_run
@@ -78,7 +78,7 @@ class Shown(Struct, frozen=True, kw_only=True):
     def __repr__(self) -> str:
         return f"<Shown: {self.schedules:,} schedule{'s' * (self.schedules != 1)}>"
 
-    def to_json(self) -> dict[str, Any]:
+    def to_json(self) -> JsonObject:
         """This outcome as it appears in `check --json`."""
         return {"schedules": self.schedules, "replay": self.replay, "departures": list(self.departures)}
 
@@ -108,7 +108,7 @@ class Check(Struct, frozen=True, kw_only=True):
     schedules: int
     left: tuple[str, ...]
     interrupted: bool
-    bounds: dict[str, Any]
+    bounds: JsonObject
     writes: dict[str, CheckedWrites]
     anomalies: dict[str, Shown]
     failing: dict[str, Shown]
@@ -153,7 +153,7 @@ class Check(Struct, frozen=True, kw_only=True):
             and not all(Fate(each).survives for key in writes.fates for each in key.split("+"))
         )
 
-    def to_json(self) -> dict[str, Any]:
+    def to_json(self) -> JsonObject:
         """The document of `failsim check --json`."""
         return {
             "scenario": self.scenario.title,

@@ -10,7 +10,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from itertools import takewhile
-from typing import Any
 
 from msgspec.structs import replace
 
@@ -24,6 +23,7 @@ from failsim.explore.runs.rerun import RunResult, run_scenario
 from failsim.history import events
 from failsim.history.expect import Invariant
 from failsim.history.fates import Fate
+from failsim.json_types import JsonObject
 from failsim.judge.wording import MOVES
 from failsim.scenario.loader import loads
 from failsim.scenario.model import Do, Fault, FaultKind, May, Scenario, Script
@@ -61,7 +61,7 @@ def _written(text: str, scenario: Scenario) -> Scenario:
         entry = {name: value for name, value in named.items() if value is not None}
         if isinstance(act.lasts, int):
             entry["for"] = format_time(act.lasts)
-    stated: dict[str, Any] = dict(document.get("expect", {}))
+    stated: JsonObject = dict(document.get("expect", {}))
     if expect.writes:
         stated["writes"] = {label: [str(fate) for fate in each.fates] for label, each in expect.writes.items()}
     if expect.changes is not None:

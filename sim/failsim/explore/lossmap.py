@@ -13,7 +13,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from difflib import get_close_matches
 from itertools import combinations, pairwise
-from typing import Any
 
 from msgspec import Struct
 
@@ -26,6 +25,7 @@ from failsim.explore.runs.accounts import Accounts, describe_unresolved, distinc
 from failsim.explore.runs.deviations import describe_axis
 from failsim.explore.runs.outcome import Outcome, outcome_of
 from failsim.history.account import Entry
+from failsim.json_types import JsonObject
 from failsim.judge.result import decide
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
@@ -164,7 +164,7 @@ class LossMap(Struct, frozen=True, kw_only=True):
         down = _divided(self.windows[1][1], rows) if len(self.windows) == 2 else [(0, 0)]
         return [[self.fates_in(first, second) for first in across] for second in reversed(down)]
 
-    def to_json(self) -> dict[str, Any]:
+    def to_json(self) -> JsonObject:
         """The document of `failsim check --map ... --json`; times in seconds."""
         return {
             "scenario": self.scenario.title,
@@ -180,7 +180,7 @@ class LossMap(Struct, frozen=True, kw_only=True):
             **entries_to_json(passed_over=self.unresolved),
         }
 
-    def _region(self, part: FateRegion) -> dict[str, Any]:
+    def _region(self, part: FateRegion) -> JsonObject:
         first, second, apart = part.piece.first, part.piece.second, part.piece.apart
         if self.summed:
             first = (-first[1], -first[0])

@@ -12,7 +12,6 @@ from __future__ import annotations
 
 import json
 from pathlib import Path
-from typing import Any
 
 import msgspec
 
@@ -21,7 +20,7 @@ from failsim.explore.repair.adviser import Adviser
 from failsim.explore.runs.pinned_scenario import Document, choices_section, inline_choices
 from failsim.explore.runs.rerun import RunResult, make_token, run_scenario
 from failsim.explore.runs.token import ReplayRecipe
-from failsim.explore.shrinker.passes import PASSES, inversions
+from failsim.explore.shrinker.passes import PASSES, ShrinkPass, inversions
 from failsim.explore.shrinker.target import FailureTarget, ShrinkError, ShrinkTarget, choose_target
 from failsim.history import events
 from failsim.judge.verdict import Verdict
@@ -32,7 +31,7 @@ from failsim.scenario.times import parse_time
 from failsim.syntax.yaml_document import ScenarioError, compose, read_bytes, to_yaml_node
 from failsim.syntax.yaml_writer import write
 
-Measure = tuple[Any, ...]
+Measure = tuple[int | str, ...]
 
 
 class Shrunk(msgspec.Struct, frozen=True, kw_only=True):
@@ -128,7 +127,7 @@ class _Search:
                 document = self._passed(document, propose)
         return document
 
-    def _passed(self, document: Document, propose: Any) -> Document:
+    def _passed(self, document: Document, propose: ShrinkPass) -> Document:
         """Run one pass. After a candidate is accepted, regenerate the candidates and continue at the same index."""
         size, place = size_key(document), 0
         proposals = propose(document)
@@ -215,7 +214,7 @@ def _with_summary(document: Document, target: ShrinkTarget, verdict: Verdict) ->
     return {"scenario": target.title, **about, **found, **({"expect": expect} if expect else {})}
 
 
-def _entries(value: Any) -> int:
+def _entries(value: object) -> int:
     if isinstance(value, dict | list):
         return 1 + sum(map(_entries, value.values() if isinstance(value, dict) else value))
     return 1

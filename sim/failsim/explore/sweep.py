@@ -14,7 +14,6 @@ from concurrent.futures import FIRST_COMPLETED, BrokenExecutor, Executor, Future
 from contextlib import AbstractContextManager, nullcontext
 from functools import partial
 from pathlib import Path
-from typing import Any
 
 import msgspec
 
@@ -29,6 +28,7 @@ from failsim.history.account import Entry
 from failsim.history.events import AnyEvent
 from failsim.history.facts import facts_digest
 from failsim.history.jsonl import digest
+from failsim.json_types import JsonObject
 from failsim.judge.expectations import without_detail
 from failsim.judge.result import decide
 from failsim.scenario.model import Scenario
@@ -66,7 +66,7 @@ class Share(msgspec.Struct, frozen=True, kw_only=True):
         """The exact 95% confidence interval of `share`."""
         return confidence_interval(self.count, self.runs)
 
-    def to_json(self, *, estimated: bool) -> dict[str, Any]:
+    def to_json(self, *, estimated: bool) -> JsonObject:
         """This outcome as it appears in `sweep --json`. `estimated`: include the confidence interval."""
         return {
             "count": self.count,
@@ -116,7 +116,7 @@ class Sweep(msgspec.Struct, frozen=True, kw_only=True):
         """True if every run meets the expectations, False if one does not, None if inconclusive."""
         return decide(failures=self.failing, unresolved=self.left)
 
-    def to_json(self) -> dict[str, Any]:
+    def to_json(self) -> JsonObject:
         """The document of `failsim sweep --json`."""
         return {
             "scenario": self.scenario.title,
@@ -135,7 +135,7 @@ class Sweep(msgspec.Struct, frozen=True, kw_only=True):
             "anomalies": self._shares(self.anomalies),
         }
 
-    def _shares(self, shares: dict[str, Share]) -> dict[str, Any]:
+    def _shares(self, shares: dict[str, Share]) -> JsonObject:
         return {name: share.to_json(estimated=not self.guided) for name, share in shares.items()}
 
 

@@ -31,7 +31,7 @@ class ClusterService:
         self.reservation = Reservation(Path(disk))
         self.operations: dict[int, Op[None]] = {}
 
-    def perform(self, what: str, *arguments: Any) -> Any:
+    def perform(self, what: str, *arguments: Any) -> object:
         """Answer one request. Raises Win32Error as the registry does."""
         match what, arguments:
             case "start", (int(number), Operation() as operation):

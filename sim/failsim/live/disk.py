@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from failsim.checkpoint import store
-from failsim.checkpoint.effects import Checkpoint, Image, Op
+from failsim.checkpoint.effects import Checkpoint, Image, Op, T
 from failsim.checkpoint.files import UNREADABLE, read_file
 from failsim.cluster.plan import ClusterPlan
 from failsim.driver.core.quorum_disk import QuorumStore
@@ -24,11 +24,11 @@ class LiveDisk(QuorumStore):
         self._machines = machines
         self._files = RealFiles(folder)
 
-    def ask(self, host: str, operation: Callable[..., Op[Any]], *arguments: Any) -> Any:
+    def ask(self, host: str, operation: Callable[..., Op[object]], *arguments: object) -> Any:
         """Execute the operation in the node's Cluster service. Raises UnreachableError."""
         return self._machines[host].ask_service("store", operation, arguments, self.refuses)
 
-    def look_up(self, operation: Callable[..., Op[Any]], *arguments: Any) -> Any:
+    def look_up(self, operation: Callable[..., Op[T]], *arguments: object) -> T:
         return self._files.carry_out(operation(*arguments))
 
     def landed(self, checkpoint: Checkpoint, tree: KeyTree, version: int) -> bool:

@@ -12,9 +12,8 @@ import fcntl
 import os
 import time
 from pathlib import Path
-from typing import Any
 
-from failsim.checkpoint.effects import Op
+from failsim.checkpoint.effects import Op, T
 from failsim.checkpoint.files import (
     Delete,
     FlushFile,
@@ -41,16 +40,16 @@ class RealFiles:
         self.root = disk / "MSCS"
         self.root.mkdir(parents=True, exist_ok=True)
 
-    def carry_out(self, operation: Op[Any], *, refuses: bool = False) -> Any:
+    def carry_out(self, operation: Op[T], *, refuses: bool = False) -> T:
         """Execute a store operation. With `refuses`, all changes fail, as on a write-protected disk."""
 
-        def performed(effect: Any) -> Any:
+        def performed(effect: object) -> object:
             reads = isinstance(effect, ListFolder | ReadFile)
             return Win32.WRITE_FAULT if refuses and not reads else self.perform(effect)
 
         return carry_out(operation, performed)
 
-    def perform(self, effect: Any) -> Any:
+    def perform(self, effect: object) -> object:
         """Perform one file effect, and map an OS error to the closest Win32 error."""
         try:
             return self._perform(effect)
@@ -61,7 +60,7 @@ class RealFiles:
         except OSError as error:
             return Win32.DISK_FULL if error.errno == 28 else Win32.WRITE_FAULT
 
-    def _perform(self, effect: Any) -> Any:
+    def _perform(self, effect: object) -> object:
         match effect:
             case ListFolder(folder=folder):
                 place = self.root / folder

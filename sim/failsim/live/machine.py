@@ -40,7 +40,7 @@ class RegistryProxy:
         self._worker = worker
         self._service = service
 
-    def _ask(self, verb: str, *arguments: Any) -> Any:
+    def _ask(self, verb: str, *arguments: object) -> Any:
         if self._worker is None:
             raise UnreachableError(self._machine.name)
         try:
@@ -244,7 +244,7 @@ class LiveMachine:
             with suppress(ProcessLookupError):
                 os.kill(worker.pid, signal.SIGSTOP)
 
-    def ask_service(self, *request: Any) -> Any:
+    def ask_service(self, *request: object) -> Any:
         """A request to the cluster service. Raises Win32Error, UnreachableError."""
         if self.service is None:
             raise UnreachableError(self.name, service=True)
@@ -268,7 +268,7 @@ class RemoteOperation:
         self._machine = machine
         machine.ask_service("start", self._number, operation)
 
-    def send(self, answer: Any) -> Any:
+    def send(self, answer: object) -> object:
         told = self._machine.ask_service("send", self._number, answer)
         if isinstance(told, Ended):
             raise StopIteration

@@ -60,7 +60,7 @@ class ForkServer:
         theirs.close()
         self._socket = ours
 
-    def fork(self, module: str, arguments: tuple[Any, ...]) -> tuple[int, Connection]:
+    def fork(self, module: str, arguments: tuple[object, ...]) -> tuple[int, Connection]:
         """Fork a worker that runs the module's `main(connection, *arguments)`. Return its pid and connection."""
         ours, theirs = socket.socketpair()
         socket.send_fds(self._socket, [b"f"], [theirs.fileno()])
@@ -87,16 +87,16 @@ class ForkServer:
 class Worker:
     """A process that runs the `main` function of a failsim module."""
 
-    def __init__(self, template: ForkServer, module: str, *arguments: Any) -> None:
+    def __init__(self, template: ForkServer, module: str, *arguments: object) -> None:
         self._template = template
         self.pid, self.connection = template.fork(module, arguments)
 
-    def ask(self, *request: Any) -> Any:
+    def ask(self, *request: object) -> Any:
         """Send a request and return the reply. Raises Win32Error, WorkerGoneError."""
         self.tell(*request)
         return self.told()
 
-    def tell(self, *request: Any) -> None:
+    def tell(self, *request: object) -> None:
         """Send a request without waiting for the reply. Raises WorkerGoneError."""
         send_request(self.connection, *request)
 
@@ -110,13 +110,13 @@ class Worker:
         self.connection.close()
 
 
-def ask(connection: Connection, *request: Any) -> Any:
+def ask(connection: Connection, *request: object) -> Any:
     """Send a request and return the reply. Raises Win32Error, WorkerGoneError."""
     send_request(connection, *request)
     return receive_reply(connection)
 
 
-def send_request(connection: Connection, *request: Any) -> None:
+def send_request(connection: Connection, *request: object) -> None:
     """Send a request without waiting for the reply. Raises WorkerGoneError."""
     try:
         connection.send(request)
@@ -137,10 +137,10 @@ def receive_reply(connection: Connection, patience: float = REPLY_TIMEOUT) -> An
     return answer
 
 
-def serve_request(connection: Connection, perform: Callable[..., Any]) -> None:
+def serve_request(connection: Connection, perform: Callable[..., object]) -> None:
     """Receive one request and reply with the result of `perform`. Raises EOFError if the peer has disconnected."""
     request = connection.recv()
-    made: tuple[int | None, Any]
+    made: tuple[int | None, object]
     try:
         made = None, perform(*request)
     except Win32Error as error:

@@ -76,7 +76,7 @@ class RegistryService:
         self.file.write(root)
         self.flushed = root
 
-    def perform(self, client: Connection, verb: str, *arguments: Any) -> Any:
+    def perform(self, client: Connection, verb: str, *arguments: object) -> object:
         """Answer one client request. Raises Win32Error, or WorkerGoneError if Wine has died."""
         try:
             return self._perform(client, verb, *arguments)

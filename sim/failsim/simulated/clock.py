@@ -87,7 +87,7 @@ class Clock:
             found = self._rounds[interval] = BeatTimer(self.env, interval, self.land)
         return found
 
-    def _transfer(self, flight: PendingEffect) -> Generator[simpy.Event, Any, None]:
+    def _transfer(self, flight: PendingEffect) -> Generator[simpy.Event, object, None]:
         try:
             with self.disk.request() as slot:
                 yield slot
@@ -103,7 +103,7 @@ class Clock:
         self.flights.remove(flight.running.number)
         self.ready.append(flight)
 
-    def wake(self, flight: PendingEffect, answer: Any) -> None:
+    def wake(self, flight: PendingEffect, answer: object) -> None:
         flight.order, flight.answer = self.next_order(), answer
         self.land(flight)
 

@@ -52,8 +52,8 @@ Files = dict[str, dict[str, Contents | DamagedFile]]
 class CachedResult(msgspec.Struct):
     """A store operation's result and resulting files. `then`: the cache for those files; None if it only read."""
 
-    arguments: tuple[Any, ...]  # kept alive, because the cache key contains their ids
-    answer: Any
+    arguments: tuple[object, ...]  # kept alive, because the cache key contains their ids
+    answer: object
     files: Files
     then: dict[object, CachedResult] | None
 
@@ -85,11 +85,11 @@ class QuorumDisk(QuorumStore):
         """Whether `files` is shared, and must be copied before a change."""
         return self._done is not None
 
-    def ask(self, host: str, operation: Callable[..., Op[Any]], *arguments: Any) -> Any:
+    def ask(self, host: str, operation: Callable[..., Op[object]], *arguments: object) -> Any:
         """Execute the operation instantly. `host` is ignored."""
         return self._run(operation, arguments)
 
-    def look_up(self, operation: Callable[..., Op[Any]], *arguments: Any) -> Any:
+    def look_up(self, operation: Callable[..., Op[object]], *arguments: object) -> Any:
         return self._run(operation, arguments)
 
     def landed(self, checkpoint: Checkpoint, tree: KeyTree, version: int) -> bool:
@@ -132,7 +132,7 @@ class QuorumDisk(QuorumStore):
 
     # --- the file system ----------------------------------------------------------------------------------
 
-    def _run(self, operation: Callable[..., Op[Any]], arguments: tuple[Any, ...]) -> Any:
+    def _run(self, operation: Callable[..., Op[object]], arguments: tuple[object, ...]) -> Any:
         """Execute a store operation, or reuse its result from a copy of this disk."""
         known = self._done
         if known is None:
@@ -151,7 +151,7 @@ class QuorumDisk(QuorumStore):
         if self.shares_files:
             self.files, self._done = {folder: dict(files) for folder, files in self.files.items()}, None
 
-    def _perform(self, effect: Any) -> Any:
+    def _perform(self, effect: object) -> object:
         reader = _READERS.get(type(effect))
         if reader is not None:
             return reader(self, effect)
@@ -205,7 +205,7 @@ class QuorumDisk(QuorumStore):
         """Do nothing: the whole disk survives every node crash."""
 
 
-_READERS: dict[type, Callable[[QuorumDisk, Any], Any]] = {ListFolder: QuorumDisk._list, ReadFile: QuorumDisk._read}
+_READERS: dict[type, Callable[[QuorumDisk, Any], object]] = {ListFolder: QuorumDisk._list, ReadFile: QuorumDisk._read}
 _WRITERS: dict[type, Callable[[QuorumDisk, Any], Win32 | None]] = {
     MakeFolder: QuorumDisk._make,
     WriteFile: QuorumDisk._write,

@@ -33,7 +33,7 @@ class RunningOperation(Struct, eq=False):
     operation: Operation
     because: tuple[int, ...]
     _generator: Op[None] | None = None
-    answers: list[Any] = []
+    answers: list[object] = []
 
     @property
     def generator(self) -> Op[None]:

@@ -11,12 +11,11 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Callable
-from typing import Any
 
 import msgspec
 
 from failsim.checkpoint import store
-from failsim.checkpoint.effects import Checkpoint, Image, Op
+from failsim.checkpoint.effects import Checkpoint, Image, Op, T
 from failsim.checkpoint.files import ImageFile, LogFile, LogRecord
 from failsim.checkpoint.store import Contested, Found, Slot, Tenure
 from failsim.cluster import quorum_log
@@ -53,11 +52,11 @@ class QuorumStore(ABC):
         self.log: LogFile | None = None
 
     @abstractmethod
-    def ask(self, host: str, operation: Callable[..., Op[Any]], *arguments: Any) -> Any:
+    def ask(self, host: str, operation: Callable[..., Op[T]], *arguments: object) -> T:
         """Execute a store operation on a node."""
 
     @abstractmethod
-    def look_up(self, operation: Callable[..., Op[Any]], *arguments: Any) -> Any:
+    def look_up(self, operation: Callable[..., Op[T]], *arguments: object) -> T:
         """Execute a read-only store operation for an observer of the run."""
 
     # --- ownership ----------------------------------------------------------------------------------------
@@ -183,7 +182,7 @@ class QuorumStore(ABC):
         image = self._looked_up(checkpoint)
         return image.tree if isinstance(image, Image) and not image.damaged else None
 
-    def _looked_up(self, checkpoint: Checkpoint) -> Any:
+    def _looked_up(self, checkpoint: Checkpoint) -> Image | Contested | Win32:
         return self.look_up(store.load, self.tenure, self._slot(checkpoint))
 
     def _slot(self, checkpoint: Checkpoint) -> Slot:

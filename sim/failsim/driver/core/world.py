@@ -82,10 +82,10 @@ class DiskReported(Struct, frozen=True):
     because: tuple[int, ...]
 
 
-EffectHandlers = dict[type, Callable[["World", RunningOperation, Any], Any]]
+EffectHandlers = dict[type, Callable[["World", RunningOperation, Any], object]]
 """Handlers by effect type. Each returns the effect's answer, or IN_FLIGHT."""
 
-CompletionHandlers = dict[type, Callable[["World", RunningOperation, PendingEffect], Any]]
+CompletionHandlers = dict[type, Callable[["World", RunningOperation, PendingEffect], object]]
 """Handlers that answer a pending effect when it is due. Types without one get `PendingEffect.answer`."""
 
 Listeners = dict[type, Callable[["World", Any], None]]
@@ -147,7 +147,7 @@ class World:
         self.replies: dict[int, Win32 | None] = {}
         self.by_hand: frozenset[tuple[str, str]] = frozenset()
         self.repeats: frozenset[tuple[str, Checkpoint]] = frozenset()
-        self.held: list[tuple[RunningOperation, PendingEffect | None, Any]] = []
+        self.held: list[tuple[RunningOperation, PendingEffect | None, object]] = []
         self.event_log: dict[str, tuple[events.EventLog, ...]] = dict.fromkeys(plan.nodes, ())
         self.late: dict[str, tuple[Tenure, list[tuple[Checkpoint, KeyTree]]]] = {}
         self.polled = True
@@ -225,7 +225,7 @@ class World:
         self._by_subject[subject] = (*self._by_subject.get(subject, ()), running.number)
         self.proceed(running, None)
 
-    def _is_held(self, running: RunningOperation, flight: PendingEffect | None, answer: Any) -> bool:
+    def _is_held(self, running: RunningOperation, flight: PendingEffect | None, answer: object) -> bool:
         """If the operation's node is frozen, defer the operation until it thaws and return True."""
         host = running.operation.host
         if host is None or not self.cluster.nodes[host].frozen:
@@ -278,7 +278,7 @@ class World:
         """Return the footprint of the cluster, all resources and all registries."""
         return frozenset().union(*(self.everything_at(node) for node in self.plan.nodes))
 
-    def proceed(self, running: RunningOperation, answer: Any) -> None:
+    def proceed(self, running: RunningOperation, answer: object) -> None:
         """Send an operation its answer, and handle its effects until one has to wait."""
         if self._is_held(running, None, answer):
             return
@@ -302,8 +302,8 @@ class World:
                 return
 
     def _surviving(
-        self, running: RunningOperation, act: Callable[[World, RunningOperation, Any], Any], effect: Any
-    ) -> Any:
+        self, running: RunningOperation, act: Callable[[World, RunningOperation, Any], object], effect: object
+    ) -> object:
         """Call a handler. If it finds a node dead, process the crash and retry, unless the operation died."""
         while True:
             try:
@@ -349,7 +349,7 @@ class World:
         known = self.cluster.nodes[gone.node]
         return known.state is not NodeState.DOWN if gone.service else known.system
 
-    def _notice(self, met: Any) -> None:
+    def _notice(self, met: object) -> None:
         self._interpreter.notices[type(met)](self, met)
 
     def _nobody_answers(self, operation: Operation) -> None:
@@ -368,11 +368,13 @@ class World:
 
     # --- recording ----------------------------------------------------------------------------------------
 
-    def emit(self, kind: type[events.AnyEvent], node: str | None, because: tuple[int, ...] = (), **fields: Any) -> int:
+    def emit(
+        self, kind: type[events.AnyEvent], node: str | None, because: tuple[int, ...] = (), **fields: object
+    ) -> int:
         """Record an event at this instant and return its id."""
         return self.recorder.emit(kind, self.clock.now, node, because, fields)
 
-    def report(self, running: RunningOperation, kind: type[events.AnyEvent], node: str | None, **fields: Any) -> int:
+    def report(self, running: RunningOperation, kind: type[events.AnyEvent], node: str | None, **fields: object) -> int:
         """Record an event caused by an operation, and make it the cause of the operation's next event."""
         event = self.recorder.emit(kind, self.clock.now, node, running.because, fields)
         running.because = (event,)
@@ -438,14 +440,14 @@ class World:
             self._pass(flight, self.cluster, self.beats.passed_by_now(flight))
         self.beats.begin((timer, subject), self.counted(node, interval))
 
-    def fly(self, running: RunningOperation, effect: Any, length: int) -> object:
+    def fly(self, running: RunningOperation, effect: object, length: int) -> object:
         """Schedule an effect to complete after `length`."""
         flight = PendingEffect(running, effect)
         flight.length = length
         self.clock.launch(flight)
         return IN_FLIGHT
 
-    def park(self, running: RunningOperation, effect: Any, condition: conditions.Condition | None = None) -> object:
+    def park(self, running: RunningOperation, effect: object, condition: conditions.Condition | None = None) -> object:
         """Suspend an effect until it is woken."""
         flight = PendingEffect(running, effect)
         flight.parked, flight.condition = True, condition

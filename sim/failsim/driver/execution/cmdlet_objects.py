@@ -5,8 +5,6 @@ Sources:  the cmdlet documentation (fact 123); state names come from the enumera
 
 from __future__ import annotations
 
-from typing import Any
-
 from failsim.cluster import database, reconfiguration
 from failsim.cluster.state import Cluster
 from failsim.commands.cmdlets import CLUSTER_PROPERTIES
@@ -22,6 +20,7 @@ from failsim.commands.requests import (
     OnResource,
     QueryKey,
     RegistryRequest,
+    Request,
     ResourceVerb,
 )
 from failsim.driver.core.world import World
@@ -91,7 +90,7 @@ def _key(key: KeyPath, tree: KeyTree) -> CmdletObject:
 # --- the cluster --------------------------------------------------------------------------------------------
 
 
-def _of_cluster(world: World, request: Any) -> tuple[CmdletObject, ...]:
+def _of_cluster(world: World, request: Request) -> tuple[CmdletObject, ...]:
     cluster = world.cluster
     match request:
         case OnResource(verb=ResourceVerb.STATUS, resource=name):

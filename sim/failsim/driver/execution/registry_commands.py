@@ -8,12 +8,11 @@ Sources: facts 33-35, 95-97, 104.
 from __future__ import annotations
 
 from functools import partial
-from typing import Any
 
 from msgspec.structs import replace
 
 from failsim.cluster import database
-from failsim.commands.requests import Command, ImportFile, RegistryRequest, SetParameters, Target
+from failsim.commands.requests import Command, ImportFile, RegistryRequest, Request, SetParameters, Target
 from failsim.driver.core.databases import UpdatePurpose
 from failsim.driver.core.outcomes import Edit, RegistryOutcome, group_by_call
 from failsim.driver.core.world import World
@@ -135,7 +134,7 @@ def _root_of(world: World, node: str, other: Target) -> KeyTree:
     return node_registries.registry_of(world, other.node or node, other.key).root
 
 
-def _unreachable(world: World, typed: str, request: Any) -> Win32 | None:
+def _unreachable(world: World, typed: str, request: Request) -> Win32 | None:
     """Return an error if the command names a key on a machine that is down or unreachable from `typed`."""
     named = (getattr(request, name, None) for name in KEY_FIELDS)
     nodes = [each.node for each in named if each is not None and each.node]
@@ -143,7 +142,7 @@ def _unreachable(world: World, typed: str, request: Any) -> Win32 | None:
     return Win32.BAD_NETPATH if gone else None
 
 
-def _refused(world: World, node: str, act: Do | App, target: Any) -> Win32 | None:
+def _refused(world: World, node: str, act: Do | App, target: Target | None) -> Win32 | None:
     if not world.cluster.nodes[node].system:
         return Win32.BAD_NETPATH
     if world.cluster.nodes[node].frozen:

@@ -8,14 +8,12 @@ Sources:  facts 118-126. Undocumented error codes are marked as assumed there.
 
 from __future__ import annotations
 
-from typing import Any
-
 from msgspec import Struct
 
 from failsim.checkpoint.effects import Op
 from failsim.cluster.conditions import Condition
 from failsim.cluster.state import State
-from failsim.commands.requests import FOREVER, Command, NodeVerb, OnGroup, OnNode, OnResource, Shell
+from failsim.commands.requests import FOREVER, Command, NodeVerb, OnGroup, OnNode, OnResource, Request, Shell
 from failsim.commands.side_effects import is_read_only
 from failsim.driver.core.outcomes import Edit
 from failsim.driver.core.pending_effects import RunningOperation
@@ -48,7 +46,7 @@ class IssuedCommand(Struct, frozen=True):
     resource: str | None = None
     wanted: State | None = None
     shell: Shell = Shell.REG
-    request: Any = None
+    request: Request | None = None
 
     def await_replies(self) -> Op[None]:
         """Wait for every operation that the command started."""

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from typing import Any
 
 from failsim.checkpoint import effects as engine
 from failsim.checkpoint.effects import Checkpoint, Woken
@@ -14,7 +13,7 @@ from failsim.driver.core.recorder import error_code
 from failsim.driver.core.world import CompletionHandlers, EffectHandlers, World
 from failsim.driver.handlers import node_registries
 from failsim.history import events
-from failsim.registry import KeyPath, Win32, Win32Error, physical
+from failsim.registry import KeyPath, KeyTree, Win32, Win32Error, physical
 
 
 def _list(world: World, running: RunningOperation, effect: engine.ListCheckpoints) -> tuple[Checkpoint, ...]:
@@ -37,7 +36,7 @@ def _give_up(world: World, _: RunningOperation, effect: engine.GiveUp) -> None:
     world.claims.pop((effect.checkpoint.resource, effect.checkpoint.number), None)
 
 
-def _read_key(world: World, running: RunningOperation, effect: engine.ReadKey) -> Any:
+def _read_key(world: World, running: RunningOperation, effect: engine.ReadKey) -> KeyTree | None:
     try:
         return world.machines[host_of(running)].registry.save_key(physical(effect.key))
     except Win32Error:
@@ -69,7 +68,7 @@ def _base_key(world: World, checkpoint: Checkpoint) -> KeyPath:
     return base_key(world.plan.resources[checkpoint.resource].guid, checkpoint.number, checkpoint.key)
 
 
-def _read_base(world: World, running: RunningOperation, effect: engine.ReadBase) -> Any:
+def _read_base(world: World, running: RunningOperation, effect: engine.ReadBase) -> KeyTree | None:
     try:
         return world.machines[host_of(running)].registry.save_key(_base_key(world, effect.checkpoint))
     except Win32Error:

@@ -7,8 +7,6 @@ Assumed:  a node reaches the quorum disk through the disk's owner.
 
 from __future__ import annotations
 
-from typing import Any
-
 from failsim.checkpoint import effects as engine
 from failsim.checkpoint.effects import Checkpoint
 from failsim.checkpoint.engine import save_on_change
@@ -80,7 +78,7 @@ def _abandon_saves(world: World, killed: OperationKilled) -> None:
         saving.pop(save.event)
 
 
-def _save_fields(save: PendingSave, version: int) -> dict[str, Any]:
+def _save_fields(save: PendingSave, version: int) -> dict[str, object]:
     checkpoint = save.checkpoint
     common = {"resource": checkpoint.resource, "key": checkpoint.key, "version": version}
     return {**common, "trigger": save.trigger, "save": save.event}
@@ -102,7 +100,7 @@ def _is_saving(world: World, resource: str, node: str | None) -> bool:
     )
 
 
-def _transfer(world: World, running: RunningOperation, effect: Any, timer: str, checkpoint: Checkpoint) -> object:
+def _transfer(world: World, running: RunningOperation, effect: object, timer: str, checkpoint: Checkpoint) -> object:
     """Queue an effect for the quorum disk. An offline disk answers at once."""
     flight = PendingEffect(running, effect)
     if not world.disk.offline:
@@ -181,7 +179,7 @@ def _load_image(world: World, running: RunningOperation, effect: engine.LoadImag
     return _transfer(world, running, effect, "checkpoint_restore", effect.checkpoint)
 
 
-def _image_loaded(world: World, running: RunningOperation, flight: PendingEffect) -> Any:
+def _image_loaded(world: World, running: RunningOperation, flight: PendingEffect) -> engine.Image | Win32:
     return _cut_off(world, running) or world.disk.load(flight.effect.checkpoint, host_of(running))
 
 

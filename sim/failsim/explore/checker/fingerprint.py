@@ -191,18 +191,18 @@ class Fingerprints:
         self._times.append((variable, more))
         return len(self._times)
 
-    def _walk(self, found: Any) -> object:
+    def _walk(self, found: object) -> object:
         """Return the relevant content of a value in comparable form."""
         kind: type = type(found)
         return found if kind in PLAIN else _walk_of(kind)(self, found)
 
-    def _dict(self, found: dict[Any, Any]) -> object:
+    def _dict(self, found: dict[object, object]) -> object:
         return self._list((*found, *found.values()))
 
-    def _set(self, found: Collection[Any]) -> object:
+    def _set(self, found: Collection[object]) -> object:
         return frozenset(self._list(found))
 
-    def _list(self, found: Collection[Any]) -> tuple[object, ...]:
+    def _list(self, found: Collection[object]) -> tuple[object, ...]:
         if PLAIN.issuperset(map(type, found)):
             return tuple(found)
         walked: list[object] = []

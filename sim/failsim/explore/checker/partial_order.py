@@ -13,7 +13,6 @@ Never:    a guess. Unlisted operations, frozen nodes and zero durations are expl
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from typing import Any
 
 from msgspec import Struct
 
@@ -149,7 +148,7 @@ def _takes_time(length: Span) -> bool:
     return (length.low if isinstance(length, Window) else length) > 0
 
 
-def footprint_of(world: World, operation: Operation, effect: Any) -> Footprint | None:
+def footprint_of(world: World, operation: Operation, effect: object) -> Footprint | None:
     """Return the operation's footprint when it resumes after this effect; None if it may touch anything."""
     cluster = world.cluster
     match operation:
@@ -193,7 +192,7 @@ def _command_ended(world: World, index: int) -> Footprint | None:
     return Footprint(frozenset({MEMBERSHIP, *world.cluster.resources}), frozenset({STEPS}))
 
 
-def _brought_online(world: World, name: str, effect: Any) -> Footprint | None:
+def _brought_online(world: World, name: str, effect: object) -> Footprint | None:
     """Return the footprint of going online after the start, or else of starting dependencies and restoring keys."""
     cluster = world.cluster
     if isinstance(effect, StartProcess):
@@ -207,7 +206,7 @@ def _brought_online(world: World, name: str, effect: Any) -> Footprint | None:
     return _touched({name, *needs, *_on_disk(world, (name, *needs))})
 
 
-def _taken_offline(world: World, name: str, effect: Any) -> Footprint | None:
+def _taken_offline(world: World, name: str, effect: object) -> Footprint | None:
     """Return the footprint of saving keys after the stop, or else of stopping the dependents and the resource."""
     cluster = world.cluster
     dependents = cluster.all_dependents(name)

@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import partial
 from itertools import islice
-from typing import Any
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -27,6 +26,7 @@ from failsim.explore.runs.open_bounds import windows
 from failsim.explore.runs.outcome import Outcome, outcome_of
 from failsim.explore.runs.pinned_scenario import choices_section
 from failsim.explore.runs.rerun import RunResult, run_scenario
+from failsim.json_types import JsonObject
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Do, May, Scenario
 
@@ -281,7 +281,7 @@ def explore_in_parallel(
                 progress(part.tally.schedules, len(part.beyond))
 
 
-def search_bounds(work: CheckJob, at_most: int) -> dict[str, Any]:
+def search_bounds(work: CheckJob, at_most: int) -> JsonObject:
     """Return the bounds of the search, in seconds. `choices`: the pinned choices, in scenario syntax."""
     scenario = work.scenario
     until = scenario.until if work.until is None else work.until
@@ -295,7 +295,7 @@ def search_bounds(work: CheckJob, at_most: int) -> dict[str, Any]:
     }
 
 
-def _stated(may: May) -> dict[str, Any]:
+def _stated(may: May) -> JsonObject:
     """Return a `may:` entry as it appears in the bounds. `do`: its command, if it has one."""
     act = may.act
     if isinstance(act, Do):

@@ -10,8 +10,6 @@ Units:    microseconds.
 
 from __future__ import annotations
 
-from typing import Any
-
 from failsim.driver.core.pending_effects import PendingEffect, PendingEffects, RunningOperation, due_order
 from failsim.explore.checker.partial_order import may_conflict
 from failsim.explore.checker.path import Constraint, SymbolicPath
@@ -74,7 +72,7 @@ class SymbolicClock:
             self.queue.remove(flight)
         self.ready.append(flight)
 
-    def wake(self, flight: PendingEffect, answer: Any) -> None:
+    def wake(self, flight: PendingEffect, answer: object) -> None:
         """End a flight's wait now, with this answer."""
         flight.order, flight.answer = self.next_order(), answer
         self.land(flight)

@@ -8,7 +8,6 @@ Units:    microseconds of simulated time.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any
 
 import msgspec
 from msgspec.structs import replace
@@ -23,6 +22,7 @@ from failsim.explore.runs.accounts import Accounts
 from failsim.explore.runs.deviations import describe_deviations
 from failsim.history import events
 from failsim.history.fates import Fate
+from failsim.json_types import JsonObject
 from failsim.judge.advice import LOSS_FATES
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.scenario.model import After, At, Do, Fault, Scenario, Script, Step
@@ -83,7 +83,7 @@ class Verification(msgspec.Struct, frozen=True, kw_only=True):
         """Whether it holds in every schedule there is."""
         return self.complete and self.breaks is None
 
-    def to_json(self) -> dict[str, Any]:
+    def to_json(self) -> JsonObject:
         breaks = None if self.breaks is None else list(self.breaks)
         return {"schedules": self.schedules, "complete": self.complete, "breaks": breaks}
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Any
 
 from msgspec.structs import replace
 
@@ -139,7 +138,7 @@ def setting_changes(case: LossCase) -> Iterator[ScenarioChange]:
     yield ScenarioChange(policy=Policy.MERGE)
 
 
-def _machine(request: Any) -> bool:
+def _machine(request: object) -> bool:
     """Return whether the command names its target machine itself."""
     target = getattr(request, "target", None)
     return getattr(target, "node", None) is not None
@@ -157,7 +156,8 @@ def describe_change(case: LossCase, change: ScenarioChange, costs: tuple[str, ..
         shift = change.at - case.when
         said.append(
             f"if made {format_clock(abs(shift))} {'later' if shift > 0 else 'earlier'}, "
-            f"at {format_clock(change.at)} instead of {format_clock(case.when)}{_border(case.verdict, change.at, shift > 0)}"
+            f"at {format_clock(change.at)} instead of {format_clock(case.when)}"
+            f"{_border(case.verdict, change.at, shift > 0)}"
         )
     if change.before:
         said.append(f"if preceded by {_quoted(change.before)}")

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Any
 
 from msgspec import Struct
 
 from failsim.history.account import Entry, Status
+from failsim.json_types import JsonObject
 from failsim.judge.monitor import Monitor
 
 
@@ -54,7 +54,7 @@ def describe_unresolved(entry: Entry) -> str:
     return f"{entry.location} was not analyzed: {entry.text} ({entry.why})"
 
 
-def entries_to_json(**lists: Iterable[Entry]) -> dict[str, Any]:
+def entries_to_json(**lists: Iterable[Entry]) -> JsonObject:
     """The lists that are not empty, for a JSON document."""
     found = {name: [entry.to_json() for entry in entries] for name, entries in lists.items()}
     return {name: entries for name, entries in found.items() if entries}

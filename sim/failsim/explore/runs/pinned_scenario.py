@@ -7,11 +7,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
-from typing import Any
 
+from failsim.json_types import JsonObject
 from failsim.scenario.times import format_time, parse_time
 
-Document = dict[str, Any]
+Document = JsonObject
 
 ALTERNATIVES = ("order/", "may/", "owner/", "brings-along/", "heartbeat-lost/", "no-vote/")
 """Name prefixes of the choices that are not times."""

@@ -47,7 +47,7 @@ def unpack_scenario(data: bytes) -> Scenario:
 def _types() -> dict[str, type]:
     """The types that a scenario is made of, by name."""
     found: dict[str, type] = {}
-    pending: list[Any] = [Scenario]
+    pending: list[object] = [Scenario]
     while pending:
         each = pending.pop()
         pending += get_args(each)
@@ -58,7 +58,7 @@ def _types() -> dict[str, type]:
     return found
 
 
-def _packed(value: Any) -> Any:
+def _packed(value: object) -> Any:
     match value:
         case Enum():
             return ["enum", type(value).__name__, value.value]
@@ -80,7 +80,7 @@ def _packed(value: Any) -> Any:
     raise TypeError(f"a scenario cannot contain {value!r}")
 
 
-def _fields(value: msgspec.Struct) -> list[Any]:
+def _fields(value: msgspec.Struct) -> list[object]:
     """The values of its fields, without later additions at the end that have their default."""
     found = list(msgspec.structs.astuple(value))
     for default in reversed(_added_defaults(type(value))):
@@ -91,26 +91,26 @@ def _fields(value: msgspec.Struct) -> list[Any]:
 
 
 @cache
-def _added_defaults(kind: type[msgspec.Struct]) -> list[Any]:
+def _added_defaults(kind: type[msgspec.Struct]) -> list[object]:
     added = msgspec.structs.fields(kind)[RELEASED[kind.__name__] :] if kind.__name__ in RELEASED else ()
     return [each.default if each.default_factory is msgspec.NODEFAULT else each.default_factory() for each in added]
 
 
-def _unpacked(value: Any) -> Any:
+def _unpacked(value: object) -> object:
     if not isinstance(value, list):
         return value
     kind, *rest = value
     return _KINDS[kind](rest)
 
 
-def _struct(rest: list[Any]) -> Any:
+def _struct(rest: list[Any]) -> object:
     """Decode a struct. Fields added in later releases come last, and take their defaults if they are missing."""
     kind = _types()[rest[0]]
     assert issubclass(kind, msgspec.Struct), f"{rest[0]} has no fields"
     return kind(**dict(zip(kind.__struct_fields__[: len(rest) - 1], map(_unpacked, rest[1:]), strict=True)))
 
 
-_KINDS: dict[str, Callable[[list[Any]], Any]] = {
+_KINDS: dict[str, Callable[[list[Any]], object]] = {
     "enum": lambda rest: _types()[rest[0]](rest[1]),
     "key": lambda rest: KeyPath(tuple(rest)),
     "tree": lambda rest: tree_of(rest[0]),

@@ -175,7 +175,7 @@ def inversions(document: Document) -> int:
     return sum(after < before for place, after in enumerate(times) for before in times[:place])
 
 
-def _is_time(value: Any) -> bool:
+def _is_time(value: object) -> bool:
     if not isinstance(value, str) or not value[:1].isdecimal():
         return False
     try:
@@ -226,9 +226,9 @@ def _without_name(value: Any, name: str | None) -> Any:
     return value
 
 
-def _places(value: Any, above: Where) -> list[Where]:
+def _places(value: object, above: Where) -> list[Where]:
     """Return the path of every entry in every nested map and list."""
-    entries: list[tuple[str | int, Any]]
+    entries: list[tuple[str | int, object]]
     if isinstance(value, dict):
         entries = list(value.items())
     elif isinstance(value, list):
@@ -238,7 +238,7 @@ def _places(value: Any, above: Where) -> list[Where]:
     return [place for key, each in entries for place in ((*above, key), *_places(each, (*above, key)))]
 
 
-def _size(value: Any) -> int:
+def _size(value: object) -> int:
     if isinstance(value, dict | list):
         return 1 + sum(map(_size, value.values() if isinstance(value, dict) else value))
     return 1
@@ -250,7 +250,7 @@ def _at(value: Any, place: Where) -> Any:
     return value
 
 
-def _with(document: Any, place: Where, value: Any) -> Any:
+def _with(document: Any, place: Where, value: object) -> Any:
     """The document with another value at a place."""
     if not place:
         return value

@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 import msgspec
 
 from failsim.history.fates import AnomalyKind, Cause, Fate
+from failsim.json_types import JsonObject
 from failsim.judge.fate import judge
 from failsim.judge.monitor import Monitor
 from failsim.judge.verdict import Verdict
 
-Expected = dict[str, Any]
+Expected = JsonObject
 """The content of `expect:`."""
 
 
@@ -54,7 +53,7 @@ class FailureTarget(msgspec.Struct, frozen=True):
     """An expectation that fails with this message. `stated`: the scenario's `expect:` section."""
 
     line: str
-    stated: dict[str, Any]
+    stated: JsonObject
 
     def shown_by(self, verdict: Verdict) -> bool:
         """Whether the run shows it."""
@@ -108,7 +107,7 @@ def step_of(verdict: Verdict, write: int) -> int:
     return monitor.commands[monitor.courses[write].event.command].step - 1
 
 
-def choose_target(verdict: Verdict, stated: dict[str, Any], write: str | None) -> tuple[ShrinkTarget, int | None]:
+def choose_target(verdict: Verdict, stated: JsonObject, write: str | None) -> tuple[ShrinkTarget, int | None]:
     """Return the target, and the step (from 0) of its write if that may still need a label. Raises ShrinkError.
 
     `write`: a label or an id. The default is the first of: a failed expectation, a write expected to be lost or
