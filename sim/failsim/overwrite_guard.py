@@ -14,7 +14,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
 from pathlib import Path
-from typing import IO, Any
+from typing import IO
 
 Identity = tuple[int, int] | str
 
@@ -38,7 +38,7 @@ def protecting() -> Iterator[None]:
         _INPUTS.reset(token)
 
 
-def protect(source: Path | IO[Any], *, found: bool = False) -> None:
+def protect(source: Path | IO[str] | IO[bytes], *, found: bool = False) -> None:
     """Record an input. Raises OverwriteError if standard output is redirected to it.
 
     `found`: the user did not name the file, so it may be the report itself, as in `failsim audit . > report.txt`.
@@ -63,7 +63,7 @@ def check_output(path: Path) -> None:
         raise OverwriteError(f"{path}: not written, because it is also {which}; choose another output path")
 
 
-def _identity(source: Path | IO[Any]) -> Identity | None:
+def _identity(source: Path | IO[str] | IO[bytes]) -> Identity | None:
     """Return a file's identity, or None if it is not a regular file: a terminal or pipe can be read and written."""
     try:
         status = source.resolve().stat() if isinstance(source, Path) else os.fstat(source.fileno())

@@ -319,7 +319,7 @@ def _read(path: Path) -> str | None:
         return None
 
 
-def pytest_terminal_summary(terminalreporter: Any, config: pytest.Config) -> None:
+def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
     """Report scenarios with unchecked schedules, notes, and the golden verdicts that were written."""
     reports = [report for how in ("passed", "failed") for report in terminalreporter.stats.get(how, [])]
     once = sum(name == ONCE for report in reports for name, _ in getattr(report, "user_properties", ()))

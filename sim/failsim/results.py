@@ -8,9 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from textwrap import shorten
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from failsim.explore import check, lossmap, sweep
+from failsim.json_types import JsonObject
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Fault, Scenario
 from failsim.scenario.times import to_microseconds
@@ -148,7 +149,7 @@ class LossMap(lossmap.LossMap, frozen=True, kw_only=True):
             raise ValueError(f"the map has {many}; pass {known}")
         return write
 
-    def _named(self) -> dict[str, Any]:
+    def _named(self) -> JsonObject:
         """Return the JSON of `failsim check --map`, with readable names for the ranges if those are unique."""
         labels = enumerate((step.label for step in self.scenario.steps), 1)
         called = {f"step/{number}/1": label or f"step {number}" for number, label in labels}
@@ -164,7 +165,7 @@ class LossMap(lossmap.LossMap, frozen=True, kw_only=True):
         return document
 
 
-def _counted(document: dict[str, Any]) -> dict[str, Any]:
+def _counted(document: JsonObject) -> JsonObject:
     """Convert a check's writes to the counts and shares that the figure needs."""
     total = document["schedules"]
     return {

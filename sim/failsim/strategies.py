@@ -13,7 +13,8 @@ A failing example shrinks towards the run that takes the default for every choic
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from typing import Any
+
+from failsim.json_types import JsonObject
 
 try:
     from hypothesis import strategies as st
@@ -88,7 +89,7 @@ def scenarios(*, steps: int = 8) -> st.SearchStrategy[Scenario]:
     return documents(steps=steps).map(lambda document: loads(write(document)))
 
 
-def documents(*, steps: int = 8) -> st.SearchStrategy[dict[str, Any]]:
+def documents(*, steps: int = 8) -> st.SearchStrategy[JsonObject]:
     """Generate the same scenarios as YAML data."""
     return _documents(steps)
 
@@ -103,7 +104,7 @@ WHOLE = 1_000
 
 
 @st.composite
-def _documents(draw: st.DrawFn, most: int) -> dict[str, Any]:
+def _documents(draw: st.DrawFn, most: int) -> JsonObject:
     nodes = ["NODE1", "NODE2", "NODE3"][: draw(st.integers(2, 3))]
     names = RESOURCES[: draw(st.integers(1, 2))]
     groups = {
@@ -114,7 +115,7 @@ def _documents(draw: st.DrawFn, most: int) -> dict[str, Any]:
         for group, name in zip(GROUPS, names, strict=False)
     }
     registry = {f"HKLM\\{key}": {value: draw(st.integers(0, 2)) for value in VALUES} for key in KEYS}
-    steps: list[dict[str, Any]] = draw(st.lists(_step(tuple(nodes), names), max_size=most))
+    steps: list[JsonObject] = draw(st.lists(_step(tuple(nodes), names), max_size=most))
     for number, step in enumerate(steps, 1):
         if "do" in step:
             step["as"] = f"w{number}"
@@ -133,7 +134,7 @@ def _checkpoints(name: str) -> st.SearchStrategy[list[str]]:
     return st.lists(st.sampled_from(KEYS), max_size=1, unique=True).map(lambda more: list(dict.fromkeys([own, *more])))
 
 
-def _step(nodes: tuple[str, ...], names: tuple[str, ...]) -> st.SearchStrategy[dict[str, Any]]:
+def _step(nodes: tuple[str, ...], names: tuple[str, ...]) -> st.SearchStrategy[JsonObject]:
     node, resource = st.sampled_from(nodes), st.sampled_from(names)
     group = st.sampled_from(GROUPS[: len(names)])
     key, value = st.sampled_from(KEYS), st.sampled_from(VALUES)
@@ -159,7 +160,7 @@ def _step(nodes: tuple[str, ...], names: tuple[str, ...]) -> st.SearchStrategy[d
     return st.builds(lambda when, act: {**when, **act}, _when(), acts)
 
 
-def _when() -> st.SearchStrategy[dict[str, Any]]:
+def _when() -> st.SearchStrategy[JsonObject]:
     """As soon as the step before has completed, so long after it, at a time, or within a window of times."""
     time = st.integers(0, 120 * WHOLE).map(lambda number: f"{number}ms")
     window = st.tuples(st.integers(0, 60 * WHOLE), st.integers(0, 60 * WHOLE)).map(

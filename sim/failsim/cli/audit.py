@@ -17,7 +17,8 @@ from failsim.inventory.model import ClusterError
 from failsim.report.audit import show_audit
 from failsim.report.page.audit import audit_page
 from failsim.report.terminal import console
-from failsim.scenario.misplaced import SCENARIO_SUFFIXES, quote_argument
+from failsim.scenario.misplaced import quote_argument
+from failsim.syntax.yaml_document import SCENARIO_SUFFIXES
 
 
 @click.command(

@@ -68,7 +68,7 @@ class ExitCodeGroup(click.Group):
         with _ending_at_closed_pipe():  # --help and --version print here
             return super().parse_args(ctx, args)
 
-    def invoke(self, ctx: click.Context) -> Any:
+    def invoke(self, ctx: click.Context) -> object:
         # Before click sees them: it would write an empty line for Ctrl-C, and exit with 1 for a closed pipe.
         with on_interrupt(INTERRUPTED), _ending_at_closed_pipe():
             return super().invoke(ctx)

@@ -8,7 +8,7 @@ import sys
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from pathlib import Path
-from typing import Any, BinaryIO
+from typing import BinaryIO
 
 import click
 
@@ -26,7 +26,7 @@ from failsim.report.terminal import console
 FORMS = tuple(each.value for each in folder.ReportFormat)
 
 
-def print_json(documents: Sequence[Mapping[str, Any]]) -> None:
+def print_json(documents: Sequence[Mapping[str, object]]) -> None:
     """Print one document as an object, or several as a list."""
     document = documents[0] if len(documents) == 1 else documents
     click.echo(json.dumps(document, indent=2))

@@ -29,6 +29,7 @@ from failsim.explore.checker.search import AT_MOST
 from failsim.explore.disturbances import disturbed_scenarios as disturbances
 from failsim.explore.owners import OwnerResults, check_other_owners
 from failsim.explore.repair.autofix import Correction, Rehearse, find_correction
+from failsim.json_types import JsonObject
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.result import combined, exit_code
 from failsim.judge.verdict import Verdict
@@ -273,7 +274,7 @@ def runbook(
     return _print_check(result, meanwhile, default_run, context, form, as_json=as_json)
 
 
-def _refuse_conflicts(given: Mapping[str, Any]) -> None:
+def _refuse_conflicts(given: Mapping[str, object]) -> None:
     """Raise a usage error for options that do not go together."""
     has = {name for name, value in given.items() if value is not None and value is not False}
     every, fixes = "every" in has, "fixes" in has
@@ -383,7 +384,7 @@ def _wrong_input(cluster: Scenario) -> Iterator[None]:
         fail(f"failsim: {error}" if error.name == "arguments" else f"failsim: --{error}")
 
 
-def _conditions_as_json(conditions: Sequence[OwnerCondition]) -> dict[str, Any]:
+def _conditions_as_json(conditions: Sequence[OwnerCondition]) -> JsonObject:
     return {"owner_conditions": [each.to_json() for each in conditions]} if conditions else {}
 
 

@@ -129,7 +129,7 @@ def _resolve(cmdlet: Cmdlet, argument: Argument) -> str:
     return ""
 
 
-def _switch_value(cmdlet: Cmdlet, parameter: str, argument: Argument) -> Any:
+def _switch_value(cmdlet: Cmdlet, parameter: str, argument: Argument) -> object:
     """Return whether a switch is on. For a cmdlet, `$null` turns it on. Raises BindingError."""
     value = argument.value
     if value is NO_VALUE or value is None:

@@ -6,10 +6,11 @@ The account is kept beside the history and is no part of it, because stored toke
 from __future__ import annotations
 
 from enum import StrEnum
-from typing import Any
 
 from msgspec import Struct
 from msgspec.structs import replace
+
+from failsim.json_types import JsonObject
 
 
 class Location(Struct, frozen=True, order=True):
@@ -34,7 +35,7 @@ class Location(Struct, frozen=True, order=True):
         """This location as reached through `caller`. Code that is not in a file takes the location of its caller."""
         return replace(self, called_at=caller.main_line) if self.file else caller
 
-    def to_json(self) -> dict[str, Any]:
+    def to_json(self) -> JsonObject:
         """Return the location as JSON: `line` in the main script, plus `called_file` and `called_line` if called."""
         return {"line": self.main_line, **({"called_file": self.file, "called_line": self.line} if self.file else {})}
 
@@ -72,7 +73,7 @@ class Entry(Struct, frozen=True, order=True):
     step: int = 0
     code: str = ""
 
-    def to_json(self) -> dict[str, Any]:
+    def to_json(self) -> JsonObject:
         """Return the entry as `passed_over`, `not_reached` and `assumptions` list it."""
         remedy = {"remedy": self.remedy} if self.remedy else {}
         return {**self.location.to_json(), "text": self.text, "why": self.why, **remedy}

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from hashlib import sha256
-from typing import Any
 
 import msgspec
 
@@ -45,7 +44,7 @@ def facts_digest(history: Iterable[AnyEvent]) -> str:
     return sha256(b"\n".join(lines)).hexdigest()
 
 
-def _fact(event: AnyEvent) -> list[Any]:
+def _fact(event: AnyEvent) -> list[object]:
     names = FACTS[type(event)]
     fields = plain(event, names)
     return [fields["kind"], fields["at"], fields.get("node"), *map(fields.get, names)]

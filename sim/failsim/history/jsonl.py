@@ -15,6 +15,7 @@ import msgspec
 from failsim.history import events
 from failsim.history.events import AnyEvent
 from failsim.history.ledger import HistoryError
+from failsim.json_types import JsonObject
 from failsim.registry import KeyPath, KeyTree, Value, type_name
 from failsim.registry.tree import KeyTree as Tree
 
@@ -61,10 +62,10 @@ def _events(lines: Sequence[bytes]) -> Iterator[AnyEvent]:
     raise HistoryError("the last line is incomplete; the history file is truncated")
 
 
-def plain(event: AnyEvent, only: Iterable[str] | None = None) -> dict[str, Any]:
+def plain(event: AnyEvent, only: Iterable[str] | None = None) -> JsonObject:
     """Convert an event to its JSON object. `only` restricts the kind-specific fields."""
     tag, names = _FORMS[type(event)]
-    fields: dict[str, Any] = {"id": event.id, "at": event.at / 1_000_000, "kind": tag}
+    fields: JsonObject = {"id": event.id, "at": event.at / 1_000_000, "kind": tag}
     if event.node is not None:
         fields["node"] = event.node
     fields["because"] = event.because
@@ -84,7 +85,7 @@ def plain(event: AnyEvent, only: Iterable[str] | None = None) -> dict[str, Any]:
     return fields
 
 
-def _plain(value: Any) -> Any:
+def _plain(value: object) -> object:
     if type(value) in _PLAIN:
         return value
     match value:
@@ -105,9 +106,9 @@ def _plain(value: Any) -> Any:
     raise TypeError(f"cannot convert {value!r} to JSON")
 
 
-def plain_tree(tree: KeyTree) -> dict[str, Any]:
+def plain_tree(tree: KeyTree) -> JsonObject:
     """Convert a key to JSON, omitting empty fields."""
-    found: dict[str, Any] = {}
+    found: JsonObject = {}
     if tree.values:
         found["values"] = {name: value.to_exact() for name, value in tree.values.items()}
     if tree.keys:
@@ -119,7 +120,7 @@ def plain_tree(tree: KeyTree) -> dict[str, Any]:
     return found
 
 
-def tree_of(found: dict[str, Any]) -> KeyTree:
+def tree_of(found: JsonObject) -> KeyTree:
     """Invert `plain_tree`."""
     tree = KeyTree.built(
         [(name, Value.from_exact(value)) for name, value in found.get("values", {}).items()],
@@ -128,7 +129,7 @@ def tree_of(found: dict[str, Any]) -> KeyTree:
     return KeyTree(tree.values, tree.keys, found.get("class"), found.get("volatile", False))
 
 
-def _event(fields: dict[str, Any]) -> AnyEvent:
+def _event(fields: JsonObject) -> AnyEvent:
     kind = _KINDS[fields.pop("kind")]
     fields["at"] = round(fields["at"] * 1_000_000)
     if kind is events.EventLog:
@@ -148,13 +149,13 @@ def _event(fields: dict[str, Any]) -> AnyEvent:
     return msgspec.convert(fields, kind, dec_hook=_decode, builtin_types=(bytes,))
 
 
-def _value(found: Any) -> dict[str, Any] | None:
+def _value(found: object) -> JsonObject | None:
     """Convert JSON value data to the fields from which `msgspec` builds a Value."""
     value = None if found is None else Value.from_exact(found)
     return None if value is None else {"type": value.type, "data": value.data}
 
 
-def _decode(kind: type, value: Any) -> Any:
+def _decode(kind: type, value: Any) -> KeyPath | KeyTree:
     if kind is KeyPath:
         return KeyPath.parse(value)
     if kind is KeyTree:

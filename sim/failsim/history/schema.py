@@ -6,16 +6,15 @@ as text). Later versions may add fields. All listed fields are required, except 
 
 from __future__ import annotations
 
-from typing import Any
-
 import msgspec
 
 from failsim.history import events
 from failsim.history.events import FORMAT
 from failsim.history.jsonl import ONLY_IF_SAID
+from failsim.json_types import JsonObject
 from failsim.registry import KeyPath, KeyTree
 
-Schema = dict[str, Any]
+Schema = JsonObject
 
 SECONDS: Schema = {"type": "number", "minimum": 0, "description": "simulated time in seconds since the cluster formed"}
 HEX: Schema = {"type": "string", "pattern": "^([0-9a-f]{2}( [0-9a-f]{2})*)?$"}

@@ -13,7 +13,6 @@ from collections.abc import Iterator
 from datetime import datetime
 from enum import StrEnum
 from pathlib import Path
-from typing import Any
 
 import msgspec
 from msgspec.structs import replace
@@ -31,6 +30,7 @@ from failsim.inventory.model import (
     values_differ,
 )
 from failsim.inventory.reader import read_cluster
+from failsim.json_types import JsonObject
 from failsim.judge.cluster_commands import CommandWriter
 from failsim.judge.command_line import Quoted
 from failsim.registry import EMPTY, ChangeKind, KeyPath, KeyTree, Value, as_typed, diff
@@ -80,7 +80,7 @@ class Finding(msgspec.Struct, frozen=True, kw_only=True):
     advice: tuple[str, ...] = ()
     shell: TargetShell | None = None
 
-    def to_json(self) -> dict[str, Any]:
+    def to_json(self) -> JsonObject:
         return {
             "kind": str(self.kind),
             "resource": self.resource,
@@ -109,7 +109,7 @@ class Coverage(msgspec.Struct, frozen=True):
     differs: tuple[str, ...] = ()
     unknown: tuple[str, ...] = ()
 
-    def to_json(self) -> dict[str, Any]:
+    def to_json(self) -> JsonObject:
         return {
             "resource": self.resource,
             "key": as_typed(self.key),
@@ -159,7 +159,7 @@ class Audit(msgspec.Struct, frozen=True):
         of = f" of {self.cluster!r}" if self.cluster else ""
         return f"<audit{of}: {verdict}; {count} finding{'s' * (count != 1)}>"
 
-    def to_json(self) -> dict[str, Any]:
+    def to_json(self) -> JsonObject:
         return {
             "cluster": self.cluster,
             "passed": self.passed,

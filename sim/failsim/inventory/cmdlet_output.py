@@ -13,12 +13,12 @@ import json
 import re
 from collections.abc import Iterator
 from itertools import pairwise
-from typing import Any
 from xml.etree import ElementTree
 
+from failsim.json_types import JsonObject
 from failsim.text import TextError, read_text
 
-Row = dict[str, Any]
+Row = JsonObject
 
 CLIXML = "{http://schemas.microsoft.com/powershell/2004/04}"
 _RULE = re.compile(r"\s*-{2,}(?:\s+-{2,})*\s*")
@@ -123,7 +123,7 @@ def _of_xml(text: str) -> list[Row]:
         raise ValueError(f"the XML is invalid or truncated: {error}") from None
     if root.tag != f"{CLIXML}Objs":
         raise ValueError("this XML file is not Export-Clixml output")
-    known: dict[str, Any] = {}
+    known: dict[str, object] = {}
     found: list[Row] = []
     for each in root:
         value = _value(each, known)
@@ -131,7 +131,7 @@ def _of_xml(text: str) -> list[Row]:
     return found
 
 
-def _value(element: ElementTree.Element, known: dict[str, Any]) -> Any:
+def _value(element: ElementTree.Element, known: dict[str, object]) -> object:
     """Convert an object to a dict, an enum to its name, a list to a list, and anything else to text."""
     kind = element.tag.removeprefix(CLIXML)
     if kind == "Ref":

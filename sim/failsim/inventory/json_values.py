@@ -10,6 +10,8 @@ import re
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
+from failsim.json_types import JsonObject
+
 RESOURCE_STATES = {0: "Inherited", 1: "Initializing", 2: "Online", 3: "Offline", 4: "Failed"} | {
     128: "Pending",
     129: "OnlinePending",
@@ -23,7 +25,7 @@ _DATE = re.compile(r"/Date\((-?\d{1,15})")
 _BRACKETS = re.compile(r"\[([^\]]+)\]")
 
 
-def as_text(given: Any, numbers: dict[int, str] | None = None) -> str:
+def as_text(given: object, numbers: dict[int, str] | None = None) -> str:
     """Convert a string, number or named object to text. `numbers` maps enum values to names."""
     match given:
         case str() if numbers:
@@ -40,7 +42,7 @@ def as_text(given: Any, numbers: dict[int, str] | None = None) -> str:
     return ""
 
 
-def as_list(given: Any) -> list[Any]:
+def as_list(given: object) -> list[Any]:
     """Convert to a list. A single object becomes a one-item list, and a missing value an empty one."""
     if isinstance(given, dict) and isinstance(given.get("value"), list) and "Count" in given:
         return list(given["value"])  # how Windows PowerShell writes some lists
@@ -49,21 +51,21 @@ def as_list(given: Any) -> list[Any]:
     return [] if given is None or given in ({}, "") else [given]
 
 
-def as_texts(given: Any) -> tuple[str, ...]:
+def as_texts(given: object) -> tuple[str, ...]:
     return tuple(dict.fromkeys(each for each in map(as_text, as_list(given)) if each))
 
 
-def dependencies(given: Any) -> tuple[str, ...]:
+def dependencies(given: object) -> tuple[str, ...]:
     """Return all names in a list, or in an expression such as `([A]) and ([B] or [C])`."""
     found = [each for one in as_texts(given) for each in (_BRACKETS.findall(one) or [one])]
     return tuple(dict.fromkeys(found))
 
 
-def as_dict(given: Any) -> dict[str, Any]:
+def as_dict(given: object) -> JsonObject:
     return {key: value for key, value in given.items() if isinstance(key, str)} if isinstance(given, dict) else {}
 
 
-def parse_time(given: Any) -> datetime | None:
+def parse_time(given: object) -> datetime | None:
     """Parse a time as UTC, or return None."""
     if isinstance(given, dict):
         given = given.get("value") or given.get("DateTime")

@@ -11,7 +11,7 @@ Owners:   a resource's owners come from `Get-ClusterOwnerNode`. A truncated name
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from pathlib import PurePosixPath
 from typing import Any
 
@@ -19,11 +19,12 @@ from failsim.inventory import json_values
 from failsim.inventory.archive import COLLECT_HINT, Files
 from failsim.inventory.cmdlet_output import Row, is_truncated, parse_rows
 from failsim.inventory.model import ClusterError, Unread, is_same_name
+from failsim.json_types import JsonObject
 from failsim.registry import EMPTY, HiveError, KeyPath, KeyTree, RegTextError, apply_reg, import_reg, read_hive, upcase
 from failsim.registry.files import with_end, without_classes
 from failsim.registry.hive import SIGNATURE
 
-Entries = dict[str, dict[str, Any]]
+Entries = dict[str, JsonObject]
 """The properties of each object, by case-folded name."""
 
 DATABASES = (KeyPath(("Cluster",)), KeyPath(("0.Cluster",)))
@@ -55,7 +56,7 @@ class ClusterBuilder:
 
     def __init__(self) -> None:
         self.cluster = ""
-        self.quorum: dict[str, Any] = {}
+        self.quorum: JsonObject = {}
         self.nodes: Entries = {}
         self.groups: Entries = {}
         self.resources: Entries = {}
@@ -75,7 +76,7 @@ class ClusterBuilder:
         cut = (each for each in self.cut if "\\" in each)
         return next((each for each in cut if not any(key.startswith(upcase(each.rstrip("….\\"))) for key in keys)), "")
 
-    def document(self) -> dict[str, Any]:
+    def document(self) -> JsonObject:
         """Return the equivalent `cluster.json` document."""
         return {
             "cluster": self.cluster,
@@ -107,7 +108,7 @@ class ClusterBuilder:
             self.lists_checkpoints |= _plain(each, "MajorVersion") in REGSYNC_VERSIONS
         self.cluster = self.cluster or str(_plain(tree, "ClusterName") or "")
         names = {upcase(guid): str(_plain(each, "Name") or "") for guid, each in _below(tree, "Resources")}
-        group_of: dict[str, Any] = {}
+        group_of: JsonObject = {}
         for _, each in _below(tree, "Groups"):
             name = _plain(each, "Name")
             preferred = [nodes.get(str(one), "") for one in _several(each, "PreferredOwners")]
@@ -168,7 +169,7 @@ class ClusterBuilder:
             return self._listed_node({"Name": row["name"], "State": row["state"], "Build": row.get("buildnumber")})
         return False
 
-    def _name(self, given: Any) -> str:
+    def _name(self, given: object) -> str:
         """Return an object's name. If it is truncated, record that and return ""."""
         found = json_values.as_text(given)
         if is_truncated(found):
@@ -176,7 +177,7 @@ class ClusterBuilder:
             return ""
         return found
 
-    def _entry(self, where: Entries, name: Any, **told: Any) -> bool:
+    def _entry(self, where: Entries, name: object, **told: object) -> bool:
         """Add properties to an object, ignoring empty values."""
         found = self._name(name)
         if not found:
@@ -187,16 +188,16 @@ class ClusterBuilder:
                 entry.setdefault(key, value)
         return True
 
-    def _listed_node(self, told: dict[str, Any]) -> bool:
+    def _listed_node(self, told: JsonObject) -> bool:
         """Add a node from a complete node list, which defines the node order."""
         self.lists_nodes = True
         known = self.nodes.pop(upcase(json_values.as_text(told["Name"])), {})
         return self._node({**known, **{key: value for key, value in told.items() if value is not None}})
 
-    def _node(self, told: dict[str, Any]) -> bool:
+    def _node(self, told: JsonObject) -> bool:
         return self._entry(self.nodes, told.pop("Name", None), **told)
 
-    def _owner(self, given: Any) -> str:
+    def _owner(self, given: object) -> str:
         """Add an owner as a cluster node, and return its name."""
         if isinstance(given, dict):
             inner = {key.lower(): value for key, value in given.items()}
@@ -238,7 +239,7 @@ class ClusterBuilder:
             return True
         return self._more(row["resource"], "RegistryCheckpoints", [self._name(key)])
 
-    def _more(self, name: Any, what: str, told: Any) -> bool:
+    def _more(self, name: object, what: str, told: Iterable[object]) -> bool:
         """Append to a list property of a resource. Other kinds of object are of no use here."""
         if isinstance(told, str):
             told = [self._name(told)]
@@ -255,7 +256,7 @@ class ClusterBuilder:
         return True
 
 
-def _listed(given: Any) -> list[Any]:
+def _listed(given: object) -> list[object]:
     """Convert to a list, also accepting the printed form `{A, B}`."""
     if isinstance(given, str) and re.fullmatch(r"\{.*\}", given):
         return [each for each in given[1:-1].split(", ") if each]
@@ -287,7 +288,7 @@ def _several(tree: KeyTree, name: str) -> list[str]:
     )
 
 
-def _parameters(tree: KeyTree | None) -> dict[str, Any]:
+def _parameters(tree: KeyTree | None) -> JsonObject:
     """Return only the parameters that identify the service. The others are not needed and may be secret."""
     found = {} if tree is None else {name: _plain(tree, name) for name in ("ServiceName", "InstanceName")}
     return {name: value for name, value in found.items() if isinstance(value, str) and value}
@@ -296,7 +297,7 @@ def _parameters(tree: KeyTree | None) -> dict[str, Any]:
 # --- files ------------------------------------------------------------------------------------------------------
 
 
-def read_loose_files(path: str, files: Files, unread: list[Unread]) -> tuple[dict[str, Any], Files]:
+def read_loose_files(path: str, files: Files, unread: list[Unread]) -> tuple[JsonObject, Files]:
     """Return the cluster document and the registry files. Raises ClusterError if required data is missing."""
     told, registries, others = ClusterBuilder(), Files(), list[Unread]()
     for name, read in files.items():

@@ -10,7 +10,6 @@ import re
 from collections.abc import Callable, Iterator
 from functools import cache
 from pathlib import Path
-from typing import Any
 
 from msgspec.structs import replace
 
@@ -32,6 +31,7 @@ from failsim.inventory.model import (
     parse_key,
     values_differ,
 )
+from failsim.json_types import JsonObject
 from failsim.registry import (
     EMPTY,
     WOW,
@@ -120,7 +120,7 @@ def read_cluster(path: str | Path) -> Cluster:
     )
 
 
-def _read_manifest(name: str, read: Any) -> dict[str, Any]:
+def _read_manifest(name: str, read: Callable[[], bytes]) -> JsonObject:
     try:
         given = json.loads(read_text(read()).text)
     except TextError as error:
@@ -137,7 +137,7 @@ def _read_manifest(name: str, read: Any) -> dict[str, Any]:
     return given
 
 
-def _nodes(given: dict[str, Any]) -> tuple[Node, ...]:
+def _nodes(given: JsonObject) -> tuple[Node, ...]:
     found = []
     for each in map(json_values.as_dict, json_values.as_list(given.get("nodes"))):
         build = json_values.as_text(each.get("Build"))
@@ -147,7 +147,7 @@ def _nodes(given: dict[str, Any]) -> tuple[Node, ...]:
     return tuple(found)
 
 
-def _quorum(given: dict[str, Any]) -> Quorum | None:
+def _quorum(given: JsonObject) -> Quorum | None:
     told = json_values.as_dict(given.get("quorum"))
     nodes = map(json_values.as_dict, json_values.as_list(given.get("nodes")))
     without = tuple(
@@ -160,7 +160,7 @@ def _quorum(given: dict[str, Any]) -> Quorum | None:
     )
 
 
-def _groups(given: dict[str, Any]) -> tuple[Group, ...]:
+def _groups(given: JsonObject) -> tuple[Group, ...]:
     return tuple(
         Group(
             name=name,
@@ -179,7 +179,7 @@ def _owned(group: Group, nodes: list[str]) -> Group:
     return replace(group, owner=canonical_name(group.owner, nodes), preferred_owners=preferred)
 
 
-def _resources(given: dict[str, Any]) -> tuple[Resource, ...]:
+def _resources(given: JsonObject) -> tuple[Resource, ...]:
     return tuple(
         Resource(
             name=name,
@@ -209,7 +209,7 @@ def _resolve_32_bit_keys(resource: Resource, host: CollectedRegistry) -> Resourc
     return replace(resource, checkpoints=tuple(keys))
 
 
-def _keys(given: Any) -> tuple[KeyPath, ...]:
+def _keys(given: object) -> tuple[KeyPath, ...]:
     found = (parse_key(each) for each in json_values.as_texts(given))
     return tuple(dict.fromkeys(key for key in found if key is not None))
 
@@ -276,7 +276,7 @@ def _take_hive(local: CollectedRegistry, data: bytes, key: str) -> Callable[[], 
     return lambda: tree
 
 
-def _times_and_gaps(given: dict[str, Any], registry: dict[str, CollectedRegistry]) -> None:
+def _times_and_gaps(given: JsonObject, registry: dict[str, CollectedRegistry]) -> None:
     for name, local in registry.items():
         for node, times in json_values.as_dict(given.get("written")).items():
             for text, moment in json_values.as_dict(times).items() if is_same_name(node, name) else ():
@@ -287,7 +287,7 @@ def _times_and_gaps(given: dict[str, Any], registry: dict[str, CollectedRegistry
             local.absent += _keys(keys) if is_same_name(node, name) else ()
 
 
-def _states(given: dict[str, Any], nodes: list[str]) -> tuple[StateChange, ...]:
+def _states(given: JsonObject, nodes: list[str]) -> tuple[StateChange, ...]:
     found = []
     for each in map(json_values.as_dict, json_values.as_list(given.get("states"))):
         when, resource = json_values.parse_time(each.get("Time")), json_values.as_text(each.get("Resource"))

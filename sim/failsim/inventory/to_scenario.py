@@ -14,7 +14,6 @@ Unknown:  keys that were not collected on a node and are not checkpointed get pl
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Any
 
 import msgspec
 
@@ -22,6 +21,7 @@ from failsim.history.resource_types import ResourceType, service_of
 from failsim.inventory.audit import outside_checkpoints, uncheckpointed_keys
 from failsim.inventory.cmdlet_output import is_truncated
 from failsim.inventory.model import Cluster, ClusterError, Group, Resource, canonical_name, is_same_name
+from failsim.json_types import JsonObject
 from failsim.registry import KeyPath, KeyTree, Value, as_typed, upcase, write_reg
 from failsim.registry.placeholders import MASKED, NOT_COLLECTED
 
@@ -71,7 +71,7 @@ ONLINE, FAILED = "Online", "Failed"
 class ImportedScenario(msgspec.Struct, frozen=True):
     """A scenario document, its accompanying files, and notes on what was omitted or assumed."""
 
-    document: dict[str, Any]
+    document: JsonObject
     files: dict[str, bytes]
     notes: tuple[str, ...]
 
@@ -99,7 +99,7 @@ def build_scenario(cluster: Cluster, folder: str) -> ImportedScenario:
         notes.append(f"These nodes were not up when collected, but are simulated as up: {', '.join(down)}.")
     notes += [f"Not collected: {each}." for each in cluster.missed]
     notes += [f"{each}. The conflicting values are treated as unknown." for each in cluster.conflicts()]
-    document: dict[str, Any] = {
+    document: JsonObject = {
         "scenario": f"{cluster.name or 'The cluster'} as it was collected",
         "cluster": {
             **({"name": cluster.name} if cluster.name else {}),
@@ -218,13 +218,13 @@ def _unknown(tree: KeyTree) -> KeyTree:
     )
 
 
-def _numbers(properties: dict[str, object], names: tuple[str, ...]) -> dict[str, Any]:
+def _numbers(properties: dict[str, object], names: tuple[str, ...]) -> JsonObject:
     """Return the properties that are explicitly set. Values such as -1 mean the type's default."""
     told = {name: properties.get(name) for name in names}
     return {name: each for name, each in told.items() if type(each) is int and 0 <= each < 0xFFFFFFFF}
 
 
-def _properties(resource: Resource) -> dict[str, Any]:
+def _properties(resource: Resource) -> JsonObject:
     """Return the resource's properties that scenarios support."""
     found = _numbers(resource.properties, RESTART_PROPERTIES)
     told = {name: each for name, each in resource.parameters.items() if not str(each).startswith(MASKED)}
@@ -233,9 +233,9 @@ def _properties(resource: Resource) -> dict[str, Any]:
     return found
 
 
-def _parameters(resource: Resource, properties: dict[str, Any]) -> dict[str, Any]:
+def _parameters(resource: Resource, properties: JsonObject) -> JsonObject:
     """Return the private properties that are not in `properties`, in the scenario's notation for registry data."""
-    found: dict[str, Any] = {}
+    found: JsonObject = {}
     taken = {*COMMON, *map(upcase, properties), ""}
     for name, told in resource.parameters.items():
         data = _data(told)
@@ -246,7 +246,7 @@ def _parameters(resource: Resource, properties: dict[str, Any]) -> dict[str, Any
     return found
 
 
-def _data(told: object) -> Any:
+def _data(told: object) -> object:
     match told:
         case int() if -(2**31) <= told < 2**32:
             return told % 2**32
@@ -260,7 +260,7 @@ def _data(told: object) -> Any:
     return UNKNOWN
 
 
-def _quorum(cluster: Cluster, nodes: list[str]) -> dict[str, Any]:
+def _quorum(cluster: Cluster, nodes: list[str]) -> JsonObject:
     """Return the quorum settings. The witness resource determines the model; a cloud witness counts as a share."""
     told = cluster.quorum
     if told is None:
@@ -269,7 +269,7 @@ def _quorum(cluster: Cluster, nodes: list[str]) -> dict[str, Any]:
     model = told.type
     if model not in QUORUMS:
         model = NODES if not told.witness else DISK if witness and witness.type == "Physical Disk" else SHARE
-    found: dict[str, Any] = {"model": model}
+    found: JsonObject = {"model": model}
     if model != NODES:
         found["witness"] = told.witness or "Witness"
     without = [node for node in nodes if any(is_same_name(node, each) for each in told.without_vote)]
@@ -278,16 +278,16 @@ def _quorum(cluster: Cluster, nodes: list[str]) -> dict[str, Any]:
     return {"quorum": found}
 
 
-def _generation(cluster: Cluster) -> dict[str, Any]:
+def _generation(cluster: Cluster) -> JsonObject:
     """Return the profile and release of the oldest node, as the cluster does, or the default if no build is known."""
     build = min((node.build for node in cluster.nodes if node.build), default=0)
     found = ({"profile": profile, "release": release} for least, profile, release in RELEASES if build >= least)
     return next(found, {"profile": "wsfc"})
 
 
-def _group(cluster: Cluster, group: Group, nodes: list[str], notes: list[str]) -> dict[str, Any]:
+def _group(cluster: Cluster, group: Group, nodes: list[str], notes: list[str]) -> JsonObject:
     members = [each for each in cluster.resources if is_same_name(each.group, group.name)]
-    found: dict[str, Any] = {}
+    found: JsonObject = {}
     if group.owner in nodes:
         found["owner"] = group.owner
     if preferred := [node for node in group.preferred_owners if node in nodes]:
@@ -319,8 +319,8 @@ def _missing_keys(cluster: Cluster, resource: Resource) -> list[KeyPath]:
 
 def _resource(
     cluster: Cluster, resource: Resource, members: list[Resource], nodes: list[str], notes: list[str]
-) -> dict[str, Any]:
-    found: dict[str, Any] = {}
+) -> JsonObject:
+    found: JsonObject = {}
     host = cluster.host(resource) or nodes[0]
     siblings = [each.name for each in members]
     if resource.type in TYPES:

@@ -17,7 +17,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from functools import cached_property
-from typing import Any
 
 import msgspec
 
@@ -26,6 +25,7 @@ from failsim.history.events import Change
 from failsim.history.fates import Cause, Fate
 from failsim.history.ledger import Ledger
 from failsim.history.resource_types import WITHOUT_SETTINGS
+from failsim.json_types import JsonObject
 from failsim.judge.cluster_commands import COMMAND_WRITERS, CommandWriter
 from failsim.judge.fate import judge
 from failsim.judge.fate_database import is_local
@@ -121,7 +121,7 @@ class Advice(msgspec.Struct, frozen=True, kw_only=True):
             return (NO_COMMAND_KNOWN,)
         return (*([f"The change would have been kept {self.otherwise}."] if self.otherwise else []), NO_COMMAND)
 
-    def to_json(self) -> dict[str, Any]:
+    def to_json(self) -> JsonObject:
         """Return the JSON object that says how reliable the commands are."""
         return {
             "tried": self.tried,

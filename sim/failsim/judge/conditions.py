@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from msgspec import Struct
 
+from failsim.json_types import JsonObject
 from failsim.syntax.quoting import TargetShell
 
 
@@ -32,7 +31,7 @@ class OwnerCondition(Struct, frozen=True, kw_only=True):
     is_script: bool
     shell: TargetShell | None = None
 
-    def to_json(self) -> dict[str, Any]:
+    def to_json(self) -> JsonObject:
         """The condition as it appears under `owner_conditions`."""
         return {
             "role": self.role,

@@ -141,7 +141,10 @@ def _died(resource: str, deaths: list[events.ProcessEnded]) -> str:
     reason = f"because this value must be {_wanted(first.misfit)}"
     if len(deaths) == 1:
         return f"At {format_clock(first.at)}, {resource} failed {reason}."
-    return f"From {format_clock(first.at)} to {format_clock(last.at)}, {resource} failed {len(deaths)} times on {nodes} {reason}."
+    return (
+        f"From {format_clock(first.at)} to {format_clock(last.at)}, {resource} failed {len(deaths)} times on {nodes} "
+        f"{reason}."
+    )
 
 
 def _lost(reading: HistoryIndex, course: WriteRecord, judged: Judgment) -> Iterator[str]:
@@ -212,8 +215,8 @@ def _circumstance(reading: HistoryIndex, course: WriteRecord, resource: str) -> 
                 "The checkpoint still contains the key."
             )
         return (
-            f"{resource} was online, but {ended.key} was deleted at {format_clock(ended.at)}. The cluster does not save "
-            f"changes to the re-created key until {resource} comes online again."
+            f"{resource} was online, but {ended.key} was deleted at {format_clock(ended.at)}. The cluster does not "
+            f"save changes to the re-created key until {resource} comes online again."
         )
     if state == ONLINE and host == event.node:
         return f"{resource} was online on {host}, so the cluster was monitoring the key."
@@ -232,7 +235,9 @@ def _accident(reading: HistoryIndex, course: WriteRecord, resource: str, cause: 
         case Cause.UNSAVED:
             gone = course.outrun.get(resource)
             if isinstance(gone, events.NodeState):
-                yield f"At {format_clock(gone.at)}, the Cluster service on {gone.node} stopped before saving the change."
+                yield (
+                    f"At {format_clock(gone.at)}, the Cluster service on {gone.node} stopped before saving the change."
+                )
             elif gone is not None:
                 after = "" if reading.begin.engine["saves_on_failure"] else " A failure does not trigger a save."
                 yield f"At {format_clock(gone.at)}, {resource} failed before the change was saved.{after}"
@@ -252,7 +257,9 @@ def _accident(reading: HistoryIndex, course: WriteRecord, resource: str, cause: 
         case Cause.CHECKPOINT_ROLLED_BACK:
             anew = course.displaced
             assert anew is not None
-            yield f"At {format_clock(anew.at)}, the checkpoint was overwritten from {anew.node}, which lacked the change."
+            yield (
+                f"At {format_clock(anew.at)}, the checkpoint was overwritten from {anew.node}, which lacked the change."
+            )
         case Cause.SHARED_KEY:
             yield f"The change was in the checkpoint of {resource}, but another resource checkpoints the same key."
         case _:
@@ -271,8 +278,8 @@ def _not_restored(course: WriteRecord, resource: str) -> Iterator[str]:
     assert failed is not None
     error = f"{failed.error.name} ({failed.error.number}), event 1024"
     yield (
-        f"The change was saved, but at {format_clock(failed.at)}, {failed.node} could not restore the checkpoint: {error}. "
-        f"{resource} started with the local registry data of {failed.node}."
+        f"The change was saved, but at {format_clock(failed.at)}, {failed.node} could not restore the checkpoint: "
+        f"{error}. {resource} started with the local registry data of {failed.node}."
     )
     if course.displaced is None:
         yield f"The next save on {failed.node} will overwrite the checkpoint with that data."
@@ -284,8 +291,8 @@ def _undone(undoing: events.Event) -> str:
     match undoing:
         case events.Restored():
             return (
-                f"At {format_clock(undoing.at)}, {undoing.resource} came online on {undoing.node}, and the cluster restored "
-                "its checkpoint over the change."
+                f"At {format_clock(undoing.at)}, {undoing.resource} came online on {undoing.node}, and the cluster "
+                "restored its checkpoint over the change."
             )
         case events.HiveReverted(to="flush"):
             return f"At {format_clock(undoing.at)}, {undoing.node} lost power before the change was written to disk."

@@ -45,18 +45,21 @@ def _accident(course: WriteRecord, cause: Cause | None) -> Iterator[str]:
         case Cause.UNSAVED if QUORUM in course.outrun:
             down = course.outrun[QUORUM]
             yield (
-                f"At {format_clock(down.at)}, the Cluster service on {down.node} stopped before the change was saved to "
-                "the quorum disk."
+                f"At {format_clock(down.at)}, the Cluster service on {down.node} stopped before the change was saved "
+                "to the quorum disk."
             )
         case Cause.CHECKPOINT_DAMAGED:
             damage = course.damaged
             assert isinstance(damage, events.DatabaseDamaged)
-            yield f"At {format_clock(damage.at)}, {damage.file} on the quorum disk, which contained the change, was damaged."
+            yield (
+                f"At {format_clock(damage.at)}, {damage.file} on the quorum disk, which contained the change, was "
+                "damaged."
+            )
         case Cause.CHECKPOINT_ROLLED_BACK if course.displaced is not None:
             save = course.displaced
             yield (
-                f"At {format_clock(save.at)}, {save.node} saved its own copy of the database to the quorum disk. That copy "
-                "did not contain the change."
+                f"At {format_clock(save.at)}, {save.node} saved its own copy of the database to the quorum disk. That "
+                "copy did not contain the change."
             )
         case _:
             pass
@@ -66,8 +69,8 @@ def _undone(undoing: events.Event) -> str:
     match undoing:
         case events.DatabaseLoaded(sponsor=None):
             return (
-                f"At {format_clock(undoing.at)}, {undoing.node} formed the cluster from the checkpoint and the log on the "
-                "quorum disk, which do not contain the change."
+                f"At {format_clock(undoing.at)}, {undoing.node} formed the cluster from the checkpoint and the log on "
+                "the quorum disk, which do not contain the change."
             )
         case events.DatabaseLoaded():
             return (

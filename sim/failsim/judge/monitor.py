@@ -239,7 +239,7 @@ class Monitor(Ledger):
         if self.courses[write].explained:
             self._open.discard(write)
 
-    def _note(self, write: int, **found: Any) -> None:
+    def _note(self, write: int, **found: object) -> None:
         self.courses[write] = msgspec.structs.replace(self.courses[write], **found)
 
     def _saved_image(self, event: events.Saved) -> None:

@@ -17,6 +17,7 @@ from failsim.history.account import Entry, Location, Status
 from failsim.history.events import AnyEvent
 from failsim.history.fates import Cause, Fate
 from failsim.history.jsonl import digest
+from failsim.json_types import JsonObject
 from failsim.judge.advice import Advice, FixRules, describe_next_step
 from failsim.judge.anomalies import Anomaly, anomalies
 from failsim.judge.cluster_commands import CommandWriter
@@ -98,7 +99,7 @@ class WriteVerdict:
         """The commands of the suggested fix; empty if no command would help."""
         return self.advised.commands
 
-    def to_json(self) -> dict[str, Any]:
+    def to_json(self) -> JsonObject:
         """The write as it appears in `failsim run --json`."""
         seconds = None if self.undone_at is None else self.undone_at / 1_000_000
         location = self.location
@@ -431,7 +432,7 @@ class Verdict:
             for each in self.unresolved
         )
 
-    def to_json(self) -> dict[str, Any]:
+    def to_json(self) -> JsonObject:
         """The result as printed by `failsim run --json`."""
         begin = self.begin
         return {
@@ -465,8 +466,8 @@ class Verdict:
             **({} if self.diverged is None else {"diverged": self.diverged}),
         }
 
-    def _checkpoints(self) -> dict[str, Any]:
-        found: dict[str, Any] = {}
+    def _checkpoints(self) -> JsonObject:
+        found: JsonObject = {}
         saved_at = {(each.resource, each.key, each.version): each.at for each in self.reading.saves}
         for span in self.reading.spans:
             if span.last is not None:
@@ -482,13 +483,13 @@ class Verdict:
             }
         return found
 
-    def _registry(self) -> dict[str, Any]:
+    def _registry(self) -> JsonObject:
         """For each node every key that a checkpoint covers or a write touched, with the keys below it."""
         roots = {span.physical for span in self.reading.spans}
         roots |= {event.key for _, event in self.reading.writes.values()}
-        found: dict[str, Any] = {}
+        found: JsonObject = {}
         for node in self.begin.nodes:
-            keys: dict[str, Any] = {}
+            keys: JsonObject = {}
             for root in sorted(roots):
                 place = self.monitor.place_of(node, root)
                 tree = place.tree.at(root)
@@ -499,7 +500,7 @@ class Verdict:
         return found
 
 
-def _flat(tree: KeyTree) -> dict[str, Any]:
+def _flat(tree: KeyTree) -> JsonObject:
     """Values by name, those of subkeys as `Sub\\Name`."""
     return {
         "\\".join((*names, name or "(default)")): value.to_json()

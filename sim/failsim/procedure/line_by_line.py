@@ -13,7 +13,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from failsim.cluster.profile import Span, Window
 from failsim.commands.arguments import CommandError
@@ -32,6 +32,7 @@ from failsim.commands.transcript import (
 )
 from failsim.commands.unsupported import explain_unsupported
 from failsim.history.fates import Fate
+from failsim.json_types import JsonObject
 from failsim.procedure.scenario_builder import as_text, build_scenario, written_span
 from failsim.scenario.loading.source import Beside
 from failsim.scenario.loading.steps import Steps
@@ -81,7 +82,7 @@ class RunbookLine(NamedTuple):
     after: tuple[int, int]
     node: str | None
     label: str
-    script: dict[str, Any] | None = None
+    script: JsonObject | None = None
 
 
 class Runbook:
@@ -185,7 +186,7 @@ class Runbook:
             else:
                 self._take(line, piece, found, nodes)
 
-    def _with_inputs(self, line: SourceLine, shell: str) -> dict[str, Any] | None:
+    def _with_inputs(self, line: SourceLine, shell: str) -> JsonObject | None:
         """The `script:` step for a line that is marked harmless, or names a harmless command or a supplied variable."""
         names = (*map(command_name, self._inputs.harmless), *self._inputs.environment)
         named = any(re.search(rf"(?<![\w-]){re.escape(name)}(?![\w-])", line.value, re.IGNORECASE) for name in names)
@@ -245,7 +246,7 @@ def _step(line: RunbookLine, *, first: bool) -> YamlNode:
     return step
 
 
-def _when(after: tuple[int, int], *, first: bool) -> dict[str, Any]:
+def _when(after: tuple[int, int], *, first: bool) -> JsonObject:
     """Return a step's `at:` key: relative to the previous step, or to the start for the first."""
     if after == (0, 0) and not first:
         return {}

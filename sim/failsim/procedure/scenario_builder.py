@@ -5,19 +5,19 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import lru_cache
 from pathlib import PureWindowsPath
-from typing import Any
 
 from msgspec.structs import replace
 
 from failsim.cluster.profile import Profile, Span, Window
 from failsim.history.expect import PROCEDURE
+from failsim.json_types import JsonObject
 from failsim.scenario.loading.source import Source
 from failsim.scenario.model import After, Fault, FaultKind, Scenario, Step
 from failsim.scenario.times import format_time
 from failsim.syntax.yaml_document import compose
 from failsim.syntax.yaml_writer import write
 
-StepWithKeys = tuple[Step, dict[str, Any]]
+StepWithKeys = tuple[Step, JsonObject]
 """A step, and its keys in YAML."""
 
 
@@ -59,7 +59,7 @@ def build_scenario(
     return replace(found, text=as_text(found, cluster, [keys for _, keys in steps]))
 
 
-def as_text(scenario: Scenario, cluster: Scenario, steps: list[dict[str, Any]]) -> str:
+def as_text(scenario: Scenario, cluster: Scenario, steps: list[JsonObject]) -> str:
     """Return the scenario as self-contained YAML, with the cluster section of `cluster`."""
     kept = _cluster_as_text(cluster.text, cluster.file, scenario.generation)
     expect = {"changes": str(PROCEDURE.changes)}
@@ -74,14 +74,14 @@ def _cluster_as_text(text: str, file: str, generation: Profile | None) -> str:
     return write(kept | {"cluster": with_profile(kept["cluster"], generation)})
 
 
-def with_profile(cluster: dict[str, Any], profile: Profile | None) -> dict[str, Any]:
+def with_profile(cluster: JsonObject, profile: Profile | None) -> JsonObject:
     """A `cluster:` section with a profile override applied. The override uses its profile's default release."""
     if profile is None:
         return cluster
     return {key: each for key, each in cluster.items() if key != "release"} | {"profile": str(profile)}
 
 
-def written_span(span: Span, sign: str = "") -> Any:
+def written_span(span: Span, sign: str = "") -> str | JsonObject:
     """Return a time or a time range in its YAML form."""
     if isinstance(span, Window):
         return {"between": [f"{sign}{format_time(time)}" for time in (span.low, span.high)]}

@@ -109,7 +109,8 @@ def _show_coverage(audit: Audit, out: Console) -> None:
         others = [each for name in whole for each in found[name]]
         say(
             out,
-            f"{symbols_for(out)['bullet']} {len(whole):,} {'other resources' if told else 'resources'}: {_held(others)}",
+            f"{symbols_for(out)['bullet']} {len(whole):,} {'other resources' if told else 'resources'}: "
+            f"{_held(others)}",
             indent=2,
             hang=2,
         )

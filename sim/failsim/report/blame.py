@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any
 
 from rich.console import Console
 from rich.text import Text
 
+from failsim.json_types import JsonObject
 from failsim.judge.advice import LOSS_FATES
 from failsim.judge.expectations import MASKED
 from failsim.judge.verdict import Verdict, WriteVerdict
@@ -16,7 +16,7 @@ from failsim.report.summary import format_count
 from failsim.report.terminal import STYLES, printable, say, show_command, symbols_for
 
 
-def show_blame(verdict: Verdict, found: Mapping[str, dict[str, Any] | None], out: Console) -> None:
+def show_blame(verdict: Verdict, found: Mapping[str, JsonObject | None], out: Console) -> None:
     """Print each loss by label, with its fix. The values of `found` come from `Cure.to_json`."""
     sign = symbols_for(out)
     for write in masked_writes(verdict):
@@ -51,7 +51,7 @@ def masked_writes(verdict: Verdict) -> list[WriteVerdict]:
     return [write for write in verdict.told if verdict.judged(write.id).masked]
 
 
-def describe_fix_scope(verified: dict[str, Any]) -> str:
+def describe_fix_scope(verified: JsonObject) -> str:
     """Describe for which timings a fix works. `verified` comes from `Verified.to_json`."""
     schedules, breaks = verified["schedules"], verified["breaks"]
     if breaks is not None:

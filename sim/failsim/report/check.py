@@ -3,19 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from typing import Any
 
 from rich.console import Console
 
 from failsim.history.account import Location
 from failsim.history.expect import Expect
+from failsim.json_types import JsonObject
 from failsim.judge.verdict import Verdict, WriteGroup
 from failsim.judge.wording import DEFAULT_TIMING, describe_choice, format_seconds
 from failsim.report.explored import fate_style, is_expected_loss, show_conclusion, show_incomplete
 from failsim.report.summary import ReplayPrinter, format_count
 from failsim.report.terminal import say, show_command, symbols_for
 
-Document = dict[str, Any]
+Document = JsonObject
 ReplayFunction = Callable[[str], Verdict]
 """A callback that returns the verdict for a replay token."""
 
@@ -50,7 +50,10 @@ def describe_bounds(within: Document) -> Iterator[str]:
     held = within.get("choices", {})
     for name, (low, high) in within["windows"].items():
         if f"{name}/1" not in held or not name.startswith(("step/", "for/", "quorum-slow/")):
-            yield f"{'the time of ' * name.startswith('step/')}{describe_choice(f'{name}/1')} varies from {_span(low, high)}"
+            yield (
+                f"{'the time of ' * name.startswith('step/')}{describe_choice(f'{name}/1')} varies from "
+                f"{_span(low, high)}"
+            )
     for number, may in enumerate(within["may"], 1):
         told = [str(may[part]) for part in ("do", "fault", "node", "resource") if may.get(part)]
         told += [f"{name} {value}" for name, value in may.get("parameters", {}).items()]

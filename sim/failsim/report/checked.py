@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from failsim.history.account import Entry
+from failsim.json_types import JsonObject
 from failsim.judge.verdict import Verdict
 
 
@@ -35,7 +36,7 @@ class CheckResultData:
     writing: tuple[str, ...]
     skipping: tuple[str, ...]
     uniform: bool
-    bounds: dict[str, Any]
+    bounds: JsonObject
     unfinished: tuple[str, ...]
     unresolved: tuple[Entry, ...]
     not_reached: tuple[Entry, ...]

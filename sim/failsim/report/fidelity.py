@@ -15,7 +15,6 @@ from collections import Counter
 from collections.abc import Iterator
 from enum import StrEnum
 from importlib.resources import files
-from typing import Any
 
 import msgspec
 import yaml
@@ -99,7 +98,7 @@ class FidelityLedger(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
 def load_ledger() -> FidelityLedger:
     """Load the bundled ledger. Raise msgspec.ValidationError if it is malformed."""
     text = files("failsim").joinpath("fidelity.yaml").read_text(encoding="utf-8")
-    loader: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)  # ten times as fast, if available
+    loader = getattr(yaml, "CSafeLoader", yaml.SafeLoader)  # ten times as fast, if available
     return msgspec.convert(yaml.load(text, loader), FidelityLedger)
 
 

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import PurePath
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from failsim.history.account import Entry, Location
 from failsim.history.fates import Fate
+from failsim.json_types import JsonObject
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.expectations import Subject
 from failsim.judge.verdict import Verdict
@@ -105,10 +106,10 @@ def as_lines(found: Iterable[Finding], file: str) -> Iterator[str]:
         yield f"{where}:{line}:1: {'note: ' * (each.rule in (ASSUMED, OWNER))}{rule}: {message}"
 
 
-def as_sarif(found: Sequence[Finding], file: str, noted: Sequence[Finding] = ()) -> dict[str, Any]:
+def as_sarif(found: Sequence[Finding], file: str, noted: Sequence[Finding] = ()) -> JsonObject:
     """Return a SARIF 2.1.0 document. The notes become notifications of the invocation."""
 
-    def entry(finding: Finding, level: str) -> dict[str, Any]:
+    def entry(finding: Finding, level: str) -> JsonObject:
         where, line, message = locate_finding(finding.location, finding.message, file)
         region = {"startLine": line, "startColumn": 1}
         physical = {"artifactLocation": {"uri": PurePath(where).as_posix()}, "region": region}
@@ -120,7 +121,7 @@ def as_sarif(found: Sequence[Finding], file: str, noted: Sequence[Finding] = ())
         for each in found
     ]
     rules = [{"id": rule} for rule in dict.fromkeys(each["ruleId"] for each in results)]
-    run: dict[str, Any] = {"tool": {"driver": {"name": "failsim", "rules": rules}}, "results": results}
+    run: JsonObject = {"tool": {"driver": {"name": "failsim", "rules": rules}}, "results": results}
     if noted:
         notifications = [{"descriptor": {"id": each.rule}, **entry(each, "note")} for each in noted]
         run["invocations"] = [{"executionSuccessful": True, "toolExecutionNotifications": notifications}]

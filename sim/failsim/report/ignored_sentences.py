@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
 from types import MappingProxyType
-from typing import Any
 
 from rich.console import Console
 
 from failsim.history.account import Entry
+from failsim.json_types import JsonObject
 from failsim.report.terminal import say
 
 IgnoredText = Mapping[int, str]
@@ -34,7 +34,7 @@ def show_ignored(talk: IgnoredText, out: Console) -> None:
         out.print()
 
 
-def ignored_as_json(talk: IgnoredText) -> dict[str, Any]:
+def ignored_as_json(talk: IgnoredText) -> JsonObject:
     """Return the JSON field for the ignored sentences; empty if there are none."""
     return {"taken_for_talk": [{"line": line, "text": text} for line, text in talk.items()]} if talk else {}
 

@@ -6,19 +6,19 @@ Each cell shows the letter of the label's fate, or `+` if several fates occur in
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any
 
 from rich.console import Console
 from rich.text import Text
 
 from failsim.history.expect import Expect
 from failsim.history.fates import Fate
+from failsim.json_types import JsonObject
 from failsim.judge.wording import format_seconds
 from failsim.report.explored import is_expected_loss, show_incomplete
 from failsim.report.regions import ANYWHERE, describe_region
 from failsim.report.terminal import STYLES, say, symbols_for
 
-Document = dict[str, Any]
+Document = JsonObject
 Cells = Sequence[Sequence[set[tuple[tuple[str, str], ...]]]]
 """The fates that occur in each cell, by row and column."""
 

@@ -7,11 +7,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from functools import cached_property
-from typing import Any
 
 import msgspec
 
 from failsim.history.ledger import Image, Place, cell
+from failsim.json_types import JsonObject
 from failsim.judge.history_index import CheckpointSpan, HistoryIndex
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_clock
@@ -65,15 +65,15 @@ class Moment:
         return self._now.resources
 
     @property
-    def registry(self) -> dict[str, Any]:
+    def registry(self) -> JsonObject:
         """Each node's copy of the keys that are checkpointed or have been written so far."""
-        found: dict[str, Any] = self._now.to_json()["registry"]
+        found: JsonObject = self._now.to_json()["registry"]
         return found
 
     @property
-    def checkpoints(self) -> dict[str, Any]:
+    def checkpoints(self) -> JsonObject:
         """The contents of each checkpoint."""
-        found: dict[str, Any] = self._now.to_json()["checkpoints"]
+        found: JsonObject = self._now.to_json()["checkpoints"]
         return found
 
     @cached_property

@@ -3,16 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any
 
 from rich.console import Console
 
 from failsim.history.expect import Expect
+from failsim.json_types import JsonObject
 from failsim.report.explored import fate_style, is_expected_loss, show_conclusion, show_incomplete
 from failsim.report.summary import ReplayPrinter, format_count
 from failsim.report.terminal import say, symbols_for
 
-Document = dict[str, Any]
+Document = JsonObject
 
 
 def show_sweep(

@@ -11,8 +11,8 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
-from typing import Any
 
+from failsim.json_types import JsonObject
 from failsim.judge.verdict import Verdict
 from failsim.report.timeline import Timeline
 from failsim.report.timeline import timeline as data_of
@@ -47,7 +47,7 @@ class _Rows:
         pid = self._processes[process]
         return {"pid": pid, "tid": self._threads.setdefault((pid, thread), len(self._threads) + 1)}
 
-    def names(self) -> Iterator[dict[str, Any]]:
+    def names(self) -> Iterator[JsonObject]:
         """Yield the metadata events that name and order the processes and threads."""
         for name, pid in self._processes.items():
             yield {"ph": "M", "name": "process_name", "pid": pid, "tid": 0, "args": {"name": name}}
@@ -57,7 +57,7 @@ class _Rows:
             yield {"ph": "M", "name": "thread_sort_index", "pid": pid, "tid": tid, "args": {"sort_index": tid}}
 
 
-def _events(data: Timeline, rows: _Rows) -> Iterator[dict[str, Any]]:
+def _events(data: Timeline, rows: _Rows) -> Iterator[JsonObject]:
     verdicts = {write.id: write for write in data.writes}
     for mark in data.marks:
         where = rows.at(mark.node or QUORUM, CONSOLE)
@@ -84,5 +84,5 @@ def _events(data: Timeline, rows: _Rows) -> Iterator[dict[str, Any]]:
         yield {"ph": "f", "bp": "e", **flow, "ts": arrow.end, **end}
 
 
-def _complete(kind: str, name: str, start: int, end: int, where: dict[str, int]) -> dict[str, Any]:
+def _complete(kind: str, name: str, start: int, end: int, where: dict[str, int]) -> JsonObject:
     return {"ph": "X", "cat": kind, "name": name, "ts": start, "dur": end - start, **where}

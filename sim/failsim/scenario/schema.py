@@ -7,7 +7,7 @@ hint. The loader checks what a schema cannot express, such as an unknown resourc
 from __future__ import annotations
 
 import re
-from typing import Any
+from collections.abc import Iterable
 
 from failsim.cluster.application import Reads
 from failsim.cluster.network import Role
@@ -17,11 +17,12 @@ from failsim.cluster.state import State
 from failsim.cluster.votes import Model
 from failsim.history.expect import Invariant
 from failsim.history.fates import AnomalyKind, Cause, Fate
+from failsim.json_types import JsonObject
 from failsim.scenario.model import FaultKind
 from failsim.scenario.times import TIME_PATTERN, suggest_time
 from failsim.syntax.yaml_document import ScenarioError, YamlNode, did_you_mean, one_of, quoted
 
-Schema = dict[str, Any]
+Schema = JsonObject
 
 RELEASES = {release: profile for profile, generation in GENERATIONS.items() for release in generation.releases}
 """The profile of each Windows Server version."""
@@ -64,7 +65,7 @@ def _list(items: Schema, **more: object) -> Schema:
     return {"type": "array", "items": items, **more}
 
 
-def _words(words: Any, what: str = "") -> Schema:
+def _words(words: Iterable[object], what: str = "") -> Schema:
     return {"type": "string", "enum": [str(word) for word in words], **({"description": what} if what else {})}
 
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping
 from pathlib import PureWindowsPath
-from typing import Any
 
 from failsim.commands.cmdlet_specs import ALIASES
 from failsim.commands.side_effects import command_name
 from failsim.commands.unsupported import SIMULATED_CHANGES
 from failsim.history.account import DECLARED, Entry, Location, Status
+from failsim.json_types import JsonObject
 from failsim.shells.environment import ScriptEnvironment
 from failsim.shells.inputs import Inputs
 from failsim.shells.launch import start_script
@@ -111,7 +111,7 @@ def with_inputs(text: str, inputs: Inputs) -> str:
     return "\n".join((text, *inputs.arguments, inputs.call, *inputs.environment.values()))
 
 
-def as_keys(inputs: Inputs) -> dict[str, Any]:
+def as_keys(inputs: Inputs) -> JsonObject:
     """The inputs as keys of a `script:` step."""
     values = (list(inputs.arguments), inputs.call, inputs.environment, list(inputs.harmless))
     return {key: value for key, value in zip(INPUT_KEYS, values, strict=True) if value}

@@ -3,8 +3,8 @@
 `shutdown /m` and `Restart-Computer` without `-Wait` return at once (their pages). The node leaves the cluster and
 returns while the script sleeps, or after it has ended. A change made in between is unresolved: its order is not known.
 
-Assumed:  the node leaves gracefully and is away for `BOOT_TIME`. Only the script's sleeps count toward that time. Someone
-          who follows a ticket, or types the next step of a scenario, waits until the node is back.
+Assumed:  the node leaves gracefully and is away for `BOOT_TIME`. Only the script's sleeps count toward that time.
+          Someone who follows a ticket, or types the next step of a scenario, waits until the node is back.
 """
 
 from __future__ import annotations

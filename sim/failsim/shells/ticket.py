@@ -330,14 +330,13 @@ class TicketRunner:
         name = found[1] or self.group or ""
         return Entity("Group" if name in self.surroundings.names.groups else "Resource", name)
 
-    def _named(self, ask: Any, part: ShellSegment) -> ShellRequest:
+    def _named(self, ask: ShellRequest, part: ShellSegment) -> ShellRequest:
         """Add the segment's node and label suffix to a request."""
         if isinstance(ask, Execute):
             return replace(ask, label=f"{ask.label}{part.suffix}", node=ask.node or self.node)
         if isinstance(ask, Query):
             return replace(ask, node=ask.node or self.node)
-        found: ShellRequest = ask
-        return found
+        return ask
 
 
 def _unresolved(line: int, text: str, why: str, remedy: str) -> Note:

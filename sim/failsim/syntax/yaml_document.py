@@ -93,7 +93,7 @@ class YamlNode:
         return self.value
 
 
-def to_yaml_node(data: Any) -> YamlNode:
+def to_yaml_node(data: object) -> YamlNode:
     """Wrap plain data in nodes that have no position."""
     if isinstance(data, dict):
         item = YamlNode({key: to_yaml_node(each) for key, each in data.items()}, 0, 0)
@@ -154,7 +154,7 @@ def compose(data: bytes, file: str) -> YamlNode:
     text = decode_utf8(data, file)
     if not text.strip():
         raise ScenarioError(file, 1, 1, "the file is empty; it needs at least a 'cluster:' section")
-    loader: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
+    loader = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
     try:
         _refuse(text, file, loader)
         node = yaml.compose(text, Loader=loader)
@@ -184,7 +184,7 @@ def _character(char: str) -> str:
     return f"character U+{ord(char):04X} is not allowed; remove it" if char else "unexpected end of file"
 
 
-def _refuse(text: str, file: str, loader: Any) -> None:
+def _refuse(text: str, file: str, loader: type[yaml.SafeLoader]) -> None:
     """Reject unsupported YAML features before any nodes are built."""
     depth = documents = 0
     for event in yaml.parse(text, Loader=loader):
@@ -239,7 +239,7 @@ def _item(node: yaml.Node, file: str) -> YamlNode:
     return item
 
 
-def _scalar(text: str) -> Any:
+def _scalar(text: str) -> object:
     """A plain scalar by YAML 1.2's core schema: `on`, `yes` and `1:30` are text."""
     if text in _WORDS:
         return _WORDS[text]

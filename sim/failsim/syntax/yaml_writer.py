@@ -8,7 +8,8 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Iterator
-from typing import Any
+
+from failsim.json_types import JsonObject
 
 WIDTH = 120
 BLOCK_STYLE = {
@@ -37,12 +38,12 @@ _NO_TEXT = re.compile(
 )
 
 
-def write(document: dict[str, Any]) -> str:
+def write(document: JsonObject) -> str:
     """Return the document as YAML text."""
     return "\n".join(_map(document, ())) + "\n"
 
 
-def _map(entries: dict[str, Any], path: Path) -> Iterator[str]:
+def _map(entries: JsonObject, path: Path) -> Iterator[str]:
     pad = "  " * len(path)
     for key, value in entries.items():
         head = f"{pad}{_scalar(key)}:"
@@ -76,7 +77,7 @@ def _open(path: Path, key: str) -> Path:
     return (*path, key) if (*path, key) in BLOCK_STYLE else (*path, "*")
 
 
-def _list(entries: list[Any], path: Path) -> Iterator[str]:
+def _list(entries: list[object], path: Path) -> Iterator[str]:
     pad = "  " * len(path)
     for each in entries:
         if isinstance(each, dict) and each and ((*path, "*") in BLOCK_STYLE or len(f"{pad}- {_flow(each)}") > WIDTH):
@@ -87,7 +88,7 @@ def _list(entries: list[Any], path: Path) -> Iterator[str]:
             yield f"{pad}- {_flow(each)}"
 
 
-def _flow(value: Any) -> str:
+def _flow(value: object) -> str:
     if isinstance(value, dict):
         return "{" + ", ".join(f"{_scalar(key, flow=True)}: {_flow(each)}" for key, each in value.items()) + "}"
     if isinstance(value, list):
@@ -95,7 +96,7 @@ def _flow(value: Any) -> str:
     return _scalar(value, flow=True)
 
 
-def _scalar(value: Any, *, flow: bool = False) -> str:
+def _scalar(value: object, *, flow: bool = False) -> str:
     if value is None:
         return "null"
     if not isinstance(value, str):
@@ -113,7 +114,7 @@ def _escaped(char: str) -> str:
     return char if char.isprintable() else f"\\U{ord(char):08x}"
 
 
-def _quoted(value: Any) -> str:
+def _quoted(value: object) -> str:
     return "'" + value.replace("'", "''") + "'" if isinstance(value, str) and value.isprintable() else _flow(value)
 
 

@@ -10,7 +10,6 @@ import warnings
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from textwrap import fill
-from typing import Any
 
 try:
     import matplotlib as mpl
@@ -51,7 +50,7 @@ STYLE = {
 
 
 @contextmanager
-def style(**more: Any) -> Iterator[None]:
+def style(**more: object) -> Iterator[None]:
     """Apply matplotlib's defaults and failsim's style, ignoring the user's settings."""
     with mpl.rc_context():
         mpl.rcdefaults()

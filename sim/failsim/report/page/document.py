@@ -17,6 +17,7 @@ from importlib.resources import files
 from pathlib import Path
 from typing import Any
 
+from failsim.json_types import JsonObject
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_clock
 from failsim.report.page.escaping import escape_invisible
@@ -90,7 +91,7 @@ def write(text: str, path: str | Path) -> Path:
     return file
 
 
-def _run(name: str, verdict: Verdict) -> dict[str, Any]:
+def _run(name: str, verdict: Verdict) -> JsonObject:
     return {
         "name": escape_invisible(name),
         "file": escape_invisible(verdict.file),
@@ -109,7 +110,7 @@ def _settings(verdict: Verdict) -> list[str]:
     return [f"profile {escape_invisible(begin.profile)}", f"policy {escape_invisible(begin.policy)}", *seed]
 
 
-def _events(verdict: Verdict) -> dict[str, Any]:
+def _events(verdict: Verdict) -> JsonObject:
     """The events by column; `carried` are the writes that a save or a restore brought along."""
     texts: Interned[str] = Interned()
     kinds: Interned[str] = Interned()
@@ -137,7 +138,7 @@ def _events(verdict: Verdict) -> dict[str, Any]:
 # --- HTML -----------------------------------------------------------------------------------------------------------
 
 
-def _document(title: str, content: dict[str, Any], before: str = "", heading: str = TITLE) -> str:
+def _document(title: str, content: JsonObject, before: str = "", heading: str = TITLE) -> str:
     script = "".join(read_asset(f"{name}.js") for name in SCRIPTS)
     title = html.escape(escape_invisible(title))
     return fill_template("page.html", script, title=title, data=_embedded(content), before=before, heading=heading)

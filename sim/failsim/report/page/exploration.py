@@ -11,6 +11,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
+from failsim.json_types import JsonObject
 from failsim.report.check import describe_bounds, summarize_fates
 from failsim.report.page.escaping import escape_invisible
 from failsim.report.regions import corners, describe_region, window_name
@@ -18,7 +19,7 @@ from failsim.report.regions import corners, describe_region, window_name
 Document = Mapping[str, Any]
 
 
-def exploration_data(document: Document, loss_map: Document | None, runs: Sequence[str]) -> dict[str, Any]:
+def exploration_data(document: Document, loss_map: Document | None, runs: Sequence[str]) -> JsonObject:
     """Return the page data. `runs` are the replay tokens of the included runs, in order."""
     numbers = {token: number for number, token in enumerate(runs)}
     writes = document["writes"].items()
@@ -44,11 +45,11 @@ def exploration_data(document: Document, loss_map: Document | None, runs: Sequen
     }
 
 
-def _swept(document: Document) -> dict[str, Any]:
+def _swept(document: Document) -> JsonObject:
     return {"unit": "seed", "total": document["seeds"], "complete": True, "bounds": [], "labels": []}
 
 
-def _checked(document: Document) -> dict[str, Any]:
+def _checked(document: Document) -> JsonObject:
     """Return a check's summary and bounds."""
     complete = document["complete"]
     return {
@@ -68,7 +69,7 @@ def _checked(document: Document) -> dict[str, Any]:
     }
 
 
-def _outcomes(shares: Document, numbers: Mapping[str, int]) -> Iterator[dict[str, Any]]:
+def _outcomes(shares: Document, numbers: Mapping[str, int]) -> Iterator[JsonObject]:
     for name, share in shares.items():
         seen = {"name": escape_invisible(name), "run": numbers.get(share["replay"])}
         if "schedules" in share:
@@ -91,7 +92,7 @@ def _outcomes(shares: Document, numbers: Mapping[str, int]) -> Iterator[dict[str
 # --- the loss map ---------------------------------------------------------------------------------------------------
 
 
-def _map(document: Document) -> dict[str, Any]:
+def _map(document: Document) -> JsonObject:
     windows = document["windows"]
     named = document if "axes" in document else None  # a map saved by an earlier release has no names for its axes
     names = {name: named["axes"][name]["name"] if named else window_name(name) for name in windows}

@@ -9,11 +9,12 @@ Units:    events are positions in the history. A span excludes its end.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from enum import StrEnum
-from typing import Any
 
 from failsim.history import events
 from failsim.history.events import AnyEvent
+from failsim.json_types import JsonObject
 from failsim.judge.history_index import HistoryIndex
 from failsim.registry import KeyPath
 from failsim.report.page.escaping import escape_invisible
@@ -48,7 +49,7 @@ class ArrowKind(StrEnum):
     REPLACE = "replace"
 
 
-def lanes(reading: HistoryIndex) -> dict[str, Any]:
+def lanes(reading: HistoryIndex) -> JsonObject:
     """Lanes, rows with spans, the row of every event, and the arrows, as plain data."""
     picture = _Picture(reading)
     return {
@@ -76,7 +77,7 @@ class _Picture:
         ]
         self.networks = tuple(reading.begin.networks) or ("",)
         self.quorum, self.network = len(self.nodes), len(self.nodes) + 1
-        self.rows: list[dict[str, Any]] = []
+        self.rows: list[JsonObject] = []
         self._numbers: dict[RowName, int] = {}
         self._lay()
 
@@ -241,7 +242,7 @@ class _Picture:
         return [(*arrow, origins.get(number, rows[arrow[0]])) for number, arrow in enumerate(found)]
 
 
-def _runs(turns: list[tuple[int, Any]], last: int) -> list[tuple[int, int, str]]:
+def _runs(turns: Sequence[tuple[int, object]], last: int) -> list[tuple[int, int, str]]:
     """Turn (event, text) changes into spans, merging neighbors with equal text."""
     spans: list[tuple[int, int, str]] = []
     for (at, found), (end, _) in zip(turns, [*turns[1:], (last, "")], strict=True):

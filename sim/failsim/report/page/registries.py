@@ -12,11 +12,11 @@ Units:    events are positions in the history, from 0 for `begin`.
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import Any
 
 from failsim.history import events
 from failsim.history.events import AnyEvent
 from failsim.history.ledger import DATABASE, Image, Ledger, Place, cell
+from failsim.json_types import JsonObject
 from failsim.judge.history_index import HistoryIndex
 from failsim.judge.wording import format_clock
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value, as_typed, diff, physical, type_name, upcase
@@ -33,7 +33,7 @@ ImageName = tuple[str, KeyPath]
 Standing = tuple[int, ...]
 
 
-def registries(reading: HistoryIndex) -> dict[str, Any]:
+def registries(reading: HistoryIndex) -> JsonObject:
     """Return the places, sections, cells, values, initial contents and deltas as plain data."""
     return _Fold(reading).folded()
 
@@ -55,7 +55,7 @@ class _Fold:
         self.deltas: list[tuple[int, int, int, int, int]] = []
         self.headings: list[tuple[int, int, str]] = []
 
-    def folded(self) -> dict[str, Any]:
+    def folded(self) -> JsonObject:
         first = [
             (place, self._row(path, name), self.values.number(value))
             for place, tree, at in self._trees()
@@ -85,7 +85,7 @@ class _Fold:
             "headings": self.headings,
         }
 
-    def _places(self) -> list[dict[str, Any]]:
+    def _places(self) -> list[JsonObject]:
         nodes = [{"kind": "node", "name": escape_invisible(node)} for node in self.nodes]
         images = [
             {"kind": "image", "name": escape_invisible(name), "at": escape_invisible(as_typed(physical(key)))}
@@ -93,7 +93,7 @@ class _Fold:
         ]
         return [*nodes, *images, {"kind": "database", "name": "quorum disk"}]
 
-    def _section(self, root: KeyPath) -> dict[str, Any]:
+    def _section(self, root: KeyPath) -> JsonObject:
         if root.folded[:1] == (DATABASE,):
             return {
                 "key": escape_invisible(as_typed(root)),

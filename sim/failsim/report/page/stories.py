@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections import Counter
-from typing import Any
 
+from failsim.json_types import JsonObject
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import format_clock
 from failsim.report.page.escaping import escape_invisible
@@ -22,7 +22,7 @@ MAX_PER_KIND = 20
 """Above that limit, the number of explained writes per label, fate and cause."""
 
 
-def stories(verdict: Verdict) -> dict[str, Any]:
+def stories(verdict: Verdict) -> JsonObject:
     """Writes with their fates, stories, anomalies and the outcome, as plain data."""
     writes = tuple(verdict.writes)
     reading = verdict.reading
@@ -74,7 +74,7 @@ def _told(writes: tuple[WriteVerdict, ...]) -> list[WriteVerdict]:
     return told
 
 
-def _story(write: WriteVerdict) -> dict[str, Any]:
+def _story(write: WriteVerdict) -> JsonObject:
     return {
         "why": [escape_invisible(sentence) for sentence in write.why],
         "advice": [escape_invisible(line) for line in write.advice],

@@ -8,7 +8,8 @@ from __future__ import annotations
 
 import re
 from pathlib import PureWindowsPath
-from typing import Any, Protocol, Self
+from types import ModuleType
+from typing import Protocol, Self
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -103,8 +104,8 @@ class PipeTask(Struct, frozen=True):
 class SavedShell(Struct, frozen=True):
     """The parent shell's state, restored when a child shell ends. `job`: nonzero if the child is not awaited."""
 
-    variables: Any
-    locals: Any
+    variables: dict[str, tuple[str, str]]
+    locals: tuple[tuple[dict[str, tuple[str, str]], bool], ...]
     delayed: bool
     node: str
     answered: bool
@@ -270,7 +271,7 @@ class BatchState:
         self.asks = 0
         self.answer: Answer | None = Answer()
         self.inner: NestedShell | None = None
-        self.jumps: dict[int, Any] = {}
+        self.jumps: dict[int, object] = {}
         self.inner_line = self.reached = 1
         self.untold: Skipped | None = None
         self.waiting: tuple[ShellRequest, ...] = ()
@@ -531,7 +532,9 @@ class BatchState:
         """Run the next command as a background job. Its number is negative, unlike a PowerShell job's."""
         self.stack.append(replace(self.apart(), job=-line))
 
-    def run_inside(self, other: Any, text: str, line: int, file: str = "", arguments: tuple[str, ...] = ()) -> None:
+    def run_inside(
+        self, other: ModuleType, text: str, line: int, file: str = "", arguments: tuple[str, ...] = ()
+    ) -> None:
         """Run a text or file in the shell of module `other`, which inherits the known variables, and wait for it."""
         known = {name: value for name, (_, value) in self.variables.items() if not unknowns.DOUBTFUL.search(value)}
         inputs = Inputs(arguments, "", known, self.surroundings.inputs.harmless)
