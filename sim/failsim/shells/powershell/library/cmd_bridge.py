@@ -5,8 +5,6 @@ Sources:  about_Redirection, about_Automatic_Variables ($LASTEXITCODE); recorded
 
 from __future__ import annotations
 
-from typing import Any
-
 from msgspec.structs import replace
 
 from failsim.commands.requests import OnNode
@@ -75,7 +73,7 @@ def _ended(shell: Shell, stage: Stage, machine: BatchInterpreter) -> None:
     shell.write([_line(machine, line) for line in said.splitlines()], stage.out)
 
 
-def _line(machine: BatchInterpreter, line: str) -> Any:
+def _line(machine: BatchInterpreter, line: str) -> str | Unknown:
     """Convert an output line to a string, or to Unknown or Assumed if it contains uncertain parts."""
     found = unknowns.UNKNOWN.search(line) or unknowns.DOUBTFUL.search(line)
     if found is None:

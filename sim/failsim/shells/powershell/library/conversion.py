@@ -124,7 +124,7 @@ def _end_to_json(shell: Shell, stage: Stage) -> None:
     shell.write([said], stage.out)
 
 
-def _as_json(value: PSValue, depth: int) -> Any:
+def _as_json(value: PSValue, depth: int) -> object:
     match value:
         case None | bool():
             return value

@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import re
 from pathlib import PureWindowsPath
-from typing import Any
 
 from failsim.shells.environment import OTHER_PROVIDER
 from failsim.shells.powershell.library import files
@@ -54,7 +53,7 @@ def _full_path(shell: Shell, path: PSValue) -> str:
     return f"{here}\\{text}" if OTHER_PROVIDER.match(here) and not ABSOLUTE.match(text) else text
 
 
-def exists(shell: Shell, path: PSValue) -> Any:
+def exists(shell: Shell, path: PSValue) -> bool | Unknown:
     """Return whether a path outside HKLM exists, or Unknown."""
     text = _full_path(shell, path)
     if is_other_root(text):
@@ -70,7 +69,7 @@ def exists(shell: Shell, path: PSValue) -> Any:
     return found if type(found) is Unknown else found is not None
 
 
-def test_path(shell: Shell, path: PSValue, kind: str) -> Any:
+def test_path(shell: Shell, path: PSValue, kind: str) -> bool | Unknown:
     """Run `Test-Path`. `kind` is `any`, `container` or `leaf`."""
     there, text = exists(shell, path), _full_path(shell, path)
     if there is not True or kind == "any":

@@ -133,7 +133,7 @@ def _property(kind: str, name: str, value: Any) -> PSValue:
     return to_ps_value(value)
 
 
-def to_ps_value(value: Any) -> PSValue:
+def to_ps_value(value: object) -> PSValue:
     """Convert a value from the simulator to a PowerShell value."""
     if isinstance(value, protocol.CmdletObject):
         text = value.properties.get("Name")
@@ -144,7 +144,7 @@ def to_ps_value(value: Any) -> PSValue:
     return Array(map(to_ps_value, value)) if isinstance(value, tuple) else value
 
 
-def _kind(value: Any) -> str:
+def _kind(value: object) -> str:
     """Return the type of a cluster object without its namespace, or "" for any other value."""
     return value.kind.rpartition(".")[2] if isinstance(value, PSObject) and value.kind.startswith(NAMESPACE) else ""
 

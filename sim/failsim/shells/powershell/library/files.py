@@ -52,7 +52,7 @@ CMDLETS = (
 )
 
 
-def file_text(shell: Shell, name: str) -> Any:
+def file_text(shell: Shell, name: str) -> str | Unknown | None:
     """Return a file's text on the current node, Unknown if it is not known, or None if there is no such file."""
     held = shell.surroundings.held(name, shell.disks, shell.here)
     found = filesystem.text_of(held)
@@ -61,7 +61,7 @@ def file_text(shell: Shell, name: str) -> Any:
     return Unknown(found.unknown) if found.unknown else found.text
 
 
-def read(shell: Shell, stage: Stage, name: str) -> Any:
+def read(shell: Shell, stage: Stage, name: str) -> str | Unknown | None:
     """Return a file's text for a cmdlet, or Unknown. If the file is known to be gone, report it and return None."""
     found = file_text(shell, name)
     if found is None and not shell.disks.is_gone(name, shell.here):
@@ -91,7 +91,7 @@ def mark_unknown(shell: Shell, name: PSValue, there: bool = True) -> None:
     shell.disks = shell.disks.having(text_of(name), shell.here, content)
 
 
-def exists(shell: Shell, name: PSValue) -> Any:
+def exists(shell: Shell, name: PSValue) -> bool | Unknown:
     """Return whether a file or folder exists on the current node, or Unknown."""
     path = text_of(name)
     found = shell.surroundings.has(path, shell.disks, shell.here)
@@ -233,7 +233,7 @@ def _table(items: list[PSValue], delimiter: str) -> str:
     return "".join(delimiter.join(f'"{cell.replace(chr(34), chr(34) * 2)}"' for cell in row) + "\n" for row in rows)
 
 
-def _serialize(value: PSValue) -> Any:
+def _serialize(value: PSValue) -> object:
     """Serialize a value as immutable data. Raises UnknownValueError for an unknown or unsupported value."""
     if type(value) in _PLAIN:
         return value

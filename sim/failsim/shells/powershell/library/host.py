@@ -150,7 +150,7 @@ def _date_then(shell: Shell, stage: Stage) -> None:
     shell.write([_in_form(Date(shell.answer.now), stage)], stage.out)
 
 
-def _in_form(date: Date, stage: Stage) -> Any:
+def _in_form(date: Date, stage: Stage) -> Date | str | Unknown:
     form = stage.given.get("Format")
     if "UFormat" in stage.given and (form := dates.from_unix(text_of(stage.given["UFormat"]))) is None:
         return Unknown(dates.UNKNOWN_DATE)

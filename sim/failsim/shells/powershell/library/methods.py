@@ -20,6 +20,7 @@ from failsim.shells.powershell.runtime.values import (
     Array,
     ArrayList,
     Hashtable,
+    Nothing,
     PSObject,
     PSValue,
     ScriptBlock,
@@ -112,7 +113,7 @@ def call_method(
         frame.values.append(builtin_methods.call(of, name, given))
 
 
-def _call_pscmdlet(shell: Shell, name: str) -> Any:
+def _call_pscmdlet(shell: Shell, name: str) -> bool | Nothing | Unknown:
     """Call a `$PSCmdlet` method. `ShouldProcess` is true unless -WhatIf is set. Raises ScriptError."""
     if name in ("shouldprocess", "shouldcontinue"):
         return not truth(shell.variable("whatifpreference"))

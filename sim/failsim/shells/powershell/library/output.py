@@ -6,7 +6,6 @@ Table columns and widths are not modelled, so a script that branches on such tex
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any
 
 from failsim.shells.powershell.library import files
 from failsim.shells.powershell.runtime.binding import expand_arguments
@@ -30,7 +29,7 @@ _LAYOUT = Reason(
 )
 
 
-def display_text(item: PSValue) -> Any:
+def display_text(item: PSValue) -> str | Unknown:
     """Return the text that the console would show for an object, or Unknown."""
     if isinstance(item, Hashtable) or (
         isinstance(item, PSObject) and not item.kind.endswith(("MatchInfo", "ErrorRecord"))

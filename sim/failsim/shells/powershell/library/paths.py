@@ -101,7 +101,7 @@ def target(key: KeyPath, node: str | None = None) -> Target:
     return Target(physical(key), node)
 
 
-def unlisted_key_exists(shell: Shell, key: KeyPath, node: str | None = None) -> Any:
+def unlisted_key_exists(shell: Shell, key: KeyPath, node: str | None = None) -> bool | Unknown:
     """Return whether a real server has this key, which the simulated registry lacks; Unknown if we cannot tell."""
     found = shell.surroundings.has_key(key, node or shell.here)
     if found is None:

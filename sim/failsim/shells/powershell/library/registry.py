@@ -8,7 +8,6 @@ Sources:  about_Registry_Provider, the item cmdlets' documentation; recorded Pow
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from typing import Any
 
 from failsim.commands.cmdlet_specs import SUPPORTED_CMDLETS
 from failsim.commands.requests import (
@@ -433,7 +432,7 @@ _PATH_TYPES = ("any", "container", "leaf")
 def _tested_then(shell: Shell, stage: Stage, key: KeyPath, is_pattern: bool, kind: str) -> None:
     answer = shell.answer
     assert answer is not None
-    there: Any = not answer.error
+    there: bool | Unknown = not answer.error
     if kind == "leaf" or answer.error not in (None, protocol.NOT_FOUND_ERROR):  # every key is a container
         there = False
     elif is_pattern:

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Callable
-from typing import Any
 
 from failsim.shells.powershell.runtime import members, operators, values
 from failsim.shells.powershell.runtime.binding import BINDING, cmdlet
@@ -54,10 +53,10 @@ def _keyed_then(shell: Shell, stage: Stage, keys: list[list[list[PSValue]]]) -> 
     shell.write((_sorted if stage.does == "Sort-Object" else _grouped)(stage, rows), stage.out)
 
 
-def _sorted(stage: Stage, rows: list[Any]) -> list[PSValue]:
+def _sorted(stage: Stage, rows: list[tuple[list[PSValue], PSValue]]) -> list[PSValue]:
     signs = [-1 if _descends(one, stage) else 1 for one in _wanted(stage) or [None]]
 
-    def compare(one: Any, other: Any) -> int:
+    def compare(one: tuple[list[PSValue], PSValue], other: tuple[list[PSValue], PSValue]) -> int:
         orders = (sign * _order(left, right) for sign, left, right in zip(signs, one[0], other[0], strict=True))
         return next(filter(None, orders), 0)
 
@@ -81,7 +80,7 @@ def _order(one: PSValue, other: PSValue) -> int:
         return operators.order_texts(values.nested_text(one), values.nested_text(other))
 
 
-def _grouped(stage: Stage, rows: list[Any]) -> list[PSValue]:
+def _grouped(stage: Stage, rows: list[tuple[list[PSValue], PSValue]]) -> list[PSValue]:
     groups = Hashtable()
     for key, item in rows:
         name = ", ".join(map(text_of, key))

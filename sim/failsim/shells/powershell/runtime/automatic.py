@@ -18,7 +18,7 @@ _VERSION = "5.1"
 _SPACE = "System.Management.Automation"
 
 
-def default_env_var(name: str) -> Any:
+def default_env_var(name: str) -> str | None:
     """Return the default value of an environment variable (lowercase name), or None if servers have none."""
     if name in SERVER_SPECIFIC:
         return Assumed(SERVER_SPECIFIC[name], server_specific_reason(name))
@@ -30,7 +30,7 @@ def _is_core(shell: Any) -> bool:
     return shell.node is None and required_version(shell.code.whole.source.text) > 5
 
 
-def _version(shell: Any, of_windows: str) -> Any:
+def _version(shell: Any, of_windows: str) -> PSObject | Unknown:
     if not _is_core(shell):
         return values.version(of_windows)
     releases = tuple(values.version(f"7.{minor}.0") for minor in range(7))
@@ -80,7 +80,7 @@ def invocation(shell: Any, scope: Any = None) -> PSObject:
     return PSObject("InvocationInfo", said, "")
 
 
-def _not_known(name: str) -> Callable[[Any], Any]:
+def _not_known(name: str) -> Callable[[object], Unknown]:
     return lambda _: Unknown(f"depends on the value of ${name}, which is unknown")
 
 

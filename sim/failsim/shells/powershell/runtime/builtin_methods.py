@@ -8,7 +8,6 @@ from __future__ import annotations
 import functools
 import re
 from collections.abc import Callable
-from typing import Any
 
 from failsim.commands import harmless_methods
 from failsim.shells.powershell.runtime import dates, members, operators, values
@@ -25,6 +24,7 @@ from failsim.shells.powershell.runtime.values import (
     Char,
     Date,
     Hashtable,
+    Nothing,
     PSObject,
     PSValue,
     ScriptBlock,
@@ -110,7 +110,7 @@ def apply_method(method: Callable[..., PSValue], name: str, given: list[PSValue]
         raise ScriptError("MethodException", text, "System.Management.Automation.MethodInvocationException") from None
 
 
-def _is_number(value: Any) -> bool:
+def _is_number(value: object) -> bool:
     return isinstance(value, int | float) and not isinstance(value, bool)
 
 
@@ -224,7 +224,7 @@ def _index_of(text: str, part: PSValue, *more: PSValue) -> int:
     return fold_case(text, how).find(fold_case(part, how), start, start + limits[1] if len(limits) > 1 else None)
 
 
-def _text(text: str, *form: PSValue) -> Any:
+def _text(text: str, *form: PSValue) -> str | Unknown:
     if form and isinstance(text, Member):
         return (
             str(text.number)
@@ -263,14 +263,14 @@ _TEXT: dict[str, Callable[..., PSValue]] = {
 }
 
 
-def _add_entry(table: Hashtable, key: PSValue, value: PSValue) -> Any:
+def _add_entry(table: Hashtable, key: PSValue, value: PSValue) -> Nothing:
     if table.has(key):
         raise ScriptError("ArgumentException", f"Item has already been added. Key in dictionary: '{text_of(key)}'")
     table.put(key, value)
     return NOTHING
 
 
-def _remove_entry(table: Hashtable, key: PSValue) -> Any:
+def _remove_entry(table: Hashtable, key: PSValue) -> bool | Nothing | Unknown:
     had = table.has(key)
     table.drop(key)
     return (table.unknown or had) if table.generic else NOTHING
@@ -297,26 +297,26 @@ def entries(table: Hashtable) -> Array:
     )
 
 
-def _grow(items: list[PSValue], more: list[PSValue]) -> Any:
+def _grow(items: list[PSValue], more: list[PSValue]) -> Nothing:
     items.extend(more)
     if len(items) > operators.MAX_LENGTH:
         raise operators.SizeLimitError
     return NOTHING
 
 
-def _add(items: ArrayList, item: PSValue) -> Any:
+def _add(items: ArrayList, item: PSValue) -> int | Nothing:
     _grow(items, [item if not items.of or type(item) is Unknown else convert(items.of, item)])
     return NOTHING if items.of else len(items) - 1
 
 
-def _insert(items: ArrayList, place: int, item: PSValue) -> Any:
+def _insert(items: ArrayList, place: int, item: PSValue) -> Nothing:
     if not 0 <= place <= len(items):
         raise IndexError
     items.insert(place, item)
     return NOTHING
 
 
-def _add_range(items: ArrayList, more: PSValue) -> Any:
+def _add_range(items: ArrayList, more: PSValue) -> Nothing:
     if type(more) is Unknown:  # not even their number is known
         raise UnknownValueError(more)
     return _grow(items, values.unroll(more))
@@ -328,7 +328,7 @@ def index_of(items: list[PSValue], wanted: PSValue) -> int:
     return next((at for at, item in enumerate(items) if _same(item, wanted)), -1)
 
 
-def _drop(items: ArrayList, wanted: PSValue) -> Any:
+def _drop(items: ArrayList, wanted: PSValue) -> bool | Nothing:
     place = index_of(items, wanted)
     if place >= 0:
         del items[place]
@@ -396,7 +396,7 @@ def _kind_of(key: PSObject, name: PSValue) -> str:
     return text_of(kinds.get(text_of(name)))
 
 
-def _names_of(key: PSObject) -> Any:
+def _names_of(key: PSObject) -> Array | Unknown:
     """The names of its values; the default value has an empty one here."""
     if key.has(MORE):
         return unknown_property(key, "values")
@@ -404,7 +404,7 @@ def _names_of(key: PSObject) -> Any:
     return Array((text_of(name) for name, _ in held.pairs()) if isinstance(held, Hashtable) else (), "string")
 
 
-def _is_in_role(who: PSObject, role: PSValue) -> Any:
+def _is_in_role(who: PSObject, role: PSValue) -> bool | Unknown:
     """Implement `IsInRole`. The user is assumed to be an administrator."""
     administrators = re.search("admin|544", text_of(role), re.IGNORECASE) is not None
     return administrators or Unknown(f"depends on whether the user is a member of {text_of(role)}, which is unknown")

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import re
 from datetime import datetime, timedelta
-from typing import Any
 
 from failsim.shells.powershell.runtime.values import Assumed, Date, ScriptError, not_modelled
 
@@ -80,7 +79,7 @@ def _format_part(part: re.Match[str], moment: datetime) -> str:
     if quoted is not None:
         return quoted
     code: str = part[4] or ""
-    single: dict[str, Any] = {
+    single: dict[str, int | str] = {
         "d": moment.day, "M": moment.month, "H": moment.hour, "h": moment.hour % 12 or 12, "m": moment.minute,
         "s": moment.second, "y": moment.year % 100, "t": f"{moment:%p}"[:1],
     }  # fmt: skip

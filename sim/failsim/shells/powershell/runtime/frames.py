@@ -175,7 +175,7 @@ class Continuation:
 
 
 @functools.lru_cache(None)
-def _slots(kind: Any) -> tuple[str, ...]:
+def _slots(kind: type) -> tuple[str, ...]:
     return tuple(name for base in kind.__mro__ for name in getattr(base, "__slots__", ()))
 
 

@@ -8,12 +8,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
-from typing import Any
 
 from failsim.shells.powershell.runtime import values
 from failsim.shells.powershell.runtime.automatic import default_env_var
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import NOTHING, PSObject, PSValue, TypeLiteral, Unknown, text_of
+from failsim.shells.powershell.runtime.values import NOTHING, Nothing, PSObject, PSValue, TypeLiteral, Unknown, text_of
 
 _PROCESS_TYPES = frozenset(["environment", "console", "cultureinfo", "timezoneinfo", "thread", "process", "encoding"])
 """Types whose static properties are not constants."""
@@ -80,12 +79,12 @@ def _expanded(shell: Shell, text: PSValue) -> str:
     return re.sub("%([^%]+)%", value, text_of(text))
 
 
-def _set(shell: Shell, name: PSValue, value: PSValue = None, *_: Any) -> Any:
+def _set(shell: Shell, name: PSValue, value: PSValue = None, *_: object) -> Nothing:
     shell.assign(f"env:{text_of(name)}", value)
     return NOTHING
 
 
-def _exit(shell: Shell, status: PSValue = 0) -> Any:
+def _exit(shell: Shell, status: PSValue = 0) -> Nothing:
     shell.leave(("exit", values.convert("int", status)))
     return NOTHING
 

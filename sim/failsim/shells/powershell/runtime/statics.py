@@ -9,7 +9,6 @@ import math
 import ntpath
 import re
 from collections.abc import Callable
-from typing import Any
 
 from failsim.commands import harmless_methods
 from failsim.shells.powershell.runtime import builtin_methods, enumerations, members, opaque_types, operators, values
@@ -202,7 +201,7 @@ def _to_boolean(value: PSValue) -> bool:
     return bool(("false", "true").index(value.strip().lower()))
 
 
-def _compare(one: PSValue, other: PSValue, how: PSValue = False) -> Any:
+def _compare(one: PSValue, other: PSValue, how: PSValue = False) -> int:
     if not isinstance(how, bool) and builtin_methods.fold_case(one, (how,)) != builtin_methods.fold_case(other, (how,)):
         raise TypeError
     return operators.order_texts(

@@ -133,14 +133,14 @@ class Hashtable:
         cased: bool = False,
         generic: bool = False,
     ) -> None:
-        self.items: dict[Any, tuple[PSValue, PSValue]] = {}
+        self.items: dict[object, tuple[PSValue, PSValue]] = {}
         self.ordered, self.cased, self.generic = ordered, cased, generic
         self.unknown: Unknown | None = None
         self.views: tuple[Array, ...] = ()
         for key, value in items:
             self.put(key, value)
 
-    def _slot(self, key: PSValue) -> Any:
+    def _slot(self, key: PSValue) -> object:
         return str(key) if self.cased and isinstance(key, str) else hash_key(key)
 
     def get(self, key: PSValue) -> PSValue:
@@ -364,7 +364,7 @@ def or_null(value: PSValue) -> PSValue:
     return None if value is NOTHING else value
 
 
-def hash_key(key: Any) -> Any:
+def hash_key(key: object) -> object:
     """Normalize a key for hashtable lookup."""
     if isinstance(key, str):
         return ("char", str(key)) if isinstance(key, Char) else key.lower()
@@ -373,7 +373,7 @@ def hash_key(key: Any) -> Any:
     return "object", id(key)
 
 
-def is_list(value: Any) -> bool:
+def is_list(value: object) -> bool:
     return isinstance(value, list)
 
 

@@ -6,7 +6,6 @@ Sources:  about_Functions, about_Functions_Advanced_Parameters, about_Scopes; re
 from __future__ import annotations
 
 import re
-from typing import Any
 
 from failsim.shells.powershell.library.validation import validate
 from failsim.shells.powershell.runtime import parameter_sets
@@ -44,7 +43,7 @@ from failsim.shells.powershell.runtime.values import (
 )
 
 
-def begin(shell: Shell, stage: Stage, code: Any, piped: bool) -> None:
+def begin(shell: Shell, stage: Stage, code: Code, piped: bool) -> None:
     """Bind the arguments and run the `begin` block. Raises ScriptError."""
     stage.does, stage.where, stage.waiting = "function", code, (code,)
     outer = shell.run_frame().scope
@@ -127,7 +126,7 @@ def _common(named: dict[str, PSValue]) -> list[tuple[str, PSValue]]:
     return [(name, value) for name, value in named.items() if name != name.lower()]
 
 
-def _split_arguments(shell: Shell, stage: Stage, code: Any) -> tuple[list[PSValue], dict[str, PSValue]]:
+def _split_arguments(shell: Shell, stage: Stage, code: Code) -> tuple[list[PSValue], dict[str, PSValue]]:
     """Split a call's arguments into positional and named ones. Raises ScriptError."""
     loose: list[PSValue] = []
     named: dict[str, PSValue] = {}
@@ -169,7 +168,7 @@ def _split_arguments(shell: Shell, stage: Stage, code: Any) -> tuple[list[PSValu
     return loose, named
 
 
-def _parameter_of(code: Any, name: str) -> Any:
+def _parameter_of(code: Code, name: str) -> Parameter | None:
     low = name.lower()
     exact = [each for each in code.parameters if low in (each.name.lower(), *each.aliases)]
     begun = exact or [each for each in code.parameters if each.name.lower().startswith(low)]
