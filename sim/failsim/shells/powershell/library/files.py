@@ -52,7 +52,7 @@ CMDLETS = (
 )
 
 
-def file_text(shell: Shell, name: str) -> str | Unknown | None:
+def file_text(shell: Shell, name: str) -> PSValue:
     """Return a file's text on the current node, Unknown if it is not known, or None if there is no such file."""
     held = shell.surroundings.held(name, shell.disks, shell.here)
     found = filesystem.text_of(held)
@@ -61,7 +61,7 @@ def file_text(shell: Shell, name: str) -> str | Unknown | None:
     return Unknown(found.unknown) if found.unknown else found.text
 
 
-def read(shell: Shell, stage: Stage, name: str) -> str | Unknown | None:
+def read(shell: Shell, stage: Stage, name: str) -> PSValue:
     """Return a file's text for a cmdlet, or Unknown. If the file is known to be gone, report it and return None."""
     found = file_text(shell, name)
     if found is None and not shell.disks.is_gone(name, shell.here):

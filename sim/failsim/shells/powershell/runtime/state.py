@@ -389,7 +389,7 @@ class Shell:
             why = needs_edit(f"${name} is not set in the remote session on {self.here}", f"write $using:{name}")
             self.pass_over(self.line(), f"${name}", why)
 
-    def fault(self, well: bool | Unknown = False) -> None:
+    def fault(self, well: PSValue = False) -> None:
         """Mark the current pipeline as failed, or its success as Unknown."""
         pipe = next((frame for frame in reversed(self.frames) if type(frame) is PipelineFrame), None)
         if pipe is not None:

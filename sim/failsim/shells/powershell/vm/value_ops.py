@@ -201,7 +201,7 @@ def _truth(_: Shell, frame: CallFrame) -> None:
     frame.values[-1] = values.truth(or_null(frame.values[-1]))
 
 
-def truth_or_unknown(shell: Shell, value: PSValue) -> bool | Unknown:
+def truth_or_unknown(shell: Shell, value: PSValue) -> PSValue:
     """Return the truth value of a condition, or Unknown."""
     value = or_null(value)
     try:
