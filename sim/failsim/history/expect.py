@@ -50,7 +50,7 @@ class ExpectedValue(msgspec.Struct, frozen=True):
 
 
 class Expect(msgspec.Struct, frozen=True, kw_only=True):
-    """What must hold at the end; None: nothing is said."""
+    """The expectations for the end of a run. None means no expectation."""
 
     writes: dict[str, ExpectedWrite] = {}
     resources: dict[str, ExpectedResource] = {}

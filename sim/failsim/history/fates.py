@@ -9,7 +9,7 @@ from enum import StrEnum
 
 
 class Fate(StrEnum):
-    """What became of a write by the end of a run; the order in which they are tried is the judge's."""
+    """The outcome of a write at the end of a run. The judge defines the order in which fates are tested."""
 
     KEPT = "kept"
     SUPERSEDED = "superseded"
@@ -27,7 +27,7 @@ class Fate(StrEnum):
 
 
 class Cause(StrEnum):
-    """Why a write was lost, is stranded, or may be; in the order in which they are tried."""
+    """The reason that a write is, or may be, lost or stranded. Causes are tested in this order."""
 
     WATCH_ENDED = "watch-ended"
     UNSAVED = "unsaved"
@@ -43,7 +43,7 @@ class Cause(StrEnum):
 
 
 class AnomalyKind(StrEnum):
-    """What went wrong in a run as a whole, whoever's write it was."""
+    """A problem of the run as a whole, independent of who made the write."""
 
     STALE_READ = "stale-read"
     TORN_SAVE = "torn-save"

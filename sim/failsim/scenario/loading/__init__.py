@@ -1,1 +1,1 @@
-"""The parts of a scenario, read from the document: cluster, registries, steps, expectations."""
+"""Loaders for the sections of a scenario document: cluster, registries, steps and expectations."""

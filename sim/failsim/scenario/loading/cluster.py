@@ -1,7 +1,4 @@
-"""`cluster:` as a plan: nodes, groups, resources, quorum, networks, clocks, and what the engine owes.
-
-Errors: `ScenarioError`.
-"""
+"""Loads the `cluster:` section into a `ClusterPlan`. Raises ScenarioError."""
 
 from __future__ import annotations
 
@@ -21,7 +18,7 @@ from failsim.syntax.yaml_document import YamlNode, did_you_mean, one_of, quoted
 
 
 def cluster(source: Source, item: YamlNode) -> ClusterPlan:
-    """The cluster as it is set up when time starts."""
+    """Return the cluster's initial configuration."""
     profile, release = _version(source, item.get("profile"), item.get("release"))
     nodes = source.unique(item.value["nodes"], "node")
     groups, resources = _groups(source, item, nodes)
@@ -46,7 +43,7 @@ def cluster(source: Source, item: YamlNode) -> ClusterPlan:
 
 
 def _collected(source: Source, item: YamlNode | None, nodes: tuple[str, ...]) -> dict[str, tuple[KeyPath, ...]]:
-    """The keys that were read from each node. Nothing was read from a node that is not named."""
+    """Return the keys that were collected from each node. An unlisted node has none."""
     if item is None:
         return {}
     found: dict[str, tuple[KeyPath, ...]] = dict.fromkeys(nodes, ())
@@ -60,7 +57,7 @@ def _collected(source: Source, item: YamlNode | None, nodes: tuple[str, ...]) ->
 def _groups(
     source: Source, item: YamlNode, nodes: tuple[str, ...]
 ) -> tuple[dict[str, GroupPlan], dict[str, ResourcePlan]]:
-    """The groups and their resources, each by name."""
+    """Return the groups and the resources, each by name."""
     groups: dict[str, GroupPlan] = {}
     resources: dict[str, ResourcePlan] = {}
     for name, group_item in pairs(item.get("groups")):
@@ -143,7 +140,7 @@ def _owned(
     resources: dict[str, ResourcePlan],
     nodes: tuple[str, ...],
 ) -> None:
-    """The node that owns the group when time starts must be a possible owner of each of its resources."""
+    """Check that the group's initial owner is a possible owner of each of its resources."""
     owner = group.owner or (group.preferred_owners or nodes)[0]
     for name in group.resources:
         possible = resources[name].possible_owners
@@ -177,7 +174,7 @@ def _no_circle(source: Source, members: YamlNode | None, group: GroupPlan, resou
 
 
 def _supported(source: Source, members: YamlNode | None, group: GroupPlan, resources: dict[str, ResourcePlan]) -> None:
-    """What is online when time starts depends on nothing that is offline."""
+    """Check that no initially online resource depends on an offline one."""
     for name in group.resources:
         lacking = [each for each in resources[name].depends_on if not resources[each].online]
         if resources[name].online and lacking:
@@ -187,7 +184,7 @@ def _supported(source: Source, members: YamlNode | None, group: GroupPlan, resou
 
 
 def _checkpoint_key(source: Source, item: YamlNode) -> KeyPath:
-    """A checkpoint's key as it is specified: HKLM-relative, no leading backslash (fact 15)."""
+    """Parse a checkpoint's key: relative to HKLM, without a leading backslash (fact 15)."""
     text = item.value
     if text.startswith("\\") or text.upper().split("\\")[0] in ("HKLM", "HKEY_LOCAL_MACHINE"):
         right = text.lstrip("\\").split("\\", 1)[-1] if not text.startswith("\\") else text.lstrip("\\")
@@ -226,7 +223,7 @@ def _properties(source: Source, item: YamlNode, known: dict[str, str]) -> dict[s
 
 
 def _with_parameters(source: Source, item: YamlNode, properties: dict[str, Value]) -> dict[str, Value]:
-    """A resource's `properties`, followed by its `parameters`: private properties of any name."""
+    """Return a resource's `properties`, followed by its `parameters` (private properties of any name)."""
     found = dict(properties)
     for name, value in pairs(item.get("parameters")):
         place = item.value["parameters"].keys[name]
@@ -251,7 +248,7 @@ def _prop(source: Source, item: YamlNode, name: str, value: YamlNode, known: dic
 
 
 def _quorum(source: Source, item: YamlNode | None, nodes: tuple[str, ...]) -> QuorumPlan:
-    """How the cluster counts its votes. A scenario of `nt4` may say it for those who run it under `wsfc`."""
+    """Load the quorum settings. An `nt4` scenario may include them for runs under `wsfc`."""
     if item is None:
         return QuorumPlan()
     stated = dict(pairs(item))
@@ -277,7 +274,7 @@ def _quorum(source: Source, item: YamlNode | None, nodes: tuple[str, ...]) -> Qu
 
 
 def _networks(source: Source, item: YamlNode | None) -> dict[str, Role]:
-    """The networks by name; at least one of them connects the nodes."""
+    """Return the network roles by name. At least one network must connect the nodes."""
     if item is None:
         return DEFAULT
     found: dict[str, Role] = {}
@@ -304,7 +301,7 @@ def _clocks(source: Source, item: YamlNode | None, nodes: tuple[str, ...]) -> di
 
 
 def _version(source: Source, profile_item: YamlNode | None, release_item: YamlNode | None) -> tuple[Profile, str]:
-    """The profile and the release. A release alone implies its profile."""
+    """Return the profile and the release. A release alone implies its profile."""
     stated = None if profile_item is None else Profile(profile_item.value)
     if release_item is None:
         return stated or Profile.NT4, release_of(stated or Profile.NT4)
@@ -333,6 +330,6 @@ def _timer(source: Source, name: str, item: YamlNode) -> Span:
 
 
 def _time_of_day(text: str) -> int:
-    """Microseconds since midnight, of `22:00`."""
+    """Convert a time such as `22:00` to microseconds since midnight."""
     hours, minutes = text.split(":")
     return (int(hours) * 60 + int(minutes)) * 60_000_000

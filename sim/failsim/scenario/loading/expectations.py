@@ -1,7 +1,4 @@
-"""`expect:` as data.
-
-Errors: `ScenarioError`.
-"""
+"""Loads the `expect:` section. Raises ScenarioError."""
 
 from __future__ import annotations
 
@@ -22,7 +19,6 @@ STATES = ("Online", "Offline", "Failed", "OnlinePending", "OfflinePending")
 
 
 def expect(source: Source, steps: Steps, item: YamlNode | None) -> Expect:
-    """What is expected of what the steps leave."""
     if item is None:
         return Expect()
     anomalies, events, changes = item.get("anomalies"), item.get("events"), item.get("changes")
@@ -39,7 +35,7 @@ def expect(source: Source, steps: Steps, item: YamlNode | None) -> Expect:
 
 
 def labelled(steps: tuple[Step, ...], expected: Expect) -> tuple[Step, ...]:
-    """The steps, each command with a label if `changes` is expected: results name every change by its label."""
+    """Label each unlabelled command step if `changes` is expected, because results identify changes by label."""
     if expected.changes is None:
         return steps
     return tuple(

@@ -1,7 +1,4 @@
-"""A fault, of a step or of `may:`, with what it has to be told.
-
-Errors: `ScenarioError`.
-"""
+"""Loads a fault and its parameters from a step or a `may:` entry. Raises ScenarioError."""
 
 from __future__ import annotations
 
@@ -14,7 +11,7 @@ from failsim.scenario.model import Fault, FaultKind
 from failsim.syntax.yaml_document import YamlNode, quoted
 
 DATABASE_FILES = ("quolog.log", "chk.tmp")
-"""What a fault may damage of the cluster database on the quorum disk: its log, and the checkpoint that counts."""
+"""The cluster database files that a fault can damage: the quorum log and the current checkpoint."""
 
 NEEDS = {
     FaultKind.CRASH: ("node",),
@@ -41,7 +38,7 @@ NEEDS = {
     FaultKind.OPEN_KEY: ("node", "key"),
     FaultKind.CLOSE_KEY: ("node", "key"),
 }
-"""What each fault needs to be told."""
+"""The required parameters of each fault."""
 
 ABOUT_NETWORKS = ("network", "one_way", "share")
 ALLOWS = {
@@ -50,7 +47,7 @@ ALLOWS = {
     FaultKind.NETWORK_LOSS: ("network",),
     FaultKind.NETWORK_DELAY: ("network",),
 }
-"""What a fault may be told besides."""
+"""The optional parameters of each fault."""
 
 LASTING = (
     FaultKind.CRASH,
@@ -69,7 +66,7 @@ LASTING = (
 
 
 def fault(source: Source, plan: ClusterPlan, resources: tuple[str, ...], item: YamlNode) -> Fault:
-    """A fault that is told what it needs, and nothing else."""
+    """Load a fault. Reject missing parameters and those that do not apply to it."""
     kind_item = item.value["fault"]
     kind = FaultKind(kind_item.value)
     needed = NEEDS[kind]
@@ -104,7 +101,7 @@ def fault(source: Source, plan: ClusterPlan, resources: tuple[str, ...], item: Y
 
 
 def _sides(source: Source, nodes: tuple[str, ...], item: YamlNode) -> tuple[tuple[str, ...], ...]:
-    """The sides of a partition: at least two, and no node on two of them."""
+    """Load the sides of a partition. There must be at least two, and they must be disjoint."""
     if len(item.value) < 2:
         raise source.fail(item, "a partition needs at least two sides; write them as [[NODE1], [NODE2]]")
     seen: set[str] = set()
@@ -118,9 +115,9 @@ def _sides(source: Source, nodes: tuple[str, ...], item: YamlNode) -> tuple[tupl
 
 
 def _image_file(source: Source, plan: ClusterPlan, resources: tuple[str, ...], item: YamlNode) -> str:
-    """`Spooler\\00000001.CPT`, its folder the resource's name or GUID; or a file of the cluster database.
+    r"""Validate a file name: a cluster database file, or an image such as `Spooler\00000001.CPT`.
 
-    The folder may be left out where one resource alone has checkpoints.
+    The folder is the resource's name or GUID. It is optional if only one resource has checkpoints.
     """
     if item.value.lower() in DATABASE_FILES:
         return str(item.value)
@@ -137,6 +134,6 @@ def _image_file(source: Source, plan: ClusterPlan, resources: tuple[str, ...], i
 
 
 def _share(text: str) -> Loss:
-    """A share such as 30%, in lowest terms: 3 of 10."""
+    """Convert a percentage to a loss rate in lowest terms: `30%` is 3 of 10."""
     share = Fraction(int(text.removesuffix("%")), 100)
     return Loss(share.numerator, share.denominator)

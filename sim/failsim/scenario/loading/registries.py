@@ -1,7 +1,4 @@
-"""`registry:` as each node's tree when time starts, and whether the cluster could be online with it.
-
-Errors: `ScenarioError`.
-"""
+"""Loads the `registry:` section and checks that the cluster can start with it. Raises ScenarioError."""
 
 from __future__ import annotations
 
@@ -16,7 +13,7 @@ from failsim.syntax.yaml_document import YamlNode, did_you_mean, quoted
 
 
 def registry(source: Source, plan: ClusterPlan, item: YamlNode | None) -> dict[str, KeyTree]:
-    """The tree of each node: what all have, then what is its own."""
+    """Return each node's initial tree: the keys under `all`, then the node's own."""
     trees = dict.fromkeys(plan.nodes, EMPTY)
     own: dict[str, YamlNode] = {}
     keys = list(dict.fromkeys(physical(key) for resource in plan.resources.values() for key in resource.checkpoints))
@@ -39,7 +36,7 @@ def registry(source: Source, plan: ClusterPlan, item: YamlNode | None) -> dict[s
 
 
 def _files(source: Source, item: YamlNode) -> list[tuple[YamlNode, KeyPath | None]]:
-    """The files that are named, with the key of each where it is said: one, a list, or a map from file to key."""
+    """Return (file, key or None) pairs from a file name, a list, or a mapping from file to key."""
     if isinstance(item.value, list):
         return [pair for each in item.value for pair in _files(source, each)]
     if isinstance(item.value, dict):
@@ -54,7 +51,7 @@ def _files(source: Source, item: YamlNode) -> list[tuple[YamlNode, KeyPath | Non
 
 
 def _taken(source: Source, name: YamlNode, key: KeyPath | None, tree: KeyTree, checkpointed: list[KeyPath]) -> KeyTree:
-    """The tree with what a `.reg` file or a hive holds. A hive does not say where it belongs: `key` does."""
+    """Return the tree with a `.reg` file or hive imported. A hive does not record its path, so `key` gives it."""
     data = source.there(name, name.value)
     if data[:4] != SIGNATURE:
         if key is not None:
@@ -102,7 +99,7 @@ def _keys(source: Source, item: YamlNode, tree: KeyTree, checkpointed: list[KeyP
 
 
 def checkpointed(source: Source, plan: ClusterPlan, cluster: YamlNode, registry: dict[str, KeyTree]) -> None:
-    """Every stated checkpoint needs its key on the node that owns it when time starts."""
+    """Check that each checkpointed key exists on the resource's initial owner."""
     for resource in plan.resources.values():
         owner = plan.first_owner(resource.group)
         for number, key in enumerate(resource.checkpoints):
@@ -117,7 +114,7 @@ def checkpointed(source: Source, plan: ClusterPlan, cluster: YamlNode, registry:
 
 
 def healthy(source: Source, plan: ClusterPlan, cluster: YamlNode, registry: dict[str, KeyTree]) -> None:
-    """The process of what is online when time starts must be able to live with its node's registry."""
+    """Check that the owner's registry satisfies the needs of each initially online resource."""
     for resource in plan.resources.values():
         owner = plan.first_owner(resource.group)
         found = first_unmet_need(resource.needs, registry[owner]) if resource.online else None

@@ -1,6 +1,6 @@
-"""Where a scenario comes from: its errors with their place, its words for times, keys and values, the files beside it.
+"""Shared loading context: errors with locations, parsers for times, keys and values, and access to sibling files.
 
-Errors: `ScenarioError`, the first mistake. No file outside the scenario's folder is read.
+Errors: `ScenarioError`, for the first mistake. No file outside the scenario's folder is read.
 """
 
 from __future__ import annotations
@@ -26,15 +26,15 @@ _OF_REG_FILE = re.compile(r"(dword|hex(\([0-9a-f]+\))?):[0-9a-f, ]*", re.IGNOREC
 
 
 FILE_LIMIT = 256 << 20
-"""Bytes of a file beside a scenario: exports and hives are as large as a server's settings."""
+"""The maximum size of a sibling file in bytes. An export or hive can contain all of a server's settings."""
 
 _WITH_TYPE = re.compile(r"(REG_[A-Z_]+)[ :=]+(.*)", re.IGNORECASE)
 
 
 class Source:
-    """The file that is read, None where there is only a text; `read`: whether files beside it were.
+    """The file being loaded. `folder` is None for a plain string. `read`: whether a sibling file was read.
 
-    `code_page` is that of files in ANSI; `remarks`: what somebody should know of the files that were read.
+    `code_page` applies to ANSI files. `remarks` are notes for the user about the files that were read.
     """
 
     kind = "scenario"
@@ -47,11 +47,11 @@ class Source:
         self.remarks: list[str] = []
 
     def fail(self, item: YamlNode, problem: str, offset: int = 0) -> ScenarioError:
-        """The error at an item, `offset` characters into it where its text stands there as it is."""
+        """Return an error located at the item, plus `offset` characters if its text is verbatim in the file."""
         return ScenarioError(self.file, *item.place(offset), problem)
 
     def unique(self, item: YamlNode, kind: str) -> tuple[str, ...]:
-        """The names of a list, none of which stands twice."""
+        """Return the names in a list, and reject duplicates."""
         names: list[str] = []
         for each in item.value:
             if find_name(each.value, names) is not None:
@@ -60,28 +60,28 @@ class Source:
         return tuple(names)
 
     def known(self, item: YamlNode, names: tuple[str, ...], kind: str) -> str:
-        """The name that the item means. Raises ScenarioError with the nearest one."""
+        """Return the matching entry of `names`. Raises ScenarioError, which suggests the closest one."""
         found = find_name(item.value, names)
         if found is None:
             raise self.fail(item, f"unknown {kind} {quoted(item.value)}{did_you_mean(item.value, names)}")
         return found
 
     def path(self, item: YamlNode, text: str) -> KeyPath:
-        """A key, from names between backslashes."""
+        """Parse a backslash-separated key path."""
         try:
             return KeyPath.parse(text)
         except ValueError:
             raise self.fail(item, f"{quoted(text)} has an empty key name; remove the extra backslash") from None
 
     def time(self, item: YamlNode, text: str | None = None) -> int:
-        """A time in microseconds."""
+        """Parse a time into microseconds."""
         try:
             return parse_time(item.value if text is None else text)
         except ValueError as error:
             raise self.fail(item, f"invalid time {quoted(item.value)}; {error}") from None
 
     def span(self, item: YamlNode) -> Span:
-        """A time or a window of times; where they count from (`+`) is the step's business."""
+        """Parse a time or a time range. A leading `+` is ignored; the step interprets it."""
         if isinstance(item.value, str):
             return self.time(item, item.value.removeprefix("+"))
         low, high = (self.time(each, each.value.removeprefix("+")) for each in item.value["between"].value)
@@ -90,7 +90,7 @@ class Source:
         return Window(low, high)
 
     def hklm(self, item: YamlNode, text: str) -> KeyPath:
-        """A physical key, from `HKLM\\...`."""
+        r"""Parse `HKLM\...` into a physical key."""
         try:
             key = physical(KeyPath.parse_hklm(text))
         except ValueError:
@@ -102,7 +102,7 @@ class Source:
         return key
 
     def value(self, item: YamlNode) -> Value:
-        """A value of the registry, its type by how it is written."""
+        """Parse a registry value, inferring its type from its notation."""
         if isinstance(item.value, str) and _OF_REG_FILE.fullmatch(item.value):
             right = "write a plain number for REG_DWORD, or {type: REG_BINARY, data: 01 02} for bytes"
             raise self.fail(item, f"{quoted(item.value)} is .reg file syntax; {right}")
@@ -119,7 +119,7 @@ class Source:
             raise self.fail(item, f"{error}") from None
 
     def beside(self, item: YamlNode, name: str) -> bytes | None:
-        """The bytes of a file beside the scenario, None where there is none. Raises ScenarioError for one elsewhere."""
+        """Read a sibling file, or return None if it is missing. Raises ScenarioError for a path outside the folder."""
         return self._bytes(item, name, is_input=True)
 
     def _bytes(self, item: YamlNode, name: str, *, is_input: bool) -> bytes | None:
@@ -148,7 +148,7 @@ class Source:
             raise self.fail(item, f"cannot read {quoted(name)}: {getattr(error, 'strerror', error)}") from None
 
     def named_in(self, text: str) -> dict[str, bytes]:
-        """The files beside it that a script names, or one that this calls, by their names in small letters."""
+        """Return the sibling files that a script or its called scripts mention, by lowercase name."""
         if self.folder is None or not self.folder.is_dir():
             return {}
         own = PureWindowsPath(self.file).name.lower()
@@ -160,7 +160,7 @@ class Source:
             for name in there:
                 if name.lower() not in said:
                     continue
-                # A file `out` is no input of a script that only says `timeout`; a digit may come first, as in `%~dp0`.
+                # `timeout` does not mention a file `out`. A digit may precede the name, as in `%~dp0`.
                 is_input = re.search(rf"(?<![a-z]){re.escape(name.lower())}(?!\w)", said) is not None
                 is_new = name.lower() not in found
                 data = self._bytes(YamlNode(name, 1, 1), name, is_input=is_input) if is_new or is_input else None
@@ -171,25 +171,25 @@ class Source:
         return found
 
     def _names_in(self, data: bytes, name: str) -> str:
-        """A called script's text, to find file names in. If it cannot be decoded, the run reports that."""
+        """Decode a called script to search it for file names. The run reports any decoding error."""
         try:
             return read_procedure_file(data, name, self.code_page).text
         except ScenarioError:
             return data.decode("utf-8", "replace")
 
     def there(self, item: YamlNode, name: str) -> bytes:
-        """The bytes of a file beside the scenario that has to be there."""
+        """Read a required sibling file."""
         data = self.beside(item, name)
         if data is None:
             raise self.fail(item, f"file {quoted(name)} not found; put it in the same folder as the {self.kind}")
         return data
 
     def reg_file(self, item: YamlNode, name: str) -> RegFile:
-        """A `.reg` file that has to be there."""
+        """Read and parse a required `.reg` file."""
         return self.parsed(name, self.there(item, name))
 
     def parsed(self, name: str, data: bytes) -> RegFile:
-        """The `.reg` file of that name, as it is imported."""
+        """Parse a `.reg` file for import, and record any notes about it."""
         place = str(name if self.folder is None else self.folder / name)
         try:
             found = import_reg(data, code_page=self.code_page)
@@ -199,22 +199,22 @@ class Source:
         return found
 
     def remark(self, lines: Iterable[str]) -> None:
-        """Say it once, however often the file is read."""
+        """Record notes for the user, skipping duplicates."""
         self.remarks += [line for line in lines if line not in self.remarks]
 
 
 def duplicate(kind: str, name: str) -> str:
-    """The error message for a name that is used twice."""
+    """Return the error message for a name that is used twice."""
     return f"duplicate {kind} {quoted(name)}; names must be unique and are not case-sensitive"
 
 
 def invalid_key(text: str) -> str:
-    """The error message for text that is not a key under HKEY_LOCAL_MACHINE."""
+    """Return the error message for text that is not a key under HKEY_LOCAL_MACHINE."""
     return f"invalid registry key {quoted(text)}; expected a path such as 'HKLM\\SOFTWARE\\Contoso'"
 
 
 def _named(folder: Path, names: Sequence[str]) -> Path:
-    """The file of that name, which Windows finds in any case: the exact one, else the first that is equal to it."""
+    """Resolve a path case-insensitively, as Windows does. Prefer an exact match, else the first by name."""
     path = folder.joinpath(*names)
     if path.exists():
         return path
@@ -227,12 +227,12 @@ def _named(folder: Path, names: Sequence[str]) -> Path:
 
 
 def alike(name: str, other: str) -> bool:
-    """Whether Windows takes two names for equal."""
+    """Compare two names case-insensitively, as Windows does."""
     return upcase(name) == upcase(other)
 
 
 class Beside(Source):
-    """Where a runbook comes from; a file that it names, by whatever path, is looked for beside it."""
+    """The source of a runbook. It looks for files in the runbook's folder and ignores their stated directory."""
 
     kind = "script"
 
@@ -241,15 +241,15 @@ class Beside(Source):
 
 
 def pairs(item: YamlNode | None) -> list[tuple[str, YamlNode]]:
-    """What is in a map; nothing where there is none."""
+    """Return the items of an optional mapping."""
     return [] if item is None or item.value is None else list(item.items())
 
 
 def entries(item: YamlNode | None) -> list[YamlNode]:
-    """What is in a list; nothing where there is none."""
+    """Return the items of an optional list."""
     return [] if item is None else list(item.value)
 
 
 def one_or_more(item: YamlNode) -> list[YamlNode]:
-    """What may be written as a list or, where it is one, alone."""
+    """Return the items of a list, or a single item as a list."""
     return list(item.value) if isinstance(item.value, list) else [item]

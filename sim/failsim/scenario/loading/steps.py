@@ -1,7 +1,4 @@
-"""`steps:` and `may:`: what is typed, by whom, when, and which faults strike.
-
-Errors: `ScenarioError`.
-"""
+"""Loads the `steps:` and `may:` sections: commands, scripts, faults and their times. Raises ScenarioError."""
 
 from __future__ import annotations
 
@@ -41,18 +38,18 @@ from failsim.syntax.yaml_document import ScenarioError, YamlNode, quoted
 _CONFIRM = re.compile(r"-Confirm(?::\s*\$false)?(?!\S)", re.IGNORECASE)
 
 FAULT = ("fault", "node", "resource", "key", "file", "by", "for", "between", *ABOUT_NETWORKS)
-"""What a fault is stated with."""
+"""The keys of a fault entry."""
 
 
 class _MoreThanPlainError(ScenarioError):
-    """A line that is no plain command, and may be more."""
+    """A line is not a plain command, but a shell may be able to run it."""
 
 
 class Steps:
-    """The steps being read, one after the other: what a step makes, later ones may name."""
+    """A loader that reads steps in order, so that a step can refer to objects that earlier steps create."""
 
     def __init__(self, source: Source, plan: ClusterPlan, *, stored: bool = False) -> None:
-        """`stored`: the steps are those of a scenario file, which has to load as it did in every earlier release."""
+        """`stored`: the steps come from a scenario file, which must load as it did in every earlier release."""
         self._source = source
         self._stored = stored
         self.plan = plan
@@ -64,7 +61,7 @@ class Steps:
         self.scripts = False
 
     def steps(self, item: YamlNode | None, until: int | None) -> tuple[Step, ...]:
-        """All of `steps:`; none lies beyond `until` (microseconds)."""
+        """Load `steps:`. No step may start after `until` (microseconds)."""
         return tuple(self._step(each, number, until) for number, each in enumerate(entries(item)))
 
     def _step(self, item: YamlNode, number: int, until: int | None) -> Step:
@@ -121,7 +118,7 @@ class Steps:
         return At(span)
 
     def _script(self, item: YamlNode) -> Script:
-        """A text that a shell runs; its writes are labelled by its lines."""
+        """Load a script step. Its writes are labelled by line number."""
         text, on, shell, pace = item.value["script"], item.get("on"), item.get("shell"), item.get("pace")
         node = self.plan.nodes[0] if on is None else self._source.known(on, self.plan.nodes, "node")
         named = "powershell" if shell is None else self._source.known(shell, tuple(SHELLS), "shell")
@@ -144,7 +141,7 @@ class Steps:
         return Script(named, whole, node, "script", length, files, self._source.code_page, inputs)
 
     def _typed(self, item: YamlNode) -> Do | App | Script:
-        """Plain commands are data; what says them in other words is taken apart, and what is more a shell runs."""
+        """Load `do:` as plain commands, lowering the lines if necessary, or else as a script."""
         there, lines = self._behind_prompts(one_or_more(item.value["do"]))
         text = "\n".join(line.value for line in lines)
         alone = "app" not in item.value and "view" not in item.value
@@ -154,7 +151,7 @@ class Steps:
             return self._in_other_words(item, lines, there, text if alone else None, error)
 
     def _behind_prompts(self, lines: list[YamlNode]) -> tuple[str | None, list[YamlNode]]:
-        """The node that a prompt names, and what stands behind the prompts."""
+        """Return the node that a prompt names, and the lines without their prompts."""
         found, there = [], None
         for each in lines:
             prompt = PROMPT.match(each.value)
@@ -169,7 +166,7 @@ class Steps:
     def _in_other_words(
         self, item: YamlNode, lines: list[YamlNode], there: str | None, text: str | None, error: ScenarioError
     ) -> Do | App | Script:
-        """The same commands as plain ones; or the script that they are, if `text` may be one. Raises ScenarioError."""
+        """Lower the lines to plain commands, or else load `text`, if given, as a script. Raises ScenarioError."""
         from failsim.shells.detect import shell_for_line  # noqa: PLC0415 - only where a line is no command
 
         shell = "powershell" if any(shell_for_line(each.value) == "powershell" for each in lines) else "cmd"
@@ -189,7 +186,7 @@ class Steps:
         return Script(shell, text, node, text.partition("\n")[0], files=files, code_page=self._source.code_page)
 
     def _apart(self, lines: list[YamlNode], shell: str, node: str) -> tuple[list[YamlNode], str | None] | None:
-        """The plain commands that the lines come to, and the node that they name; None: they come to more."""
+        """Lower the lines to plain commands and their node. Return None if that fails or changes nothing."""
         from failsim.shells.lowering import lower_line  # noqa: PLC0415 - as above
 
         found: list[tuple[YamlNode, str | None]] = []
@@ -206,12 +203,12 @@ class Steps:
         return None if len(nodes) != 1 or same else ([each for each, _ in found], nodes.pop())
 
     def _node(self, item: YamlNode) -> str:
-        """Where a script is typed."""
+        """Return the node on which a script runs."""
         on = item.get("on")
         return self.plan.nodes[0] if on is None else self._source.known(on, self.plan.nodes, "node")
 
     def _known(self, item: YamlNode, shell: str, text: str, node: str) -> bool:
-        """Whether a shell knows all that these lines come to. Raises ScenarioError."""
+        """Return whether the shell can analyze the whole text. Raises ScenarioError."""
         from failsim.shells.lowering import is_analyzable  # noqa: PLC0415 - as above
         from failsim.shells.powershell.self_contained import runs_alone  # noqa: PLC0415 - as above
 
@@ -222,7 +219,7 @@ class Steps:
             raise self._source.fail(item.value["do"], error.problem, error.offset) from None
 
     def _act(self, item: YamlNode, lines: list[YamlNode], there: str | None = None) -> Do | App:
-        """Plain commands, typed `there` if they say so. Raises ScenarioError."""
+        """Load plain commands. `there` is the node that the lines name, if any. Raises ScenarioError."""
         do, app, on, view = item.value["do"], item.get("app"), item.get("on"), item.get("view")
         if view is not None and app is None:
             raise self._source.fail(item.keys["view"], "'view' requires 'app'; for a reg command, use /reg:32")
@@ -253,7 +250,7 @@ class Steps:
         return replace(names_of(self.plan), groups=self.groups, resources=self.resources)
 
     def _made(self, command: Command) -> None:
-        """What a step creates, later ones may name."""
+        """Record a created resource or group, so that later steps can refer to it."""
         match command.request:
             case Reconfigure(change=CreateResource(resource=name)) if name not in self.resources:
                 self.resources = (*self.resources, name)
@@ -281,11 +278,11 @@ class Steps:
             raise self._source.fail(item, f"{error}") from None
         self._made(command)
         if isinstance(command.request, ExportKey | SaveKey):
-            self._written.add(_plain(command.request.file))  # one of the run's own, wherever it is said to lie
+            self._written.add(_plain(command.request.file))  # the run creates this file; its directory is ignored
         return command
 
     def _files(self, item: YamlNode) -> FileReaders:
-        """How the commands of one step read files: from beside the scenario, or from what an earlier step wrote."""
+        """Return the readers for a step's files, which are sibling files or the output of earlier steps."""
 
         def reg(name: str) -> RegFile | None:
             if self._is_written(item, name) or _on_quorum_disk(name):
@@ -308,14 +305,14 @@ class Steps:
         return FileReaders(reg, tree)
 
     def _is_written(self, item: YamlNode, name: str) -> bool:
-        """Whether an earlier step writes such a file, or runs a script that names one which is not beside it."""
+        """Return whether an earlier step writes the file, or an earlier script mentions it and it is not a sibling."""
         if _plain(name) in self._written:
             return True
         named = any(_plain(name) in upcase(text) for text in self._scripts)
         return named and self._source.beside(item, PureWindowsPath(name).name) is None
 
     def may(self, item: YamlNode) -> May:
-        """One entry of `may:`."""
+        """Load one entry of `may:`."""
         most = item.get("at_most")
         if ("do" in item.value) == ("fault" in item.value):
             raise self._source.fail(item, "invalid entry in 'may'; use exactly one of 'fault' or 'do'")
@@ -332,7 +329,7 @@ class Steps:
         )
 
     def _typed_meanwhile(self, item: YamlNode) -> Do:
-        """What somebody else types: it has no label, and so no writes that anybody would follow."""
+        """Load another operator's commands. They have no label to track writes by, so writes are rejected."""
         act = self._typed(item)
         if not isinstance(act, Do) or any(
             isinstance(each.request, RegistryRequest | SetParameters) for each in act.commands
@@ -343,13 +340,13 @@ class Steps:
 
 
 def _lines_above(step: YamlNode) -> str:
-    """Empty lines that give the step's text the line number that `line:` states."""
+    """Return the blank lines that shift the step's text to the line number in `line:`."""
     line = step.get("line")
     return "" if line is None else "\n" * int(line.value - 1)
 
 
 def _as_written(item: YamlNode) -> Any:
-    """The data of an item, with numbers as text: leading zeros matter in an argument."""
+    """Return an item's data with numbers as text, because leading zeros matter in an argument."""
     if isinstance(item.value, dict):
         return {name: _as_written(each) for name, each in item.items()}
     if isinstance(item.value, list):
@@ -358,16 +355,16 @@ def _as_written(item: YamlNode) -> Any:
 
 
 def _part(item: YamlNode, start: int, end: int | None = None, *, text: str | None = None) -> YamlNode:
-    """What stands between two characters of an item; `text`: as it is typed, if that is known."""
+    """Return a slice of an item with its source position. `text`, if given, replaces the slice's text."""
     line, column = item.place(start)
     return YamlNode(item.value[start:end] if text is None else text, line, column, plain=item.plain or start > 0)
 
 
 def _plain(name: str) -> str:
-    """What a file is known by, wherever it lies."""
+    """Return a file's upper-cased name without its directory."""
     return upcase(PureWindowsPath(name).name)
 
 
 def _on_quorum_disk(name: str) -> bool:
-    """Whether a file is one that a policy of the run leaves on the quorum disk."""
+    """Return whether the path is on the quorum disk, where the run's policy may leave files."""
     return PureWindowsPath(name).is_relative_to(QUORUM)
