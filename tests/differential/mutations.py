@@ -23,6 +23,7 @@ from failsim.shells.powershell.runtime.values import ScriptBlock
 from failsim.shells.powershell.vm import functions
 from failsim.shells.powershell.vm.control_ops import STEPS
 from failsim.shells.powershell.vm.interpreter import PowerShellVM
+from failsim.syntax.powershell import nodes as ast
 from tests.differential.forms import WEIGHTS, forms
 from tests.differential.generator import IN_ROUNDS, MAIN, Pair, generate
 from tests.differential.traces import simulate
@@ -76,8 +77,8 @@ MUTATIONS: dict[str, Any] = {
     "subexpression: is null": _replaced(
         Emitter,
         "value",
-        lambda _, node: node[0] in ("sub", "many"),
-        lambda part, node: part.step(node[1], "push", None),
+        lambda _, node: isinstance(node, ast.Subexpression | ast.ArrayExpression),
+        lambda part, node: part.step(node.at, "push", None),
     ),
     "function: not run": _replaced(functions, "process_input", lambda _, stage, __: _is_function(stage)),
     "script-block: not run": _replaced(

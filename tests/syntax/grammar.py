@@ -5,6 +5,8 @@ from __future__ import annotations
 import re
 from typing import Any
 
+from failsim.syntax.powershell import nodes as ast
+from failsim.syntax.powershell.nodes import Node
 from failsim.syntax.powershell.parser import parse_script
 
 _OPERATORS = {"+": "plus", "-": "minus", "*": "multiply", "/": "divide", "%": "rem", "f": "format", "..": "dotdot"}
@@ -20,6 +22,17 @@ _ASSIGNED = {
 _PLAIN = re.compile("^i(?=(?:not)?(?:eq|ne|[gl][te]|like|match|replace|contains|in)$|split$)")
 _LINED = ("while", "do", "foreach", "function", "return", "exit", "throw", "chain", "nothing")
 """Statements whose parts are told as they come, behind their line."""
+_KINDS = {
+    ast.Variable: "var",
+    ast.TypeName: "type",
+    ast.MethodCall: "call",
+    ast.Parenthesized: "paren",
+    ast.Subexpression: "sub",
+    ast.ArrayExpression: "many",
+    ast.Empty: "nothing",
+    ast.Logical: "binary",
+}
+"""The recorded kinds that differ from the class name."""
 
 
 def seen(text: str) -> Any:
@@ -32,71 +45,74 @@ class _Seen:
         self.text = text
 
     def __call__(self, node: Any) -> Any:
-        if isinstance(node, list):
+        if isinstance(node, tuple):
             return [self(each) for each in node]
-        if not isinstance(node, tuple):
+        if not isinstance(node, Node):
             return node.lower() if isinstance(node, str) else node
-        kind, at, *parts = node
-        line = self.text.count("\n", 0, at) + 1
-        match kind:
-            case "script":
-                given, named, body, _ = parts
+        kind = _KINDS.get(type(node), type(node).__name__.lower())
+        line = self.text.count("\n", 0, node.at) + 1
+        match node:
+            case ast.Script(named=named):
                 order = sorted(named, key=("dynamicparam", "begin", "process", "end").index)
-                parameters = [["param", each[2].lower(), self(each[4])] for each in given]
-                return [kind, parameters, [[name, self(named[name])] for name in order], self(body)]
-            case "pipeline" | "background":
-                found = [self(each) for each in parts[0] if not self._redirects(each)]
+                parameters = [["param", each.name.lower(), self(each.default)] for each in node.parameters]
+                return [kind, parameters, [[name, self(named[name])] for name in order], self(node.body)]
+            case ast.Pipeline() | ast.Background():
+                found = [self(each) for each in node.elements if not self._redirects(each)]
                 alone = kind == "pipeline" and len(found) == 1 and found[0][0] != "cmd"
                 return found[0] if alone else ["pipe" if kind == "pipeline" else kind, line, found]
-            case "command":
-                return ["cmd", line, parts[0], self(parts[1]), self(parts[2])]
-            case "value":
-                return self(parts[0])
-            case "parameter":
-                return ["-", *map(self, parts)]
-            case "rest":
-                return [kind]
-            case "const" | "number":
-                return ["c", str(parts[kind == "number"]).lower()]
-            case "text":
-                inner = [self(each) for each in parts[0] if not isinstance(each, str)]
-                return [kind, [piece for each in inner for piece in (each[1] if each[0] == kind else [each])]]
-            case "assign":
-                return ["=", line, f"{_ASSIGNED[parts[1]]}equals", self(parts[0]), self(parts[2])]
-            case "binary" | "logic" | "chain" if len(parts) > 3:  # PowerShell's tree has one node for each operator
-                return self((kind, node[1], parts[-2], node[:-2], parts[-1]))
-            case "unary" | "binary" | "logic":
-                name = _PLAIN.sub("", _OPERATORS.get(parts[0], parts[0]))
-                return ["binary" if kind == "logic" else kind, name, *map(self, parts[1:])]
-            case "change":
-                name = ("postfix" if parts[2] else "") + ("plusplus" if parts[1] > 0 else "minusminus")
-                return ["unary", name, self(parts[0])]
-            case "cast" if parts[0].startswith("["):  # an attribute
-                return self(parts[1])
-            case "block":
-                return [kind, self(parts[0])]
-            case "for":
-                return [kind, line, parts[0], *(self(part[0]) if part else None for part in parts[1:4]), self(parts[4])]
-            case "if":
-                return [kind, line, [[self(test), self(body)] for test, body in parts[0]], self(parts[1])]
-            case "switch":
-                other = next((self(body) for test, body in parts[3] if test is None), None)
-                clauses = [[self(test), self(body)] for test, body in parts[3] if test is not None]
-                return [kind, line, parts[0], self(parts[2]), clauses, other]
-            case "try":
-                catches = [[list(map(self, kinds)), self(body)] for kinds, body in parts[1]]
-                return [kind, line, self(parts[0]), catches, self(parts[2])]
-            case "table":
-                return [kind, [[self(key), self(value)] for key, value in parts[0]]]
-            case "trap":
-                return [kind, line, self(parts[1])]
-            case "break" | "continue":
-                return [kind, line, parts[0] and ["c", parts[0]]]
-            case "coalesce":
-                return ["binary", "questionquestion", *map(self, parts)]
-        return [kind, *([line] if kind in _LINED else []), *map(self, parts)]
+            case ast.Command():
+                return ["cmd", line, node.operator, self(node.name), self(node.arguments)]
+            case ast.ValueArgument():
+                return self(node.value)
+            case ast.NamedArgument():
+                return ["-", self(node.name), self(node.value)]
+            case ast.Verbatim():
+                return ["rest"]
+            case ast.Constant(value=value) | ast.Number(text=value):
+                return ["c", str(value).lower()]
+            case ast.ExpandableString():
+                inner = [self(each) for each in node.children()]
+                return ["text", [piece for each in inner for piece in (each[1] if each[0] == "text" else [each])]]
+            case ast.Assignment():
+                return ["=", line, f"{_ASSIGNED[node.operator]}equals", self(node.target), self(node.value)]
+            case ast.Operation():
+                left = self(node.operands[0])
+                for operator, right in node.links():  # PowerShell's tree has one node for each operator
+                    left = [kind, *([line] if kind in _LINED else []), _operator(operator), left, self(right)]
+                return left
+            case ast.Unary():
+                return [kind, _operator(node.operator), self(node.operand)]
+            case ast.Increment():
+                name = ("postfix" if node.postfix else "") + ("plusplus" if node.by > 0 else "minusminus")
+                return ["unary", name, self(node.target)]
+            case ast.Cast() if node.type_name.startswith("["):  # an attribute
+                return self(node.operand)
+            case ast.ScriptBlock():
+                return ["block", self(node.script)]
+            case ast.For():
+                head = (self(part[0]) if part else None for part in (node.initializer, node.condition, node.iterator))
+                return [kind, line, node.label, *head, self(node.body)]
+            case ast.Switch():
+                other = next((self(body) for test, body in node.clauses if test is None), None)
+                clauses = [[self(test), self(body)] for test, body in node.clauses if test is not None]
+                return [kind, line, node.label, self(node.subject), clauses, other]
+            case ast.If() | ast.Try():
+                return [kind, line, *self(node.parts())]
+            case ast.Hashtable():
+                return ["table", self(node.entries)]
+            case ast.Trap():
+                return [kind, line, self(node.body)]
+            case ast.Break() | ast.Continue():
+                return [kind, line, node.label and ["c", node.label]]
+            case ast.Coalesce():
+                return ["binary", "questionquestion", *self(node.parts())]
+        return [kind, *([line] if kind in _LINED else []), *self(node.parts())]
 
-    def _redirects(self, command: Any) -> bool:
+    def _redirects(self, node: Node) -> bool:
         """Whether this stands for a redirection into a file, or `$null`."""
-        made = any(command[-3:-2] == (("const", command[1], name),) for name in ("Out-File", "Out-Null"))
-        return made and not self.text.startswith("Out-", command[1])
+        names = ast.Constant(node.at, "Out-File"), ast.Constant(node.at, "Out-Null")
+        return isinstance(node, ast.Command) and node.name in names and not self.text.startswith("Out-", node.at)
+
+
+def _operator(name: str) -> str:
+    return _PLAIN.sub("", _OPERATORS.get(name, name))

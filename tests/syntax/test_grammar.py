@@ -5,6 +5,7 @@
 """
 
 import json
+import pickle
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -12,6 +13,7 @@ from typing import Any
 import pytest
 
 from failsim.syntax.errors import ParseError
+from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.parser import parse_script
 from tests.procedure.procedures import PROCEDURES
 from tests.syntax.grammar import seen
@@ -32,24 +34,26 @@ def test_powershell_sees_the_same(row: Any) -> None:
     assert found == row["sees"]
 
 
+def test_trees_can_be_pickled_hashed_and_compared() -> None:
+    trees = [parse_script(row["text"]) for row in rows("grammar.jsonl") if row["sees"] is not None]
+    assert set(pickle.loads(pickle.dumps(trees))) == set(trees)
+    assert parse_script("$(1)") != parse_script("@(1)")
+
+
 CONTROL = ("if", "while", "do", "for", "foreach", "switch", "function", "try")
 
 
 def ours(text: str) -> list[tuple[int, str]]:
     """The line and the name of each command, and of each statement that controls others."""
     found = []
-
-    def walk(part: Any) -> None:
-        if isinstance(part, tuple) and len(part) > 3 and part[0] == "command" and text[part[1]] not in "&.":
-            name = str(part[3][2]).lower()
-            if text[part[1] :].lower().startswith(name):  # or it stands for a redirection
-                found.append((part[1], name))
-        elif isinstance(part, tuple) and part and part[0] in CONTROL:
-            found.append((part[1], f"{part[0]} ..."))
-        for each in part.values() if isinstance(part, dict) else part if isinstance(part, tuple | list) else ():
-            walk(each)
-
-    walk(parse_script(text))
+    for node in parse_script(text).walk():
+        kind = type(node).__name__.lower()
+        if isinstance(node, ast.Command) and text[node.at] not in "&.":
+            name = ast.constant_name(node.name)
+            if text[node.at :].lower().startswith(name):  # or it stands for a redirection
+                found.append((node.at, name))
+        elif kind in CONTROL:
+            found.append((node.at, f"{kind} ..."))
     return [(text.count("\n", 0, at) + 1, name) for at, name in sorted(found)]
 
 
@@ -69,9 +73,9 @@ def test_an_independent_grammar_sees_the_same_commands() -> None:
     tree_sitter = pytest.importorskip("tree_sitter", reason="needs the extra test")
     grammar = pytest.importorskip("tree_sitter_pwsh", reason="needs the extra test")
     parser = tree_sitter.Parser(tree_sitter.Language(grammar.language()))
-    texts = [row["text"] for row in rows("powershell.jsonl")]
+    texts = [row["text"] for row in rows("../shells/powershell.jsonl")]
     texts += [each.text for each in PROCEDURES if each.file.endswith(".ps1")]
-    texts += [file.read_text("utf-8-sig") for file in sorted((HERE / "field").glob("*.ps1"))]
+    texts += [file.read_text("utf-8-sig") for file in sorted((HERE.parent / "procedure/field").glob("*.ps1"))]
     compared = 0
     for text in texts:
         root = parser.parse(text.encode()).root_node

@@ -13,7 +13,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
-from typing import Any
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -90,6 +89,8 @@ from failsim.commands.requests import (
 )
 from failsim.registry import Value
 from failsim.registry.values import Type
+from failsim.syntax.powershell import nodes as ast
+from failsim.syntax.powershell.nodes import Node
 
 _NEEDS_SCRIPT = "is supported only in a script; use a 'script:' step or a .ps1 file"
 _CRYPTO = "only registry checkpoints (-RegistryCheckpoint) are simulated"
@@ -278,19 +279,21 @@ def _pipeline(line: str) -> list[_Call]:
     from failsim.syntax.powershell.parser import parse_script  # noqa: PLC0415 - as above
 
     try:
-        _, _, parameters, blocks, body, *_ = parse_script(line)
+        script = parse_script(line)
     except ParseError as problem:
         raise CommandError(problem.problem, problem.offset) from None
-    if len(body) != 1 or parameters or blocks:
+    body = script.body
+    if len(body) != 1 or script.parameters or script.blocks:
         raise NeedsShellError(
-            "found more than one command on the line; write each command separately", body[1][1] if len(body) > 1 else 0
+            "found more than one command on the line; write each command separately", body[1].at if len(body) > 1 else 0
         )
-    kind, at, *parts = body[0]
-    if kind != "pipeline" or any(part[0] != "command" for part in parts[0]):
-        raise NeedsShellError(f"this statement {_NEEDS_SCRIPT}", at)
+    elements = body[0].elements if isinstance(body[0], ast.Pipeline) else body
+    commands = [each for each in elements if isinstance(each, ast.Command)]
+    if len(commands) < len(elements):
+        raise NeedsShellError(f"this statement {_NEEDS_SCRIPT}", body[0].at)
     return [
-        _Call(_word(_literal(line, name)), [_argument(line, each) for each in given])
-        for _, _, _, name, given, _ in parts[0]
+        _Call(_word(_literal(line, command.name)), [_argument(line, each) for each in command.arguments])
+        for command in commands
     ]
 
 
@@ -302,40 +305,39 @@ def program_words(line: str) -> list[Word]:
     return [call.name, *map(_word, call.arguments)]
 
 
-def _argument(line: str, node: Any) -> Argument:
-    kind, at, *what = node
-    if kind == "value":
-        return _literal(line, what[0])
-    if kind != "parameter":
-        raise NeedsShellError(f"this expression {_NEEDS_SCRIPT}", at)
-    if what[1] is None:
-        return Argument(what[0], offset=at, value_offset=at)
-    return replace(_literal(line, what[1]), name=what[0], offset=at)
+def _argument(line: str, node: ast.Argument) -> Argument:
+    if isinstance(node, ast.ValueArgument):
+        return _literal(line, node.value)
+    if not isinstance(node, ast.NamedArgument):
+        raise NeedsShellError(f"this expression {_NEEDS_SCRIPT}", node.at)
+    if node.value is None:
+        return Argument(node.name, offset=node.at, value_offset=node.at)
+    return replace(_literal(line, node.value), name=node.name, offset=node.at)
 
 
 _CONSTANTS = {"true": True, "false": False, "null": None}
 
 
-def _literal(line: str, node: Any) -> Argument:
+def _literal(line: str, node: Node) -> Argument:
     """Convert a value that needs no evaluation. A list's text is comma-separated. Raises NeedsShellError."""
-    kind, at, *what = node
-    match kind:
-        case "const":
-            return Argument("", what[0], str(what[0]), at, at, quoted=line[at] in QUOTES)
-        case "number":
-            return Argument("", float(what[0][1]), what[1], at, at)
-        case "array":
-            items = [_literal(line, each).text or "" for each in what[0]]
+    at = node.at
+    match node:
+        case ast.Constant():
+            return Argument("", node.value, str(node.value), at, at, quoted=line[at] in QUOTES)
+        case ast.Number() if not node.negations:
+            return Argument("", float(node.digits), node.text, at, at)
+        case ast.Array():
+            items = [_literal(line, each).text or "" for each in node.items]
             if any("," in item for item in items):
                 raise NeedsShellError(f"this expression {_NEEDS_SCRIPT}", at)
             return Argument("", items, ",".join(items), at, at)
-        case "paren" if what[0][0] == "cast" and what[0][2] == "byte[]" and what[0][3][0] == "paren":
-            return _literal(line, what[0][3][2])  # ([byte[]](1,2))
-        case "var" if what[0].lower() in _CONSTANTS:
-            return Argument("", _CONSTANTS[what[0].lower()], f"${what[0]}", at, at)
-        case "var":
+        case ast.Parenthesized(inner=ast.Cast(type_name="byte[]", operand=ast.Parenthesized(inner=inner))):
+            return _literal(line, inner)  # ([byte[]](1,2))
+        case ast.Variable() if node.name.lower() in _CONSTANTS:
+            return Argument("", _CONSTANTS[node.name.lower()], f"${node.name}", at, at)
+        case ast.Variable():
             raise NeedsShellError(
-                f"variable {show('$' + what[0])} cannot be expanded here; replace it with its value", at
+                f"variable {show('$' + node.name)} cannot be expanded here; replace it with its value", at
             )
     raise NeedsShellError(f"this expression {_NEEDS_SCRIPT}", at)
 

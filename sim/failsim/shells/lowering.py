@@ -29,6 +29,7 @@ from failsim.shells.launch import start_script
 from failsim.shells.protocol import Answer, End, Execute, Note, Pause, Print, Query, ShellRequest, Skipped
 from failsim.shells.reasons import FILE_NOT_FOUND, MISSING_FILE, NEEDS_EDIT, code_of, remedy_of
 from failsim.syntax.errors import ParseError
+from failsim.syntax.powershell import nodes as ast
 
 
 class LoweredCommand(Struct, frozen=True):
@@ -169,20 +170,21 @@ def _statements(line: str, names: ClusterNames) -> list[LoweredCommand] | None:
     return None if found is None or [each.text for each in found] == [line.strip()] else found
 
 
-def _split_statements(line: str, script: Any, names: ClusterNames) -> list[LoweredCommand] | None:
-    _, _, parameters, blocks, body, _ = script
+def _split_statements(line: str, script: ast.Script, names: ClusterNames) -> list[LoweredCommand] | None:
     found: list[LoweredCommand] = []
-    for kind, _, *rest in body:
-        if kind != "pipeline" or any(command[0] != "command" for command in rest[0]) or parameters or blocks:
+    for statement in script.body:
+        if not isinstance(statement, ast.Pipeline) or script.parameters or script.blocks:
             return None
-        commands = list(rest[0])
-        while len(commands) > 1 and str(commands[-1][3][-1]).lower() in OUTPUT_CMDLETS:
+        commands = [each for each in statement.elements if isinstance(each, ast.Command)]
+        if len(commands) < len(statement.elements):
+            return None
+        while len(commands) > 1 and ast.written_name(commands[-1].name) in OUTPUT_CMDLETS:
             commands.pop()
-        if str(commands[0][3][-1]).lower() not in ("invoke-command", "icm"):
-            begin, end = commands[0][1], commands[-1][5]
+        if ast.written_name(commands[0].name) not in ("invoke-command", "icm"):
+            begin, end = commands[0].at, commands[-1].end
             found.append(LoweredCommand(line[begin:end].rstrip(), begin))
             continue
-        there = _invoke_command_target(commands[0][4], names) if len(commands) == 1 else None
+        there = _invoke_command_target(commands[0], names) if len(commands) == 1 else None
         inner = None if there is None else _split_statements(line, there[1], names)
         if there is None or inner is None or any(_prompts_user(each.text, names) for each in inner):
             return None
@@ -190,24 +192,27 @@ def _split_statements(line: str, script: Any, names: ClusterNames) -> list[Lower
     return found
 
 
-def _invoke_command_target(arguments: Sequence[Any], names: ClusterNames) -> tuple[list[str | None], Any] | None:
+def _invoke_command_target(command: ast.Command, names: ClusterNames) -> tuple[list[str | None], ast.Script] | None:
     """Return Invoke-Command's target nodes and script block; None if they are not literals."""
     nodes: list[str | None] = []
-    block: Any = None
-    for kind, _, *what in arguments:
-        if kind == "parameter" and what[1] is None and re.match(r"(?:cn|com\w*|s\w*)\Z", what[0], re.IGNORECASE):
-            continue
-        value = what[-1]
-        listed = value[2] if kind == "value" and value[0] == "array" else [value]
-        if kind == "value" and value[0] == "block" and block is None:
-            block = value[2]
-        elif kind == "value" and not nodes and all(each[0] == "const" for each in listed):
-            nodes = [_node(Word(str(each[2]), each[1]), names) for each in listed]
-        else:
-            return None
+    block: ast.Script | None = None
+    for argument in command.arguments:
+        match argument:
+            case ast.NamedArgument(name=name, value=None) if re.match(r"(?:cn|com\w*|s\w*)\Z", name, re.IGNORECASE):
+                pass
+            case ast.ValueArgument(value=ast.ScriptBlock(script=script)) if block is None:
+                block = script
+            case ast.ValueArgument(value=value) if not nodes:
+                listed = value.items if isinstance(value, ast.Array) else (value,)
+                words = [Word(str(each.value), each.at) for each in listed if isinstance(each, ast.Constant)]
+                if len(words) < len(listed):
+                    return None
+                nodes = [_node(word, names) for word in words]
+            case _:
+                return None
     if nodes and block is None:
         raise CommandError("Invoke-Command requires a script block; write 'Invoke-Command NODE { COMMAND }'")
-    return None if not nodes else (nodes, block)
+    return (nodes, block) if nodes and block else None
 
 
 def _node(word: Word, names: ClusterNames) -> str | None:

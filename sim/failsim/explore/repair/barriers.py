@@ -10,13 +10,13 @@ import re
 from collections.abc import Collection, Iterator, Sequence
 from functools import cached_property, reduce
 from itertools import pairwise
-from typing import Any
 
 from failsim.commands.cmdlet_specs import ALIASES
 from failsim.explore.repair.equivalence import COMPUTING, EffectKind, TracedRun
 from failsim.procedure.retarget import first_named_node
 from failsim.procedure.rewrite import ProcedureEditor
 from failsim.syntax import batch
+from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.parser import parse_script
 from failsim.tickets.outline import NUMBER, enclosing_items, is_marked
 
@@ -35,7 +35,6 @@ _EDITS = re.compile(
 
 _JUMPS = ("throw", "exit", "return", "break", "continue", "goto")
 _LISTS = ("get-clusternode", "get-clustergroup")
-_DECLARES = ("trap", "function", "label")
 
 _PRECAUTION = re.compile(
     r"\b(?:if|unless|only|confirm\w*|approv\w*|ask|check\w*(?<!checkpoint)|verif\w*|make\s+sure|ensure|go-ahead|abort"
@@ -57,18 +56,9 @@ _LEADING_STEP = re.compile(r"\W*(?:(?:rem|echo|write-\w+)\b\W*)?(?:step|phase|ta
 _ROW = re.compile(r"\s*\|.*\|\s*\Z")
 
 
-def nodes_in(tree: Any) -> Iterator[tuple[Any, ...]]:
-    """Every node of a PowerShell syntax tree: its kind, its offset, and its parts."""
-    if isinstance(tree, tuple) and len(tree) > 1 and isinstance(tree[0], str) and isinstance(tree[1], int):
-        yield tree
-    if isinstance(tree, tuple | list | dict):
-        for part in tree.values() if isinstance(tree, dict) else tree:
-            yield from nodes_in(part)
-
-
-def name_of(command: tuple[Any, ...]) -> str:
+def name_of(command: ast.Command) -> str:
     """The name of a PowerShell command in lower case; `&` if it is computed."""
-    typed = str(command[3][2]).lower() if command[3][0] == "const" else "&"
+    typed = ast.constant_name(command.name) if isinstance(command.name, ast.Constant) else "&"
     return ALIASES.get(typed, typed).lower().removesuffix(".exe")
 
 
@@ -236,17 +226,17 @@ def _assigned(line: str) -> set[str]:
 
 def _powershell_commands(lines: Sequence[str]) -> Iterator[tuple[int, str]]:
     text = "\n".join(lines)
-    for node in nodes_in(parse_script(text)):
-        if node[0] == "command":
-            name = name_of(node)
-            name = _program(name, text[node[1] : node[-1]])
-        elif node[0] == "call":
-            name = f".{str(node[3][2]).lower()}"
-        elif node[0] in (*_JUMPS, *_DECLARES):
-            name = node[0]
-        else:
-            continue
-        yield text.count("\n", 0, node[1]), name
+    for node in parse_script(text).walk():
+        match node:
+            case ast.Command():
+                name = _program(name_of(node), text[node.at : node.end])
+            case ast.MethodCall():
+                name = f".{ast.written_name(node.name) or '?'}"
+            case ast.Throw() | ast.Exit() | ast.Return() | ast.Break() | ast.Continue() | ast.Trap() | ast.Function():
+                name = type(node).__name__.lower()
+            case _:
+                continue
+        yield text.count("\n", 0, node.at), name
 
 
 def _batch_commands(lines: Sequence[str]) -> Iterator[tuple[int, str]]:

@@ -9,13 +9,13 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 from itertools import pairwise
-from typing import Any
 
 from failsim.commands.hints import PROMPT
-from failsim.explore.repair.barriers import name_of, nodes_in
+from failsim.explore.repair.barriers import name_of
 from failsim.procedure.retarget import REMOTING_COMMAND, retarget_reg
 from failsim.procedure.rewrite import ProcedureEditor
 from failsim.syntax.errors import ParseError
+from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.parser import parse_script
 from failsim.syntax.quoting import quote_powershell
 
@@ -41,20 +41,20 @@ _CHAINED = re.compile(r"(?P<edit>(?:[^\"&|]|\"[^\"]*\"|(?<=>)&)*?)\s*(?P<by>\|\|
 """A batch line split at its first unquoted `||` or `&&`, as in `reg add ... || exit /b 1`."""
 
 
-def _command_on(text: str, line: int, names: re.Pattern[str]) -> tuple[Any, ...] | None:
+def _command_on(text: str, line: int, names: re.Pattern[str]) -> ast.Command | None:
     """The only command of these names that begins on a line of a script, if it has no pipeline input."""
     try:
-        firsts = [node[2][0] for node in nodes_in(parse_script(text)) if node[0] == "pipeline"]
+        firsts = [node.elements[0] for node in parse_script(text).walk() if isinstance(node, ast.Pipeline)]
     except ParseError:
         return None
-    commands = (each for each in firsts if each[0] == "command" and names.fullmatch(name_of(each)))
-    found = [each for each in commands if text.count("\n", 0, each[1]) == line]
+    commands = (each for each in firsts if isinstance(each, ast.Command) and names.fullmatch(name_of(each)))
+    found = [each for each in commands if text.count("\n", 0, each.at) == line]
     return found[0] if len(found) == 1 else None
 
 
-def _words(text: str, command: tuple[Any, ...]) -> list[str]:
+def _words(text: str, command: ast.Command) -> list[str]:
     """The name and arguments of a command as they are written, each with the white space after it."""
-    starts = [command[1], *(argument[1] for argument in command[4]), command[-1]]
+    starts = [command.at, *(argument.at for argument in command.arguments), command.end]
     return [text[start:end] for start, end in pairwise(starts)]
 
 
@@ -154,7 +154,7 @@ def _remote(text: str, line: int, nodes: Sequence[str], *, keep: bool, script: b
     if script and "-whatif" not in edit.lower():
         edit += " -WhatIf:$using:WhatIfPreference"
     call = f"Invoke-Command -ComputerName {', '.join(map(_name, nodes))} {{ {edit} }}"
-    start, end = command[1], command[1] + len(text[command[1] : command[-1]].rstrip())
+    start, end = command.at, command.at + len(text[command.at : command.end].rstrip())
     if not name_of(command).endswith("property") and not _STATEMENT_START.search(text, 0, start):
         return None  # a key that comes back from another node has no methods
     if not (computed or keep):
@@ -181,7 +181,7 @@ def unless_present(procedure: ProcedureEditor, line: int) -> str | None:
     path = None if command is None else _path(_words(text, command)[1:])
     if command is None or path is None:
         return None
-    start, end = command[1], command[1] + len(text[command[1] : command[-1]].rstrip())
+    start, end = command.at, command.at + len(text[command.at : command.end].rstrip())
     statement = _STATEMENT_START.search(text, 0, start)
     rest = re.compile(r"(?:\s*\|\s*Out-Null|\s*>\s*\$null)?(?=[ \t]*(?:[\n;}#]|\Z))", re.IGNORECASE).match(text, end)
     if statement is not None and rest is not None:
@@ -251,8 +251,8 @@ def in_batch(lines: Sequence[str], indent: str, remove: str, adds: Sequence[str]
 
 def as_dry_run(text: str) -> str | None:
     """A PowerShell script with `$WhatIfPreference` set before its first statement; None if it has named blocks."""
-    statements = parse_script(text)[4]
+    statements = parse_script(text).body
     if not statements:
         return None
-    at = min(node[1] for node in nodes_in(statements[0]))
+    at = min(node.at for node in statements[0].walk())
     return f"{text[:at]}$WhatIfPreference = $true; {text[at:]}"

@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from failsim.commands.arguments import CommandError, Word
 from failsim.commands.cmdlet_specs import ALIASES
 from failsim.commands.parse import PROGRAMS, tool_of
 from failsim.shells.powershell.library.table import CMDLETS
 from failsim.shells.powershell.runtime.automatic import AUTOMATIC, default_env_var
 from failsim.syntax.errors import ParseError
-from failsim.syntax.powershell.lexer import Node
+from failsim.syntax.powershell import nodes as ast
+from failsim.syntax.powershell.nodes import Node
 from failsim.syntax.powershell.parser import parse_script
 
 
@@ -35,16 +34,17 @@ def runs_alone(text: str) -> bool:
     if found.variable:
         at = max(0, text.lower().find(f"${found.variable}"))
         raise CommandError(f"variable '${found.variable}' is not set; replace it with its value", at)
-    return not (script[4] and _leaves_something(script[4][-1]))
+    return not (script.body and _leaves_something(script.body[-1]))
 
 
 def _leaves_something(node: Node) -> bool:
     """Return whether a statement only sets up state for later statements."""
-    if node[0] == "pipeline" and len(node[2]) == 1:
-        name = node[2][0][3]
-        return name[0] == "const" and ALIASES.get(str(name[2]).lower(), str(name[2])).lower() in _LEAVE
-    nowhere = node[0] == "assign" and node[2][0] == "var" and node[2][2].lower() == "null"
-    return node[0] in ("assign", "function", "change") and not nowhere
+    match node:
+        case ast.Pipeline(elements=[ast.Command(name=ast.Constant(value=str(name)))]):
+            return ALIASES.get(name.lower(), name).lower() in _LEAVE
+        case ast.Assignment(target=ast.Variable(name=name)):
+            return name.lower() != "null"
+    return isinstance(node, ast.Assignment | ast.Function | ast.Increment)
 
 
 _LEAVE = ("set-location", "push-location", "pop-location", "new-psdrive", "set-variable", "new-variable", "set-alias")
@@ -59,26 +59,21 @@ class _Found:
         self.sets = {"_", "psitem", "using", "matches", "null", "confirmpreference"}
         self.functions: set[str] = set()
 
-    def read(self, node: Any) -> None:
-        if isinstance(node, list):
-            for each in node:
-                self.read(each)
-            return
-        if not isinstance(node, tuple):
-            return
+    def read(self, node: Node) -> None:
         match node:
-            case ("command", int(), _, name, _, _):
-                self._command(name)
-            case ("var", int(), str(name)):
-                self._variable(name.lower())
-            case ("assign", int(), ("var", _, str(name)), _, _):
+            case ast.Command():
+                self._command(node.name)
+            case ast.Variable():
+                self._variable(node.name.lower())
+            case ast.Assignment(target=ast.Variable(name=name)):
                 self.sets.add(name.lower())
-            case ("function", int(), str(name), _):
-                self.functions.add(name.lower())
-            case ("parameter", int(), str(name), _) if name.lower() == "confirm":
+            case ast.Function():
+                self.functions.add(node.name.lower())
+            case ast.NamedArgument() if node.name.lower() == "confirm":
                 return
-        for part in node[1:] if node and isinstance(node[0], str) else node:
-            self.read(part)
+        # Named blocks are not checked.
+        for child in (*node.parameters, *node.body) if isinstance(node, ast.Script) else node.children():
+            self.read(child)
 
     def _variable(self, name: str) -> None:
         space, _, plain = name.rpartition(":")
@@ -91,9 +86,9 @@ class _Found:
             self.variable = self.variable or name
 
     def _command(self, name: Node) -> None:
-        if name[0] != "const":
-            self.known = name[0] == "block" and self.known
+        if not isinstance(name, ast.Constant):
+            self.known = isinstance(name, ast.ScriptBlock) and self.known
             return
-        called = str(name[2]).lower()
+        called = ast.constant_name(name)
         known = ALIASES.get(called, called).lower() in CMDLETS or called in self.functions
         self.known = self.known and (known or tool_of(Word(called, 0)) in PROGRAMS)

@@ -10,8 +10,10 @@ import re
 
 from failsim.commands.harmless_methods import OBJECTS
 from failsim.shells.powershell.runtime.enumerations import KNOWN_ENUMS
+from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.expressions import ExpressionParser, has_calls
-from failsim.syntax.powershell.lexer import BREAKS, SEPARATORS, VARIABLE, Node, unsupported
+from failsim.syntax.powershell.lexer import BREAKS, SEPARATORS, VARIABLE
+from failsim.syntax.powershell.nodes import Node
 
 _ATTRIBUTE = re.compile(r"\[\s*[\w.]+\s*\(")
 _NAMED_ARGUMENT = re.compile(r"[A-Za-z_]\w*(\s*=)?")
@@ -53,7 +55,7 @@ class DeclarationParser(ExpressionParser):
             if named is None or named[1]:
                 value = self.expression(one=True)
                 if has_calls(value):
-                    self.not_run.append(unsupported(found.start(), "attribute", [value]))
+                    self.not_run.append(ast.Unsupported(found.start(), "attribute", (value,)))
                 self.breaks()
             self.another(of="arguments")
         self.breaks()
@@ -69,14 +71,14 @@ class DeclarationParser(ExpressionParser):
             start = self.at
         return found
 
-    def parameters(self) -> list[Node]:
+    def parameters(self) -> tuple[ast.Parameter, ...]:
         """`([string]$Name = 'x', $b)`: name, type, default, and the text of its attributes."""
         self.needs("(", "a parameter list")
-        found: list[Node] = []
+        found: list[ast.Parameter] = []
         while True:
             self.breaks()
             if self.takes(")"):
-                return found
+                return tuple(found)
             begin, kind, said = self.at, "", self.attributes()
             while self.sees("["):
                 kind = self.type_name()
@@ -92,7 +94,7 @@ class DeclarationParser(ExpressionParser):
                 self.breaks()
                 default = self.expression(one=True)
                 self.breaks()
-            found.append(("param", begin, name["braced"] or name["plain"], kind, default, said))
+            found.append(ast.Parameter(begin, name["braced"] or name["plain"], kind, default, tuple(said)))
             self.another(of="parameters")
 
     def definition(self, begin: int, word: str) -> Node:
@@ -107,7 +109,7 @@ class DeclarationParser(ExpressionParser):
             self.skip(SEPARATORS)
             if self.takes("}"):
                 self.depth -= 1
-                return unsupported(begin, word, inside) if has_calls(inside) else ("nothing", begin)
+                return ast.Unsupported(begin, word, tuple(inside)) if any(map(has_calls, inside)) else ast.Empty(begin)
             inside += self._member()
 
     def _member(self) -> list[Node]:
@@ -128,7 +130,7 @@ class DeclarationParser(ExpressionParser):
             return [self.expression()]
         if not self.sees("("):
             return []
-        inside = [parameter[4] for parameter in self.parameters() if parameter[4] is not None]
+        inside = [parameter.default for parameter in self.parameters() if parameter.default is not None]
         self.breaks()
         if self.takes(":"):
             self.breaks()
@@ -145,6 +147,6 @@ class DeclarationParser(ExpressionParser):
         if found is None:
             return None
         begin, self.at = self.at, found.end()
-        given = [("value", begin, self.table(begin))]
+        given = (ast.ValueArgument(begin, self.table(begin)),)
         end = begin + len(found[0].splitlines()[0].rstrip("{ \t"))
-        return "pipeline", begin, [("command", begin, "", ("const", begin, found[1]), given, end)]
+        return ast.Pipeline(begin, (ast.Command(begin, "", ast.Constant(begin, found[1]), given, end),))

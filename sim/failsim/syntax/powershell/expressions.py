@@ -7,9 +7,11 @@ Errors:   `ParseError`, with the offset.
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator, Sequence
-from typing import Any
+from collections.abc import Callable, Sequence
 
+from msgspec.structs import replace
+
+from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.lexer import (
     BITWISE,
     COMPARISONS,
@@ -25,12 +27,11 @@ from failsim.syntax.powershell.lexer import (
     SINGLE,
     UNARY,
     VARIABLE,
-    Node,
     Scanner,
-    walk_tree,
 )
+from failsim.syntax.powershell.nodes import Node, Nodes
 
-INCREMENTABLE = ("var", "member", "index", "call")
+INCREMENTABLE = (ast.Variable, ast.Member, ast.Index, ast.MethodCall)
 INCREMENT = re.compile(r"[ \t]*(\+\+|--)")
 MEMBER = re.compile(r"\w+")
 TYPE_ARGUMENTS = re.compile(r"\[[A-Za-z][\w.,\[\] ]*\](?=\()")
@@ -51,7 +52,7 @@ class ExpressionParser(Scanner):
             self.is_newer("'??'")
             self.at += 2
             self.breaks()
-            return "coalesce", begin, value, self._nested(one)
+            return ast.Coalesce(begin, value, self._nested(one))
         if self.sees("?") and not self.sees("??"):
             self.is_newer("'? :'")
             self.at += 1
@@ -60,7 +61,7 @@ class ExpressionParser(Scanner):
             self.breaks()
             self.needs(":", "'CONDITION ? YES : NO'")
             self.breaks()
-            return "ternary", begin, value, yes, self._nested(one)
+            return ast.Ternary(begin, value, yes, self._nested(one))
         self.at = back
         return value
 
@@ -78,7 +79,7 @@ class ExpressionParser(Scanner):
         begin = self.at
         left = self.unary() if one else self.literal_list()
         for current in reversed(range(level, len(_LEVELS))):
-            rest: list[Any] = []
+            rest: list[tuple[str, Node]] = []
             while True:
                 back = self.at
                 self.blank()
@@ -87,8 +88,8 @@ class ExpressionParser(Scanner):
                     self.at = back
                     break
                 self.breaks()
-                rest += operator, self.binary(current + 1, one=one)
-            left = chain_node("logic" if current == 0 else "binary", begin, left, rest)
+                rest.append((operator, self.binary(current + 1, one=one)))
+            left = chain_node(ast.Logical if current == 0 else ast.Binary, begin, left, rest)
         return left
 
     def _operator(self, level: int) -> str | None:
@@ -124,7 +125,7 @@ class ExpressionParser(Scanner):
             self.blank()
             if not self.takes(","):
                 self.at = back
-                return found[0] if len(found) == 1 else ("array", begin, found)
+                return found[0] if len(found) == 1 else ast.Array(begin, tuple(found))
             self.breaks()
             found.append(one())
 
@@ -139,41 +140,41 @@ class ExpressionParser(Scanner):
         for change in ("++", "--"):
             if self.takes(change):
                 self.blank()
-                return "change", begin, as_target(self.unary()), 1 if change == "++" else -1, False
+                return ast.Increment(begin, as_target(self.unary()), 1 if change == "++" else -1, False)
         if self.takes("!"):
             self.blank()
-            return "unary", begin, "not", self.unary()
+            return ast.Unary(begin, "not", self.unary())
         if self.takes(","):
             self.breaks()
-            return "array", begin, [self.unary()]
+            return ast.Array(begin, (self.unary(),))
         operator = OPERATOR.match(self.text, self.at)
         if operator is not None and operator["name"].lower() in UNARY:
             self.at = operator.end()
             self.breaks()
-            return "unary", begin, UNARY[operator["name"].lower()], self.unary()
+            return ast.Unary(begin, UNARY[operator["name"].lower()], self.unary())
         char = self.text[self.at : self.at + 1]
         if char and char in DASH + "+":
             self.at += 1
             self.blank()
             sign = "+" if char == "+" else "-"
             value = self.unary()
-            if value[0] == "number" and sign == "-":
-                return "number", begin, ("negative", value[2]), self.text[begin : self.at]
-            return "unary", begin, sign, value
+            if isinstance(value, ast.Number) and sign == "-":
+                return replace(value, at=begin, text=self.text[begin : self.at], negations=value.negations + 1)
+            return ast.Unary(begin, sign, value)
         if char == "[" and self.attribute():
             attribute = self.text[begin : self.at]
             self.breaks()
-            return ("cast", begin, attribute, self.unary()) if "validate" in attribute.lower() else self.unary()
+            return ast.Cast(begin, attribute, self.unary()) if "validate" in attribute.lower() else self.unary()
         if char == "[":
             name = self.type_name()
             if self.sees("::") or self.sees("."):
-                return self.postfix(("type", begin, name))
+                return self.postfix(ast.TypeName(begin, name))
             back = self.at
             self.blank()
             if self.at >= len(self.text) or self.text[self.at] in _AFTER_TYPE or self._operator_follows():
                 self.at = back
-                return "type", begin, name
-            return "cast", begin, name, self.unary()
+                return ast.TypeName(begin, name)
+            return ast.Cast(begin, name, self.unary())
         return self.postfix(self.primary())
 
     def _operator_follows(self) -> bool:
@@ -191,11 +192,11 @@ class ExpressionParser(Scanner):
                 self.at += 1
                 if has_calls(value):  # it must be evaluated only once
                     continue
-                is_null = "binary", begin, "eq", ("var", begin, "null"), value
+                is_null = ast.Binary(begin, ("eq",), (ast.Variable(begin, "null"), value))
                 self.deeper()
                 value = self.postfix(value)
                 self.depth -= 1
-                return "ternary", begin, is_null, ("var", begin, "null"), value
+                return ast.Ternary(begin, is_null, ast.Variable(begin, "null"), value)
             if self.sees("::") or (self.sees(".") and not self.sees("..")):
                 static = self.sees("::")
                 self.at += 2 if static else 1
@@ -205,25 +206,27 @@ class ExpressionParser(Scanner):
                     self.at = begin
                     return value
                 name = self._member_name()
-                if name[0] == "const" and (types := TYPE_ARGUMENTS.match(self.text, self.at)):
-                    self.at, name = types.end(), ("const", name[1], name[2] + types[0])
+                if isinstance(name, ast.Constant) and (types := TYPE_ARGUMENTS.match(self.text, self.at)):
+                    self.at, name = types.end(), ast.Constant(name.at, f"{name.value}{types[0]}")
                 if self.sees("("):
                     self.at += 1
-                    value = "call", begin, value, name, self._arguments(), static
+                    value = ast.MethodCall(begin, value, name, self._arguments(), static)
                 elif self.sees("{"):
-                    value = "call", begin, value, name, [self.primary()], static
+                    value = ast.MethodCall(begin, value, name, (self.primary(),), static)
                 else:
-                    value = "member", begin, value, name, static
+                    value = ast.Member(begin, value, name, static)
             elif self.sees("["):
                 self.at += 1
                 self.breaks()
                 index = self.expression()
                 self.breaks()
                 self.needs("]", "an index")
-                value = "index", begin, value, index
-            elif not in_command and value[0] in INCREMENTABLE and (change := INCREMENT.match(self.text, self.at)):
+                value = ast.Index(begin, value, index)
+            elif (
+                not in_command and isinstance(value, INCREMENTABLE) and (change := INCREMENT.match(self.text, self.at))
+            ):
                 self.at = change.end()
-                return "change", begin, as_target(value), 1 if change[1] == "++" else -1, True
+                return ast.Increment(begin, as_target(value), 1 if change[1] == "++" else -1, True)
             else:
                 return value
         return value
@@ -233,8 +236,8 @@ class ExpressionParser(Scanner):
         if word is not None:
             self.at = word.end()
             if re.fullmatch("[0-9]{1,9}", word[0]):  # `$table.1` has a number as its key
-                return "number", self.at, ("whole", word[0], 1, ""), word[0]
-            return "const", self.at, word[0]
+                return ast.Number(self.at, "whole", word[0], 1, "", word[0])
+            return ast.Constant(self.at, word[0])
         char = self.text[self.at : self.at + 1]
         if char and char in SINGLE + DOUBLE:
             return self.string()
@@ -244,12 +247,12 @@ class ExpressionParser(Scanner):
             return self.unary()
         raise self.problem("expected a property or method name after '.'")
 
-    def _arguments(self) -> list[Node]:
+    def _arguments(self) -> Nodes:
         found: list[Node] = []
         while True:
             self.breaks()
             if self.takes(")"):
-                return found
+                return tuple(found)
             found.append(self.expression(one=True))
             self.breaks()
             self.another(of="arguments")
@@ -268,7 +271,7 @@ class ExpressionParser(Scanner):
         char = self.text[self.at : self.at + 1]
         if char == "$":
             if self.takes("$("):
-                return "sub", begin, self._until_closed(begin)
+                return ast.Subexpression(begin, self._until_closed(begin))
             variable = VARIABLE.match(self.text, self.at)
             if variable is None:
                 raise self.problem("expected a variable name after '$'")
@@ -281,9 +284,9 @@ class ExpressionParser(Scanner):
             self.breaks()
             if not self.takes(")"):
                 raise self.problem("missing closing ')'", begin)
-            return "paren", begin, inner
+            return ast.Parenthesized(begin, inner)
         if self.takes("@("):
-            return "many", begin, self._until_closed(begin)
+            return ast.ArrayExpression(begin, self._until_closed(begin))
         if self.takes("@{"):
             return self.table(begin)
         if char == "{":
@@ -291,7 +294,7 @@ class ExpressionParser(Scanner):
             script = self.script(begin)
             if not self.takes("}"):
                 raise self.problem("missing closing '}'", begin)
-            return "block", begin, script, self.text[begin + 1 : self.at - 1]
+            return ast.ScriptBlock(begin, script, self.text[begin + 1 : self.at - 1])
         if char and (char in SINGLE + DOUBLE or char == "@"):
             return self.string()
         if NUMBER.match(self.text, self.at):
@@ -306,7 +309,7 @@ class ExpressionParser(Scanner):
         )
         raise self.problem(f"expected a value, found {found}")
 
-    def _until_closed(self, begin: int) -> list[Node]:
+    def _until_closed(self, begin: int) -> Nodes:
         self.deeper()
         found = self.statements()
         if not self.takes(")"):
@@ -319,20 +322,20 @@ class ExpressionParser(Scanner):
         if found["plain"] and name not in "?$^" and DRIVE_COLON.match(self.text, found.end()):
             right = f"write '${{{name}}}:' for a variable followed by a colon"
             raise self.problem(f"invalid variable reference '${name}:'; {right}", begin)
-        return "var", begin, re.sub("`(.)", r"\1", name) if found["braced"] else name
+        return ast.Variable(begin, re.sub("`(.)", r"\1", name) if found["braced"] else name)
 
     def table(self, begin: int) -> Node:
         """The entries of a hashtable, after its opening brace."""
-        entries: list[Any] = []
+        entries: list[tuple[Node, Node]] = []
         self.deeper()
         while True:
             self.skip(SEPARATORS)
             if self.takes("}"):
                 self.depth -= 1
-                return "table", begin, entries
+                return ast.Hashtable(begin, tuple(entries))
             word = re.compile(r"[A-Za-z_][\w-]*(?=\s*=)").match(self.text, self.at)
             if word is not None:
-                key: Node = ("const", self.at, word[0])
+                key: Node = ast.Constant(self.at, word[0])
                 self.at = word.end()
             else:
                 key = self.unary()
@@ -353,42 +356,39 @@ class ExpressionParser(Scanner):
     def attribute(self) -> bool:
         raise NotImplementedError
 
-    def script(self, begin: int) -> Node:
+    def script(self, begin: int) -> ast.Script:
         raise NotImplementedError
 
     def statement(self) -> Node:
         raise NotImplementedError
 
-    def statements(self) -> list[Node]:
+    def statements(self) -> Nodes:
         raise NotImplementedError
 
 
-def chain_node(kind: str, begin: int, first: Node, rest: list[Any]) -> Node:
-    """The node for `a + b - c` is `(kind, begin, "+", a, b, "-", c)`. `rest`: operators and operands in turn."""
-    return (kind, begin, rest[0], first, *rest[1:]) if rest else first
+def chain_node(kind: type[ast.Operation], begin: int, first: Node, rest: Sequence[tuple[str, Node]]) -> Node:
+    """Build one flat node for `a + b - c`. `rest`: each operator with its right operand."""
+    if not rest:
+        return first
+    operators, operands = zip(*rest, strict=True)
+    return kind(begin, operators, (first, *operands))
 
 
-def chain_links(parts: Sequence[Any]) -> Iterator[tuple[str, Node]]:
-    """Yield each operator of a `chain_node` with its right operand."""
-    return zip((parts[0], *parts[3::2]), parts[2::2], strict=True)
-
-
-def has_calls(node: Any) -> bool:
+def has_calls(node: Node) -> bool:
     """Whether a part of the tree contains a command or a method call."""
-    return any(part[:1] in (("command",), ("call",)) for part, _ in walk_tree(node))
+    return any(isinstance(each, ast.Command | ast.MethodCall) for each in node.walk())
 
 
 def as_target(value: Node) -> Node:
     """An assignment target. A parameterized property becomes an index: `$x.Item(1)` is `$x[1]`."""
-    kind, at, *parts = value
-    if kind == "array":
-        return kind, at, [as_target(each) for each in parts[0]]
-    if kind != "call":
-        return value
-    of, name, given, static = parts
-    if static or name[0] != "const" or name[2].lower() != "item":
-        of = "member", at, of, name, static
-    return "index", at, of, given[0] if len(given) == 1 else ("array", at, given or [("const", at, None)])
+    match value:
+        case ast.Array(at, items):
+            return ast.Array(at, tuple(map(as_target, items)))
+        case ast.MethodCall(at, of, name, given, static):
+            if static or ast.constant_name(name) != "item":
+                of = ast.Member(at, of, name, static)
+            return ast.Index(at, of, given[0] if len(given) == 1 else ast.Array(at, given or (ast.Constant(at, None),)))
+    return value
 
 
 _LEVELS: tuple[str | Sequence[str] | frozenset[str], ...] = (LOGIC, BITWISE, COMPARISONS, "+-", "*/%", ("f",), ".")

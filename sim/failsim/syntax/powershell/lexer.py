@@ -9,12 +9,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
-from typing import Any
 
 from failsim.syntax.errors import ParseError
-
-Node = tuple[Any, ...]
-"""A syntax tree node: `(kind, offset, *parts)`."""
+from failsim.syntax.powershell import nodes as ast
+from failsim.syntax.powershell.nodes import Node
 
 SINGLE, DOUBLE, DASH = "'‘’‚‛", '"“”„', "-–—―"
 _BLANKS = r"`?[^\S\r\n]++|`\r?\n|<#.*?#>"
@@ -61,7 +59,7 @@ NEVER_CLOSED = "unterminated here-string; the closing quote and '@' must be at t
 MAX_DEPTH = 80
 """The limit for the nesting of blocks, pipelines and operands. A pair of brackets usually counts twice."""
 MAX_TREE_HEIGHT = 200
-"""The maximum height of a syntax tree, in nested tuples and lists, so that tree walkers can recurse safely."""
+"""The maximum height of a syntax tree, in nested nodes and tuples, so that tree walkers can recurse safely."""
 TOO_DEEP = "this statement is nested too deeply to analyze; split it into several statements"
 
 
@@ -83,9 +81,9 @@ class Scanner:
         self.at = 0
         self.depth = 0
         self.newer: tuple[str, int] | None = None
-        self.to_file: Node | None = None
+        self.to_file: ast.Command | None = None
         self.kinds = dict(defined_enums(text))
-        self.not_run: list[Node] = []  # `unsupported` nodes for the enclosing body
+        self.not_run: list[Node] = []  # `Unsupported` nodes for the enclosing body
         self.within = ""  # the keyword of the enclosing function, workflow or configuration
 
     def problem(self, problem: str, offset: int | None = None) -> ParseError:
@@ -154,12 +152,12 @@ class Scanner:
         begin, self.at = self.at, found.end()
         kind, unit = (found["type"] or "").lower(), UNITS.get((found["unit"] or "").lower(), 1)
         if found["hex"]:
-            return "number", begin, ("hex", int(found["hex"], 16), unit, kind), found[0]
+            return ast.Number(begin, "hex", int(found["hex"], 16), unit, kind, found[0])
         real = found["real"]
         if len(real) > 60:
             raise self.problem("numbers with more than 60 digits are not supported", begin)
         whole = real.isdecimal()
-        return "number", begin, ("whole" if whole else "real", real, unit, kind), found[0]
+        return ast.Number(begin, "whole" if whole else "real", real, unit, kind, found[0])
 
     def string(self) -> Node:
         begin = self.at
@@ -175,7 +173,7 @@ class Scanner:
             if found is None:
                 raise self.problem("missing closing quote (')", begin)
             self.at = found.end()
-            return "const", begin, re.sub(f"([{SINGLE}])[{SINGLE}]", r"\1", found[1])
+            return ast.Constant(begin, re.sub(f"([{SINGLE}])[{SINGLE}]", r"\1", found[1]))
         return string_node(begin, self._expandable(begin))
 
     def _lines(self, begin: int, here: re.Match[str]) -> Node:
@@ -185,18 +183,18 @@ class Scanner:
         empty = closes.match(self.text, start - len(here[2]))
         if empty is not None:
             self.at = empty.end()
-            return "const", begin, ""
+            return ast.Constant(begin, "")
         if here[1] in DOUBLE:
             return string_node(begin, self._expandable(begin, closes))
         end = closes.search(self.text, start)
         if end is None:
             raise self.problem(NEVER_CLOSED, begin)
         self.at = end.end()
-        return "const", begin, self.text[start : end.start()]
+        return ast.Constant(begin, self.text[start : end.start()])
 
-    def _expandable(self, begin: int, closes: re.Pattern[str] | None = None) -> list[Any]:
+    def _expandable(self, begin: int, closes: re.Pattern[str] | None = None) -> list[str | Node]:
         """Scan an expandable string up to its closing quote or here-string terminator."""
-        parts: list[Any] = []
+        parts: list[str | Node] = []
         text: list[str] = []
         while self.at < len(self.text):
             char = self.text[self.at]
@@ -236,34 +234,30 @@ class Scanner:
         raise NotImplementedError
 
 
-def walk_tree(tree: Any) -> Iterator[tuple[Sequence[Any], int]]:
-    """All tuples and lists in a syntax tree, each with its depth. This does not recurse."""
-    waiting = [(tree, 0)]
+def walk_tree(tree: Node) -> Iterator[tuple[Node, int]]:
+    """Yield all nodes of a syntax tree, each with its depth in nodes and tuples. This does not recurse."""
+    waiting: list[tuple[object, int]] = [(tree, 0)]
     while waiting:
         part, depth = waiting.pop()
-        part = tuple(part.values()) if isinstance(part, dict) else part
-        if isinstance(part, tuple | list):
+        if isinstance(part, Node):
             yield part, depth
-            waiting += ((each, depth + 1) for each in part if isinstance(each, tuple | list | dict))
+            part = part.parts()
+        if isinstance(part, tuple):
+            waiting += ((each, depth + 1) for each in part)
 
 
-def unsupported(begin: int, what: str, statements: list[Node]) -> Node:
-    """Valid code that is never executed. It stays in the tree so that its commands are accounted for."""
-    return "unsupported", begin, what, statements
-
-
-def string_node(begin: int, parts: Sequence[Any]) -> Node:
+def string_node(begin: int, parts: Sequence[str | Node]) -> Node:
     """Build a string node from parts. Without variables, it is a constant."""
-    kept: list[Any] = []
+    kept: list[str | Node] = []
     for part in parts:
-        if isinstance(part, tuple) and part[0] == "const":
-            part = part[2]
+        if isinstance(part, ast.Constant):
+            part = part.value or ""
         if isinstance(part, str) and kept and isinstance(kept[-1], str):
             kept[-1] += part
         elif part != "":
             kept.append(part)
     if not kept:
-        return "const", begin, ""
+        return ast.Constant(begin, "")
     if len(kept) == 1 and isinstance(kept[0], str):
-        return "const", begin, kept[0]
-    return "text", begin, kept
+        return ast.Constant(begin, kept[0])
+    return ast.ExpandableString(begin, tuple(kept))

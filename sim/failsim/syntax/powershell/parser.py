@@ -1,4 +1,4 @@
-r"""Recursive-descent parser for PowerShell. The syntax tree consists of `(kind, offset, *parts)` tuples.
+r"""Recursive-descent parser for PowerShell. See `nodes` for the syntax tree.
 
 Like PowerShell, it has two modes. A statement that starts with a variable, quote, number or bracket is an expression
 (`$a + 1`). Anything else is a command with arguments (`reg add HKLM\A /v B`).
@@ -11,10 +11,10 @@ Errors:   `ParseError`, with the offset.
 from __future__ import annotations
 
 import re
-from typing import Any
 
-from failsim.shells.powershell.runtime.command_sites import is_node
-from failsim.shells.powershell.runtime.values import Unknown
+from msgspec.structs import replace
+
+from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.declarations import DeclarationParser, short_names
 from failsim.syntax.powershell.expressions import as_target, chain_node, has_calls
 from failsim.syntax.powershell.lexer import (
@@ -36,11 +36,10 @@ from failsim.syntax.powershell.lexer import (
     TOO_DEEP,
     UNARY,
     VARIABLE,
-    Node,
     string_node,
-    unsupported,
     walk_tree,
 )
+from failsim.syntax.powershell.nodes import Node, Nodes
 
 
 def required_version(text: str) -> int:
@@ -49,7 +48,7 @@ def required_version(text: str) -> int:
     return int(required[1]) if required else 5
 
 
-def parse_script(text: str) -> Node:
+def parse_script(text: str) -> ast.Script:
     """Return the syntax tree of a script. Raises ParseError."""
     return Parser(text).whole()
 
@@ -57,15 +56,15 @@ def parse_script(text: str) -> Node:
 class Parser(DeclarationParser):
     """The parser for scripts, statements and commands."""
 
-    def whole(self) -> Node:
+    def whole(self) -> ast.Script:
         """Parse the entire text. Raises ParseError."""
         try:
             script = self.script(0)
         except RecursionError:  # only if the caller has already used much of Python's stack
             raise self.problem(TOO_DEEP) from None
         for part, depth in walk_tree(script):
-            if depth > MAX_TREE_HEIGHT and is_node(part):
-                raise self.problem(TOO_DEEP, part[1])
+            if depth > MAX_TREE_HEIGHT:
+                raise self.problem(TOO_DEEP, part.at)
         self.breaks()
         if self.at < len(self.text):
             raise self.problem(f"unmatched {self.text[self.at]!r}")
@@ -73,7 +72,7 @@ class Parser(DeclarationParser):
 
     # --- scripts and blocks
 
-    def script(self, begin: int) -> Node:
+    def script(self, begin: int) -> ast.Script:
         """Parse the body of a script or script block: parameters, then named blocks or statements."""
         self.deeper()
         self.skip(SEPARATORS)
@@ -82,7 +81,7 @@ class Parser(DeclarationParser):
         while self.word() == "using" and USING.match(self.text, self.at):
             first.append(self.statement())
             self.skip(SEPARATORS)
-        params: list[Node] = []
+        params: tuple[ast.Parameter, ...] = ()
         start = self.at
         said = self.attributes()
         if self.word() == "param" and self.follows("(", 5):
@@ -92,19 +91,23 @@ class Parser(DeclarationParser):
         else:
             self.at, said, self.not_run = start, [], []
         self.skip(SEPARATORS)
-        named: dict[str, list[Node]] = {}
+        named: dict[str, Nodes] = {}
         while (name := self.word()) in _BLOCKS and self.follows("{", len(name)):
             self.at += len(name)
             self.breaks()
             named[name] = self.block(name)
             self.skip(SEPARATORS)
-        body = [] if named else self.statements()
-        next((named[name] for name in _BLOCKS if name in named), body)[:0] = first + self.not_run
+        body = () if named else self.statements()
+        if named:
+            name = next(name for name in _BLOCKS if name in named)
+            named[name] = (*first, *self.not_run, *named[name])
+        else:
+            body = (*first, *self.not_run, *body)
         self.not_run = outer
         self.depth -= 1
-        return "script", begin, params, named, body, tuple(said)
+        return ast.Script(begin, params, tuple(named), tuple(named.values()), body, tuple(said))
 
-    def block(self, of: str) -> list[Node]:
+    def block(self, of: str) -> Nodes:
         """Statements in braces."""
         self.needs("{", of)
         self.deeper()
@@ -115,16 +118,16 @@ class Parser(DeclarationParser):
         self.depth -= 1
         return statements
 
-    def statements(self) -> list[Node]:
+    def statements(self) -> Nodes:
         """Parse statements up to a closing bracket or the end of the text."""
         found: list[Node] = []
         while True:
             self.skip(SEPARATORS)
             if self.at >= len(self.text) or self.text[self.at] in "})":
-                return found
+                return tuple(found)
             found.append(self.statement())
             self.blank()
-            if self.at < len(self.text) and self.text[self.at] not in "\r\n;})#" and found[-1][0] not in _CLOSED:
+            if self.at < len(self.text) and self.text[self.at] not in "\r\n;})#" and type(found[-1]) not in _CLOSED:
                 raise self.problem(
                     f"unexpected {self.text[self.at : self.at + 20].split()[0]!r} after the end of a statement"
                 )
@@ -180,10 +183,10 @@ class Parser(DeclarationParser):
             else:
                 self.at = back
                 break
-        return "if", begin, ways, other
+        return ast.If(begin, tuple(ways), other)
 
     def _while(self, begin: int, label: str | None, word: str) -> Node:
-        return "while", begin, label, self._condition(word), self.block(word)
+        return ast.While(begin, label, self._condition(word), self.block(word))
 
     def _do(self, begin: int, label: str | None, word: str) -> Node:
         self.breaks()
@@ -194,12 +197,12 @@ class Parser(DeclarationParser):
             raise self.problem("expected 'while (...)' or 'until (...)' after 'do { ... }'")
         self.at += len(end)
         back = self._condition(end)
-        return "do", begin, label, body, back, end == "until"
+        return ast.Do(begin, label, body, back, end == "until")
 
     def _for(self, begin: int, label: str | None, word: str) -> Node:
         self.breaks()
         self.needs("(", word)
-        parts: list[list[Node]] = []
+        parts: list[Nodes] = []
         for closing in (";", ";", ")"):
             self.breaks()
             part = []
@@ -212,12 +215,13 @@ class Parser(DeclarationParser):
                     part.append(self.chain())
             end = self.at
             self.breaks()
-            parts.append(part)
+            parts.append(tuple(part))
             if closing == ";" and not self.takes(";") and not self.sees(")") and "\n" not in self.text[end : self.at]:
                 raise self.problem("expected ';' between the parts of 'for (...; ...; ...)'")
         self.needs(")", word)
         self.breaks()
-        return "for", begin, label, *parts, self.block(word)
+        initializer, condition, iterator = parts
+        return ast.For(begin, label, initializer, condition, iterator, self.block(word))
 
     def _foreach(self, begin: int, label: str | None, word: str) -> Node:
         self.breaks()
@@ -242,7 +246,7 @@ class Parser(DeclarationParser):
         self.breaks()
         self.needs(")", word)
         self.breaks()
-        return "foreach", begin, label, name["braced"] or name["plain"], over, self.block(word)
+        return ast.ForEach(begin, label, name["braced"] or name["plain"], over, self.block(word))
 
     def _switch(self, begin: int, label: str | None, word: str) -> Node:
         flags = set()
@@ -253,11 +257,11 @@ class Parser(DeclarationParser):
             self.breaks()
         over = self._lines_of(word) if any(flag.startswith("f") for flag in flags) else self._condition(word)
         self.needs("{", word)
-        clauses: list[Any] = []
+        clauses: list[tuple[Node | None, Nodes]] = []
         while True:
             self.skip(SEPARATORS)
             if self.takes("}"):
-                return "switch", begin, label, frozenset(flags), over, clauses
+                return ast.Switch(begin, label, frozenset(flags), over, tuple(clauses))
             if self.at >= len(self.text):
                 raise self.problem("missing closing '}' for this switch", begin)
             if self.word() == "default" and re.match(r"default(?:\s|#[^\n]*\n)*\{", self.text[self.at :], re.I):
@@ -273,8 +277,8 @@ class Parser(DeclarationParser):
         begin = self.at
         file = self._condition(word) if self.sees("(") else self._one_argument()
         self.breaks()
-        name = "const", begin, "Get-Content"
-        return "pipeline", begin, [("command", begin, "", name, [("value", begin, file)], self.at)]
+        name = ast.Constant(begin, "Get-Content")
+        return ast.Pipeline(begin, (ast.Command(begin, "", name, (ast.ValueArgument(begin, file),), self.at),))
 
     def _data(self, begin: int, _: str | None, word: str) -> Node | None:
         """`data NAME { ... }`."""
@@ -287,8 +291,8 @@ class Parser(DeclarationParser):
             self.breaks()
             self.argument()
             self.breaks()
-        found = "sub", begin, self.block(word)
-        return ("assign", begin, ("var", begin, name), "", found) if name else found
+        found = ast.Subexpression(begin, self.block(word))
+        return ast.Assignment(begin, ast.Variable(begin, name), "", found) if name else found
 
     def _function(self, begin: int, _: str | None, word: str) -> Node:
         self.breaks()
@@ -297,25 +301,27 @@ class Parser(DeclarationParser):
             raise self.problem(f"expected a name after '{word}', as in '{word} Restart-Role {{ ... }}'")
         self.at = name.end()
         self.breaks()
-        given = self.parameters() if self.sees("(") else []
+        given = self.parameters() if self.sees("(") else ()
         self.breaks()
         self.needs("{", word)
         around, self.within = self.within, word
-        kind, at, params, named, body, bound = self.script(self.at)
+        script = self.script(self.at)
         self.within = around
-        if given and params:
-            raise self.problem(f"declare the parameters of {name[0]} after its name or in 'param(...)', not both", at)
+        if given and script.parameters:
+            raise self.problem(
+                f"declare the parameters of {name[0]} after its name or in 'param(...)', not both", script.at
+            )
         if not self.takes("}"):
             raise self.problem(f"missing closing '}}' for this {word}", begin)
-        if word == "filter" and body:
-            named, body = {"process": body}, []
+        script = replace(script, parameters=given + script.parameters)
+        if word == "filter" and script.body:
+            script = replace(script, block_names=("process",), blocks=(script.body,), body=())
         if word in ("configuration", "workflow"):
-            defaults = [parameter[4] for parameter in given + params if parameter[4] is not None]
-            inside = [*defaults, *body, *(each for statements in named.values() for each in statements)]
-            output = Unknown(f"depends on the {word} {name[0]}, which is not analyzed")
-            named, body = {}, [unsupported(begin, word, inside), ("const", begin, output)]
-            given, params, bound = [], [], ()
-        return "function", begin, name[0], (kind, at, given + params, named, body, bound)
+            defaults = [parameter.default for parameter in script.parameters if parameter.default is not None]
+            inside = (*defaults, *script.body, *(each for statements in script.blocks for each in statements))
+            output = ast.UnknownValue(begin, f"depends on the {word} {name[0]}, which is not analyzed")
+            script = ast.Script(script.at, (), (), (), (ast.Unsupported(begin, word, inside), output), ())
+        return ast.Function(begin, name[0], script)
 
     def _try(self, begin: int, _: str | None, word: str) -> Node:
         self.breaks()
@@ -344,13 +350,13 @@ class Parser(DeclarationParser):
                 break
         if not catches and final is None:
             raise self.problem("expected 'catch { ... }' or 'finally { ... }' after 'try { ... }'")
-        return "try", begin, body, catches, final
+        return ast.Try(begin, body, tuple(catches), final)
 
     def _trap(self, begin: int, _: str | None, word: str) -> Node:
         self.breaks()
         kinds = (self.type_name(),) if self.sees("[") else ()
         self.breaks()
-        return "trap", begin, kinds, self.block(word)
+        return ast.Trap(begin, kinds, self.block(word))
 
     def _leave(self, begin: int, _: str | None, word: str) -> Node:
         """`break LABEL`, `continue LABEL`."""
@@ -358,12 +364,14 @@ class Parser(DeclarationParser):
         name = self.word()
         self.at += len(name)
         if not name and self.text[self.at : self.at + 1] in (*SINGLE, *DOUBLE):
-            name = str(self.string()[2]).lower()
+            start = self.at
+            label = self.string()
+            name = ast.constant_name(label) if isinstance(label, ast.Constant) else self.text[start : self.at]
         elif not name and self.text[self.at : self.at + 1] in ("$", "("):
             start = self.at
             self.unary()
             name = self.text[start : self.at]  # matches no loop, so the script is reported as ending here
-        return word, begin, name or None
+        return (ast.Break if word == "break" else ast.Continue)(begin, name or None)
 
     def _give(self, begin: int, _: str | None, word: str) -> Node:
         """Parse `return`, `exit` or `throw`, with an optional value."""
@@ -371,7 +379,7 @@ class Parser(DeclarationParser):
         value = None
         if self.at < len(self.text) and self.text[self.at] not in "\r\n;})#":
             value = self.chain()
-        return word, begin, value
+        return (ast.Return if word == "return" else ast.Exit if word == "exit" else ast.Throw)(begin, value)
 
     def _define(self, begin: int, _: str | None, word: str) -> Node:
         return self.definition(begin, word)
@@ -383,30 +391,32 @@ class Parser(DeclarationParser):
         self.at += len(kind)
         self.blank()
         name = self.argument()
-        if kind == "namespace" and name[0] == "const":
-            self.kinds = short_names(name[2]) | self.kinds
+        if kind == "namespace" and isinstance(name, ast.Constant):
+            self.kinds = short_names(ast.constant_name(name)) | self.kinds
         if kind != "module":
-            return "nothing", begin
-        command = "command", begin, "", ("const", begin, "Import-Module"), [("value", name[1], name)], self.at
-        return "pipeline", begin, [command]
+            return ast.Empty(begin)
+        command = ast.Command(
+            begin, "", ast.Constant(begin, "Import-Module"), (ast.ValueArgument(name.at, name),), self.at
+        )
+        return ast.Pipeline(begin, (command,))
 
     # --- pipelines
 
     def chain(self) -> Node:
         """Pipelines between `&&` and `||`."""
         begin = self.at
-        first, rest = self.pipeline(), list[Any]()
+        first, rest = self.pipeline(), list[tuple[str, Node]]()
         while True:
             back = self.at
             self.blank()
             operator = next((each for each in ("&&", "||") if self.sees(each)), None)
             if operator is None:
                 self.at = back
-                return chain_node("chain", begin, first, rest)
+                return chain_node(ast.Chain, begin, first, rest)
             self.is_newer(f"'{operator}'")
             self.at += 2
             self.breaks()
-            rest += operator, self.pipeline()
+            rest.append((operator, self.pipeline()))
 
     def pipeline(self) -> Node:
         around, self.to_file = self.to_file, None
@@ -420,7 +430,7 @@ class Parser(DeclarationParser):
     def _pipeline(self) -> Node:
         begin = self.at
         elements = [self._first()]
-        if elements[0][0] == "assign":
+        if isinstance(elements[0], ast.Assignment):
             return elements[0]
         while True:
             back = self.at
@@ -444,8 +454,9 @@ class Parser(DeclarationParser):
         self.blank()
         if self.sees("&") and not self.sees("&&"):
             self.at += 1
-            return "background", begin, elements
-        return ("pipeline", begin, elements) if len(elements) > 1 or elements[0][0] == "command" else elements[0]
+            return ast.Background(begin, tuple(elements))
+        is_pipeline = len(elements) > 1 or isinstance(elements[0], ast.Command)
+        return ast.Pipeline(begin, tuple(elements)) if is_pipeline else elements[0]
 
     def _first(self) -> Node:
         """Parse the first element of a pipeline: an expression, an assignment or a command."""
@@ -464,15 +475,15 @@ class Parser(DeclarationParser):
                 self.blank()
             self.at = back
             if re.search("[3-6*]>&1", self.text[start:back]):  # only a command can merge these streams
-                block: Node = "block", begin, ("script", begin, [], {}, [value], ()), self.text[begin:start]
-                return "command", begin, ".", block, [], back
+                block = ast.ScriptBlock(begin, ast.Script(begin, (), (), (), (value,), ()), self.text[begin:start])
+                return ast.Command(begin, ".", block, (), back)
             return value
         value = as_target(value)
         if not _is_assignable(value):
             raise self.problem("invalid assignment; the left side must be a variable, property or index", begin)
         self.at = assigned.end()
         self.breaks()
-        return "assign", begin, value, re.sub(f"[{DASH}]", "-", assigned[0][:-1]), self.statement()
+        return ast.Assignment(begin, value, re.sub(f"[{DASH}]", "-", assigned[0][:-1]), self.statement())
 
     def _is_expression(self) -> bool:
         char = self.text[self.at : self.at + 1]
@@ -508,7 +519,7 @@ class Parser(DeclarationParser):
                 self._redirection()
                 continue
             arguments.append(self._command_argument())
-        return "command", begin, operator, name, arguments, self.at
+        return ast.Command(begin, operator, name, tuple(arguments), self.at)
 
     def _redirection(self) -> None:
         """Parse a redirection. Output to a file becomes a call to Out-File."""
@@ -525,33 +536,33 @@ class Parser(DeclarationParser):
         begin = self.at
         file = self.argument()
         if redirected[0].lstrip("1*") in (">", ">>"):
-            adds = [("parameter", begin, "Append", None)] if ">>" in redirected[0] else []
-            name = ("const", begin, "Out-File")
-            self.to_file = "command", begin, "", name, [("value", begin, file), *adds], self.at
+            adds = [ast.NamedArgument(begin, "Append", None)] if ">>" in redirected[0] else []
+            name = ast.Constant(begin, "Out-File")
+            self.to_file = ast.Command(begin, "", name, (ast.ValueArgument(begin, file), *adds), self.at)
             if self.text[begin : self.at].lower() == "$null":
-                self.to_file = "command", begin, "", ("const", begin, "Out-Null"), [], self.at
+                self.to_file = ast.Command(begin, "", ast.Constant(begin, "Out-Null"), (), self.at)
         elif has_calls(file):
-            self.not_run.append(unsupported(redirected.start(), "redirection", [file]))
+            self.not_run.append(ast.Unsupported(redirected.start(), "redirection", (file,)))
 
-    def _command_argument(self) -> Node:
+    def _command_argument(self) -> ast.Argument:
         begin = self.at
         if self.sees("--%"):
             end = re.compile(r"[^\r\n|]*").match(self.text, self.at + 3)
             assert end is not None
             self.at = end.end()
-            return "rest", begin, end[0].strip()
+            return ast.Verbatim(begin, end[0].strip())
         parameter = PARAMETER.match(self.text, self.at)
         if parameter is not None:
             self.at = parameter.end()
             if not parameter["colon"]:
                 # A bracket continues the word: -a[1] is not a parameter.
-                return "parameter", begin, parameter["name"], None
+                return ast.NamedArgument(begin, parameter["name"], None)
             self.blank()
-            return "parameter", begin, parameter["name"], self.argument()
+            return ast.NamedArgument(begin, parameter["name"], self.argument())
         if splat := SPLAT.match(self.text, self.at):
             self.at = splat.end()
-            return "splat", begin, splat[1]
-        return "value", begin, self.argument()
+            return ast.Splat(begin, splat[1])
+        return ast.ValueArgument(begin, self.argument())
 
     def argument(self) -> Node:
         """One argument, or several with commas between them."""
@@ -574,7 +585,7 @@ class Parser(DeclarationParser):
             self.at = number.start()
             value = self.number()
             # A negative number is a string in argument mode, and is converted when needed.
-            return ("const", begin, self.text[begin : self.at]) if number.start() > begin else value
+            return ast.Constant(begin, self.text[begin : self.at]) if number.start() > begin else value
         return self._generic()
 
     def _name(self) -> Node:
@@ -598,7 +609,7 @@ class Parser(DeclarationParser):
     def _generic(self) -> Node:
         r"""A word among the arguments of a command: `HKLM:\A\$b`, `a"b c"`."""
         begin = self.at
-        parts: list[Any] = []
+        parts: list[str | Node] = []
         text = ""
         while self.at < len(self.text) and not END_OF_WORD.match(self.text, self.at):
             char = self.text[self.at]
@@ -620,7 +631,7 @@ class Parser(DeclarationParser):
                 self.at += 1
         return self._word(begin, [*parts, text])
 
-    def _word(self, begin: int, parts: list[Any]) -> Node:
+    def _word(self, begin: int, parts: list[str | Node]) -> Node:
         if self.text.startswith("<#", begin):
             raise self.problem("missing closing '#>' for this comment", begin)
         if self.at == begin:
@@ -630,10 +641,12 @@ class Parser(DeclarationParser):
 
 
 def _is_assignable(value: Node) -> bool:
-    kind, _, *parts = value
-    if kind == "array":
-        return all(map(_is_assignable, parts[0]))
-    return kind in ("var", "index", "member") or (kind in ("cast", "paren") and _is_assignable(parts[-1]))
+    match value:
+        case ast.Array(items=items):
+            return all(map(_is_assignable, items))
+        case ast.Cast(operand=inner) | ast.Parenthesized(inner=inner):
+            return _is_assignable(inner)
+    return isinstance(value, ast.Variable | ast.Index | ast.Member)
 
 
 SPLAT = re.compile(r"@(\w+(?::\w+)*)")
@@ -666,7 +679,7 @@ _STATEMENTS = {
     "data": "data",
 }
 _CLOSED = (
-    *("if", "while", "do", "for", "foreach", "switch", "function", "try", "trap"),
-    *("break", "continue", "background", "nothing", "unsupported"),
+    *(ast.If, ast.While, ast.Do, ast.For, ast.ForEach, ast.Switch, ast.Function, ast.Try, ast.Trap),
+    *(ast.Break, ast.Continue, ast.Background, ast.Empty, ast.Unsupported),
 )
 """Statements that need no separator: another may follow on the same line."""

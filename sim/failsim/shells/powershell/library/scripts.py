@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from pathlib import PureWindowsPath
-from typing import Any
 
 from failsim.shells.powershell.library import files, jobs, remoting
 from failsim.shells.powershell.library.native import report_skipped
@@ -16,7 +15,15 @@ from failsim.shells.powershell.runtime.compiler import Compiler
 from failsim.shells.powershell.runtime.frames import Continuation, Process, Stage, deep_copy
 from failsim.shells.powershell.runtime.parameters import bind_parameters
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import NOTHING, ScriptBlock, ScriptError, Unknown, text_of, unroll
+from failsim.shells.powershell.runtime.values import (
+    NOTHING,
+    PSValue,
+    ScriptBlock,
+    ScriptError,
+    Unknown,
+    text_of,
+    unroll,
+)
 from failsim.shells.reasons import SUPPLY_FILE, Reason
 from failsim.shells.windows_defaults import UNSUPPORTED_32_BIT
 from failsim.syntax.errors import ParseError
@@ -62,7 +69,7 @@ def script(shell: Shell, name: str, line: int, *ends: str) -> ScriptBlock | None
     return None
 
 
-def _import(shell: Shell, stage: Stage, item: Any) -> None:
+def _import(shell: Shell, stage: Stage, item: PSValue) -> None:
     """Run a module from the script's folder to define its functions. The contents of other modules are unknown.
 
     Assumed: loading an installed module changes nothing.
@@ -78,7 +85,7 @@ def _import(shell: Shell, stage: Stage, item: Any) -> None:
             stage.harmless = True
 
 
-def is_module_path(name: Any) -> bool:
+def is_module_path(name: PSValue) -> bool:
     """Return whether a module name may be a script file, whose code runs on import."""
     return type(name) is Unknown or text_of(name).lower().endswith((".psm1", ".ps1"))
 
@@ -91,7 +98,7 @@ def compile_block(text: str, line: int) -> ScriptBlock:
         raise ScriptError("ParseException", problem.problem, "System.Management.Automation.ParseException") from None
 
 
-def _evaluate(shell: Shell, stage: Stage, item: Any) -> None:
+def _evaluate(shell: Shell, stage: Stage, item: PSValue) -> None:
     given = stage.given.get("Command") if item is NOTHING else item
     if isinstance(given, Unknown):
         report_skipped(shell, stage.call.text, "the string passed to Invoke-Expression is unknown", stage.call.line)
@@ -107,7 +114,7 @@ def _evaluate(shell: Shell, stage: Stage, item: Any) -> None:
     shell.call_block(ScriptBlock(code, text), NOTHING, stage.out)
 
 
-def _start_job(shell: Shell, stage: Stage, _: Any) -> None:
+def _start_job(shell: Shell, stage: Stage, _: PSValue) -> None:
     """Run a job in its own PowerShell process."""
     if stage.given.get("RunAs32"):
         report_skipped(shell, stage.call.text, UNSUPPORTED_32_BIT, stage.call.line)
@@ -127,7 +134,7 @@ def _start_job(shell: Shell, stage: Stage, _: Any) -> None:
     remoting.run_in(shell, process, found.code, scope, output, "job")
 
 
-def _measure(shell: Shell, stage: Stage, item: Any) -> None:
+def _measure(shell: Shell, stage: Stage, item: PSValue) -> None:
     """Run the block and discard its output. The duration is unknown."""
     block = stage.given.get("Expression")
     if not isinstance(block, ScriptBlock):
@@ -138,7 +145,7 @@ def _measure(shell: Shell, stage: Stage, item: Any) -> None:
     shell.call_block(block, item, None)
 
 
-TAKE: dict[str, Callable[[Shell, Stage, Any], None]] = {
+TAKE: dict[str, Callable[[Shell, Stage, PSValue], None]] = {
     "Invoke-Expression": _evaluate,
     "Measure-Command": _measure,
     "Import-Module": _import,

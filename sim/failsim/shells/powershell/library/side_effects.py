@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Sequence
-from typing import Any
 
 from failsim.commands import harmless_methods, services, side_effects
 from failsim.commands.cmdlet_specs import ALIASES
@@ -21,10 +20,11 @@ from failsim.shells.powershell.runtime import builtin_methods
 from failsim.shells.powershell.runtime.command_sites import COMMAND, METHOD, STATEMENT, Site
 from failsim.shells.powershell.runtime.compiler import Compiler
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import TypeLiteral, Unknown, text_of
-from failsim.syntax.powershell.lexer import Node
+from failsim.shells.powershell.runtime.values import PSValue, TypeLiteral, Unknown, text_of
+from failsim.syntax.powershell import nodes as ast
+from failsim.syntax.powershell.nodes import Node
 
-Lookup = Callable[[str], Any]
+Lookup = Callable[[str], PSValue]
 """Returns the value of a variable, or Unknown."""
 
 ANYTHING = Unknown("")
@@ -47,7 +47,7 @@ def needs_proof(cmdlet: str) -> bool:
     return side_effects.may_change(cmdlet) or cmdlet in (*RUNS_BLOCKS, "Invoke-Expression", "Import-Module")
 
 
-def command_may_change(shell: Shell, name: str, arguments: Sequence[tuple[str, Any]], *, piped: bool) -> bool:
+def command_may_change(shell: Shell, name: str, arguments: Sequence[tuple[str, PSValue]], *, piped: bool) -> bool:
     """Return whether a command could change something. `arguments`: (parameter name or "", value) pairs."""
     cmdlet = cmdlet_name(name)
     if not cmdlet:
@@ -77,7 +77,7 @@ def _abbreviates(typed: str, *parameters: str) -> bool:
 _SWITCHES = ("Force", "Recurse", "PassThru", "Verbose", "NoWait")
 
 
-def _targets(arguments: Sequence[tuple[str, Any]], *parameters: str) -> list[Any]:
+def _targets(arguments: Sequence[tuple[str, PSValue]], *parameters: str) -> list[PSValue]:
     """Return the values of these parameters, and all values that may be positional."""
     return [
         value
@@ -91,13 +91,13 @@ r"""Matches the start of a path outside HKEY_LOCAL_MACHINE, such as `D:\Logs`.""
 _CHANGES_LOCATION = ("cd", "chdir", "sl", "set-location", "pushd", "push-location")
 
 
-def may_move_to_key(shell: Shell, cmdlet: str, paths: Sequence[Any]) -> bool:
+def may_move_to_key(shell: Shell, cmdlet: str, paths: Sequence[PSValue]) -> bool:
     """Return whether a command may change the current location to or from a key."""
     texts = (path.begins if type(path) is Unknown else text_of(path) for path in paths)
     return cmdlet in LOCATION_CMDLETS and (is_in_registry(shell) or not all(map(_FILE.match, texts)))
 
 
-def _may_be_key(shell: Shell, path: Any) -> bool:
+def _may_be_key(shell: Shell, path: PSValue) -> bool:
     text = path.begins if type(path) is Unknown else text_of(path)
     if _FILE.match(text):
         return False
@@ -106,7 +106,7 @@ def _may_be_key(shell: Shell, path: Any) -> bool:
     return any(name in each.source.inventory.uses for each in shell.evidence.values() for name in _CHANGES_LOCATION)
 
 
-def _may_be_clustered(shell: Shell, name: Any) -> bool:
+def _may_be_clustered(shell: Shell, name: PSValue) -> bool:
     if type(name) is Unknown or any(mark in text_of(name) for mark in "*?[ "):
         return True
     names, text = shell.surroundings.names, text_of(name)
@@ -121,17 +121,17 @@ def _may_be_clustered(shell: Shell, name: Any) -> bool:
 # --- from the syntax tree -----------------------------------------------------------------------------------
 
 
-def static_value(node: Node, lookup: Lookup) -> Any:
+def static_value(node: Node, lookup: Lookup) -> PSValue:
     """Evaluate an argument statically, as text or Unknown."""
     match node:
-        case ("const", _, value):
-            return value
-        case ("number", _, _, written):
-            return written
-        case ("var", _, name):
+        case ast.Constant():
+            return node.value
+        case ast.Number():
+            return node.text
+        case ast.Variable(name=name):
             found = lookup(name)
             return found if isinstance(found, str | Unknown) else str(found) if type(found) is int else ANYTHING
-        case ("text", _, parts):
+        case ast.ExpandableString(pieces=parts):
             begins = ""
             for part in parts:
                 value = part if isinstance(part, str) else static_value(part, lookup)
@@ -142,44 +142,44 @@ def static_value(node: Node, lookup: Lookup) -> Any:
     return ANYTHING
 
 
-def _arguments(given: Sequence[Node], lookup: Lookup) -> list[tuple[str, Any]]:
+def _arguments(given: Sequence[ast.Argument], lookup: Lookup) -> list[tuple[str, PSValue]]:
     """Return the (name, value) pairs of a command node. A value belongs to the parameter name before it."""
-    found: list[tuple[str, Any]] = []
-    for kind, _, *what in given:
-        if kind == "parameter":
-            found.append((what[0], None if what[1] is None else static_value(what[1], lookup)))
-        elif kind == "value" and found and found[-1][1] is None:
-            found[-1] = found[-1][0], static_value(what[0], lookup)
+    found: list[tuple[str, PSValue]] = []
+    for each in given:
+        if isinstance(each, ast.NamedArgument):
+            found.append((each.name, None if each.value is None else static_value(each.value, lookup)))
+        elif not isinstance(each, ast.ValueArgument):
+            found.append(("", ANYTHING))
+        elif found and found[-1][1] is None:
+            found[-1] = found[-1][0], static_value(each.value, lookup)
         else:
-            found.append(("", static_value(what[0], lookup) if kind == "value" else ANYTHING))
+            found.append(("", static_value(each.value, lookup)))
     return found
 
 
-def node_may_change(shell: Shell, node: Node, lookup: Lookup, *, piped: bool) -> bool:
+def node_may_change(shell: Shell, node: ast.Command, lookup: Lookup, *, piped: bool) -> bool:
     """Return whether a command node could change something, not counting the script blocks in it."""
-    _, _, _, name, given, _ = node
-    if name[0] == "block":
+    if isinstance(node.name, ast.ScriptBlock):
         return False
-    called = static_value(name, lookup)
+    called = static_value(node.name, lookup)
     if type(called) is Unknown:
         return True
     cmdlet = cmdlet_name(text_of(called))
-    parts = [part for _, _, *what in given for part in what if isinstance(part, tuple)]
+    parts = node.values
     if cmdlet in RUNS_BLOCKS:
-        return not any(part[0] == "block" for part in parts)
+        return not any(isinstance(part, ast.ScriptBlock) for part in parts)
     if cmdlet == "ForEach-Object":  # its argument may be a script block in a variable, or the name of a method
-        names = [static_value(part, lookup) for part in parts if part[0] != "block"]
+        names = [static_value(part, lookup) for part in parts if not isinstance(part, ast.ScriptBlock)]
         methods = names[:1] if len(names) == len(parts) else []
         return any(type(each) is Unknown for each in names) or any(map(builtin_methods.may_be_changing_method, methods))
-    return command_may_change(shell, text_of(called), _arguments(given, lookup), piped=piped)
+    return command_may_change(shell, text_of(called), _arguments(node.arguments, lookup), piped=piped)
 
 
-def method_may_change(node: Node) -> bool:
-    _, _, of, name, given, static = node
-    called = name[2].lower() if name[0] == "const" and isinstance(name[2], str) else ""
+def method_may_change(node: ast.MethodCall) -> bool:
+    of, called = node.receiver, ast.constant_name(node.name)
     if called == "foreach":  # its argument may be the name of a method
-        return not given or given[0][0] != "block"
-    kind = text_of(TypeLiteral(of[2])) if static and of[0] == "type" else ""
+        return not node.arguments or not isinstance(node.arguments[0], ast.ScriptBlock)
+    kind = text_of(TypeLiteral(of.name)) if node.static and isinstance(of, ast.TypeName) else ""
     return not (
         called in builtin_methods.MUTATING
         or called in builtin_methods.PURE
@@ -195,23 +195,23 @@ _ON_OPEN_KEYS = ("opensubkey", "close", "dispose", "flush")
 def assigns_cluster_property(node: Node) -> bool:
     """Return whether a statement is like `$resource.RestartAction = 0`."""
     match node:
-        case ("assign", _, ("member", _, _, ("const", _, str(name)), _), *_):
-            return name.lower() in SETTABLE
+        case ast.Assignment(target=ast.Member(name=name)):
+            return ast.constant_name(name) in SETTABLE
     return False
 
 
 def point_may_change(shell: Shell, point: Site, lookup: Lookup) -> bool:
     """Return whether a coverage point could itself change something."""
-    if point.kind == COMMAND:
+    if isinstance(point.node, ast.Command):
         return node_may_change(shell, point.node, lookup, piped=point.piped)
-    if point.kind == METHOD:
+    if point.kind == METHOD and isinstance(point.node, ast.MethodCall):
         return method_may_change(point.node)
     return point.kind == STATEMENT and assigns_cluster_property(point.node)
 
 
 def called_name(node: Node) -> str:
     """Return a command's name in lower case, or "" if it is computed at run time."""
-    return str(node[3][2]).lower() if node[3][0] == "const" else ""
+    return ast.constant_name(node.name) if isinstance(node, ast.Command) else ""
 
 
 def changing_points(shell: Shell, sources: Sequence[Compiler], lookup: Lookup) -> list[int]:
@@ -227,7 +227,7 @@ def changing_points(shell: Shell, sources: Sequence[Compiler], lookup: Lookup) -
         for source in sources
     ]
     bodies = [
-        (point.name, place, source.inventory.subtree(point.kind, point.node[1]))
+        (point.name, place, source.inventory.subtree(point.kind, point.node.at))
         for place, source in enumerate(sources)
         for point in source.inventory.points
         if point.name in functions
@@ -250,9 +250,9 @@ _STATEMENT = re.compile(r"(?:'[^'\n]*'|\"[^\"\n]*\"|\([^()\n]*\)|\{[^{}\n]*\}|[^
 
 def source_text(source: Compiler, node: Node) -> str:
     """Return the source text of a command, method call or statement."""
-    if node[0] == "command":
-        return source.text[node[1] : node[5]].strip()
-    while node[0] in ("call", "member", "index"):
-        node = node[2]
-    found = _STATEMENT.match(source.text, node[1])
+    if isinstance(node, ast.Command):
+        return source.text[node.at : node.end].strip()
+    while isinstance(node, ast.MethodCall | ast.Member | ast.Index):
+        node = node.receiver
+    found = _STATEMENT.match(source.text, node.at)
     return "" if found is None else found[0].strip()

@@ -22,9 +22,10 @@ from failsim.shells.powershell.runtime import builtin_methods, values
 from failsim.shells.powershell.runtime.compiler import Code, Compiler, SkippedBranch
 from failsim.shells.powershell.runtime.frames import CallFrame, Scope, Stage
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import NOTHING, ScriptBlock, Unknown, text_of
+from failsim.shells.powershell.runtime.values import NOTHING, PSValue, ScriptBlock, Unknown, text_of
 from failsim.shells.reasons import prefix_reason, stopped_reason
-from failsim.syntax.powershell.lexer import Node
+from failsim.syntax.powershell import nodes as ast
+from failsim.syntax.powershell.nodes import Node
 
 _IGNORED_PARAMETERS = frozenset(
     ["Credential", "ErrorAction", "WarningAction", "ErrorVariable", "Verbose", "Debug", "Encoding", "Description"]
@@ -77,114 +78,115 @@ class EffectAnalysis:
 
     def _place(self, node: Node) -> tuple[int, str]:
         """Return a node's line number and source text."""
-        return self.source.line(node[1]), side_effects.source_text(self.source, node)
+        return self.source.line(node.at), side_effects.source_text(self.source, node)
 
     def _change(self, node: Node) -> None:
-        self.changes.setdefault(self._place(node), self.source.location(node[1]))
+        self.changes.setdefault(self._place(node), self.source.location(node.at))
 
-    def _each(self, nodes: Iterable[Any] | None, *, hands: bool) -> None:
+    def _each(self, nodes: Iterable[object] | None, *, hands: bool) -> None:
         self._depth += 1
         for node in nodes or ():
             self._walk(node, hands=hands)
         self._depth -= 1
 
-    def _walk(self, node: Any, *, hands: bool = False) -> None:
-        if not isinstance(node, tuple) or len(node) < 2 or not isinstance(node[0], str) or not isinstance(node[1], int):
-            if isinstance(node, tuple | list):
+    def _walk(self, node: object, *, hands: bool = False) -> None:
+        """Walk a node, or any of its `parts`."""
+        match node:
+            case tuple():
                 self._each(node, hands=False)
-            return
-        kind, _, *parts = node
-        match kind:
-            case "function":
-                body = parts[1][4], *parts[1][3].values()
+            case ast.Function(script=script):
+                body = script.body, *script.blocks
                 if any(self._inner(self.seen).of(SkippedBranch(self.source, nodes)).changes for nodes in body):
                     self._change(node)
-            case "nothing" | "const" | "number":
-                self.hands = self.hands or (hands and kind in ("const", "number"))
-            case "pipeline" | "background":
-                for place, element in enumerate(parts[0]):
-                    last = place == len(parts[0]) - 1
-                    if element[0] == "command":
+            case ast.Empty():
+                pass
+            case ast.Pipeline() | ast.Background():
+                for place, element in enumerate(node.elements):
+                    last = place == len(node.elements) - 1
+                    if isinstance(element, ast.Command):
                         self._command(element, hands=hands and last, piped=place > 0)
                     else:
                         self._walk(element, hands=hands and last)
-            case "assign" | "change":
-                self._target(parts[0])
-                self._each(parts[1:], hands=False)
-            case "chain":
-                self._each(parts[1:], hands=hands)
-            case "if":
-                for condition, body in parts[0]:
+            case ast.Assignment():
+                self._target(node.target)
+                self._each([node.value], hands=False)
+            case ast.Increment():
+                self._target(node.target)
+            case ast.Chain():
+                self._each(node.operands, hands=hands)
+            case ast.If():
+                for condition, branch in node.branches:
                     self._walk(condition)
-                    self._each(body, hands=hands)
-                self._each(parts[1], hands=hands)
-            case "while" | "for" | "do" | "foreach" | "switch":
+                    self._each(branch, hands=hands)
+                self._each(node.otherwise, hands=hands)
+            case ast.While() | ast.For() | ast.Do() | ast.ForEach() | ast.Switch():
                 self._loops += 1
-                if kind == "foreach":
-                    self.sets.add(parts[1].lower())
-                self._walk_bodies(parts[1:], hands=hands)
+                self._walk_loop(node, hands=hands)
                 self._loops -= 1
-            case "try":
-                self._each(parts[0], hands=hands)
-                for _, body in parts[1]:
-                    self._each(body, hands=hands)
-                self._each(parts[2], hands=hands)
-            case "break" | "continue" if not self._loops:
-                self.jumps.setdefault("loop", self._place(node))
-            case "return" | "exit" | "throw":
-                self._each(parts, hands=hands and kind == "return")
-                self.jumps.setdefault("function" if kind == "return" else "script", self._place(node))
-            case "cast" if parts[0].lower() == "void":
-                self._walk(parts[1])
-            case "cast" if parts[0].lower() == "ref":
-                self._target(parts[1])
-            case "call":
+            case ast.Try():
+                self._each(node.body, hands=hands)
+                for _, handler in node.catches:
+                    self._each(handler, hands=hands)
+                self._each(node.final, hands=hands)
+            case ast.Break() | ast.Continue():
+                if not self._loops:
+                    self.jumps.setdefault("loop", self._place(node))
+            case ast.Return() | ast.Exit() | ast.Throw():
+                returns = isinstance(node, ast.Return)
+                self._each([node.value], hands=hands and returns)
+                self.jumps.setdefault("function" if returns else "script", self._place(node))
+            case ast.Cast() if node.type_name.lower() == "void":
+                self._walk(node.operand)
+            case ast.Cast() if node.type_name.lower() == "ref":
+                self._target(node.operand)
+            case ast.MethodCall():
                 self._call(node)
                 self.hands = self.hands or hands
-            case "block":
-                self.parameters |= {"_", "psitem", "args", *(parameter[2].lower() for parameter in parts[0][2])}
-                self._each(parts[0][4], hands=hands)
-                self._each(parts[0][3].values(), hands=hands)
-            case _:
-                self.hands = self.hands or (hands and kind not in ("break", "continue"))
-                self._each(parts, hands=False)
+            case ast.ScriptBlock(script=script):
+                self.parameters |= {"_", "psitem", "args", *(each.name.lower() for each in script.parameters)}
+                self._each(script.body, hands=hands)
+                self._each(script.blocks, hands=hands)
+            case Node():
+                self.hands = self.hands or hands
+                self._each(node.parts(), hands=False)
 
-    def _walk_bodies(self, parts: Sequence[Any], *, hands: bool) -> None:
-        """Walk the parts of a loop. Lists are statements or switch clauses."""
-        for part in parts:
-            if isinstance(part, list):
+    def _walk_loop(self, node: Node, *, hands: bool) -> None:
+        """Walk the parts of a loop or switch. Only its statements can write output."""
+        if isinstance(node, ast.Switch):
+            self._walk(node.subject)
+            for _, body in node.clauses:
+                self._each(body, hands=hands)
+            return
+        if isinstance(node, ast.ForEach):
+            self.sets.add(node.variable.lower())
+        for part in node.parts():
+            if isinstance(part, tuple):
                 for each in part:
-                    if isinstance(each, tuple) and len(each) == 2 and isinstance(each[1], list):
-                        self._each(each[1], hands=hands)
-                    else:
-                        self._walk(each, hands=hands)
+                    self._walk(each, hands=hands)
             else:
                 self._walk(part)
 
-    def _target(self, node: Any) -> None:
+    def _target(self, node: Node) -> None:
         """Record the target of an assignment: a variable, or a member or element of one."""
-        while isinstance(node, tuple) and node[0] in ("member", "index", "cast", "paren", "call"):
-            if node[0] == "member" and node[3][0] == "const" and node[3][2].lower() in side_effects.SETTABLE:
+        while isinstance(node, ast.Member | ast.Index | ast.Cast | ast.Parenthesized | ast.MethodCall):
+            if isinstance(node, ast.Member) and ast.constant_name(node.name) in side_effects.SETTABLE:
                 self._change(node)
-            node = node[3] if node[0] == "cast" else node[2]
-        if isinstance(node, tuple) and node[0] == "var":
-            self.sets.add(node[2].lower())
-        elif isinstance(node, tuple) and node[0] == "array":
-            for each in node[2]:
+            node = next(node.children())
+        if isinstance(node, ast.Variable):
+            self.sets.add(node.name.lower())
+        elif isinstance(node, ast.Array):
+            for each in node.items:
                 self._target(each)
 
-    def _call(self, node: Node) -> None:
-        _, _, of, name, given, _ = node
-        called = name[2].lower() if name[0] == "const" and isinstance(name[2], str) else ""
-        if called in builtin_methods.MUTATING:
-            self._target(of)
+    def _call(self, node: ast.MethodCall) -> None:
+        if ast.constant_name(node.name) in builtin_methods.MUTATING:
+            self._target(node.receiver)
         elif side_effects.method_may_change(node):
             self._change(node)
-        self._each((of, *given), hands=False)
+        self._each((node.receiver, *node.arguments), hands=False)
 
-    def _command(self, node: Node, *, hands: bool, piped: bool) -> None:
-        _, _, _, name, given, _ = node
-        parts = [part for _, _, *what in given for part in what if isinstance(part, tuple)]
+    def _command(self, node: ast.Command, *, hands: bool, piped: bool) -> None:
+        name, parts = node.name, node.values
         called = side_effects.static_value(name, self._variable)
         own = None if type(called) is Unknown else self.scope.function(text_of(called).lower())
         if own is not None and self._depth > _MAX_DEPTH:  # not analyzed, so it may change anything
@@ -192,7 +194,7 @@ class EffectAnalysis:
             self.hands = self.hands or hands
         elif own is not None:
             self._function(own, hands=hands)
-        elif name[0] == "block":
+        elif isinstance(name, ast.ScriptBlock):
             self._walk(name, hands=hands)
         else:
             known = "" if type(called) is Unknown else text_of(called)
@@ -206,7 +208,7 @@ class EffectAnalysis:
             self.hands = self.hands or (hands and ALIASES.get(known.lower(), known) not in _SILENT)
         self._each(parts, hands=hands)
 
-    def _is_about(self, words: list[Any]) -> bool:
+    def _is_about(self, words: list[PSValue]) -> bool:
         """Return whether a command only creates the key `self.about` or sets values in it."""
         texts = [word for word in words if isinstance(word, str)]
         joined = [f"{one}\\{other}" for one, other in pairwise(texts)]  # New-Item PARENT -Name KEY
@@ -232,19 +234,19 @@ class EffectAnalysis:
         if "script" in inner.jumps:
             self.jumps.setdefault("script", inner.jumps["script"])
 
-    def _variable(self, name: str) -> Any:
+    def _variable(self, name: str) -> PSValue:
         """Return a variable's value at this point, if it is known statically."""
         changed = name.lower() in self.sets or name.lower() in self.parameters
         return side_effects.ANYTHING if changed else self.shell.variable(name, self.scope)
 
 
-def text_or_unknown(value: Any) -> Any:
+def text_or_unknown(value: PSValue) -> PSValue:
     """Return a value as text, or the first Unknown in it."""
     held = find_unknown(value)
     return held if held is not None else text_of(value)
 
 
-def find_unknown(value: Any) -> Unknown | None:
+def find_unknown(value: PSValue) -> Unknown | None:
     """Return the first Unknown in a value, or None."""
     if type(value) is Unknown:
         return value
@@ -365,7 +367,7 @@ def first_unreached(shell: Shell, frame: CallFrame) -> tuple[int, str] | None:
 
 def _later(shell: Shell, frame: CallFrame) -> dict[tuple[int, str], Location]:
     source, offset = frame.code.whole.source, frame.code.offsets[frame.at - 1]
-    later = [node for node in frame.code.whole.nodes if node[1] > offset]
+    later = [node for node in frame.code.whole.nodes if node.at > offset]
     return EffectAnalysis(shell, frame.scope).of(SkippedBranch(source, later)).changes
 
 
@@ -380,7 +382,7 @@ def report_unreached(shell: Shell, frame: CallFrame, why: str = "") -> None:
 # --- commands -----------------------------------------------------------------------------------------------
 
 
-def unknown_argument(stage: Stage, item: Any) -> Unknown | None:
+def unknown_argument(stage: Stage, item: PSValue) -> Unknown | None:
     """Return the first Unknown in a command's input or in the arguments that affect it."""
     if type(item) is Unknown:
         return item
@@ -388,7 +390,7 @@ def unknown_argument(stage: Stage, item: Any) -> Unknown | None:
     return next((found for value in given if (found := find_unknown(value)) is not None), None)
 
 
-def skip_command(shell: Shell, stage: Stage, unknown: Unknown, item: Any) -> None:
+def skip_command(shell: Shell, stage: Stage, unknown: Unknown, item: PSValue) -> None:
     """Skip a command whose effect depends on an unknown value. Its output is unknown too."""
     paths = [stage.given[name] for name in ("Path", "LiteralPath") if name in stage.given]
     if side_effects.may_move_to_key(shell, stage.does, paths or [unknown]):
@@ -420,7 +422,7 @@ def skip_command(shell: Shell, stage: Stage, unknown: Unknown, item: Any) -> Non
         shell.write([unknown], stage.out)
 
 
-def _may_change(shell: Shell, stage: Stage, item: Any, blocks: Sequence[Code]) -> bool:
+def _may_change(shell: Shell, stage: Stage, item: PSValue, blocks: Sequence[Code]) -> bool:
     """Return whether a cmdlet with an unknown argument could change something."""
     if stage.does in side_effects.RUNS_BLOCKS and blocks:
         return any(code.whole.points & shell.evidence_of(code.whole.source).suspects for code in blocks)
@@ -431,7 +433,7 @@ def _may_change(shell: Shell, stage: Stage, item: Any, blocks: Sequence[Code]) -
     return side_effects.command_may_change(shell, stage.does, [*piped, *given], piped=False)
 
 
-def skip_method(shell: Shell, unknown: Unknown, name: str, given: Sequence[Any], text: str) -> Any:
+def skip_method(shell: Shell, unknown: Unknown, name: str, given: Sequence[PSValue], text: str) -> PSValue:
     """Skip a method call whose object or argument is unknown."""
     unknown = Unknown(unknown.why)
     blocks = [value for value in given if isinstance(value, ScriptBlock)]

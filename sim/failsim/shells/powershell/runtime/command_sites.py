@@ -9,12 +9,15 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
-from failsim.syntax.powershell.lexer import Node
+from failsim.syntax.powershell import nodes as ast
+from failsim.syntax.powershell.nodes import Node, Nodes
 
 STATEMENT, COMMAND, METHOD, BODY = "statement", "command", "call", "script"
 """The kinds of sites. A body belongs to the script itself, a function or a script block."""
+
+_KINDS: dict[type[Node], str] = {ast.Command: COMMAND, ast.MethodCall: METHOD, ast.Script: BODY}
 
 
 class Site(NamedTuple):
@@ -29,11 +32,6 @@ class Site(NamedTuple):
     owner: int | None
     piped: bool = False
     name: str = ""
-
-
-def is_node(part: Any) -> bool:
-    """Whether a part of the syntax tree is a node, which begins with its kind and offset."""
-    return isinstance(part, tuple) and len(part) > 1 and isinstance(part[0], str) and isinstance(part[1], int)
 
 
 def site_numbers(points: int) -> Iterator[int]:
@@ -73,15 +71,15 @@ class Inventory:
         """Return these sites and all sites nested in them."""
         found = 0
         for number in site_numbers(points):
-            found |= self.subtree(self.points[number].kind, self.points[number].node[1])
+            found |= self.subtree(self.points[number].kind, self.points[number].node.at)
         return found
 
-    def within(self, nodes: Iterable[Any]) -> int:
+    def within(self, nodes: Iterable[Node]) -> int:
         """Return all sites in these parts of the syntax tree."""
         found = 0
         for node in nodes:
-            whole = is_node(node) and self.subtree(STATEMENT, node[1]) | self.subtree(node[0], node[1])
-            found |= whole or (self.within(node) if isinstance(node, tuple | list) else 0)
+            whole = self.subtree(STATEMENT, node.at) | self.subtree(_KINDS.get(type(node), STATEMENT), node.at)
+            found |= whole or self.within(node.children())
         return found
 
     def _add(self, point: Site) -> int:
@@ -93,56 +91,55 @@ class Inventory:
 
     def _close(self, number: int) -> None:
         point = self.points[number]
-        self._ranges[point.kind, point.node[1]] = number, len(self.points)
-
-    def _statements(self, nodes: Sequence[Node], owner: int | None) -> None:
-        for node in nodes:
-            if node[0] != "nothing":
-                number = self._add(Site(STATEMENT, node, owner))
-                self._node(node, owner, number)
-                self._close(number)
+        self._ranges[point.kind, point.node.at] = number, len(self.points)
 
     def _node(self, node: Node, owner: int | None, around: int, *, piped: bool = False, name: str = "") -> None:
         """Add the sites of a node. `around` is the innermost site that contains it."""
-        own = node[0] in (COMMAND, METHOD, BODY)
-        if own:
-            around = self._add(Site(node[0], node, owner, piped, name))
-            owner = around if node[0] == BODY else owner
+        kind = _KINDS.get(type(node))
+        if kind:
+            around = self._add(Site(kind, node, owner, piped, name))
+            owner = around if kind == BODY else owner
         self._count(node, around)
         match node:
-            case ("function", _, called, body):
+            case ast.Function(name=called, script=body):
                 self._node(body, owner, around, name=plain_name(called))
-            case ("assign", _, ("var", _, variable) | ("cast", _, _, ("var", _, variable)), "", ("block", _, body, _)):
+            case ast.Assignment(
+                target=ast.Variable(name=variable) | ast.Cast(operand=ast.Variable(name=variable)),
+                operator="",
+                value=ast.ScriptBlock(script=body),
+            ):
                 self._node(body, owner, around, name=f"${plain_name(variable)}")
-            case ("pipeline" | "background", _, elements):
-                for place, element in enumerate(elements):
+            case ast.Pipeline() | ast.Background():
+                for place, element in enumerate(node.elements):
                     self._node(element, owner, around, piped=place > 0)
             case _:
-                self._parts(node[2:], _statement_lists(node), owner, around)
-        if own:
+                self._children(node, owner, around)
+        if kind:
             self._close(around)
 
-    def _parts(self, parts: Iterable[Any], lists: Sequence[Any], owner: int | None, around: int) -> None:
-        for part in parts:
-            if is_node(part):
-                self._node(part, owner, around)
-            elif isinstance(part, list) and any(part is each for each in lists):
-                self._statements(part, owner)
-            elif isinstance(part, tuple | list | dict):
-                self._parts(part.values() if isinstance(part, dict) else part, lists, owner, around)
+    def _children(self, node: Node, owner: int | None, around: int) -> None:
+        statements = {id(each) for body in _statement_lists(node) for each in body}
+        for child in node.children():
+            if id(child) not in statements:
+                self._node(child, owner, around)
+            elif not isinstance(child, ast.Empty):
+                number = self._add(Site(STATEMENT, child, owner))
+                self._node(child, owner, number)
+                self._close(number)
 
     def _count(self, node: Node, around: int) -> None:
         """Record the names that a node uses or assigns."""
         match node:
-            case ("command", _, _, ("const", _, str(called)), *_):
+            case ast.Command(name=ast.Constant(value=str(called))):
                 self.uses[called.lower()] |= 1 << around
-            case ("var" | "splat", _, str(variable)):
+            case ast.Variable(name=variable) | ast.Splat(name=variable):
                 self.uses[f"${plain_name(variable)}"] |= 1 << around
-            case ("param", _, variable, *_) | ("foreach", _, _, variable, *_):
+            case ast.Parameter(name=variable) | ast.ForEach(variable=variable):
                 self.assignments[plain_name(variable)] += 1
-            case ("assign" | "change", _, target, *_):
-                for variable in _variables(target):
-                    self.assignments[variable] += 1
+            case ast.Assignment() | ast.Increment():
+                for each in node.target.walk():
+                    if isinstance(each, ast.Variable):
+                        self.assignments[plain_name(each.name)] += 1
 
 
 def plain_name(name: str) -> str:
@@ -150,27 +147,19 @@ def plain_name(name: str) -> str:
     return name.lower().rpartition(":")[2]
 
 
-def _variables(part: Any) -> Iterator[str]:
-    if is_node(part) and part[0] == "var":
-        yield plain_name(part[2])
-    elif isinstance(part, tuple | list):
-        for each in part:
-            yield from _variables(each)
-
-
-def _statement_lists(node: Node) -> Sequence[Any]:
+def _statement_lists(node: Node) -> Sequence[Nodes]:
     """The lists of statements that a node has."""
     match node:
-        case ("script", _, _, named, body, _):
-            return *named.values(), body
-        case ("if", _, ways, other):
-            return *(body for _, body in ways), other
-        case ("switch", *_, clauses):
-            return [body for _, body in clauses]
-        case ("try", _, body, catches, final):
-            return body, *(handler for _, handler in catches), final
-        case ("do", _, _, body, *_):
-            return (body,)
-        case ("while" | "for" | "foreach" | "trap" | "sub" | "many" | "unsupported", *_, body):
-            return (body,)
+        case ast.Script():
+            return *node.blocks, node.body
+        case ast.If():
+            return *(body for _, body in node.branches), node.otherwise or ()
+        case ast.Switch():
+            return [body for _, body in node.clauses]
+        case ast.Try():
+            return node.body, *(handler for _, handler in node.catches), node.final or ()
+        case ast.Do() | ast.While() | ast.For() | ast.ForEach():
+            return (node.body,)
+        case ast.Trap() | ast.Subexpression() | ast.ArrayExpression() | ast.Unsupported():
+            return (node.body,)
     return ()

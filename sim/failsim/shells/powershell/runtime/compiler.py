@@ -15,10 +15,10 @@ from typing import Any
 
 from failsim.history.account import Location
 from failsim.shells.powershell.runtime.command_sites import BODY, COMMAND, METHOD, STATEMENT, Inventory, plain_name
-from failsim.shells.powershell.runtime.values import Int64, TypeLiteral, UInt64, fit_integer
+from failsim.shells.powershell.runtime.values import Int64, PSValue, TypeLiteral, UInt64, Unknown, fit_integer
 from failsim.syntax.errors import ParseError
-from failsim.syntax.powershell.expressions import chain_links
-from failsim.syntax.powershell.lexer import Node
+from failsim.syntax.powershell import nodes as ast
+from failsim.syntax.powershell.nodes import Node, Nodes
 
 Instruction = tuple[Any, ...]
 
@@ -143,18 +143,18 @@ class Compiler:
             return Location(self.line(offset))
         return Location(bisect(self._breaks, offset - 1) + 1, self.file, self.line(offset))
 
-    def script(self, node: Node) -> Code:
+    def script(self, node: ast.Script) -> Code:
         """Compile the whole text."""
         self.inventory = Inventory(node)
         return self.body(node)
 
-    def body(self, node: Node) -> Code:
+    def body(self, node: ast.Script) -> Code:
         """Compile a script, function or block."""
-        _, begin, params, named, body, bound = node
+        begin, params, named, body, bound = node.at, node.parameters, node.named, node.body, node.attributes
         number = self.inventory.point(BODY, begin).bit_length() - 1
         code = self.code([*body, *(each for statements in named.values() for each in statements)], number)
-        code.bound = bool(bound) or any("parameter" in "".join(param[5]).lower() for param in params)
-        code.parameters = tuple(Parameter(name, kind, said) for _, _, name, kind, _, said in params)
+        code.bound = bool(bound) or any("parameter" in "".join(param.attributes).lower() for param in params)
+        code.parameters = tuple(Parameter(param.name, param.type_name, param.attributes) for param in params)
         code.default_set = _set_name("DefaultParameterSetName", "".join(bound))
         code.attributes = "".join("".join(bound).lower().split())
         part = Emitter(self, code)
@@ -163,7 +163,7 @@ class Compiler:
             defaults = Emitter(self, code.defaults)
             defaults.defaults(code.parameters, params)
             for name in sorted(named.keys() - {"begin", "process", "end"}):  # `dynamicparam`, `clean`
-                defaults.statement(("unsupported", begin, name, named[name]))
+                defaults.statement(ast.Unsupported(begin, name, named[name]))
             defaults.close()
             part.step(begin, "section", code.defaults)
         else:
@@ -216,54 +216,55 @@ class Emitter:
 
     def _begin(self, node: Node) -> None:
         """Mark the next instruction as the start of this statement."""
-        self._begins |= self.inventory.point(STATEMENT, node[1])
-        self._leads_to |= self.inventory.subtree(STATEMENT, node[1])
+        self._begins |= self.inventory.point(STATEMENT, node.at)
+        self._leads_to |= self.inventory.subtree(STATEMENT, node.at)
 
-    def defaults(self, parameters: Sequence[Parameter], nodes: Sequence[Node]) -> None:
+    def defaults(self, parameters: Sequence[Parameter], nodes: Sequence[ast.Parameter]) -> None:
         """Give the parameters that have no value their defaults."""
-        for parameter, (_, at, _, _, default, _) in zip(parameters, nodes, strict=True):
+        for parameter, node in zip(parameters, nodes, strict=True):
+            at = node.at
             if parameter.mandatory:
                 self.step(at, "ask for", parameter.name)
             over = self.later()
             self.step(at, "unless given", parameter.name, over)
-            self.value(default or ("const", at, None))
+            self.value(node.default or ast.Constant(at, None))
             self.step(at, "default", parameter)
             self.here(over)
 
-    def section(self, at: int, name: str, nodes: list[Node]) -> None:
+    def section(self, at: int, name: str, nodes: Nodes) -> None:
         """Compile a `begin`, `process` or `end` block."""
         inner = self.code.named[name] = self.compiler.code(nodes, self.code.body)
         part = Emitter(self.compiler, inner)
         part.statements(nodes)
         part.close()
-        self.step(nodes[0][1] if nodes else at, "section", inner, points=inner.whole.points)
+        self.step(nodes[0].at if nodes else at, "section", inner, points=inner.whole.points)
 
     # --- statements
 
-    def statements(self, nodes: list[Node]) -> None:
-        traps = [node for node in nodes if node[0] == "trap"]
+    def statements(self, nodes: Nodes) -> None:
+        traps = [node for node in nodes if isinstance(node, ast.Trap)]
         if traps:
-            self._with_traps([node for node in nodes if node[0] != "trap"], traps)
+            self._with_traps([node for node in nodes if not isinstance(node, ast.Trap)], traps)
             return
         for node in nodes:
             self.guarded(node)
 
-    def _with_traps(self, nodes: list[Node], traps: list[Node]) -> None:
+    def _with_traps(self, nodes: Sequence[Node], traps: list[ast.Trap]) -> None:
         """Compile statements so that the traps handle their errors and the next statement runs (about_Trap)."""
-        handlers = tuple((kinds, self._handler(at, body)) for _, at, kinds, body in traps)
-        self.step(traps[0][1], "traps", self.doubt(*traps), points=self.inventory.within(traps))
+        handlers = tuple((trap.type_names, self._handler(trap.at, trap.body)) for trap in traps)
+        self.step(traps[0].at, "traps", self.doubt(*traps), points=self.inventory.within(traps))
         for node in nodes:
             caught, end = self.later(), self.later()
-            self.step(node[1], "open", "try", caught, None)
+            self.step(node.at, "open", "try", caught, None)
             self.guarded(node)
-            self.step(node[1], "close")
-            self.step(node[1], "jump", end)
+            self.step(node.at, "close")
+            self.step(node.at, "jump", end)
             self.here(caught)
-            self.step(node[1], "to traps", self.doubt(*traps))
-            self.step(node[1], "trap", handlers, self.doubt(*traps))
+            self.step(node.at, "to traps", self.doubt(*traps))
+            self.step(node.at, "trap", handlers, self.doubt(*traps))
             self.here(end)
 
-    def _handler(self, at: int, body: list[Node]) -> Code:
+    def _handler(self, at: int, body: Nodes) -> Code:
         """Compile a trap's body. Its end shows the error, `continue` hides it, and `break` rethrows it."""
         code = self.compiler.code(body, self.code.body)
         part = Emitter(self.compiler, code)
@@ -284,90 +285,127 @@ class Emitter:
 
     def guarded(self, node: Node) -> None:
         """Compile a statement so that an error in it is reported and the next statement runs."""
-        if node[0] in ("nothing", "break", "continue"):
+        if isinstance(node, ast.Empty | ast.Break | ast.Continue):
             self.statement(node)
             return
         after = self.later()
-        self.step(node[1], "open", "statement", after, None)
+        self.step(node.at, "open", "statement", after, None)
         self.statement(node)
-        self.step(node[1], "close")
+        self.step(node.at, "close")
         self.here(after)
 
     def statement(self, node: Node) -> None:
         self._begin(node)
-        reads = getattr(self, f"_{node[0]}", None)
-        if node[0] in _STATEMENTS and reads is not None:
-            reads(*node[1:])
-            return
-        if node[0] == "change":
-            self.value(node)
-            self.step(node[1], "pop")
-            return
-        self.value(node)
-        self.step(node[1], "write")
+        match node:
+            case ast.Empty():
+                pass
+            case ast.Unsupported(at, what, body):
+                self._unsupported(at, what, body)
+            case ast.Pipeline(at, elements):
+                self._pipeline(at, elements)
+            case ast.Background(at, elements):
+                self._background(at, elements)
+            case ast.Chain():
+                self._chain(node)
+            case ast.Assignment(at, target, operator, value):
+                self._assign(at, target, operator, value)
+            case ast.If(at, branches, otherwise):
+                self._if(at, branches, otherwise)
+            case ast.While(at, label, condition, body):
+                self._while(at, label, condition, body)
+            case ast.For():
+                self._for(node.at, node.label, node.initializer, node.condition, node.iterator, node.body)
+            case ast.Do(at, label, body, condition, until):
+                self._do(at, label, body, condition, until)
+            case ast.ForEach(at, label, variable, collection, body):
+                self._foreach(at, label, variable, collection, body)
+            case ast.Switch(at, label, flags, subject, clauses):
+                self._switch(at, label, flags, subject, clauses)
+            case ast.Function(at, name, script):
+                self.compiler.functions[plain_name(name)] = name
+                self.step(at, "function", name, self.compiler.body(script))
+            case ast.Try(at, body, catches, final):
+                self._try(at, body, catches, final)
+            case ast.Trap():  # in no list of statements, as in `$x = trap { }`
+                self._unsupported(node.at, "trap", node.body)
+            case ast.Break():
+                self.step(node.at, "break", node.label)
+            case ast.Continue():
+                self.step(node.at, "continue", node.label)
+            case ast.Return():
+                if node.value is not None:
+                    self.statement(node.value)
+                self.step(node.at, "return")
+            case ast.Exit():
+                self._result(node.value or ast.Variable(node.at, "LASTEXITCODE_OR_0"))
+                self.step(node.at, "exit")
+            case ast.Throw():
+                self._result(node.value or ast.Constant(node.at, None))
+                self.step(node.at, "throw", node.value is None)
+            case _:
+                self.value(node)
+                self.step(node.at, "pop" if isinstance(node, ast.Increment) else "write")
 
-    def _nothing(self, at: int) -> None:
-        pass
-
-    def _unsupported(self, at: int, what: str, body: list[Node]) -> None:
+    def _unsupported(self, at: int, what: str, body: Nodes) -> None:
         self.step(at, "unsupported", what, self.doubt(*body))
 
-    def _pipeline(self, at: int, elements: list[Node]) -> None:
-        starts = elements[0][0] != "command"
+    def _pipeline(self, at: int, elements: Nodes) -> None:
+        starts = not isinstance(elements[0], ast.Command)
         if starts:
             self.value(elements[0])
-        commands = elements[1:] if starts else elements
+        commands = [each for each in elements if isinstance(each, ast.Command)]
         streaming = takewhile(lambda command: not _buffers(command), commands)
         self._enumerates(at, elements[0], list(streaming))
         for command in commands:
             self._call(command)
-        points = sum(self.inventory.point(COMMAND, command[1]) for command in commands)
+        points = sum(self.inventory.point(COMMAND, command.at) for command in commands)
         self.step(at, "run", len(commands), starts, points=points)
 
-    def _background(self, at: int, elements: list[Node]) -> None:
+    def _background(self, at: int, elements: Nodes) -> None:
         """Compile a pipeline that ends in `&`. It runs immediately instead of in the background."""
-        if len(elements) == 1 and elements[0][0] != "command":
+        if len(elements) == 1 and not isinstance(elements[0], ast.Command):
             self.statement(elements[0])
         else:
             self._pipeline(at, elements)
 
-    def _call(self, node: Node) -> None:
+    def _call(self, node: ast.Command) -> None:
         """Put a command with its arguments on the stack."""
-        _, at, operator, name, arguments, end = node
-        self.value(name)
-        given: list[tuple[Any, ...]] = []
-        for kind, _, *what in arguments:
-            match kind:
-                case "value":
-                    self.value(what[0])
-                    given.append(("value", what[0][3] if what[0][0] == "number" else None))
-                case "parameter" if what[1] is not None:
-                    self.value(what[1])
-                    given.append(("named", what[0], what[1][3] if what[1][0] == "number" else None))
-                case "parameter":
-                    given.append(("parameter", what[0]))
-                case _:
-                    given.append((kind, what[0]))
-        self.step(at, "command", operator, tuple(given), self.compiler.text[at:end].strip())
+        self.value(node.name)
+        given: list[tuple[str | None, ...]] = []
+        for argument in node.arguments:
+            match argument:
+                case ast.ValueArgument(value=value):
+                    self.value(value)
+                    given.append(("value", value.text if isinstance(value, ast.Number) else None))
+                case ast.NamedArgument(name=name, value=Node() as value):
+                    self.value(value)
+                    given.append(("named", name, value.text if isinstance(value, ast.Number) else None))
+                case ast.NamedArgument():
+                    given.append(("parameter", argument.name))
+                case ast.Splat():
+                    given.append(("splat", argument.name))
+                case ast.Verbatim():
+                    given.append(("rest", argument.text))
+        self.step(node.at, "command", node.operator, tuple(given), self.compiler.text[node.at : node.end].strip())
 
-    def _chain(self, at: int, *parts: Any) -> None:
-        self.statement(parts[1])
-        for operator, right in chain_links(parts):
+    def _chain(self, node: ast.Chain) -> None:
+        self.statement(node.operands[0])
+        for operator, right in node.links():
             over = self.later()
-            self.step(at, "unless well" if operator == "&&" else "if well", over, self.doubt(right))
+            self.step(node.at, "unless well" if operator == "&&" else "if well", over, self.doubt(right))
             self.statement(right)
             self.here(over)
 
     def _assign(self, at: int, target: Node, operator: str, what: Node) -> None:
         self._assigned(at, target, operator, what)
         self.step(at, "pop")
-        if what[0] in ("const", "number", "var", "binary"):
+        if isinstance(what, ast.Constant | ast.Number | ast.Variable | ast.Binary):
             self.step(at, "well")
 
     def _assigned(self, at: int, target: Node, operator: str, what: Node) -> None:
         """Assign, and leave the value on the stack."""
-        while target[0] == "paren":
-            target = target[2]
+        while isinstance(target, ast.Parenthesized):
+            target = target.inner
         if operator == "??":
             over = self.later()
             self.value(target)
@@ -378,8 +416,8 @@ class Emitter:
             self.here(over)
             return
         if operator:
-            if target[0] == "var":
-                self.step(at, "get own", target[2])
+            if isinstance(target, ast.Variable):
+                self.step(at, "get own", target.name)
             else:
                 self.value(target)
             self._result(what)
@@ -391,26 +429,28 @@ class Emitter:
     def _store(self, at: int, target: Node) -> None:
         """Store the top of the stack in `target`, without popping it."""
         match target:
-            case ("var", _, name):
+            case ast.Variable(_, name):
                 self.step(at, "set", name, None)
-            case ("cast", _, kind, ("var", _, name) | ("cast", _, _, ("var", _, name)) as inner) if kind[0] == "[":
+            case ast.Cast(_, kind, ast.Variable(name=name) | ast.Cast(operand=ast.Variable(name=name)) as inner) if (
+                kind[0] == "["
+            ):
                 self.step(at, "attribute", name, kind)
                 self._store(at, inner)
-            case ("cast", _, kind, ("var", _, name)):
+            case ast.Cast(_, kind, ast.Variable(_, name)):
                 self.step(at, "set", name, kind)
-            case ("cast", _, _, inner):
+            case ast.Cast(_, _, inner):
                 self._store(at, inner)
-            case ("member", _, ("type", _, _), _, _):
+            case ast.Member(receiver=ast.TypeName()):
                 """A setting of this process, such as `[Net.ServicePointManager]::SecurityProtocol`."""
-            case ("member", _, of, name, _):
-                self.value(of)
-                self.value(name)
+            case ast.Member():
+                self.value(target.receiver)
+                self.value(target.name)
                 self.step(at, "set member")
-            case ("index", _, of, index):
+            case ast.Index(_, of, index):
                 self.value(of)
                 self.value(index)
                 self.step(at, "set index")
-            case ("array", _, targets):
+            case ast.Array(_, targets):
                 for number, each in enumerate(targets):
                     self.step(at, "take apart", number, number == len(targets) - 1)
                     self._store(at, each)
@@ -420,14 +460,14 @@ class Emitter:
 
     def _result(self, node: Node) -> None:
         """Push the value of a statement."""
-        if node[0] in _STATEMENTS and node[0] != "assign":
-            self.step(node[1], "collect")
+        if isinstance(node, ast.Statement | ast.Chain) and not isinstance(node, ast.Assignment):
+            self.step(node.at, "collect")
             self.statement(node)
-            self.step(node[1], "collected", False)
+            self.step(node.at, "collected", False)
         else:
             self.value(node)
 
-    def _if(self, at: int, ways: list[tuple[Node, list[Node]]], other: list[Node] | None) -> None:
+    def _if(self, at: int, ways: Sequence[tuple[Node, Nodes]], other: Nodes | None) -> None:
         end = self.later()
         later = (*(each for condition, body in ways for each in (condition, *body)), *(other or []))
         for condition, body in ways:
@@ -436,19 +476,17 @@ class Emitter:
             # If the condition is unknown, any of the remaining branches may run.
             doubt = SkippedBranch(self.compiler, later[1:], len(body))
             later = later[1 + len(body) :]
-            self.step(condition[1], "unless", over, end, doubt)
+            self.step(condition.at, "unless", over, end, doubt)
             self.statements(body)
-            self.step(at, "jump", end, f"the condition on {self.compiler.location(condition[1])} is true")
+            self.step(at, "jump", end, f"the condition on {self.compiler.location(condition.at)} is true")
             self.here(over)
-        self.statements(other or [])
+        self.statements(other or ())
         self.here(end)
 
-    def _while(self, at: int, label: str | None, condition: Node, body: list[Node]) -> None:
-        self._for(at, label, [], [condition], [], body)
+    def _while(self, at: int, label: str | None, condition: Node, body: Nodes) -> None:
+        self._for(at, label, (), (condition,), (), body)
 
-    def _for(
-        self, at: int, label: str | None, first: list[Node], condition: list[Node], then: list[Node], body: list[Node]
-    ) -> None:
+    def _for(self, at: int, label: str | None, first: Nodes, condition: Nodes, then: Nodes, body: Nodes) -> None:
         again, go_on, end = self.later(), self.later(), self.later()
         for each in first:
             self.statement(each)
@@ -456,7 +494,7 @@ class Emitter:
         self.here(again)
         for each in condition:
             self._result(each)
-            self.step(each[1], "while", end, self.doubt(*body, *then))
+            self.step(each.at, "while", end, self.doubt(*body, *then))
         self.statements(body)
         self.here(go_on)
         for each in then:
@@ -465,24 +503,26 @@ class Emitter:
         self.here(end)
         self.step(at, "leave loop")
 
-    def _do(self, at: int, label: str | None, body: list[Node], condition: Node, until: bool) -> None:
+    def _do(self, at: int, label: str | None, body: Nodes, condition: Node, until: bool) -> None:
         again, go_on, end = self.later(), self.later(), self.later()
         self.step(at, "open", "loop", end, (label, go_on, self.doubt(*body)))
         self.here(again)
         self.statements(body)
         self.here(go_on)
         self._result(condition)
-        self.step(condition[1], "again", again, until, self.doubt(*body))
+        self.step(condition.at, "again", again, until, self.doubt(*body))
         self.here(end)
         self.step(at, "leave loop")
 
-    def _enumerates(self, at: int, over: Node, body: list[Node]) -> None:
+    def _enumerates(self, at: int, over: Node, body: Sequence[Node]) -> None:
         """Check that the body of a loop or pipeline does not change the collection that it goes over."""
-        source = over[2] if over[0] in ("member", "call") and str(over[3][-1]).lower() in _ENUMERATES else over
-        if source[0] == "var":
-            self.step(at, "enumerate", source[2], source is not over, self.doubt(*body))
+        source = over
+        if isinstance(over, ast.Member | ast.MethodCall) and ast.written_name(over.name) in _ENUMERATES:
+            source = over.receiver
+        if isinstance(source, ast.Variable):
+            self.step(at, "enumerate", source.name, source is not over, self.doubt(*body))
 
-    def _foreach(self, at: int, label: str | None, name: str, over: Node, body: list[Node]) -> None:
+    def _foreach(self, at: int, label: str | None, name: str, over: Node, body: Nodes) -> None:
         again, end, after = self.later(), self.later(), self.later()
         self._result(over)
         self._enumerates(at, over, body)
@@ -497,7 +537,14 @@ class Emitter:
         self.step(at, "pop")
         self.here(after)
 
-    def _switch(self, at: int, label: str | None, flags: frozenset[str], over: Node, clauses: list[Any]) -> None:
+    def _switch(
+        self,
+        at: int,
+        label: str | None,
+        flags: frozenset[str],
+        over: Node,
+        clauses: Sequence[tuple[Node | None, Nodes]],
+    ) -> None:
         again, end, after = self.later(), self.later(), self.later()
         self._result(over)
         bodies = self.doubt(*(each for _, body in clauses for each in body))
@@ -512,15 +559,15 @@ class Emitter:
                 continue
             doubt = self.doubt(*body, *(default or []))
             over_it = self.later()
-            if test[0] == "block":
-                self.step(test[1], "collect")
-                for each in test[2][4]:
+            if isinstance(test, ast.ScriptBlock):
+                self.step(test.at, "collect")
+                for each in test.script.body:
                     self.statement(each)
-                self.step(test[1], "collected", False)
-                self.step(test[1], "case", None, over_it, doubt)
+                self.step(test.at, "collected", False)
+                self.step(test.at, "case", None, over_it, doubt)
             else:
                 self.value(test)
-                self.step(test[1], "case", flags, over_it, doubt)
+                self.step(test.at, "case", flags, over_it, doubt)
             self.statements(body)
             self.here(over_it)
         if default is not None:
@@ -535,11 +582,7 @@ class Emitter:
         self.step(at, "pop")
         self.here(after)
 
-    def _function(self, at: int, name: str, script: Node) -> None:
-        self.compiler.functions[plain_name(name)] = name
-        self.step(at, "function", name, self.compiler.body(script))
-
-    def _try(self, at: int, body: list[Node], catches: list[Any], final: list[Node] | None) -> None:
+    def _try(self, at: int, body: Nodes, catches: Sequence[tuple[tuple[str, ...], Nodes]], final: Nodes | None) -> None:
         after, caught, end = self.later(), self.later(), self.later()
         if final is not None:
             self.step(at, "open", "finally", after, None)
@@ -566,113 +609,90 @@ class Emitter:
             self.statements(final)
             self.step(at, "go on leaving")
 
-    def _trap(self, at: int, kinds: tuple[str, ...], body: list[Node]) -> None:
-        """A trap that is in no list of statements, as in `$x = trap { }`."""
-        self._unsupported(at, "trap", body)
-
-    def _break(self, at: int, label: str | None) -> None:
-        self.step(at, "break", label)
-
-    def _continue(self, at: int, label: str | None) -> None:
-        self.step(at, "continue", label)
-
-    def _return(self, at: int, value: Node | None) -> None:
-        if value is not None:
-            self.statement(value)
-        self.step(at, "return")
-
-    def _exit(self, at: int, value: Node | None) -> None:
-        self._result(value or ("var", at, "LASTEXITCODE_OR_0"))
-        self.step(at, "exit")
-
-    def _throw(self, at: int, value: Node | None) -> None:
-        self._result(value or ("const", at, None))
-        self.step(at, "throw", value is None)
-
     # --- values
 
     def value(self, node: Node) -> None:
         """Leave the value of an expression on the stack."""
-        kind, at, *parts = node
-        match kind:
-            case "const":
-                self.step(at, "push", parts[0])
-            case "number":
-                self.step(at, "push", _number(parts[0], at))
-            case "text":
-                for part in parts[0]:
-                    self.value(("const", at, part) if isinstance(part, str) else part)
-                self.step(at, "text", len(parts[0]))
-            case "var":
-                self.step(at, "get", parts[0])
-            case "type":
-                self.step(at, "push", TypeLiteral(parts[0]))
-            case "array":
-                for each in parts[0]:
+        at = node.at
+        match node:
+            case ast.Constant():
+                self.step(at, "push", node.value)
+            case ast.Number():
+                self.step(at, "push", _number(node))
+            case ast.UnknownValue():
+                self.step(at, "push", Unknown(node.why))
+            case ast.ExpandableString():
+                for piece in node.pieces:
+                    self.value(ast.Constant(at, piece) if isinstance(piece, str) else piece)
+                self.step(at, "text", len(node.pieces))
+            case ast.Variable():
+                self.step(at, "get", node.name)
+            case ast.TypeName():
+                self.step(at, "push", TypeLiteral(node.name))
+            case ast.Array():
+                for each in node.items:
                     self.value(each)
-                self.step(at, "array", len(parts[0]))
-            case "unary":
-                self.value(parts[1])
-                self.step(at, "unary", parts[0])
-            case "binary":
-                self.value(parts[1])
-                for operator, right in chain_links(parts):
+                self.step(at, "array", len(node.items))
+            case ast.Unary():
+                self.value(node.operand)
+                self.step(at, "unary", node.operator)
+            case ast.Binary():
+                self.value(node.operands[0])
+                for operator, right in node.links():
                     self.value(right)
                     self.step(at, "binary", operator)
-            case "logic":
-                self.value(parts[1])
-                for operator, right in chain_links(parts):
+            case ast.Logical():
+                self.value(node.operands[0])
+                for operator, right in node.links():
                     self._logic(at, operator, right)
-            case "cast":
-                self._cast(at, *parts)
-            case "change":
-                self._change(at, *parts)
-            case "member":
-                self.value(parts[0])
-                self.value(parts[1])
-                self.step(at, "member", parts[2])
-            case "call":
-                self.value(parts[0])
-                self.value(parts[1])
-                for each in parts[2]:
+            case ast.Cast():
+                self._cast(at, node.type_name, node.operand)
+            case ast.Increment():
+                self._change(at, node.target, node.by, node.postfix)
+            case ast.Member():
+                self.value(node.receiver)
+                self.value(node.name)
+                self.step(at, "member", node.static)
+            case ast.MethodCall():
+                for each in node.children():
                     self.value(each)
                 points = self.inventory.point(METHOD, at)
-                self.step(at, "method", len(parts[2]), parts[3], self._written(node), points=points)
-            case "index":
-                self.value(parts[0])
-                self.value(parts[1])
+                self.step(at, "method", len(node.arguments), node.static, self._written(node), points=points)
+            case ast.Index():
+                self.value(node.receiver)
+                self.value(node.index)
                 self.step(at, "index")
-            case "paren":
-                self._result(parts[0])
-            case "assign":
-                self._assigned(at, *parts)
-            case "many" if [each[0] for each in parts[0]] == ["array"]:
-                self._begin(parts[0][0])
-                self.value(parts[0][0])
-            case "sub" | "many":
-                self.step(at, "collect", kind == "many")
-                self.statements(parts[0])
-                self.step(at, "collected", kind == "many")
-            case "table":
-                for key, entry in parts[0]:
+            case ast.Parenthesized():
+                self._result(node.inner)
+            case ast.Assignment():
+                self._assigned(at, node.target, node.operator, node.value)
+            case ast.ArrayExpression(body=[ast.Array() as array]):
+                self._begin(array)
+                self.value(array)
+            case ast.Subexpression() | ast.ArrayExpression():
+                self.step(at, "collect", isinstance(node, ast.ArrayExpression))
+                self.statements(node.body)
+                self.step(at, "collected", isinstance(node, ast.ArrayExpression))
+            case ast.Hashtable():
+                for key, entry in node.entries:
                     self.value(key)
                     self._result(entry)
-                self.step(at, "table", len(parts[0]))
-            case "block":
-                points = self.inventory.subtree(BODY, parts[0][1])
-                self.step(at, "block", self.compiler.body(parts[0]), parts[1], points=points)
-            case "ternary" | "coalesce":
-                self._choice(kind, at, parts)
+                self.step(at, "table", len(node.entries))
+            case ast.ScriptBlock():
+                points = self.inventory.subtree(BODY, node.script.at)
+                self.step(at, "block", self.compiler.body(node.script), node.text, points=points)
+            case ast.Ternary() | ast.Coalesce():
+                self._choice(node)
             case _:
                 self._result(node)
 
     def _written(self, node: Node) -> str:
         """Return the source text of a method call, from its receiver to the end of the line."""
         first = node
-        while first[0] in ("call", "member", "index") and isinstance(first[2], tuple):
-            first = first[2]
-        end = self.compiler.text.find("\n", node[1])
-        return self.compiler.text[first[1] : end if end >= 0 else None].strip()
+        while isinstance(first, ast.MethodCall | ast.Member | ast.Index):
+            first = first.receiver
+        end = self.compiler.text.find("\n", node.at)
+        return self.compiler.text[first.at : end if end >= 0 else None].strip()
 
     def _logic(self, at: int, operator: str, right: Node) -> None:
         if operator == "xor":
@@ -686,10 +706,10 @@ class Emitter:
         self.here(end)
 
     def _cast(self, at: int, name: str, what: Node) -> None:
-        if name.lower() == "ref" and what[0] == "var":
-            self.step(at, "reference", what[2])
+        if name.lower() == "ref" and isinstance(what, ast.Variable):
+            self.step(at, "reference", what.name)
             return
-        if name.lower() == "ordered" and what[0] == "table":
+        if name.lower() == "ordered" and isinstance(what, ast.Hashtable):
             self.value(what)
             self.step(at, "cast", "ordered")
             return
@@ -708,19 +728,20 @@ class Emitter:
         if after:
             self.step(at, "pop")
 
-    def _choice(self, kind: str, at: int, parts: list[Node]) -> None:
-        other, end = self.later(), self.later()
-        self.value(parts[0])
-        if kind == "coalesce":
+    def _choice(self, node: ast.Ternary | ast.Coalesce) -> None:
+        at, other, end = node.at, self.later(), self.later()
+        if isinstance(node, ast.Coalesce):
+            self.value(node.value)
             self.step(at, "unless null", end)
             self.step(at, "pop")
-            self.value(parts[1])
+            self.value(node.fallback)
         else:
+            self.value(node.condition)
             self.step(at, "choose", other, end)
-            self.value(parts[1])
+            self.value(node.if_true)
             self.step(at, "jump", end, f"the condition on {self.compiler.location(at)} is true")
             self.here(other)
-            self.value(parts[2])
+            self.value(node.if_false)
         self.here(end)
 
 
@@ -733,44 +754,24 @@ def _resolve_label(part: Any) -> Any:
     return part
 
 
-def _buffers(command: Node) -> bool:
+def _buffers(command: ast.Command) -> bool:
     """Whether a command takes all its input before it writes any."""
-    return command[3][0] == "const" and command[3][2].lower() in ("sort", "sort-object", "group", "group-object")
+    return ast.constant_name(command.name) in ("sort", "sort-object", "group", "group-object")
 
 
 _ENUMERATES = ("keys", "values", "getenumerator")
-_STATEMENTS = frozenset(
-    [
-        "nothing",
-        "pipeline",
-        "background",
-        "chain",
-        "assign",
-        "if",
-        "while",
-        "for",
-        "do",
-        "foreach",
-        "switch",
-        "function",
-        "try",
-        "trap",
-        "unsupported",
-        "break",
-        "continue",
-        "return",
-        "exit",
-        "throw",
-    ]
-)
 
 
-def _number(what: tuple[Any, ...], at: int) -> Any:
+def _number(node: ast.Number) -> PSValue:
     """Evaluate a numeric literal."""
-    if what[0] == "negative":
-        found = _number(what[1], at)
-        return type(found)(-found) if not isinstance(found, int) else fit_integer(-int(found))
-    kind, digits, unit, suffix = what
+    found = _unsigned(node)
+    for _ in range(node.negations):
+        found = type(found)(-found) if not isinstance(found, int) else fit_integer(-int(found))
+    return found
+
+
+def _unsigned(node: ast.Number) -> PSValue:
+    kind, digits, unit, suffix = node.form, node.digits, node.unit, node.suffix
     if suffix == "d":
         from decimal import Decimal  # noqa: PLC0415
 

@@ -7,13 +7,13 @@ Holds:    a command is omitted only if the interpreter recorded that it ran, or 
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Any
 
 from failsim.history.account import Entry, Status
 from failsim.shells.powershell.library import side_effects
 from failsim.shells.powershell.runtime.command_sites import BODY, COMMAND, plain_name, site_numbers
 from failsim.shells.powershell.runtime.coverage import Evidence, reason_for
 from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.values import PSValue
 from failsim.shells.reasons import Reason
 
 Finding = tuple[Status, str]
@@ -41,7 +41,7 @@ class _ReportBuilder:
         self.all = list(shell.evidence.values())
         self.changing = side_effects.changing_points(shell, [each.source for each in self.all], self._constant)
 
-    def _constant(self, name: str) -> Any:
+    def _constant(self, name: str) -> PSValue:
         """Return the value of a variable that the script sets only once."""
         plain = plain_name(name)
         count = sum(each.source.inventory.assignments.get(plain, 0) for each in self.all)
@@ -125,7 +125,7 @@ class _ReportBuilder:
     def _of_use(self, evidence: Evidence, use: int, seen: frozenset[str]) -> Finding | None:
         found = self._status(evidence, use, seen)
         if found is None and evidence.executed >> use & 1:
-            where = evidence.source.location(evidence.source.inventory.points[use].node[1])
+            where = evidence.source.location(evidence.source.inventory.points[use].node.at)
             return Status.UNRESOLVED, f"it is in a function or script block that {where} refers to but did not run"
         return found
 
@@ -152,4 +152,4 @@ def _idle_block(evidence: Evidence, number: int) -> int | None:
 def _entry(evidence: Evidence, number: int, finding: Finding) -> Entry:
     source = evidence.source
     node = source.inventory.points[number].node
-    return Entry(finding[0], source.location(node[1]), side_effects.source_text(source, node), finding[1])
+    return Entry(finding[0], source.location(node.at), side_effects.source_text(source, node), finding[1])

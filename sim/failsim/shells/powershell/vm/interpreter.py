@@ -20,6 +20,7 @@ from failsim.shells.powershell.vm.control_ops import STEPS
 from failsim.shells.powershell.vm.value_ops import OPERAND_COUNTS, compute
 from failsim.shells.protocol import Answer, End, Execute, Note, ShellRequest, Skipped
 from failsim.shells.reasons import needs_edit, prefix_reason, stopped_reason
+from failsim.syntax.powershell.nodes import Node
 
 MOST_STEPS = 400_000
 """The maximum number of instructions between two requests."""
@@ -223,7 +224,7 @@ class PowerShellVM(Shell):
         frame = self.frames[-1] if self.frames else None
         if type(frame) is not CallFrame or frame.code.steps[frame.at - 1][0] not in ("set member", "set index"):
             return ""
-        return side_effects.source_text(frame.code.whole.source, ("assign", frame.code.offsets[frame.at - 1]))
+        return side_effects.source_text(frame.code.whole.source, Node(frame.code.offsets[frame.at - 1]))
 
     def _feed(self, feed: FeedFrame) -> None:
         stage = feed.to

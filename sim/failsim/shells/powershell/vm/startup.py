@@ -4,21 +4,20 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterator, Sequence
-from typing import Any
 
 from failsim.history.account import Location
 from failsim.shells.powershell.library.validation import validate
 from failsim.shells.powershell.runtime.binding import Argument
-from failsim.shells.powershell.runtime.command_sites import COMMAND
 from failsim.shells.powershell.runtime.compiler import Code, Compiler
 from failsim.shells.powershell.runtime.frames import Continuation, Invocation, Stage
 from failsim.shells.powershell.runtime.parameters import binding_error
 from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import Array, ScriptError, fit_integer
+from failsim.shells.powershell.runtime.values import Array, PSValue, ScriptError, fit_integer
 from failsim.shells.powershell.vm import functions
 from failsim.shells.protocol import Skipped
 from failsim.shells.reasons import Reason
 from failsim.syntax.errors import ParseError
+from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.parser import parse_script
 
 CALL = "--call"
@@ -51,7 +50,7 @@ def launch(shell: Shell) -> None:
 
 def _may_load_functions(source: Compiler) -> bool:
     """Return whether a script can load functions from outside its own text."""
-    dots = any(point.kind == COMMAND and point.node[2] == "." for point in source.inventory.points)
+    dots = any(isinstance(point.node, ast.Command) and point.node.operator == "." for point in source.inventory.points)
     return dots or not _LOADERS.isdisjoint(source.inventory.uses)
 
 
@@ -91,7 +90,7 @@ def _arguments(code: Code, words: Sequence[str]) -> Iterator[Argument]:
         before = name[1] if name is not None and name[2] is None else ""
 
 
-def _value(word: str) -> Any:
+def _value(word: str) -> PSValue:
     if re.fullmatch(r"-?\d{1,18}|0x[\da-f]{1,7}", word, re.IGNORECASE | re.ASCII):
         return fit_integer(int(word, 16 if "x" in word.lower() else 10))
     return _CONSTANTS.get(word.lower(), word)
