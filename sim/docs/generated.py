@@ -241,7 +241,7 @@ def harmless() -> str:
         "| Category | Commands |",
         "| --- | --- |",
         *(
-            f"| {subject} | {_listed(sorted(name for name in names if not side_effects.may_change(name)))} |"
+            f"| {subject} | {_listed(sorted(name for name in names if not side_effects.can_change_state(name)))} |"
             for subject, names in groups.items()
         ),
     ]

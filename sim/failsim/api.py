@@ -26,8 +26,8 @@ from failsim.explore.check import check as run_check
 from failsim.explore.checker.search import AT_MOST
 from failsim.explore.owners import check_other_owners
 from failsim.explore.repair.adviser import Adviser
+from failsim.explore.runs.rerun import load_recipe_scenario, replay_recipe, run_scenario
 from failsim.explore.runs.rerun import make_token as pack_token
-from failsim.explore.runs.rerun import replay_recipe, run_scenario, scenario_of
 from failsim.explore.runs.token import decode_token
 from failsim.explore.shrink import Shrunk
 from failsim.explore.shrink import shrink as run_shrink
@@ -43,7 +43,7 @@ from failsim.scenario import loader
 from failsim.scenario.model import Scenario
 from failsim.scenario.times import to_microseconds
 from failsim.shells.input_validation import InputError, validate_inputs
-from failsim.simulated.run import images_at_end, start_run
+from failsim.simulated.run import collect_final_images, start_run
 from failsim.syntax import yaml_writer
 from failsim.syntax.yaml_document import ScenarioError, did_you_mean, quoted, read_bytes
 
@@ -225,7 +225,7 @@ def replay(token: str, scenario: ScenarioOrPath | None = None) -> Run:
     or `failsim.ScenarioError`.
     """
     recipe = decode_token(token)
-    found = scenario_of(recipe) if scenario is None else as_scenario(scenario)
+    found = load_recipe_scenario(recipe) if scenario is None else as_scenario(scenario)
     told = replay_recipe(recipe, found)
     same = partial(pack_token, found, told, seed=recipe.seed, policy=recipe.policy, until=recipe.until)
     under = found if recipe.profile is None else found.under(recipe.profile)
@@ -364,7 +364,7 @@ def images(
     """
     scenario = _under(scenario, profile)
     chosen = scenario.cluster.policy if policy is None else Policy(policy)
-    return images_at_end(scenario, seed=seed, policy=chosen, until=_end(until))
+    return collect_final_images(scenario, seed=seed, policy=chosen, until=_end(until))
 
 
 def shrink(token: str, scenario: ScenarioOrPath | None = None, *, write: str | None = None) -> Shrunk:
@@ -375,7 +375,7 @@ def shrink(token: str, scenario: ScenarioOrPath | None = None, *, write: str | N
     first anomaly. Raises `ValueError` or `failsim.ScenarioError`.
     """
     recipe = decode_token(token)
-    found = scenario_of(recipe) if scenario is None else as_scenario(scenario)
+    found = load_recipe_scenario(recipe) if scenario is None else as_scenario(scenario)
     told = replay_recipe(recipe, found)
     if told.departure is not None:
         raise ShrinkError(f"the run diverged: {told.departure}")

@@ -36,7 +36,7 @@ chapters:
         strength: MUST
         code: [failsim.checkpoint.engine.before_online, failsim.checkpoint.obligations.CONFORMING]
         pins:
-          - tests/checkpoint/test_engine.py::test_a_merely_conforming_engine_restores_and_does_no_more
+          - tests/checkpoint/test_engine.py::test_minimal_engine_only_restores
       - id: watch-while-online
         statement: 'A checkpointed key is monitored while its resource is online.'
         source: ['MS-CMRP 3.1.4.3.1.21', 'fact 5']
@@ -70,7 +70,7 @@ chapters:
         strength: assumed
         code: [failsim.checkpoint.obligations.MONITORING]
         pins:
-          - tests/stories/test_measured.py::test_under_wsfc_nothing_is_kept_by_a_save_at_offline
+          - tests/stories/test_measured.py::test_wsfc_does_not_save_at_offline
         set: 'engine: saves_on_offline'
       - id: watch-ends-with-its-key
         statement: 'If a monitored key is deleted and recreated, the cluster silently stops saving changes to it.'
@@ -78,16 +78,16 @@ chapters:
         strength: observed
         code: [failsim.driver.handlers.node_registries.end_watches]
         pins:
-          - tests/stories/test_measured.py::test_a_key_made_anew_is_captured_no_more_and_the_next_node_gets_the_old_value
-          - tests/stories/test_measured.py::test_so_does_one_that_an_imported_file_deletes_and_makes_again
+          - tests/stories/test_measured.py::test_recreated_key_is_not_saved_and_next_node_gets_the_old_value
+          - tests/stories/test_measured.py::test_key_recreated_by_import_is_not_saved
       - id: watch-begins-anew
         statement: 'Monitoring of a recreated key resumes when the resource next comes online on that node, or when the checkpoint is added again.'
         source: ['fact 150']
         strength: assumed
         code: [failsim.checkpoint.engine.before_online, failsim.checkpoint.engine.add_checkpoint]
         pins:
-          - tests/stories/test_measured.py::test_it_is_captured_again_from_the_next_online_on
-          - tests/stories/test_measured.py::test_a_checkpoint_that_is_added_anew_captures_what_is_there
+          - tests/stories/test_measured.py::test_recreated_key_is_saved_again_after_next_online
+          - tests/stories/test_measured.py::test_readded_checkpoint_saves_current_values
         fixed: 'this is inferred, because both actions open the key; the published experiment did not test it'
       - id: watch-ends-before-2008
         statement: 'Before Windows Server 2008, deleting a key also ends its monitoring, but its contents are still saved when the resource goes offline.'
@@ -95,7 +95,7 @@ chapters:
         strength: assumed
         code: [failsim.driver.handlers.node_registries.end_watches]
         pins:
-          - tests/stories/test_measured.py::test_before_2008_the_save_at_offline_takes_it_along_and_a_crash_does_not
+          - tests/stories/test_measured.py::test_before_2008_recreated_key_is_saved_at_offline_but_not_on_crash
         set: 'engine: saves_on_offline'
       - id: whole-tree-is-saved
         statement: 'A save stores the whole key and its subkeys, not only the change.'
@@ -103,7 +103,7 @@ chapters:
         strength: documented
         code: [failsim.checkpoint.engine.save]
         pins:
-          - tests/laws/test_saves.py::test_an_image_holds_what_stood_when_its_save_started
+          - tests/laws/test_saves.py::test_image_holds_the_key_as_of_save_start
           - scenarios/torn-transaction.yaml
       - id: tree-is-recursive
         statement: 'A checkpoint contains all values and subkeys under its key, recursively.'
@@ -128,7 +128,7 @@ chapters:
         strength: documented
         code: [failsim.judge.fate.judge]
         pins:
-          - tests/stories/test_offline_at_start.py::test_an_edit_that_equals_an_image_that_nobody_has_read_is_not_known
+          - tests/stories/test_offline_at_start.py::test_edit_equal_to_an_unread_image_has_unknown_fate
           - scenarios/unread-checkpoint.yaml
       - id: restore-replaces
         statement: 'A restore replaces the whole subtree and deletes anything that was added locally.'
@@ -195,7 +195,7 @@ chapters:
         strength: assumed
         code: [failsim.checkpoint.engine.save_on_change]
         pins:
-          - tests/checkpoint/test_engine.py::test_what_changes_during_a_save_leads_to_one_more
+          - tests/checkpoint/test_engine.py::test_change_during_a_save_triggers_another_save
           - scenarios/changes-come-twice.yaml
         set: 'timing: checkpoint_save'
       - id: image-is-of-the-start
@@ -204,7 +204,7 @@ chapters:
         strength: assumed
         code: [failsim.checkpoint.engine.save]
         pins:
-          - tests/laws/test_saves.py::test_an_image_holds_what_stood_when_its_save_started
+          - tests/laws/test_saves.py::test_image_holds_the_key_as_of_save_start
         set: 'timing: checkpoint_save'
       - id: failed-save-is-retried
         statement: 'A failed save is retried after a delay or at the next change, for as long as the key is monitored.'
@@ -212,7 +212,7 @@ chapters:
         strength: assumed
         code: [failsim.checkpoint.engine.save_on_change]
         pins:
-          - tests/checkpoint/test_engine.py::test_a_failing_save_is_reported_once_and_tried_until_the_watch_is_closed
+          - tests/checkpoint/test_engine.py::test_failing_save_is_reported_once_and_retried_until_watch_closes
           - scenarios/quorum-disk-recovers.yaml
         set: 'timing: checkpoint_retry'
       - id: failed-save-event
@@ -221,7 +221,7 @@ chapters:
         strength: assumed
         code: [failsim.checkpoint.engine.log_save_failed]
         pins:
-          - tests/checkpoint/test_engine.py::test_a_save_at_offline_that_fails_is_reported_and_the_next_one_made
+          - tests/checkpoint/test_engine.py::test_failed_save_at_offline_is_reported_and_next_key_is_saved
           - scenarios/full-quorum-disk.yaml
         fixed: 'an event needs an ID, and none is documented for this case'
       - id: failed-save-stops-nothing
@@ -231,7 +231,7 @@ chapters:
         code: [failsim.checkpoint.engine.save_on_change, failsim.checkpoint.engine.after_offline]
         pins:
           - scenarios/full-quorum-disk.yaml
-          - tests/checkpoint/test_engine.py::test_a_save_at_offline_that_fails_is_reported_and_the_next_one_made
+          - tests/checkpoint/test_engine.py::test_failed_save_at_offline_is_reported_and_next_key_is_saved
         fixed: 'no resource failure is documented, and stopping the service would introduce a new fault'
       - id: offline-waits-for-saves
         statement: 'When a resource goes offline, monitoring stops and any save in progress finishes before the final save starts.'
@@ -257,7 +257,7 @@ chapters:
         code: [failsim.checkpoint.engine.after_failure]
         pins:
           - tests/checkpoint/test_engine.py::test_a_failure_saves_nothing
-          - tests/checkpoint/test_engine.py::test_an_engine_that_is_told_to_saves_on_failure
+          - tests/checkpoint/test_engine.py::test_engine_saves_on_failure_when_configured
           - scenarios/saves-on-failure.yaml
         set: 'engine: saves_on_failure'
       - id: no-save-on-kill
@@ -285,16 +285,16 @@ chapters:
         strength: documented
         code: [failsim.checkpoint.engine.add_checkpoint]
         pins:
-          - tests/checkpoint/test_engine.py::test_adding_twice_and_adding_nothing_are_documented_errors
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/checkpoint/test_engine.py::test_duplicate_or_missing_key_returns_documented_error
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
       - id: add-absent-key
         statement: 'Adding a checkpoint for a key that does not exist fails with ERROR_FILE_NOT_FOUND.'
         source: ['fact 20', 'fact 146']
         strength: assumed
         code: [failsim.checkpoint.engine.add_checkpoint]
         pins:
-          - tests/checkpoint/test_engine.py::test_adding_twice_and_adding_nothing_are_documented_errors
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/checkpoint/test_engine.py::test_duplicate_or_missing_key_returns_documented_error
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
         fixed: 'opening the key returns this error'
       - id: add-leading-backslash
         statement: 'Adding a checkpoint fails if the key has a leading backslash.'
@@ -302,15 +302,15 @@ chapters:
         strength: documented
         code: [failsim.driver.execution.cluster_commands._list, failsim.scenario.loader.load]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
-          - tests/scenario/test_malformed.py::test_a_malformed_scenario_is_told_with_its_place
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
+          - tests/scenario/test_malformed.py::test_malformed_scenario_error_has_a_location
       - id: add-leading-backslash-number
         statement: 'The error for a leading backslash is ERROR_INVALID_PARAMETER.'
         source: ['fact 15', 'fact 146']
         strength: assumed
         code: [failsim.driver.execution.cluster_commands._list]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
         fixed: 'the documentation gives no error code, so failsim chooses one'
       - id: add-accepted-when-writable
         statement: 'Checkpoints can be added and removed while the group''s owner node is an active cluster member.'
@@ -334,8 +334,8 @@ chapters:
         strength: assumed
         code: [failsim.driver.execution.cluster_commands._list, failsim.scenario.loader.load]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
-          - tests/scenario/test_malformed.py::test_a_malformed_scenario_is_told_with_its_place
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
+          - tests/scenario/test_malformed.py::test_malformed_scenario_error_has_a_location
         fixed: 'every active node already has the database; the error code is the one in fact 15'
       - id: remove-unlisted
         statement: 'Removing a key that is not checkpointed fails with ERROR_FILE_NOT_FOUND.'
@@ -344,7 +344,7 @@ chapters:
         code: [failsim.checkpoint.engine.remove_checkpoint]
         pins:
           - tests/checkpoint/test_engine.py::test_a_removed_checkpoint_is_no_longer_watched
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
       - id: remove-takes-image
         statement: 'Removing a checkpoint stops monitoring the key and deletes the list entry and the checkpoint file.'
         source: ['fact 8', 'our default']
@@ -370,7 +370,7 @@ chapters:
         strength: MUST
         code: [failsim.driver.execution.listings.describe_resource]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
       - id: nested-keys
         statement: 'Nested keys can be checkpointed. Each has a separate file, and the files are restored in numerical order.'
         source: ['fact 21', 'fact 145']
@@ -392,8 +392,8 @@ chapters:
         strength: assumed
         code: [failsim.scenario.loader.load, failsim.driver.execution.cluster_commands.run_cluster_command]
         pins:
-          - tests/scenario/test_malformed.py::test_a_malformed_scenario_is_told_with_its_place
-          - tests/stories/test_clauses.py::test_a_disk_takes_no_checkpoint
+          - tests/scenario/test_malformed.py::test_malformed_scenario_error_has_a_location
+          - tests/stories/test_clauses.py::test_disk_resource_rejects_checkpoints
         fixed: 'the quorum resource must not depend on files that it stores itself; no rule is documented'
       - id: delete-deletes-checkpoints
         statement: 'Deleting a resource deletes its checkpoints and their files.'
@@ -424,7 +424,7 @@ chapters:
         strength: observed
         code: [failsim.checkpoint.engine.restore]
         pins:
-          - tests/checkpoint/test_engine.py::test_a_missing_image_is_event_1024_and_the_resource_goes_on
+          - tests/checkpoint/test_engine.py::test_missing_image_logs_1024_and_resource_continues
           - scenarios/open-regedit.yaml
       - id: image-missing
         statement: 'A missing or unreadable checkpoint file logs event 1024, and the local key is not changed.'
@@ -432,7 +432,7 @@ chapters:
         strength: assumed
         code: [failsim.checkpoint.engine.restore]
         pins:
-          - tests/checkpoint/test_engine.py::test_a_missing_image_is_event_1024_and_the_resource_goes_on
+          - tests/checkpoint/test_engine.py::test_missing_image_logs_1024_and_resource_continues
           - tests/crashes/test_store.py::test_an_absent_and_a_removed_checkpoint_are_not_found
         fixed: 'there is nothing to restore'
       - id: image-damaged
@@ -441,7 +441,7 @@ chapters:
         strength: assumed
         code: [failsim.checkpoint.engine.restore, failsim.checkpoint.store.load]
         pins:
-          - tests/checkpoint/test_engine.py::test_a_damaged_image_is_said_and_the_last_good_one_used
+          - tests/checkpoint/test_engine.py::test_damaged_image_is_reported_and_last_good_image_restored
           - scenarios/damaged-checkpoint.yaml
         fixed: 'failsim keeps the previous checkpoint for this purpose; Windows Server might not'
       - id: held-open
@@ -480,16 +480,16 @@ chapters:
         statement: 'A value outside checkpointed keys survives a failover if it is the same on every possible owner node.'
         source: ['fact 49', 'KB 290651', 'KB 237541']
         strength: documented
-        code: [failsim.judge.uniform_values.is_everywhere]
+        code: [failsim.judge.uniform_values.is_on_all_owners]
         pins:
-          - tests/judge/test_everywhere.py::test_equal_on_every_node_that_can_own_it_is_kept
+          - tests/judge/test_everywhere.py::test_value_equal_on_all_possible_owners_is_kept
       - id: restore-raises-no-save
         statement: 'A checkpoint restore does not trigger a save, and the cluster does not detect changes made by reg restore.'
         source: ['fact 103', 'fact 132', 'winreg RegNotifyChangeKeyValue']
         strength: documented
         code: [failsim.registry.registry.Registry.restore_key]
         pins:
-          - tests/registry/test_watches.py::test_a_restore_signals_nobody
+          - tests/registry/test_watches.py::test_restore_does_not_signal
           - scenarios/reg-restore-online.yaml
           - scenarios/saved-at-offline.yaml
       - id: policy-overwrite
@@ -498,7 +498,7 @@ chapters:
         strength: documented
         code: [failsim.checkpoint.policy.Policy, failsim.checkpoint.engine.restore]
         pins:
-          - tests/laws/test_policies.py::test_the_default_is_what_the_product_does
+          - tests/laws/test_policies.py::test_default_policy_matches_the_product
           - scenarios/offline-edit.yaml
       - id: policy-quarantine
         statement: 'The quarantine policy, which exists only in failsim, saves reverted changes to an undo file.'
@@ -515,7 +515,7 @@ chapters:
         strength: assumed
         code: [failsim.checkpoint.policy.reconcile, failsim.checkpoint.engine.save_merged]
         pins:
-          - tests/laws/test_policies.py::test_every_local_change_is_in_the_new_image_or_among_what_is_lost
+          - tests/laws/test_policies.py::test_every_local_change_is_merged_or_listed_as_lost
           - scenarios/merged-edit.yaml
           - scenarios/merge-conflict.yaml
         set: 'policy: merge'
@@ -525,7 +525,7 @@ chapters:
         strength: assumed
         code: [failsim.checkpoint.policy.base_key, failsim.checkpoint.engine.save_keeping_base]
         pins:
-          - tests/laws/test_policies.py::test_the_library_loses_nothing_without_a_trace
+          - tests/laws/test_policies.py::test_library_scenarios_report_every_lost_write
         set: 'policy: merge'
   - title: Checkpoint storage on the quorum disk
     clauses:
@@ -535,23 +535,23 @@ chapters:
         strength: documented
         code: [failsim.checkpoint.store.Slot, failsim.driver.core.quorum_disk.QuorumStore]
         pins:
-          - tests/cli/test_command_line.py::test_images_are_put_into_an_empty_folder
-          - tests/crashes/test_store.py::test_an_image_is_a_hive_for_ordinary_tools
+          - tests/cli/test_command_line.py::test_images_are_written_to_an_empty_folder
+          - tests/crashes/test_store.py::test_image_is_a_standard_hive
       - id: file-numbers
         statement: 'Checkpoint files are named 0000000N.CPT, where N starts at 1.'
         source: ['fact 27']
         strength: documented
-        code: [failsim.cluster.database.file_number, failsim.checkpoint.store.Slot]
+        code: [failsim.cluster.database.format_file_number, failsim.checkpoint.store.Slot]
         pins:
-          - tests/cli/test_command_line.py::test_images_are_put_into_an_empty_folder
-          - tests/crashes/test_store.py::test_an_image_is_a_hive_for_ordinary_tools
+          - tests/cli/test_command_line.py::test_images_are_written_to_an_empty_folder
+          - tests/crashes/test_store.py::test_image_is_a_standard_hive
       - id: image-is-a-hive
         statement: 'A checkpoint file is a registry hive (regf) that standard tools can open.'
         source: ['fact 29']
         strength: assumed
         code: [failsim.checkpoint.image.encode]
         pins:
-          - tests/crashes/test_store.py::test_an_image_is_a_hive_for_ordinary_tools
+          - tests/crashes/test_store.py::test_image_is_a_standard_hive
           - tests/hives/test_agreement.py::test_every_tool_reads_the_images_of_the_library
         fixed: 'the format is not documented, and RegSaveKey writes hives'
       - id: save-is-atomic
@@ -560,8 +560,8 @@ chapters:
         strength: assumed
         code: [failsim.checkpoint.store.save]
         pins:
-          - tests/crashes/test_crashes.py::test_every_crash_of
-          - tests/crashes/test_sectors.py::test_every_subset_of_sectors
+          - tests/crashes/test_crashes.py::test_store_recovers_from_every_crash_point
+          - tests/crashes/test_sectors.py::test_partial_sector_writes_are_detected
         fixed: 'failsim''s store guarantees this; the behavior of Windows Server is not documented'
       - id: last-good-image
         statement: 'If a checkpoint file is damaged, the last good checkpoint is used and the damaged file is preserved.'
@@ -569,7 +569,7 @@ chapters:
         strength: assumed
         code: [failsim.checkpoint.store.load]
         pins:
-          - tests/crashes/test_store.py::test_the_last_good_image_is_used_and_the_damaged_one_kept_aside
+          - tests/crashes/test_store.py::test_damaged_image_is_quarantined_and_last_good_image_used
           - scenarios/damaged-checkpoint.yaml
         fixed: 'failsim''s store guarantees this; the behavior of Windows Server is not documented'
       - id: fencing
@@ -578,8 +578,8 @@ chapters:
         strength: assumed
         code: [failsim.driver.core.quorum_disk.QuorumStore, failsim.driver.core.world.World]
         pins:
-          - tests/crashes/test_owners.py::test_the_loser_s_cluster_service_stops
-          - tests/crashes/test_owners.py::test_an_owner_that_was_overtaken_is_refused_and_told_by_whom
+          - tests/crashes/test_owners.py::test_cluster_service_stops_on_the_losing_node
+          - tests/crashes/test_owners.py::test_superseded_owner_is_refused_with_the_new_owners_name
           - scenarios/node-that-wakes.yaml
         fixed: 'failsim models the disk reservation with an ownership counter (epoch); it is documented that a node without the reservation cannot write'
       - id: no-quorum-no-save
@@ -616,7 +616,7 @@ chapters:
         code: [failsim.cluster.state.State]
         pins:
           - tests/laws/test_saves.py::test_a_resource_runs_on_its_owner_and_on_one_node_at_a_time
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
       - id: one-place
         statement: 'A resource is online on only one node at a time: the owner node of its group.'
         source: ['our default', 'fact 70']
@@ -624,7 +624,7 @@ chapters:
         code: [failsim.cluster.resource.BringOnline]
         pins:
           - tests/laws/test_saves.py::test_a_resource_runs_on_its_owner_and_on_one_node_at_a_time
-          - tests/laws/test_membership.py::test_one_side_goes_on_and_all_comes_back
+          - tests/laws/test_membership.py::test_one_partition_survives_and_the_cluster_recovers
         fixed: 'this is the purpose of a failover cluster'
       - id: dependency-order-online
         statement: 'A resource''s dependencies come online before it does.'
@@ -632,8 +632,8 @@ chapters:
         strength: documented
         code: [failsim.cluster.resource.BringOnline]
         pins:
-          - tests/stories/test_clauses.py::test_dependents_are_taken_offline_with_a_failure_and_come_back_after_the_restart
-          - tests/stories/test_setup.py::test_a_dependency_orders_from_the_moment_it_is_added
+          - tests/stories/test_clauses.py::test_dependents_go_offline_on_failure_and_return_after_restart
+          - tests/stories/test_setup.py::test_added_dependency_takes_effect_immediately
           - scenarios/dependent-service.yaml
       - id: offline-is-of-the-named
         statement: 'Taking a resource offline sets the persistent state of only that resource to offline, not that of its dependents.'
@@ -641,14 +641,14 @@ chapters:
         strength: documented
         code: [failsim.driver.execution.cluster_commands._resource]
         pins:
-          - tests/stories/test_as_documented.py::test_a_dependent_may_bring_back_what_somebody_took_offline
+          - tests/stories/test_as_documented.py::test_dependent_may_bring_an_offline_dependency_online
       - id: dependent-brings-its-needs
         statement: 'When a group comes online, a dependent resource might start a dependency that an administrator took offline. The sources disagree; a run without a seed starts it.'
         source: ['fact 158']
         strength: assumed
         code: [failsim.cluster.effects.MayBring]
         pins:
-          - tests/stories/test_as_documented.py::test_a_dependent_may_bring_back_what_somebody_took_offline
+          - tests/stories/test_as_documented.py::test_dependent_may_bring_an_offline_dependency_online
         fixed: 'failsim sweep samples both behaviors, and failsim check explores both'
       - id: disabled-service
         statement: 'A Generic Service that is disabled on its node (Start = 4) does not start. The resource fails with error 1058.'
@@ -664,22 +664,22 @@ chapters:
         code: [failsim.cluster.resource.TakeOffline]
         pins:
           - scenarios/dependent-service.yaml
-          - tests/stories/test_setup.py::test_a_dependency_orders_from_the_moment_it_is_added
+          - tests/stories/test_setup.py::test_added_dependency_takes_effect_immediately
       - id: dependency-in-group
         statement: 'A resource can depend only on resources in the same group.'
         source: ['fact 71', 'KB 171791']
         strength: documented
         code: [failsim.scenario.loader.load, failsim.cluster.reconfiguration.AddDependency]
         pins:
-          - tests/scenario/test_malformed.py::test_a_malformed_scenario_is_told_with_its_place
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/scenario/test_malformed.py::test_malformed_scenario_error_has_a_location
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
       - id: failed-dependency
         statement: 'When a resource fails, its dependents are taken offline. They are brought online again after it restarts.'
         source: ['fact 71', 'KB 171791']
         strength: documented
         code: [failsim.cluster.resource.Recover]
         pins:
-          - tests/stories/test_clauses.py::test_dependents_are_taken_offline_with_a_failure_and_come_back_after_the_restart
+          - tests/stories/test_clauses.py::test_dependents_go_offline_on_failure_and_return_after_restart
       - id: online-time
         statement: 'A resource takes time to come online.'
         source: ['our default']
@@ -703,15 +703,15 @@ chapters:
         code: [failsim.cluster.resource.PollResource]
         pins:
           - scenarios/restart-after-failure.yaml
-          - tests/laws/test_beats.py::test_the_library_is_the_same_with_every_beat_simulated
+          - tests/laws/test_beats.py::test_skipping_heartbeats_preserves_library_histories
       - id: poll-interval-of-type
         statement: 'A poll interval of 0xFFFFFFFF means that the resource uses the interval of its resource type.'
         source: ['fact 63']
         strength: documented
         code: [failsim.driver.handlers.polls.start_polls]
         pins:
-          - tests/stories/test_setup.py::test_properties_that_are_set_while_it_runs_act
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/stories/test_setup.py::test_property_changes_take_effect_at_run_time
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
       - id: is-alive
         statement: 'The more thorough IsAlive check runs every 60 s and detects a hung process.'
         source: ['fact 63', 'MSDN resource-types-isalivepollinterval']
@@ -755,14 +755,14 @@ chapters:
         strength: documented
         code: [failsim.cluster.resource.Recover.retry]
         pins:
-          - tests/stories/test_clauses.py::test_a_resource_that_stays_failed_is_tried_again_where_that_is_set
+          - tests/stories/test_clauses.py::test_failed_resource_is_retried_when_configured
       - id: retry-never
         statement: 'Before Windows Server 2008, a resource that remains failed is not retried unless RetryPeriodOnFailure is set.'
         source: ['KB 228923']
         strength: documented
         code: [failsim.cluster.properties.resource_default]
         pins:
-          - tests/stories/test_clauses.py::test_a_resource_that_stays_failed_is_tried_again_where_that_is_set
+          - tests/stories/test_clauses.py::test_failed_resource_is_retried_when_configured
           - scenarios/ping-pong.yaml
       - id: application-needs
         statement: 'A process reads its registry keys at startup and crashes if a value is invalid.'
@@ -786,7 +786,7 @@ chapters:
         strength: documented
         code: [failsim.cluster.resource.Recover]
         pins:
-          - tests/stories/test_setup.py::test_properties_that_are_set_while_it_runs_act
+          - tests/stories/test_setup.py::test_property_changes_take_effect_at_run_time
           - scenarios/restart-after-failure.yaml
       - id: restart-threshold
         statement: 'A resource is restarted up to RestartThreshold times (3) within RestartPeriod (900 s). After that, its group fails over.'
@@ -809,23 +809,23 @@ chapters:
         code: [failsim.cluster.resource.Recover.fail_over]
         pins:
           - tests/stories/test_clauses.py::test_three_restarts_and_the_fourth_failure_moves_the_group
-          - tests/stories/test_setup.py::test_properties_that_are_set_while_it_runs_act
+          - tests/stories/test_setup.py::test_property_changes_take_effect_at_run_time
       - id: initiate-failure
         statement: 'Initiate Failure fails a resource immediately.'
         source: ['fact 68', 'KB 197047']
         strength: documented
         code: [failsim.driver.execution.cluster_commands._resource]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
-          - tests/stories/test_setup.py::test_a_failing_resource_does_not_drive_its_group_to_a_node_that_may_not_host_it
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
+          - tests/stories/test_setup.py::test_failover_skips_nodes_that_are_not_possible_owners
       - id: fail-online-only
         statement: 'Initiate Failure returns ERROR_RESMON_INVALID_STATE if the resource is not online.'
         source: ['MS-CMRP 3.1.4.1.17', 'fact 125']
         strength: MUST
         code: [failsim.driver.execution.cluster_commands._resource]
         pins:
-          - tests/stories/test_clauses.py::test_only_what_is_online_can_be_failed
-          - tests/stories/test_clauses.py::test_what_is_on_its_way_refuses_the_way_back
+          - tests/stories/test_clauses.py::test_only_an_online_resource_can_be_failed
+          - tests/stories/test_clauses.py::test_pending_state_rejects_the_opposite_transition
       - id: offline-of-failed
         statement: 'Taking a failed resource offline returns ERROR_RESOURCE_FAILED, and the cluster stops trying to bring it online.'
         source: ['MS-CMRP 3.1.4.1.19']
@@ -847,7 +847,7 @@ chapters:
         strength: documented
         code: [failsim.cluster.resource.HandleFailure]
         pins:
-          - tests/stories/test_clauses.py::test_a_failure_is_told_in_the_words_of_its_generation
+          - tests/stories/test_clauses.py::test_failure_event_text_depends_on_the_generation
           - scenarios/restart-after-failure.yaml
           - scenarios/saves-on-failure.yaml
       - id: event-1254
@@ -856,14 +856,14 @@ chapters:
         strength: documented
         code: [failsim.cluster.resource.Recover.fail_over]
         pins:
-          - tests/stories/test_clauses.py::test_a_failure_is_told_in_the_words_of_its_generation
+          - tests/stories/test_clauses.py::test_failure_event_text_depends_on_the_generation
       - id: event-1254-before-2008
         statement: 'Versions before Windows Server 2008 also log event 1254 for an exceeded failover threshold.'
         source: ['fact 45']
         strength: assumed
         code: [failsim.cluster.resource.Recover.fail_over]
         pins:
-          - tests/stories/test_clauses.py::test_a_failure_is_told_in_the_words_of_its_generation
+          - tests/stories/test_clauses.py::test_failure_event_text_depends_on_the_generation
           - scenarios/ping-pong.yaml
         fixed: 'an event needs an ID, and none is documented for those versions'
       - id: by-command-stays-offline
@@ -880,29 +880,29 @@ chapters:
         strength: documented
         code: [failsim.cluster.database.COMMON, failsim.cluster.database.PRIVATE]
         pins:
-          - tests/scenario/test_malformed.py::test_a_malformed_scenario_is_told_with_its_place
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/scenario/test_malformed.py::test_malformed_scenario_error_has_a_location
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
       - id: property-range
         statement: 'A property value outside its documented range is rejected.'
         source: ['fact 65', 'fact 67']
         strength: documented
-        code: [failsim.commands.cluster_exe.property_value]
+        code: [failsim.commands.cluster_exe.parse_property_value]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
       - id: property-defaults
         statement: 'Properties that have not been set show their documented defaults.'
         source: ['fact 63', 'fact 64', 'fact 65', 'fact 66', 'fact 67']
         strength: documented
         code: [failsim.driver.execution.listings.describe_resource, failsim.driver.execution.listings.describe_group, failsim.cluster.properties.resource_default, failsim.cluster.properties.group_default]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
       - id: service-name
         statement: 'The ServiceName property identifies the service that a Generic Service resource runs.'
         source: ['fact 61', 'MSDN generic-service-private-properties']
         strength: documented
         code: [failsim.cluster.plan.ClusterPlan.service_name]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
           - scenarios/started-by-hand.yaml
       - id: service-of-sql-server
         statement: 'A SQL Server instance runs as MSSQLSERVER or MSSQL$INSTANCE, and its agent runs as SQLSERVERAGENT or SQLAgent$INSTANCE.'
@@ -910,14 +910,14 @@ chapters:
         strength: documented
         code: [failsim.history.resource_types.service_of]
         pins:
-          - tests/stories/test_resource_types.py::test_the_service_of_an_instance_is_stopped_behind_the_clusters_back
+          - tests/stories/test_resource_types.py::test_externally_stopped_service_is_detected_and_restarted
       - id: other-types
         statement: 'Resource types other than disks and Generic Application start and stop like a Generic Service.'
         source: ['fact 187', 'our default']
         strength: assumed
         code: [failsim.history.resource_types.ResourceType]
         pins:
-          - tests/stories/test_resource_types.py::test_every_type_of_the_product_comes_and_goes
+          - tests/stories/test_resource_types.py::test_every_resource_type_moves_stops_and_starts
         set: 'scenario: type'
       - id: started-by-hand
         statement: 'A service started from the Services console uses the node''s local values, and the cluster does not know that it is running.'
@@ -932,39 +932,39 @@ chapters:
         strength: observed
         code: [failsim.cluster.reconfiguration.DeleteResource]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
       - id: add-dependency-online
         statement: 'A dependency cannot be added to a resource that is online or coming online.'
         source: ['MS-CMRP 3.1.4.1.20', 'MSDN addclusterresourcedependency']
         strength: documented
         code: [failsim.cluster.reconfiguration.AddDependency]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
-          - tests/stories/test_setup.py::test_a_dependency_orders_from_the_moment_it_is_added
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
+          - tests/stories/test_setup.py::test_added_dependency_takes_effect_immediately
       - id: remove-dependency-online
         statement: 'A dependency can be removed only while both resources are Offline or Failed.'
         source: ['MS-CMRP 3.1.4.1.21']
         strength: documented
         code: [failsim.cluster.reconfiguration.RemoveDependency]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
       - id: change-group-same-node
         statement: 'A resource can move to another group only if both groups have the same owner node.'
         source: ['MSDN clusresource-changeresourcegroup']
         strength: documented
         code: [failsim.cluster.reconfiguration.ChangeGroup]
         pins:
-          - tests/stories/test_setup.py::test_a_resource_follows_the_group_it_was_moved_to_with_its_whole_tree
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/stories/test_setup.py::test_moving_a_resource_moves_its_dependency_tree
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
   - title: Groups
     clauses:
       - id: group-states
         statement: 'A group is shown as Online, Offline, Partially Online, Failed or pending.'
         source: ['fact 59', 'fact 119', 'TechNet cc783967']
         strength: documented
-        code: [failsim.driver.execution.listings.group_status]
+        code: [failsim.driver.execution.listings.format_group_status]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
       - id: group-moves-whole
         statement: 'A group moves as a unit. It goes offline on the old node, which saves its checkpoints, and comes online on the new node, which restores them.'
         source: ['fact 5', 'MSDN checkpointing']
@@ -972,50 +972,50 @@ chapters:
         code: [failsim.cluster.group.MoveGroup]
         pins:
           - scenarios/application-updates-itself.yaml
-          - tests/stories/test_setup.py::test_a_group_has_moved_when_it_is_online_again
+          - tests/stories/test_setup.py::test_group_move_completes_when_the_group_is_online
       - id: preferred-owners
         statement: 'A group''s node list contains its preferred owners, followed by the other nodes in order of ID. A move with no target goes to the first node in the list.'
         source: ['fact 69', 'KB 299631', 'MSDN clusresgroup-move']
         strength: documented
-        code: [failsim.cluster.state.Cluster.best_owner]
+        code: [failsim.cluster.state.ClusterState.best_owner]
         pins:
-          - tests/stories/test_setup.py::test_preferred_owners_that_are_set_are_preferred
+          - tests/stories/test_setup.py::test_changed_preferred_owners_take_effect
       - id: next-owner
         statement: 'After a resource failure, a group moves to the next node in its node list, wrapping around to the first. A group with preferred owners does the same after a node failure.'
         source: ['KB 299631', 'page blogs.msdn.microsoft.com/clustering/2008/10/14/preferred-owners-in-a-cluster']
         strength: documented
-        code: [failsim.cluster.state.Cluster.best_owner, failsim.cluster.state.Cluster.heir]
+        code: [failsim.cluster.state.ClusterState.best_owner, failsim.cluster.state.ClusterState.heir]
         pins:
-          - tests/stories/test_clauses.py::test_a_group_that_fails_goes_from_node_to_node
+          - tests/stories/test_clauses.py::test_failing_group_moves_to_the_next_node_in_its_list
           - tests/reference/test_reference.py::test_the_reference_agrees
       - id: random-owner
         statement: 'A group without preferred owners goes to a random active node when its node fails or when it is moved with no target.'
         source: ['fact 152', 'fact 153', 'KB 299631']
         strength: documented
-        code: [failsim.cluster.state.Cluster.by_chance]
+        code: [failsim.cluster.state.ClusterState.by_chance]
         pins:
-          - tests/stories/test_owners.py::test_without_preferred_owners_it_is_any_node_that_is_up
+          - tests/stories/test_owners.py::test_group_without_preferred_owners_moves_to_any_up_node
           - tests/stories/test_owners.py::test_a_move_whose_preferred_owners_are_all_down_goes_to_any_other
       - id: random-owner-when-service-stops
         statement: 'The random choice also applies when the owner node''s Cluster service is stopped, and in versions before Windows Server 2003.'
         source: ['fact 152', 'fact 154', 'fact 164']
         strength: assumed
-        code: [failsim.cluster.node.LeaveCluster, failsim.cluster.state.Cluster.by_chance]
+        code: [failsim.cluster.node.LeaveCluster, failsim.cluster.state.ClusterState.by_chance]
         pins:
-          - tests/stories/test_owners.py::test_without_preferred_owners_it_is_any_node_that_is_up
+          - tests/stories/test_owners.py::test_group_without_preferred_owners_moves_to_any_up_node
         set: 'scenario: preferred_owners'
       - id: possible-owners
         statement: 'A resource moves only to its possible owners.'
         source: ['fact 70', 'KB 197047']
         strength: documented
-        code: [failsim.cluster.state.Cluster.may_host]
+        code: [failsim.cluster.state.ClusterState.may_host]
         pins:
           - tests/stories/test_setup.py::test_a_group_goes_to_possible_owners_only
       - id: no-possible-owner
         statement: 'If no possible owner is active, another node hosts the resource and it stays Offline.'
         source: ['MS-CMRP 3.1.4.1.25', 'fact 70']
         strength: MUST
-        code: [failsim.cluster.state.Cluster.heir, failsim.cluster.resource.BringOnline]
+        code: [failsim.cluster.state.ClusterState.heir, failsim.cluster.resource.BringOnline]
         pins:
           - tests/stories/test_setup.py::test_where_no_possible_owner_is_left_a_resource_stays_offline
       - id: move-to-no-owner
@@ -1025,14 +1025,14 @@ chapters:
         code: [failsim.driver.execution.cluster_commands._move]
         pins:
           - tests/stories/test_setup.py::test_a_group_goes_to_possible_owners_only
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
       - id: move-to-no-owner-number
         statement: 'The error for a move to a node that is not a possible owner is ERROR_HOST_NODE_NOT_RESOURCE_OWNER.'
         source: ['fact 125']
         strength: assumed
         code: [failsim.driver.execution.cluster_commands._move]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
         fixed: 'the protocol gives no error code, so failsim chooses one'
       - id: failover-threshold
         statement: 'A group fails over up to FailoverThreshold times (10) within FailoverPeriod (6 h). After that, it is left in the failed state.'
@@ -1041,7 +1041,7 @@ chapters:
         code: [failsim.cluster.resource.Recover.fail_over, failsim.cluster.resource.LetFailoverLapse, failsim.cluster.properties.failover_threshold]
         pins:
           - tests/stories/test_clauses.py::test_a_group_beyond_its_threshold_is_left_failed
-          - tests/stories/test_setup.py::test_properties_that_are_set_while_it_runs_act
+          - tests/stories/test_setup.py::test_property_changes_take_effect_at_run_time
           - scenarios/ping-pong.yaml
       - id: target-gone
         statement: 'If the target node goes down while a group is going offline for a move, the group comes back online on its original node.'
@@ -1049,7 +1049,7 @@ chapters:
         strength: assumed
         code: [failsim.cluster.group.MoveGroup]
         pins:
-          - tests/stories/test_clauses.py::test_a_group_whose_target_dies_meanwhile_comes_online_where_it_was
+          - tests/stories/test_clauses.py::test_group_returns_to_source_when_move_target_crashes
         fixed: 'the group needs an owner, and the original node is available'
       - id: no-failback
         statement: 'By default, a group does not fail back.'
@@ -1057,14 +1057,14 @@ chapters:
         strength: documented
         code: [failsim.cluster.properties.group_default, failsim.cluster.group.FailBack]
         pins:
-          - tests/stories/test_clauses.py::test_a_group_fails_back_only_where_it_is_told_to
+          - tests/stories/test_clauses.py::test_failback_happens_only_when_enabled
       - id: failback
         statement: 'With AutoFailbackType 1, a group fails back when a preferred owner rejoins the cluster.'
         source: ['fact 69', 'KB 197047', 'MSDN groups-autofailbacktype']
         strength: documented
         code: [failsim.cluster.group.FailBack]
         pins:
-          - tests/stories/test_clauses.py::test_a_group_fails_back_only_where_it_is_told_to
+          - tests/stories/test_clauses.py::test_failback_happens_only_when_enabled
           - scenarios/failback-in-change.yaml
       - id: failback-window
         statement: 'A group fails back only during its failback window. The window applies only if both its start and its end are set.'
@@ -1072,7 +1072,7 @@ chapters:
         strength: documented
         code: [failsim.cluster.properties.failback_window, failsim.cluster.group.FailBack]
         pins:
-          - tests/stories/test_clauses.py::test_half_a_failback_window_is_none
+          - tests/stories/test_clauses.py::test_incomplete_failback_window_is_ignored
           - scenarios/failback-in-change.yaml
       - id: failback-joins-only
         statement: 'Failback is triggered only when a node joins the cluster, not when a paused node is resumed.'
@@ -1080,7 +1080,7 @@ chapters:
         strength: assumed
         code: [failsim.cluster.group.FailBack]
         pins:
-          - tests/stories/test_clauses.py::test_a_node_that_is_resumed_brings_no_group_back
+          - tests/stories/test_clauses.py::test_resuming_a_node_does_not_trigger_failback
         set: 'property: AutoFailbackType'
       - id: delete-group
         statement: 'A group that contains resources cannot be deleted.'
@@ -1088,14 +1088,14 @@ chapters:
         strength: documented
         code: [failsim.cluster.reconfiguration.DeleteGroup]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
       - id: create-group-owner
         statement: 'A new group is owned by the node where the command ran.'
         source: ['our default']
         strength: assumed
         code: [failsim.cluster.reconfiguration.CreateGroup]
         pins:
-          - tests/stories/test_setup.py::test_a_group_that_is_made_takes_resources_and_fails_over
+          - tests/stories/test_setup.py::test_new_group_accepts_resources_and_fails_over
         set: 'scenario: on'
   - title: Nodes, membership, and quorum
     clauses:
@@ -1103,38 +1103,38 @@ chapters:
         statement: 'A node is Up, Down, Paused or Joining.'
         source: ['fact 60', 'MSDN clusnode-state']
         strength: documented
-        code: [failsim.cluster.state.NodeState]
+        code: [failsim.cluster.state.NodeStatus]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
           - scenarios/graceful-stop.yaml
       - id: paused-hosts-nothing-new
         statement: 'A paused node is an active member, but receives no groups while another node can host them.'
         source: ['fact 60', 'MSDN clusnode-state', 'MS-CMRP 3.1.4.1.70']
         strength: MUST
-        code: [failsim.cluster.state.Cluster.is_paused, failsim.cluster.state.Cluster.best_owner]
+        code: [failsim.cluster.state.ClusterState.is_paused, failsim.cluster.state.ClusterState.best_owner]
         pins:
-          - tests/stories/test_clauses.py::test_a_paused_node_keeps_what_it_has_and_takes_nothing_new
+          - tests/stories/test_clauses.py::test_paused_node_keeps_its_groups_and_accepts_no_new_ones
       - id: drained-node
         statement: 'Suspend-ClusterNode -Drain pauses a node and moves its groups to other nodes.'
         source: ['page learn.microsoft.com/powershell/module/failoverclusters/suspend-clusternode']
         strength: documented
         code: [failsim.driver.execution.cluster_commands._drain]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
       - id: drained-groups-return
         statement: 'Resume-ClusterNode -Failback moves the drained groups back, either immediately or according to each group''s failback policy.'
         source: ['fact 160']
         strength: documented
         code: [failsim.driver.execution.cluster_commands._failback_operations]
         pins:
-          - tests/stories/test_as_documented.py::test_drained_groups_return_when_they_are_told_to
+          - tests/stories/test_as_documented.py::test_drained_groups_fail_back_when_requested
       - id: drained-groups-stay
         statement: 'Without -Failback, Resume-ClusterNode does not move the drained groups back.'
         source: ['fact 160']
         strength: assumed
         code: [failsim.driver.execution.cluster_commands._failback_operations]
         pins:
-          - tests/stories/test_as_documented.py::test_drained_groups_return_when_they_are_told_to
+          - tests/stories/test_as_documented.py::test_drained_groups_fail_back_when_requested
         set: 'scenario: Resume-ClusterNode -Failback'
       - id: drain-from-2012
         statement: 'Draining a node requires Windows Server 2012 or later.'
@@ -1147,17 +1147,17 @@ chapters:
         statement: 'If only paused nodes remain, one of them takes over the groups of a node that left, and keeps them offline.'
         source: ['MS-CMRP 3.1.4.1.70']
         strength: MUST
-        code: [failsim.cluster.state.Cluster.keeper, failsim.cluster.group.OnlineGroup]
+        code: [failsim.cluster.state.ClusterState.keeper, failsim.cluster.group.OnlineGroup]
         pins:
-          - tests/stories/test_clauses.py::test_a_paused_node_takes_what_nobody_else_can_and_keeps_it_offline
-          - tests/laws/test_membership.py::test_a_group_that_nobody_can_host_waits_for_somebody_who_can
+          - tests/stories/test_clauses.py::test_paused_node_is_last_resort_host_and_keeps_group_offline
+          - tests/laws/test_membership.py::test_group_without_a_host_waits_for_an_eligible_node
       - id: paused-until-resumed
         statement: 'A group that is kept offline on a paused node comes online as soon as that node is resumed or another node can host it.'
         source: ['MS-CMRP 3.1.4.1.18', 'fact 60']
         strength: assumed
         code: [failsim.cluster.conditions.HasHost]
         pins:
-          - tests/stories/test_clauses.py::test_a_paused_node_takes_what_nobody_else_can_and_keeps_it_offline
+          - tests/stories/test_clauses.py::test_paused_node_is_last_resort_host_and_keeps_group_offline
         fixed: 'the cluster must maintain each resource''s persistent state; when it retries is not documented'
       - id: paused-nothing-online
         statement: 'Nothing can be brought online on a paused node. Bringing a group online there fails with ERROR_SHARING_PAUSED.'
@@ -1186,7 +1186,7 @@ chapters:
         statement: 'A paused node is still paused after a restart.'
         source: ['MSDN clusnode-pause', 'MSDN pauseclusternode']
         strength: documented
-        code: [failsim.cluster.state.Node.as_member, failsim.cluster.node.StartService]
+        code: [failsim.cluster.state.NodeRecord.as_member, failsim.cluster.node.StartService]
         pins:
           - tests/stories/test_clauses.py::test_a_paused_node_is_still_paused_after_a_restart
       - id: heartbeat
@@ -1195,15 +1195,15 @@ chapters:
         strength: documented
         code: [failsim.cluster.membership.HearNode, failsim.cluster.profile.TIMERS]
         pins:
-          - tests/laws/test_beats.py::test_the_sixth_heartbeat_missed_is_the_one_that_counts
-          - tests/laws/test_membership.py::test_two_heartbeats_missed_on_one_network_are_reported_and_nothing_else
+          - tests/laws/test_beats.py::test_node_is_lost_after_six_missed_heartbeats
+          - tests/laws/test_membership.py::test_two_missed_heartbeats_on_one_network_are_only_logged
       - id: network-roles
         statement: 'Nodes communicate over internal and mixed networks. A client-only network is only monitored.'
         source: ['KB 892422']
         strength: documented
         code: [failsim.cluster.network.Role]
         pins:
-          - tests/laws/test_membership.py::test_a_node_is_missed_on_all_networks_between_nodes
+          - tests/laws/test_membership.py::test_node_is_lost_only_when_all_internal_networks_fail
           - tests/quality/test_planted_membership.py::test_a_planted_mistake_is_found
       - id: communication-lost
         statement: 'Two missed heartbeats on a network log event 1123. Event 1122 is logged when heartbeats resume.'
@@ -1211,7 +1211,7 @@ chapters:
         strength: documented
         code: [failsim.cluster.membership.HearNode.report]
         pins:
-          - tests/laws/test_membership.py::test_two_heartbeats_missed_on_one_network_are_reported_and_nothing_else
+          - tests/laws/test_membership.py::test_two_missed_heartbeats_on_one_network_are_only_logged
           - scenarios/one-network-of-two.yaml
       - id: unnamed-network
         statement: 'If a scenario declares no networks, the cluster has one network for all traffic and logs no events about it.'
@@ -1234,8 +1234,8 @@ chapters:
         strength: documented
         code: [failsim.cluster.conditions.may_regroup, failsim.cluster.profile.COUNTS]
         pins:
-          - tests/laws/test_beats.py::test_the_sixth_heartbeat_missed_is_the_one_that_counts
-          - tests/laws/test_membership.py::test_a_node_is_missed_on_all_networks_between_nodes
+          - tests/laws/test_beats.py::test_node_is_lost_after_six_missed_heartbeats
+          - tests/laws/test_membership.py::test_node_is_lost_only_when_all_internal_networks_fail
           - scenarios/change-while-online.yaml
       - id: late-heartbeats
         statement: 'If all heartbeats are delayed by the same amount, only the gap before the first delayed heartbeat is detected.'
@@ -1243,7 +1243,7 @@ chapters:
         strength: assumed
         code: [failsim.driver.handlers.membership.Delay]
         pins:
-          - tests/laws/test_membership.py::test_a_delay_is_noticed_by_the_gap_at_its_start
+          - tests/laws/test_membership.py::test_constant_delay_is_detected_by_its_initial_gap
         set: 'scenario: network-loss'
       - id: regroup-stages
         statement: 'The stages of a regroup are activate, closing, pruning, cleanup 1, cleanup 2, and stabilized.'
@@ -1251,7 +1251,7 @@ chapters:
         strength: documented
         code: [failsim.cluster.membership.Regroup, failsim.cluster.membership.GoOn]
         pins:
-          - tests/laws/test_membership.py::test_one_side_goes_on_and_all_comes_back
+          - tests/laws/test_membership.py::test_one_partition_survives_and_the_cluster_recovers
           - tests/quality/test_planted_membership.py::test_a_planted_mistake_is_found
       - id: regroup-activate-time
         statement: 'The activate stage of a regroup, which announces a missing node, takes no time.'
@@ -1259,7 +1259,7 @@ chapters:
         strength: assumed
         code: [failsim.cluster.generation.STAGES]
         pins:
-          - tests/laws/test_membership.py::test_one_side_goes_on_and_all_comes_back
+          - tests/laws/test_membership.py::test_one_partition_survives_and_the_cluster_recovers
         set: 'timing: regroup_activate'
       - id: regroup-closing-time
         statement: 'The closing stage of a regroup, which determines the participating nodes, takes no time.'
@@ -1267,7 +1267,7 @@ chapters:
         strength: assumed
         code: [failsim.cluster.generation.STAGES]
         pins:
-          - tests/laws/test_membership.py::test_one_side_goes_on_and_all_comes_back
+          - tests/laws/test_membership.py::test_one_partition_survives_and_the_cluster_recovers
         set: 'timing: regroup_closing'
       - id: regroup-pruning-time
         statement: 'The pruning stage of a regroup, which selects the surviving nodes, takes no time apart from arbitration.'
@@ -1275,7 +1275,7 @@ chapters:
         strength: assumed
         code: [failsim.cluster.generation.STAGES]
         pins:
-          - tests/laws/test_membership.py::test_one_side_goes_on_and_all_comes_back
+          - tests/laws/test_membership.py::test_one_partition_survives_and_the_cluster_recovers
         set: 'timing: regroup_pruning'
       - id: regroup-cleanup-1-time
         statement: 'The first cleanup stage of a regroup takes no time.'
@@ -1283,7 +1283,7 @@ chapters:
         strength: assumed
         code: [failsim.cluster.generation.STAGES]
         pins:
-          - tests/laws/test_membership.py::test_one_side_goes_on_and_all_comes_back
+          - tests/laws/test_membership.py::test_one_partition_survives_and_the_cluster_recovers
         set: 'timing: regroup_cleanup_1'
       - id: regroup-cleanup-2-time
         statement: 'The second cleanup stage of a regroup takes no time.'
@@ -1291,7 +1291,7 @@ chapters:
         strength: assumed
         code: [failsim.cluster.generation.STAGES]
         pins:
-          - tests/laws/test_membership.py::test_one_side_goes_on_and_all_comes_back
+          - tests/laws/test_membership.py::test_one_partition_survives_and_the_cluster_recovers
         set: 'timing: regroup_cleanup_2'
       - id: survivors-connected
         statement: 'All nodes that survive a regroup can communicate with each other in both directions. Pruned nodes leave the cluster.'
@@ -1299,23 +1299,23 @@ chapters:
         strength: documented
         code: [failsim.cluster.regroup.sides]
         pins:
-          - tests/laws/test_membership.py::test_survivors_hear_each_other_and_no_node_survives_twice
-          - tests/laws/test_membership.py::test_whoever_is_not_heard_is_pruned_though_it_hears
+          - tests/laws/test_membership.py::test_survivors_are_fully_connected_and_disjoint
+          - tests/laws/test_membership.py::test_node_that_cannot_send_is_pruned
           - scenarios/heard-by-nobody.yaml
       - id: pruning-choice
         statement: 'Among fully connected sets of nodes, a regroup prefers the set with the quorum owner, then the largest set, and then the set whose nodes are listed first.'
         source: ['fact 76']
         strength: assumed
-        code: [failsim.cluster.regroup.best_clique]
+        code: [failsim.cluster.regroup.find_best_clique]
         pins:
           - tests/laws/test_membership.py::test_the_owner_of_the_disk_survives
-          - tests/laws/test_membership.py::test_pruning_leaves_as_many_as_it_can
+          - tests/laws/test_membership.py::test_pruning_keeps_the_largest_connected_set
         fixed: 'it is documented that the quorum owner survives, but not how the other nodes are chosen'
       - id: put-out-by-a-newer-view
         statement: 'A node that was removed from the cluster stops its Cluster service when it hears from a current member.'
         source: ['fact 76', 'our default']
         strength: assumed
-        code: [failsim.cluster.state.Cluster.outcasts]
+        code: [failsim.cluster.state.ClusterState.outcasts]
         pins:
           - tests/quality/test_planted_membership.py::test_a_planted_mistake_is_found
         fixed: 'only one set of members can be active; how Windows Server informs the removed node is not documented'
@@ -1325,7 +1325,7 @@ chapters:
         strength: documented
         code: [failsim.cluster.quorum.quorum_status]
         pins:
-          - tests/laws/test_membership.py::test_one_side_goes_on_and_all_comes_back
+          - tests/laws/test_membership.py::test_one_partition_survives_and_the_cluster_recovers
           - scenarios/split-brain-avoided.yaml
       - id: survivors-take-groups
         statement: 'The surviving nodes take over the groups of a node that left and bring them online.'
@@ -1335,7 +1335,7 @@ chapters:
         pins:
           - scenarios/change-while-online.yaml
           - scenarios/killed-service.yaml
-          - tests/laws/test_membership.py::test_a_group_that_nobody_can_host_waits_for_somebody_who_can
+          - tests/laws/test_membership.py::test_group_without_a_host_waits_for_an_eligible_node
       - id: reservation-held
         statement: 'Only one node at a time can reserve a disk. A bus reset breaks the reservation, and a graceful shutdown releases it.'
         source: ['fact 77', 'KB 309186']
@@ -1350,7 +1350,7 @@ chapters:
         strength: documented
         code: [failsim.cluster.quorum.challenge]
         pins:
-          - tests/laws/test_membership.py::test_one_side_goes_on_and_all_comes_back
+          - tests/laws/test_membership.py::test_one_partition_survives_and_the_cluster_recovers
           - tests/quality/test_planted_membership.py::test_a_planted_mistake_is_found
           - scenarios/split-brain-avoided.yaml
       - id: wait-begins-anew
@@ -1359,7 +1359,7 @@ chapters:
         strength: assumed
         code: [failsim.cluster.quorum.challenge]
         pins:
-          - tests/laws/test_membership.py::test_a_challenger_whose_wait_is_broken_into_waits_anew
+          - tests/laws/test_membership.py::test_interrupted_challenger_restarts_its_wait
         set: 'timing: arbitration_wait'
       - id: reservation-renewed
         statement: 'The owner of the quorum disk renews its reservation every 3 s, even after a bus reset.'
@@ -1367,7 +1367,7 @@ chapters:
         strength: documented
         code: [failsim.cluster.membership.RenewReservation]
         pins:
-          - tests/laws/test_beats.py::test_what_is_mended_before_the_next_renewal_was_never_noticed
+          - tests/laws/test_beats.py::test_fault_repaired_before_reservation_renewal_is_not_detected
           - tests/quality/test_planted_membership.py::test_a_planted_mistake_is_found
           - scenarios/quorum-disk-gone.yaml
       - id: reservation-lost
@@ -1377,7 +1377,7 @@ chapters:
         code: [failsim.cluster.membership.renew]
         pins:
           - scenarios/quorum-disk-gone.yaml
-          - tests/laws/test_beats.py::test_what_is_mended_before_the_next_renewal_was_never_noticed
+          - tests/laws/test_beats.py::test_fault_repaired_before_reservation_renewal_is_not_detected
       - id: slow-owner-loses
         statement: 'A frozen node loses the quorum disk, and its Cluster service stops when the node resumes.'
         source: ['fact 79', 'TechNet cc962262']
@@ -1410,12 +1410,12 @@ chapters:
         strength: documented
         code: [failsim.cluster.conditions.NodeGone]
         pins:
-          - tests/stories/test_as_documented.py::test_on_nt_4_two_nodes_run_a_service_until_the_loser_withdraws
+          - tests/stories/test_as_documented.py::test_nt4_runs_a_service_on_two_nodes_until_the_loser_withdraws
       - id: winner-takes-all
         statement: 'A challenging node that wins the quorum disk takes over all groups immediately, even if another node is still running them.'
         source: ['fact 78', 'page microsoft.public.windows.server.clustering 2004-07-14']
         strength: documented
-        code: [failsim.cluster.state.Cluster.goes_on_apart]
+        code: [failsim.cluster.state.ClusterState.goes_on_apart]
         pins:
           - scenarios/disk-ignores-reservations.yaml
       - id: join-or-form
@@ -1425,14 +1425,14 @@ chapters:
         code: [failsim.cluster.node.StartService]
         pins:
           - scenarios/quorum-disk-gone.yaml
-          - tests/laws/test_membership.py::test_one_side_goes_on_and_all_comes_back
+          - tests/laws/test_membership.py::test_one_partition_survives_and_the_cluster_recovers
       - id: neither-join-nor-form
         statement: 'A Cluster service that can neither join nor form a cluster logs event 1009 and stops.'
         source: ['fact 42', 'KB 251284']
         strength: documented
         code: [failsim.cluster.node.StartService.form]
         pins:
-          - tests/stories/test_clauses.py::test_a_service_that_can_neither_join_nor_form_says_so_and_stops
+          - tests/stories/test_clauses.py::test_service_that_cannot_join_or_form_logs_1009_and_stops
       - id: join-after-removal
         statement: 'A node that restarts before the others have removed it from the membership can join only after they have done so.'
         source: ['our default']
@@ -1491,31 +1491,31 @@ chapters:
         statement: 'In Windows Server 2008 and later, a running node can be evicted. It leaves the cluster gracefully.'
         source: ['fact 165', 'MS-CMRP 3.1.4.2.72']
         strength: SHOULD
-        code: [failsim.driver.handlers.cluster_changes.follow_up]
+        code: [failsim.driver.handlers.cluster_changes.finish_config_change]
         pins:
-          - tests/stories/test_as_documented.py::test_a_node_that_runs_is_evicted_and_its_group_moves
+          - tests/stories/test_as_documented.py::test_evicting_a_running_node_moves_its_group
       - id: stop-below-quorum
         statement: 'Stop-ClusterNode fails if the remaining nodes would lose quorum.'
         source: ['fact 163']
         strength: documented
         code: [failsim.driver.execution.cluster_commands._costs_quorum]
         pins:
-          - tests/stories/test_as_documented.py::test_a_node_without_which_there_is_no_quorum_is_not_stopped
+          - tests/stories/test_as_documented.py::test_stopping_a_node_needed_for_quorum_is_refused
       - id: stop-below-quorum-before-2016
         statement: 'Stop-ClusterNode also protects quorum before Windows Server 2016, and its error is ERROR_INVALID_STATE. The last running node can be stopped.'
         source: ['fact 163']
         strength: assumed
         code: [failsim.driver.execution.cluster_commands._costs_quorum]
         pins:
-          - tests/stories/test_as_documented.py::test_a_node_without_which_there_is_no_quorum_is_not_stopped
+          - tests/stories/test_as_documented.py::test_stopping_a_node_needed_for_quorum_is_refused
         set: 'quorum: dynamic'
       - id: equal-views
         statement: 'At most one set of cluster members is active at a time, provided that the quorum disk behaves as documented.'
         source: ['fact 76', 'fact 87']
         strength: documented
-        code: [failsim.cluster.state.Cluster.active_views]
+        code: [failsim.cluster.state.ClusterState.active_views]
         pins:
-          - tests/laws/test_membership.py::test_one_side_goes_on_and_all_comes_back
+          - tests/laws/test_membership.py::test_one_partition_survives_and_the_cluster_recovers
           - tests/laws/test_saves.py::test_a_resource_runs_on_its_owner_and_on_one_node_at_a_time
       - id: own-clock
         statement: 'Each node has a separate event log that keeps the latest 1,000 entries. Time stamps come from the node''s clock, which can be wrong.'
@@ -1523,8 +1523,8 @@ chapters:
         strength: assumed
         code: [failsim.cluster.clocks.NodeClock.shows, failsim.driver.core.world.World.log_event]
         pins:
-          - tests/stories/test_clocks.py::test_an_entry_bears_the_time_of_its_nodes_clock
-          - tests/stories/test_clocks.py::test_two_logs_in_order_of_their_stamps_tell_it_backwards
+          - tests/stories/test_clocks.py::test_log_entry_uses_its_nodes_clock
+          - tests/stories/test_clocks.py::test_clock_skew_reverses_the_order_of_merged_logs
           - scenarios/two-event-logs.yaml
         set: 'scenario: clocks'
       - id: counted-by-own-clock
@@ -1534,7 +1534,7 @@ chapters:
         code: [failsim.cluster.clocks.LOCAL_CLOCK_TIMERS, failsim.driver.core.world.World.counted]
         pins:
           - tests/stories/test_clocks.py::test_a_fast_clock_polls_too_often
-          - tests/stories/test_clocks.py::test_a_drifting_clock_is_the_same_with_every_beat_simulated
+          - tests/stories/test_clocks.py::test_skipping_heartbeats_preserves_history_with_clock_drift
         set: 'scenario: clocks'
       - id: failback-window-by-owner
         statement: 'A failback window uses the clock of the group''s owner node.'
@@ -1553,16 +1553,16 @@ chapters:
         code: [failsim.cluster.profiles.nt4.NT4, failsim.cluster.profiles.wsfc.WSFC, failsim.cluster.profile.timing]
         pins:
           - tests/quality/test_profiles.py::test_every_number_has_a_source
-          - tests/quality/test_profiles.py::test_heartbeats_missed_of_each_release
+          - tests/quality/test_profiles.py::test_missed_heartbeat_threshold_per_release
           - tests/quality/test_profiles.py::test_a_restart_is_delayed_from_2012_on
           - tests/quality/test_profiles.py::test_a_group_fails_over_to_every_other_node_once
       - id: votes-majority
         statement: 'Nodes that can communicate with each other can keep running, or form a cluster, if they have more than half of all votes.'
         source: ['fact 171', 'page Set-ClusterQuorum (FailoverClusters module)', 'page markou.me 2016-04']
         strength: documented
-        code: [failsim.cluster.votes.Votes.suffice]
+        code: [failsim.cluster.votes.VoteAssignment.suffice]
         pins:
-          - tests/stories/test_survival.py::test_a_cluster_survives_what_the_table_says
+          - tests/stories/test_survival.py::test_failure_tolerance_matches_the_documented_table
           - tests/laws/test_votes.py::test_half_of_the_votes_is_not_enough
           - tests/laws/test_votes.py::test_at_most_one_side_has_quorum
       - id: votes-models
@@ -1578,7 +1578,7 @@ chapters:
         strength: assumed
         code: [failsim.cluster.plan.ClusterPlan.quorum]
         pins:
-          - tests/quality/test_profiles.py::test_a_witness_is_there_where_the_nodes_are_even_in_number
+          - tests/quality/test_profiles.py::test_even_node_count_gets_a_witness_by_default
         set: 'quorum: model'
       - id: votes-weight
         statement: 'A node with NodeWeight 0 has no vote and is never assigned one.'
@@ -1594,7 +1594,7 @@ chapters:
         code: [failsim.cluster.votes.adjust_votes]
         pins:
           - tests/laws/test_votes.py::test_without_a_witness_the_last_man_stands
-          - tests/laws/test_votes.py::test_one_that_comes_back_gets_its_vote_again
+          - tests/laws/test_votes.py::test_rejoining_node_regains_its_vote
           - tests/quality/test_profiles.py::test_dynamic_quorum_came_with_2012_and_its_witness_with_2012_r2
       - id: votes-dynamic-witness
         statement: 'In Windows Server 2012 R2 and later, the witness has a vote only if the number of voting nodes is even.'
@@ -1618,14 +1618,14 @@ chapters:
         code: [failsim.cluster.votes.adjust_votes]
         pins:
           - tests/laws/test_votes.py::test_of_two_nodes_without_a_witness_only_one_may_fail
-          - tests/laws/test_votes.py::test_the_named_node_gives_up_its_vote_first
+          - tests/laws/test_votes.py::test_lower_quorum_priority_node_loses_its_vote_first
       - id: votes-who-gives-up
         statement: 'Unless a node is configured to give up its vote, one is chosen at random. A run without a seed chooses the node with the lowest ID.'
         source: ['page dizdarevic.ba 2013-10', 'page technet440.rssing.com article3122']
         strength: observed
-        code: [failsim.cluster.votes.Votes.without, failsim.driver.core.world.World.with_lots_drawn]
+        code: [failsim.cluster.votes.VoteAssignment.without, failsim.driver.core.world.World.with_lots_drawn]
         pins:
-          - tests/explore/test_votes.py::test_a_proof_holds_whoever_has_no_vote
+          - tests/explore/test_vote_reduction.py::test_proof_holds_for_any_node_without_a_vote
           - tests/laws/test_votes.py::test_without_a_witness_the_last_man_stands
       - id: votes-drawn-once
         statement: 'The node that gives up its vote is not chosen again until the membership or the settings change.'
@@ -1633,7 +1633,7 @@ chapters:
         strength: assumed
         code: [failsim.cluster.votes.adjust_votes]
         pins:
-          - tests/laws/test_votes.py::test_among_the_same_nodes_the_vote_stays_where_it_is
+          - tests/laws/test_votes.py::test_votes_are_stable_while_membership_is_unchanged
         set: 'quorum: lower_priority'
       - id: votes-newest
         statement: 'Nodes use the latest vote assignment known to any of them or to their witness. Nodes with an outdated assignment cannot form the cluster.'
@@ -1642,7 +1642,7 @@ chapters:
         code: [failsim.cluster.votes.newest_votes]
         pins:
           - tests/laws/test_votes.py::test_at_most_one_side_has_quorum
-          - tests/laws/test_votes.py::test_those_who_agreed_last_include_whoever_goes_on
+          - tests/laws/test_votes.py::test_surviving_quorum_overlaps_the_last_agreement
       - id: persistent-reservation
         statement: 'A node owns a disk witness through a persistent reservation. If the node fails, the reservation remains until another node preempts it.'
         source: ['fact 82', 'page electricmonk.org.uk 2012-11-15']
@@ -1672,10 +1672,10 @@ chapters:
         statement: 'A node that starts without quorum waits for other nodes to join it.'
         source: ['page Start-ClusterNode (FailoverClusters module)']
         strength: documented
-        code: [failsim.cluster.quorum.MayStart, failsim.cluster.state.Cluster.gathered]
+        code: [failsim.cluster.quorum.MayStart, failsim.cluster.state.ClusterState.gathered]
         pins:
           - scenarios/share-gone.yaml
-          - tests/quality/test_planted_votes.py::test_a_planted_mistake_is_caught_by_what_is_named_for_it
+          - tests/quality/test_planted_votes.py::test_planted_mistake_is_caught_by_its_listed_checks
       - id: wsfc-leaving
         statement: 'A node that leaves gracefully gives up its vote, so the remaining nodes keep a majority.'
         source: ['page dbi-services, minimal configurations II']
@@ -1683,7 +1683,7 @@ chapters:
         code: [failsim.cluster.node.LeaveCluster, failsim.cluster.effects.AgreeOnVotes]
         pins:
           - tests/stories/test_generations.py::test_a_node_that_leaves_in_order_hands_its_vote_over
-          - tests/laws/test_votes.py::test_one_that_leaves_hands_its_vote_over
+          - tests/laws/test_votes.py::test_graceful_shutdown_transfers_the_vote
       - id: wsfc-runs-down
         statement: 'If nodes fail one at a time, the cluster keeps running down to the last node.'
         source: ['MSDN clusters-dynamicquorum', 'page exchange2k13.blogspot.com 2013-06-19']
@@ -1691,7 +1691,7 @@ chapters:
         code: [failsim.cluster.state.with_votes]
         pins:
           - scenarios/node-by-node.yaml
-          - tests/stories/test_generations.py::test_with_fixed_votes_the_third_of_five_failures_is_the_last
+          - tests/stories/test_generations.py::test_fixed_votes_lose_quorum_when_three_of_five_nodes_fail
       - id: wsfc-the-one-vote
         statement: 'In a two-node cluster without a witness, the node without a vote stops when the other node fails.'
         source: ['page dbi-services, minimal configurations II']
@@ -1703,7 +1703,7 @@ chapters:
         statement: 'In an even split, the half that owns the witness keeps running, unless the node that owns the witness is frozen.'
         source: ['page Savill, Mastering Windows Server 2016 Hyper-V, chapter 7', 'fact 78']
         strength: documented
-        code: [failsim.cluster.quorum.challenge, failsim.cluster.state.Cluster.holds_witness]
+        code: [failsim.cluster.quorum.challenge, failsim.cluster.state.ClusterState.holds_witness]
         pins:
           - tests/stories/test_generations.py::test_the_half_that_holds_the_witness_goes_on
       - id: wsfc-witness-fails
@@ -1714,7 +1714,7 @@ chapters:
         pins:
           - scenarios/share-gone.yaml
           - tests/stories/test_generations.py::test_a_last_node_that_loses_its_share_stops
-          - tests/stories/test_generations.py::test_a_witness_that_failed_votes_again_after_a_quarter_of_an_hour
+          - tests/stories/test_generations.py::test_failed_witness_votes_again_after_15_minutes
       - id: wsfc-witness-polled
         statement: 'The owner of the core group detects an unresponsive witness within 5 s.'
         source: ['fact 63']
@@ -1727,33 +1727,33 @@ chapters:
         statement: 'In Windows Server 2016 and later, a node that leaves unexpectedly three times within an hour is quarantined and cannot join for 7200 s.'
         source: ['fact 169']
         strength: documented
-        code: [failsim.cluster.quarantine.count_removed, failsim.cluster.conditions.MayJoin]
+        code: [failsim.cluster.quarantine.count_departures, failsim.cluster.conditions.MayJoin]
         pins:
-          - tests/stories/test_quarantine.py::test_the_third_time_within_an_hour_keeps_a_node_out_for_two
-          - tests/stories/test_quarantine.py::test_else_it_joins_at_once
-          - tests/stories/test_quarantine.py::test_who_leaves_in_order_is_not_counted
+          - tests/stories/test_quarantine.py::test_third_failure_in_an_hour_quarantines_a_node_for_two_hours
+          - tests/stories/test_quarantine.py::test_node_below_the_threshold_rejoins_immediately
+          - tests/stories/test_quarantine.py::test_graceful_shutdown_does_not_count_toward_quarantine
       - id: wsfc-quarantine-cleared
         statement: 'Start-ClusterNode -ClearQuarantine lets a node join before its quarantine ends.'
         source: ['fact 169']
         strength: documented
         code: [failsim.commands.requests.OnNode, failsim.cluster.quarantine.EndQuarantine]
         pins:
-          - tests/stories/test_quarantine.py::test_it_can_be_cleared
-          - tests/stories/test_quarantine.py::test_to_start_it_is_not_to_clear_it
+          - tests/stories/test_quarantine.py::test_quarantine_can_be_cleared
+          - tests/stories/test_quarantine.py::test_starting_a_node_does_not_clear_quarantine
       - id: wsfc-quarantine-share
         statement: 'At most a quarter of the nodes can be quarantined at a time, or one node in a cluster with fewer than four.'
         source: ['fact 169', 'page urtech.ca 2018-03']
         strength: documented
-        code: [failsim.cluster.quarantine.has_room]
+        code: [failsim.cluster.quarantine.can_quarantine_more]
         pins:
-          - tests/stories/test_quarantine.py::test_a_quarter_of_the_nodes_at_most
+          - tests/stories/test_quarantine.py::test_at_most_a_quarter_of_nodes_are_quarantined
       - id: wsfc-quarantine-by-members
         statement: 'Quarantine prevents a node from joining a running cluster. If no members remain, the node can form a cluster with other nodes.'
         source: ['our default']
         strength: assumed
         code: [failsim.cluster.conditions.MayJoin]
         pins:
-          - tests/stories/test_quarantine.py::test_where_no_member_is_left_it_can_form_a_cluster_with_others
+          - tests/stories/test_quarantine.py::test_quarantined_node_can_form_a_cluster_when_no_member_is_left
         set: 'timing: quarantine_duration'
       - id: wsfc-witness-refused
         statement: 'If the witness is owned by a cluster that a node cannot reach, that node does not form a cluster. It logs event 1573 and stops.'
@@ -1768,19 +1768,19 @@ chapters:
         strength: documented
         code: [failsim.cluster.quorum.quorum_by_votes]
         pins:
-          - tests/stories/test_generations.py::test_with_a_disk_witness_a_node_that_was_away_forms_with_what_the_disk_knows
+          - tests/stories/test_generations.py::test_returning_node_forms_cluster_from_disk_witness_database
       - id: wsfc-disk-only
         statement: 'In the disk-only quorum model, one node is enough to run the cluster, and the cluster stops if the disk fails.'
         source: ['page Set-ClusterQuorum (FailoverClusters module)']
         strength: documented
         code: [failsim.cluster.votes.configured_votes, failsim.cluster.membership.WatchWitness]
         pins:
-          - tests/stories/test_generations.py::test_where_the_disk_alone_decides_one_node_is_enough_and_no_disk_is_the_end
+          - tests/stories/test_generations.py::test_disk_only_quorum_needs_one_node_and_the_disk
       - id: wsfc-share-stamp
         statement: 'A file share witness stores the time of the last change, but no copy of the database. A node with an older database cannot form the cluster (event 1561).'
         source: ['fact 44', 'page Savill, Mastering Windows Server 2016 Hyper-V, chapter 7']
         strength: documented
-        code: [failsim.cluster.quorum.Quorum, failsim.cluster.state.Cluster.is_behind_share]
+        code: [failsim.cluster.quorum.QuorumStatus, failsim.cluster.state.ClusterState.is_behind_share]
         pins:
           - scenarios/behind-the-share.yaml
       - id: wsfc-images
@@ -1799,7 +1799,7 @@ chapters:
         code: [failsim.cluster.quorum.in_majority, failsim.driver.handlers.images.PERFORMERS, failsim.driver.handlers.updates.PERFORMERS]
         pins:
           - scenarios/minority-gives-way.yaml
-          - tests/laws/test_majority.py::test_a_majority_acts_and_nobody_else
+          - tests/laws/test_majority.py::test_only_a_majority_acts
           - tests/stories/test_generations.py::test_a_minority_changes_nothing_that_the_cluster_keeps
       - id: wsfc-log-source
         statement: 'The Cluster service logs events under the event source name that its Windows Server version uses.'
@@ -1807,14 +1807,14 @@ chapters:
         strength: documented
         code: [failsim.driver.core.world.World.log_event]
         pins:
-          - tests/stories/test_generations.py::test_the_cluster_service_signs_its_entries_by_its_name_of_the_day
+          - tests/stories/test_generations.py::test_event_source_name_depends_on_the_generation
       - id: wsfc-cmdlets
         statement: 'Get-ClusterQuorum, Set-ClusterQuorum, NodeWeight, DynamicWeight, DynamicQuorum, and LowerQuorumPriorityNodeID show and set the quorum votes.'
         source: ['page Set-ClusterQuorum (FailoverClusters module)', 'MSDN nodes-nodeweight', 'MSDN clusters-dynamicquorum']
         strength: documented
         code: [failsim.cluster.reconfiguration.SetQuorum, failsim.cluster.reconfiguration.SetNodeWeight, failsim.cluster.reconfiguration.SetDynamicQuorum, failsim.cluster.reconfiguration.SetLowerPriority]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
   - title: The cluster database
     clauses:
       - id: database-keys
@@ -1823,14 +1823,14 @@ chapters:
         strength: documented
         code: [failsim.cluster.database.database_from_plan]
         pins:
-          - tests/stories/test_setup.py::test_the_database_says_what_the_setup_is
+          - tests/stories/test_setup.py::test_database_matches_the_cluster_configuration
       - id: list-in-database
         statement: 'A resource''s list of checkpoints is stored in the cluster database under Resources\GUID\RegSync.'
         source: ['fact 28', 'page suhde 2009-05-26']
         strength: observed
-        code: [failsim.cluster.database.list_key, failsim.cluster.database.listed_checkpoints]
+        code: [failsim.cluster.database.checkpoint_list_key, failsim.cluster.database.listed_checkpoints]
         pins:
-          - tests/stories/test_setup.py::test_the_database_says_what_the_setup_is
+          - tests/stories/test_setup.py::test_database_matches_the_cluster_configuration
           - scenarios/checkpoint-added.yaml
       - id: database-follows
         statement: 'Each node has a copy of the cluster database, and an update changes the copy on every active node.'
@@ -1839,7 +1839,7 @@ chapters:
         code: [failsim.driver.core.databases.Databases, failsim.cluster.global_update.GlobalUpdate, failsim.judge.fate_database.judge_database_write]
         pins:
           - scenarios/cluster-aware.yaml
-          - tests/stories/test_database.py::test_a_story_is_told_as_it_is_written
+          - tests/stories/test_database.py::test_database_story_produces_expected_events
           - tests/laws/test_database.py::test_an_update_is_in_every_member_or_in_none_whoever_dies
       - id: locker-first
         statement: 'The locker node applies a global update first, and then all other members apply it. If the locker node fails to apply it, the sender receives the error.'
@@ -1848,14 +1848,14 @@ chapters:
         code: [failsim.cluster.global_update.GlobalUpdate.spread]
         pins:
           - tests/laws/test_database.py::test_the_locker_applies_first
-          - tests/stories/test_database.py::test_a_story_is_told_as_it_is_written
+          - tests/stories/test_database.py::test_database_story_produces_expected_events
       - id: failed-member-out
         statement: 'A node that fails to apply an update after the locker node applied it is removed from the cluster membership.'
         source: ['fact 87']
         strength: documented
         code: [failsim.cluster.global_update.propagate_update]
         pins:
-          - tests/stories/test_database.py::test_a_story_is_told_as_it_is_written
+          - tests/stories/test_database.py::test_database_story_produces_expected_events
       - id: locker-completes
         statement: 'If the sender of an update fails, the locker node completes the update if any node has applied it. Otherwise, the update is discarded.'
         source: ['fact 87']
@@ -1878,7 +1878,7 @@ chapters:
         strength: documented
         code: [failsim.driver.handlers.updates._write_ahead, failsim.cluster.quorum_log.append]
         pins:
-          - tests/stories/test_database.py::test_a_story_is_told_as_it_is_written
+          - tests/stories/test_database.py::test_database_story_produces_expected_events
           - scenarios/quorum-log-saves.yaml
       - id: log-refused
         statement: 'An update that cannot be logged is rejected.'
@@ -1886,7 +1886,7 @@ chapters:
         strength: assumed
         code: [failsim.cluster.global_update.WriteAhead]
         pins:
-          - tests/stories/test_database.py::test_a_refused_update_is_the_answer_of_its_command
+          - tests/stories/test_database.py::test_rejected_update_fails_its_command
         fixed: 'event 1021 says that changes may be prevented; the alternative would be to acknowledge a change without storing it'
       - id: log-size
         statement: 'When the quorum log reaches its maximum size of 64 KB, the cluster takes a database checkpoint and resets the log.'
@@ -1909,14 +1909,14 @@ chapters:
         strength: documented
         code: [failsim.driver.handlers.database_disk.checkpoint, failsim.driver.handlers.database_disk.TakeCheckpoints, failsim.cluster.quorum_log.take_checkpoint]
         pins:
-          - tests/stories/test_database.py::test_a_story_is_told_as_it_is_written
+          - tests/stories/test_database.py::test_database_story_produces_expected_events
       - id: form-from-log
         statement: 'The node that forms the cluster loads the database checkpoint, verifies it against the checksum in the quorum log, and replays the log.'
         source: ['fact 84', 'fact 83', 'KB 217147']
         strength: documented
         code: [failsim.cluster.quorum_log.recover, failsim.driver.handlers.joining._form, failsim.driver.handlers.cluster_changes.adopt_database]
         pins:
-          - tests/stories/test_database.py::test_a_story_is_told_as_it_is_written
+          - tests/stories/test_database.py::test_database_story_produces_expected_events
           - tests/laws/test_database.py::test_a_replay_is_the_fold_of_the_updates
           - scenarios/quorum-log-saves.yaml
       - id: outdated-start
@@ -1925,14 +1925,14 @@ chapters:
         strength: documented
         code: [failsim.driver.handlers.joining._form]
         pins:
-          - tests/stories/test_database.py::test_the_story_of_an_outdated_start_is_told
+          - tests/stories/test_database.py::test_start_from_outdated_database_is_explained
       - id: form-from-clusdb
         statement: 'If the quorum log or the database checkpoint is missing or inconsistent, the cluster is formed from the local CLUSDB, even if that is older.'
         source: ['fact 84', 'fact 43', 'KB 217147', 'KB 172951']
         strength: documented
-        code: [failsim.cluster.quorum_log.Unusable, failsim.driver.handlers.joining._form]
+        code: [failsim.cluster.quorum_log.RecoveryFailure, failsim.driver.handlers.joining._form]
         pins:
-          - tests/stories/test_database.py::test_a_story_is_told_as_it_is_written
+          - tests/stories/test_database.py::test_database_story_produces_expected_events
           - scenarios/stale-node-forms.yaml
       - id: reset-by-itself
         statement: 'An unusable quorum log is reset automatically, as on NT 4.0. Later versions of Windows Server require -resetquorumlog.'
@@ -1940,7 +1940,7 @@ chapters:
         strength: assumed
         code: [failsim.driver.handlers.joining._form]
         pins:
-          - tests/stories/test_database.py::test_a_story_is_told_as_it_is_written
+          - tests/stories/test_database.py::test_database_story_produces_expected_events
         fixed: 'the startup switches of the Cluster service are not simulated'
       - id: join-takes-the-sponsors
         statement: 'A joining node replaces its database with that of its sponsor, the active node that it joins through.'
@@ -1948,7 +1948,7 @@ chapters:
         strength: documented
         code: [failsim.driver.handlers.joining._join]
         pins:
-          - tests/stories/test_database.py::test_a_story_is_told_as_it_is_written
+          - tests/stories/test_database.py::test_database_story_produces_expected_events
       - id: reg-exe-is-local
         statement: 'A reg.exe change under HKLM\Cluster affects only one node''s copy and is not replicated.'
         source: ['fact 23', 'MSDN cluster-database']
@@ -1971,15 +1971,15 @@ chapters:
         strength: documented
         code: [failsim.driver.handlers.cluster_changes.apply_change]
         pins:
-          - tests/stories/test_setup.py::test_the_database_says_what_the_setup_is
-          - tests/stories/test_setup.py::test_a_resource_that_is_made_while_it_runs_keeps_what_is_written
+          - tests/stories/test_setup.py::test_database_matches_the_cluster_configuration
+          - tests/stories/test_setup.py::test_resource_created_at_run_time_keeps_its_writes
       - id: database-needs-members
         statement: 'A database change is rejected on a node that is disconnected from the cluster.'
         source: ['fact 87']
         strength: documented
         code: [failsim.driver.execution.registry_commands.run_registry_command]
         pins:
-          - tests/stories/test_clauses.py::test_the_database_is_not_written_where_the_cluster_is_not_reached
+          - tests/stories/test_clauses.py::test_database_write_fails_when_the_cluster_is_unreachable
           - scenarios/wrong-side.yaml
       - id: private-is-a-write
         statement: 'Setting a private property writes a value under HKLM\Cluster.'
@@ -1987,15 +1987,15 @@ chapters:
         strength: documented
         code: [failsim.driver.execution.registry_commands.run_registry_command, failsim.cluster.database.parameter_key]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
-          - tests/stories/test_setup.py::test_properties_that_are_set_while_it_runs_act
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
+          - tests/stories/test_setup.py::test_property_changes_take_effect_at_run_time
       - id: names-identify
         statement: 'An object that is deleted and recreated with the same name gets the same GUID.'
         source: ['our default']
         strength: assumed
         code: [failsim.cluster.plan.guid]
         pins:
-          - tests/stories/test_setup.py::test_a_resource_that_is_made_while_it_runs_keeps_what_is_written
+          - tests/stories/test_setup.py::test_resource_created_at_run_time_keeps_its_writes
         fixed: 'identical scenarios must produce identical file names'
   - title: The registry
     clauses:
@@ -2013,7 +2013,7 @@ chapters:
         strength: observed
         code: [failsim.registry.values.Value]
         pins:
-          - tests/registry/test_values.py::test_data_that_no_friendly_form_says_exactly_has_none
+          - tests/registry/test_values.py::test_irregular_data_has_no_friendly_form
           - tests/wine/test_registry_against_wine.py::test_random_operations_give_the_same_results_errors_and_signals
       - id: name-limits
         statement: 'A key name can have up to 255 characters, and a value name up to 16,383.'
@@ -2038,7 +2038,7 @@ chapters:
         strength: documented
         code: [failsim.registry.registry.Registry.create_key]
         pins:
-          - tests/registry/test_registry.py::test_one_call_creates_at_most_32_levels_and_512_are_the_end
+          - tests/registry/test_registry.py::test_create_is_limited_to_32_levels_per_call_and_512_total
       - id: data-limit
         statement: 'A value can contain up to 1 MB of data.'
         source: ['fact 95', 'page learn.microsoft.com/windows/win32/sysinfo/registry-element-size-limits']
@@ -2061,8 +2061,8 @@ chapters:
         strength: documented
         code: [failsim.registry.names.upcase]
         pins:
-          - tests/registry/test_registry.py::test_what_is_set_is_queried_in_any_case
-          - tests/wine/test_registry_against_wine.py::test_which_names_are_the_same
+          - tests/registry/test_registry.py::test_queries_are_case_insensitive
+          - tests/wine/test_registry_against_wine.py::test_name_case_folding_matches_wine
       - id: case-is-kept
         statement: 'A name keeps the case in which it was first written.'
         source: ['fact 96']
@@ -2092,7 +2092,7 @@ chapters:
         strength: assumed
         code: [failsim.registry.registry.Registry.create_key]
         pins:
-          - tests/registry/test_registry.py::test_one_call_creates_at_most_32_levels_and_512_are_the_end
+          - tests/registry/test_registry.py::test_create_is_limited_to_32_levels_per_call_and_512_total
           - tests/wine/test_registry_against_wine.py::test_random_operations_give_the_same_results_errors_and_signals
         fixed: 'this is not documented, and in failsim a failed registry operation never changes anything'
       - id: volatile-not-saved
@@ -2126,7 +2126,7 @@ chapters:
         strength: documented
         code: [failsim.registry.registry.Registry.create_key]
         pins:
-          - tests/registry/test_registry.py::test_the_flag_is_ignored_for_a_key_that_is_there
+          - tests/registry/test_registry.py::test_volatile_flag_is_ignored_for_an_existing_key
           - tests/wine/test_registry_against_wine.py::test_random_operations_give_the_same_results_errors_and_signals
       - id: link-currentcontrolset
         statement: 'CurrentControlSet is a link to ControlSet001.'
@@ -2190,7 +2190,7 @@ chapters:
         strength: documented
         code: [failsim.registry.registry.Registry.restore_key]
         pins:
-          - tests/registry/test_watches.py::test_a_restore_signals_nobody
+          - tests/registry/test_watches.py::test_restore_does_not_signal
           - scenarios/reg-restore-online.yaml
       - id: notify-not-own-deletion
         statement: 'Deleting the monitored key itself raises no notification.'
@@ -2198,7 +2198,7 @@ chapters:
         strength: documented
         code: [failsim.registry.registry.Registry.delete_key]
         pins:
-          - tests/registry/test_watches.py::test_the_deletion_of_the_watched_key_itself_tells_nobody
+          - tests/registry/test_watches.py::test_deleting_the_watched_key_does_not_signal
           - tests/wine/test_registry_against_wine.py::test_random_operations_give_the_same_results_errors_and_signals
       - id: notify-equal-data
         statement: 'Setting a value to its current data raises no notification.'
@@ -2206,7 +2206,7 @@ chapters:
         strength: observed
         code: [failsim.registry.registry.Registry.set_value]
         pins:
-          - tests/registry/test_watches.py::test_equal_data_signals_nobody
+          - tests/registry/test_watches.py::test_writing_equal_data_does_not_signal
           - tests/wine/test_registry_against_wine.py::test_random_operations_give_the_same_results_errors_and_signals
       - id: notify-end-is-silent
         statement: 'No notification is raised when monitoring ends.'
@@ -2214,7 +2214,7 @@ chapters:
         strength: assumed
         code: [failsim.registry.registry.Registry.unwatch]
         pins:
-          - tests/registry/test_watches.py::test_a_watch_that_ends_takes_its_signal_with_it
+          - tests/registry/test_watches.py::test_closing_a_watch_discards_its_signal
         fixed: 'Windows does raise one, but it would only cause one extra save'
       - id: watch-is-no-handle
         statement: 'Monitoring a key does not block a restore.'
@@ -2222,7 +2222,7 @@ chapters:
         strength: assumed
         code: [failsim.registry.registry.Registry.restore_key]
         pins:
-          - tests/registry/test_watches.py::test_a_restore_signals_nobody
+          - tests/registry/test_watches.py::test_restore_does_not_signal
           - tests/checkpoint/test_engine.py::test_every_checkpoint_is_restored_then_watched_before_online
         fixed: 'the checkpoint engine starts monitoring after the restore, so this does not affect it'
       - id: restore-keeps-name
@@ -2231,7 +2231,7 @@ chapters:
         strength: documented
         code: [failsim.registry.registry.Registry.restore_key]
         pins:
-          - tests/registry/test_registry.py::test_the_key_keeps_its_own_name
+          - tests/registry/test_registry.py::test_restore_keeps_the_target_key_name
       - id: restore-force
         statement: 'A forced restore succeeds even if handles are open.'
         source: ['fact 104', 'winreg RegRestoreKey']
@@ -2245,7 +2245,7 @@ chapters:
         strength: documented
         code: [failsim.registry.registry.Registry.delete_key]
         pins:
-          - tests/registry/test_registry.py::test_delete_key_spares_a_key_with_subkeys
+          - tests/registry/test_registry.py::test_delete_key_rejects_a_key_with_subkeys
           - tests/wine/test_registry_against_wine.py::test_random_operations_give_the_same_results_errors_and_signals
       - id: deleted-handle
         statement: 'Using a handle to a deleted key fails with ERROR_KEY_DELETED.'
@@ -2253,7 +2253,7 @@ chapters:
         strength: documented
         code: [failsim.registry.registry.Registry.key_of]
         pins:
-          - tests/registry/test_registry.py::test_a_handle_of_a_deleted_key_says_so_also_when_the_key_is_created_again
+          - tests/registry/test_registry.py::test_handle_of_deleted_key_stays_invalid_after_recreation
           - tests/wine/test_registry_against_wine.py::test_random_operations_give_the_same_results_errors_and_signals
       - id: win32-codes
         statement: 'Errors have their documented names, codes, and messages.'
@@ -2261,7 +2261,7 @@ chapters:
         strength: documented
         code: [failsim.registry.win32.Win32]
         pins:
-          - tests/registry/test_win32.py::test_every_code_of_the_facts_is_there_under_its_name
+          - tests/registry/test_win32.py::test_every_documented_code_has_its_name
       - id: lazy-flush
         statement: 'The registry is flushed to disk a short time after the first unflushed change. A power loss discards unflushed changes.'
         source: ['fact 181', 'Wine flush']
@@ -2269,7 +2269,7 @@ chapters:
         code: [failsim.driver.handlers.node_registries.Flush, failsim.driver.handlers.nodes.crash]
         pins:
           - scenarios/lazy-flush.yaml
-          - tests/wine/test_prefix.py::test_a_power_loss_takes_what_was_not_written_to_the_prefix
+          - tests/wine/test_prefix.py::test_power_loss_discards_unwritten_changes
         set: 'timing: registry_flush'
       - id: write-interval
         statement: 'The writes of one command follow each other without a pause.'
@@ -2285,7 +2285,7 @@ chapters:
         strength: assumed
         code: [failsim.driver.execution.scripts.RunScript]
         pins:
-          - tests/shells/test_machine.py::test_a_script_decides_by_what_it_finds
+          - tests/shells/test_protocol.py::test_script_branches_on_the_state_that_it_reads
         set: 'scenario: pace'
       - id: scripts-unknown
         statement: 'Anything that a script reads from outside the simulation has an unknown value. A command that depends on such a value is skipped and reported.'
@@ -2293,8 +2293,8 @@ chapters:
         strength: assumed
         code: [failsim.shells.powershell.library.skipped.skip_branch, failsim.shells.protocol.Skipped]
         pins:
-          - tests/shells/test_doubt.py::test_a_script_that_depends_on_what_nobody_knows
-          - tests/shells/test_doubt.py::test_a_batch_file_that_depends_on_what_nobody_knows
+          - tests/shells/test_skipped.py::test_script_that_depends_on_an_unknown_value
+          - tests/shells/test_skipped.py::test_batch_file_that_depends_on_an_unknown_value
         fixed: 'any assumed value would be wrong on some computers'
       - id: scripts-look-on
         statement: 'A script command that only reads from outside the simulation does not fail.'
@@ -2302,7 +2302,7 @@ chapters:
         strength: assumed
         code: [failsim.shells.powershell.library.skipped.skip_branch]
         pins:
-          - tests/shells/test_doubt.py::test_a_script_that_depends_on_what_nobody_knows
+          - tests/shells/test_skipped.py::test_script_that_depends_on_an_unknown_value
         fixed: 'a script is assumed to run on computers that it was written for'
       - id: import-offline-images
         statement: 'In a collected cluster, the checkpoints of an offline resource match the registry of its owner node.'
@@ -2310,7 +2310,7 @@ chapters:
         strength: assumed
         code: [failsim.inventory.to_scenario.build_scenario]
         pins:
-          - tests/inventory/test_import.py::test_what_is_assumed_of_a_collected_cluster_is_said
+          - tests/inventory/test_import.py::test_assumptions_about_a_collected_cluster_are_reported
         set: 'scenario: registry'
       - id: import-nodes-up
         statement: 'All nodes of a collected cluster are up when the simulation starts, including nodes that were down during collection.'
@@ -2318,7 +2318,7 @@ chapters:
         strength: assumed
         code: [failsim.inventory.to_scenario.build_scenario]
         pins:
-          - tests/inventory/test_import.py::test_what_is_assumed_of_a_collected_cluster_is_said
+          - tests/inventory/test_import.py::test_assumptions_about_a_collected_cluster_are_reported
         set: 'scenario: steps'
       - id: import-other-types
         statement: 'In a collected cluster, a resource of an unknown type is treated as a Generic Service.'
@@ -2326,7 +2326,7 @@ chapters:
         strength: assumed
         code: [failsim.inventory.to_scenario.build_scenario]
         pins:
-          - tests/inventory/test_import.py::test_what_is_assumed_of_a_collected_cluster_is_said
+          - tests/inventory/test_import.py::test_assumptions_about_a_collected_cluster_are_reported
         set: 'scenario: type'
       - id: import-does-without
         statement: 'In a collected cluster, an online resource''s dependency on a resource that is not online is ignored.'
@@ -2334,7 +2334,7 @@ chapters:
         strength: assumed
         code: [failsim.inventory.to_scenario.build_scenario]
         pins:
-          - tests/inventory/test_import.py::test_what_is_offline_stays_so_and_what_is_online_does_without_it
+          - tests/inventory/test_import.py::test_offline_resources_stay_offline_without_blocking_online_ones
         set: 'scenario: depends_on'
       - id: value-types-of-cmdlets
         statement: 'Set-ItemProperty keeps the type of an existing value if the data can be converted to it. Otherwise, the data determines the type.'
@@ -2342,7 +2342,7 @@ chapters:
         strength: documented
         code: [failsim.shells.powershell.library.registry_values.to_registry_type, failsim.shells.powershell.library.registry_values.infer_value]
         pins:
-          - tests/shells/test_powershell.py::test_it_leaves_the_registry_that_powershell_leaves
+          - tests/shells/test_powershell.py::test_registry_state_matches_powershell
       - id: hive-format
         statement: 'Hives are regf files of version 1.3 to 1.5.'
         source: ['page msuhanov/regf, Windows registry file format specification']
@@ -2350,15 +2350,15 @@ chapters:
         code: [failsim.registry.hive_write.write_hive, failsim.registry.hive_read.read_hive]
         pins:
           - tests/hives/test_agreement.py::test_every_tool_agrees
-          - tests/registry/test_hive.py::test_a_tree_is_read_as_it_was_written_but_for_what_is_volatile
+          - tests/registry/test_hive.py::test_tree_round_trips_except_volatile_keys
       - id: hive-limits
         statement: 'Data that Windows does not allow is never written to a hive.'
         source: ['fact 95', 'fact 97', 'page msuhanov/regf, Windows registry file format specification']
         strength: documented
         code: [failsim.registry.hive_write.write_hive]
         pins:
-          - tests/registry/test_hive.py::test_what_a_hive_cannot_hold
-          - tests/registry/test_hive.py::test_512_levels_and_no_more
+          - tests/registry/test_hive.py::test_unrepresentable_tree_is_rejected
+          - tests/registry/test_hive.py::test_depth_limit_is_512_levels
       - id: reg-files
         statement: '.reg files use the documented headers, value types, and deletion syntax, and their entries are applied in order.'
         source: ['fact 112', 'fact 113', 'KB 310516']
@@ -2366,7 +2366,7 @@ chapters:
         code: [failsim.registry.reg_text.parse_reg, failsim.registry.reg_text.apply_reg]
         pins:
           - tests/registry/test_reg_text.py::test_every_form_of_data_is_read
-          - tests/registry/test_reg_text.py::test_an_import_applies_in_file_order_and_passes_over_what_is_not_there
+          - tests/registry/test_reg_text.py::test_import_applies_in_order_and_skips_missing_targets
       - id: reg-file-encodings
         statement: '.reg files are read as UTF-16LE with a byte order mark, or as UTF-8. REGEDIT4 files are ANSI.'
         source: ['fact 114', 'page gist SalviaSage 8eba542d']
@@ -2374,7 +2374,7 @@ chapters:
         code: [failsim.registry.reg_text.parse_reg]
         pins:
           - tests/registry/test_reg_text.py::test_utf_8_and_bare_line_feeds_are_read_as_well
-          - tests/registry/test_reg_text.py::test_regedit4_texts_are_taken_from_ansi
+          - tests/registry/test_reg_text.py::test_regedit4_strings_are_decoded_as_ansi
   - title: Commands
     clauses:
       - id: reg-verbs
@@ -2389,8 +2389,8 @@ chapters:
         strength: documented
         code: [failsim.commands.reg_exe.parse, failsim.driver.execution.edits.compute_outcome]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
-          - tests/wine/test_reg_exe_against_wine.py::test_reg_lines_come_to_the_same_as_in_wine
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
+          - tests/wine/test_reg_exe_against_wine.py::test_reg_commands_match_wine
           - tests/commands/test_examples.py::test_every_documented_word_is_in_the_table
       - id: reg-status
         statement: 'reg.exe returns exit code 0 for success and 1 for failure. reg compare returns 2 if it finds differences.'
@@ -2398,54 +2398,54 @@ chapters:
         strength: documented
         code: [failsim.driver.execution.edits.compute_outcome]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
-          - tests/wine/test_reg_exe_against_wine.py::test_reg_lines_come_to_the_same_as_in_wine
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
+          - tests/wine/test_reg_exe_against_wine.py::test_reg_commands_match_wine
       - id: reg-texts
         statement: 'reg.exe prints the same messages as on Windows.'
         source: ['fact 111']
         strength: observed
         code: [failsim.driver.execution.edits.compute_outcome]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
-          - tests/wine/test_reg_exe_against_wine.py::test_reg_lines_come_to_the_same_as_in_wine
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
+          - tests/wine/test_reg_exe_against_wine.py::test_reg_commands_match_wine
       - id: reg-default-type
         statement: 'reg add writes REG_SZ if no type is specified.'
         source: ['fact 110', 'Wine reg-verbs']
         strength: observed
         code: [failsim.commands.reg_exe.parse]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
-          - tests/wine/test_reg_exe_against_wine.py::test_reg_lines_come_to_the_same_as_in_wine
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
+          - tests/wine/test_reg_exe_against_wine.py::test_reg_commands_match_wine
       - id: reg-remote
         statement: 'reg add, delete, query, copy, save, and compare work on remote computers. reg export, import, and restore do not.'
         source: ['fact 109']
         strength: documented
         code: [failsim.commands.reg_exe.parse]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
       - id: files-of-nodes
         statement: 'A file that a command writes exists only on that node until it is copied to another.'
         source: ['fact 189', 'fact 190']
         strength: documented
         code: [failsim.shells.filesystem.FileSystem, failsim.shells.file_commands.run_file_command]
         pins:
-          - tests/shells/test_files.py::test_what_lies_on_another_node_is_not_imported
-          - tests/shells/test_files.py::test_a_copy_is_on_the_other_node
+          - tests/shells/test_files.py::test_file_on_another_node_is_not_imported
+          - tests/shells/test_files.py::test_copied_file_exists_on_the_target_node
       - id: network-names
         statement: 'A group''s network name resolves to the group''s owner node while the name is online.'
         source: ['fact 191']
         strength: documented
         code: [failsim.cluster.plan.ClusterPlan.network_names, failsim.driver.execution.name_resolution.network_name_owners]
         pins:
-          - tests/shells/test_network_names.py::test_a_network_name_leads_to_the_owner_of_its_group
+          - tests/shells/test_network_names.py::test_network_name_resolves_to_the_owner_of_its_group
       - id: reg-asks-nobody
         statement: 'When reg.exe prompts for confirmation, an interactive user answers yes. If no user can answer, it changes nothing and returns exit code 0.'
         source: ['our default', 'fact 183', 'Wine reg-asks']
         strength: assumed
         code: [failsim.commands.reg_exe.parse]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
-          - tests/wine/test_reg_exe_against_wine.py::test_reg_lines_come_to_the_same_as_in_wine
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
+          - tests/wine/test_reg_exe_against_wine.py::test_reg_commands_match_wine
         fixed: 'the author of a scenario intends its commands to take effect'
       - id: reg-links
         statement: 'reg add with type REG_LINK stores the text as given.'
@@ -2453,7 +2453,7 @@ chapters:
         strength: assumed
         code: [failsim.commands.reg_exe.parse_data]
         pins:
-          - tests/wine/test_reg_exe_against_wine.py::test_reg_lines_come_to_the_same_as_in_wine
+          - tests/wine/test_reg_exe_against_wine.py::test_reg_commands_match_wine
         fixed: 'the storage format is not documented'
       - id: reg-restore-held
         statement: 'reg restore fails if the key or one of its subkeys is open.'
@@ -2462,14 +2462,14 @@ chapters:
         code: [failsim.driver.execution.registry_commands.run_registry_command]
         pins:
           - scenarios/open-regedit.yaml
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
       - id: cluster-exe
         statement: 'cluster.exe supports the documented switches for resources, groups, nodes, and the cluster.'
         source: ['fact 118', 'fact 119', 'fact 120', 'fact 121', 'TechNet cc785087', 'TechNet cc783967', 'TechNet cc781201']
         strength: documented
         code: [failsim.commands.cluster_exe.parse]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
           - tests/commands/test_examples.py::test_every_documented_word_is_in_the_table
       - id: cluster-exe-checkpoints
         statement: 'cluster.exe adds, removes, and lists checkpoints. It accepts a space after the switch''s colon.'
@@ -2477,7 +2477,7 @@ chapters:
         strength: documented
         code: [failsim.commands.cluster_exe.parse]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
           - scenarios/remove-edit-add.yaml
       - id: cluster-exe-wait
         statement: '/wait waits until the operation finishes, and /wait:N waits up to N seconds. Without /wait, /online and /offline wait 10 s, and group /moveto waits 20 s.'
@@ -2485,15 +2485,15 @@ chapters:
         strength: documented
         code: [failsim.commands.cluster_exe.parse, failsim.driver.execution.steps.RunStep]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
-          - tests/stories/test_setup.py::test_a_group_has_moved_when_it_is_online_again
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
+          - tests/stories/test_setup.py::test_group_move_completes_when_the_group_is_online
       - id: cluster-exe-status
         statement: 'cluster.exe returns the Win32 error code as its exit code.'
         source: ['fact 122']
         strength: assumed
         code: [failsim.driver.execution.results.conclude_command]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
         fixed: 'this is general knowledge, and it does not affect scripts that only test for 0'
       - id: cmdlets
         statement: 'The FailoverClusters cmdlets have the same effects as the equivalent cluster.exe commands.'
@@ -2501,7 +2501,7 @@ chapters:
         strength: documented
         code: [failsim.commands.cmdlets.parse]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
           - tests/commands/test_examples.py::test_every_documented_word_is_in_the_table
       - id: cmdlet-wait
         statement: 'A cmdlet waits until its operation finishes. With -Wait 0, it returns immediately.'
@@ -2509,7 +2509,7 @@ chapters:
         strength: documented
         code: [failsim.commands.cmdlets.parse]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
       - id: cmdlet-binding
         statement: 'Scripts and single commands bind parameters as PowerShell does. A command with a parameter that failsim does not simulate is not analyzed.'
         source: ['page about_Parameters', 'page learn.microsoft.com/powershell/module/failoverclusters']
@@ -2554,21 +2554,21 @@ chapters:
         strength: documented
         code: [failsim.commands.cmdlets.parse, failsim.driver.execution.edits.compute_outcome]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
       - id: set-keeps-type
         statement: 'Set-ItemProperty without -Type keeps a value''s type if the data can be converted to it.'
         source: ['fact 184', 'page github.com/PowerShell/PowerShell RegistryProvider.cs']
         strength: documented
         code: [failsim.driver.execution.edits.compute_outcome]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
       - id: net-exe
         statement: 'net start and net stop accept the Cluster service or the service of a cluster resource.'
         source: ['fact 140', 'KB 188674']
         strength: documented
         code: [failsim.commands.net_exe.parse]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
           - scenarios/started-by-hand.yaml
           - scenarios/graceful-stop.yaml
       - id: crypto-refused
@@ -2577,7 +2577,7 @@ chapters:
         strength: assumed
         code: [failsim.commands.cluster_exe.parse, failsim.driver.execution.listings.describe_resource]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
         fixed: 'they are not implemented, and a command that uses them reports this'
       - id: control-codes
         statement: 'When a command fails because of a cluster control code, it returns that control code''s documented error.'
@@ -2585,29 +2585,29 @@ chapters:
         strength: documented
         code: [failsim.driver.execution.cluster_commands._list]
         pins:
-          - tests/commands/test_examples.py::test_a_line_does_what_is_documented_or_is_refused
-          - tests/checkpoint/test_engine.py::test_adding_twice_and_adding_nothing_are_documented_errors
+          - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
+          - tests/checkpoint/test_engine.py::test_duplicate_or_missing_key_returns_documented_error
       - id: pending-refuses
         statement: 'A resource that is pending in the opposite direction rejects a command with ERROR_INVALID_STATE. A moving group rejects it with ERROR_CLUSTER_GROUP_MOVING.'
         source: ['fact 125', 'SEC 4000-5999', 'MS-CMRP 3.1.4.1.18', 'MS-CMRP 3.1.4.1.19']
         strength: documented
         code: [failsim.driver.execution.cluster_commands._resource]
         pins:
-          - tests/stories/test_clauses.py::test_what_is_on_its_way_refuses_the_way_back
+          - tests/stories/test_clauses.py::test_pending_state_rejects_the_opposite_transition
       - id: percent-signs
         statement: 'In a batch file, %% becomes one percent sign. On the command line, it stays as two.'
         source: ['fact 186']
         strength: documented
         code: [failsim.shells.batch.expansion.expand_percent]
         pins:
-          - tests/shells/test_batch.py::test_it_says_and_leaves_what_cmd_does
+          - tests/shells/test_batch.py::test_output_and_registry_match_cmd
       - id: batch-files
         statement: 'Batch files are parsed as in cmd.exe: variables are expanded line by line, a block in parentheses is read as a whole, and errorlevel controls branching.'
         source: ['page learn.microsoft.com/windows-server/administration/windows-commands/cmd']
         strength: documented
         code: [failsim.syntax.batch.parse_command, failsim.shells.batch.interpreter.BatchInterpreter]
         pins:
-          - tests/shells/test_batch.py::test_it_says_and_leaves_what_cmd_does
+          - tests/shells/test_batch.py::test_output_and_registry_match_cmd
           - tests/shells/test_batch.py::test_a_command_runs_however_it_is_started
       - id: restart-of-a-node
         statement: 'A node that restarts leaves the cluster gracefully and is back after two minutes. A script continues meanwhile, unless it uses -Wait.'
@@ -2615,7 +2615,7 @@ chapters:
         strength: assumed
         code: [failsim.shells.batch.programs.run_program, failsim.shells.restarts.Restarts]
         pins:
-          - tests/shells/test_batch.py::test_a_node_that_restarts_leaves_and_comes_back
+          - tests/shells/test_batch.py::test_restarted_node_leaves_and_rejoins
           - tests/shells/test_cluster_commands.py::test_a_restart_does_not_wait
         fixed: 'boot time varies by computer, and a script that needs the node checks whether it is back'
   - title: Results and fixes
@@ -2635,7 +2635,7 @@ chapters:
         strength: documented
         code: [failsim.judge.advice.FixRules.advice]
         pins:
-          - tests/quality/test_advice.py::test_following_the_advice_cures_the_library
+          - tests/quality/test_advice.py::test_advice_fixes_library_scenarios
           - scenarios/online-edit.yaml
       - id: remove-repair-add
         statement: 'If the change cannot be made online, the fix is to remove the checkpoint, correct the value, and add the checkpoint again.'
@@ -2643,7 +2643,7 @@ chapters:
         strength: documented
         code: [failsim.judge.advice.FixRules.advice]
         pins:
-          - tests/quality/test_advice.py::test_following_the_advice_cures_the_library
+          - tests/quality/test_advice.py::test_advice_fixes_library_scenarios
           - scenarios/stuck-bad-value.yaml
           - scenarios/remove-edit-add.yaml
           - scenarios/ping-pong-cured.yaml

@@ -183,7 +183,7 @@ class ScenarioItem(pytest.Item):
         self.scenario = scenario
         cluster = scenario.cluster
         self.add_marker(pytest.mark.failsim(profile=str(cluster.profile), policy=str(cluster.policy)))
-        from failsim.explore.runs.open_bounds import open_choice_names  # noqa: PLC0415 - who has no scenarios imports nothing
+        from failsim.explore.runs.open_choices import open_choice_names  # noqa: PLC0415 - who has no scenarios imports nothing
 
         self.open = bool(open_choice_names(scenario))
         if self.open:
@@ -257,14 +257,14 @@ class ScenarioItem(pytest.Item):
         self.user_properties.append((UPDATED, _near(path)))
 
     def _compare(self, found: str) -> None:
-        from failsim.report.failure_text import golden_facts  # noqa: PLC0415
+        from failsim.report.failure_text import extract_stable_lines  # noqa: PLC0415
 
         path = self.golden
         name = _near(path)
         wanted = _read(path)
         if wanted == found or (wanted is None and not path.parent.is_dir()):
             return
-        if wanted is not None and golden_facts(wanted) == golden_facts(found):
+        if wanted is not None and extract_stable_lines(wanted) == extract_stable_lines(found):
             return
         if wanted is None:
             headline = f"golden verdict {name} not found; create it with 'pytest --failsim-update'"

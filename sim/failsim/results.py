@@ -117,12 +117,12 @@ class LossMap(lossmap.LossMap, frozen=True, kw_only=True):
         depends on something other than these times.
         """
         from failsim.report.figures import Region, loss_map  # noqa: PLC0415 - matplotlib, for those who draw
-        from failsim.report.regions import corners  # noqa: PLC0415
+        from failsim.report.regions import compute_polygon  # noqa: PLC0415
 
         label, document = self._shown(write), self._named()
         names = list(document["windows"])
         regions = [
-            Region(region["fates"][label], tuple(corners(region, names)))
+            Region(region["fates"][label], tuple(compute_polygon(region, names)))
             for region in document["regions"]
             if label in region["fates"]
         ]

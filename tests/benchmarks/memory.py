@@ -9,7 +9,7 @@ from __future__ import annotations
 import gc
 import tracemalloc
 
-from failsim.driver.run import Run
+from failsim.driver.run import ActiveRun
 from failsim.scenario.model import Scenario
 from failsim.simulated.run import start_run
 
@@ -31,7 +31,7 @@ def peak(plan: Scenario, *, streamed: bool) -> tuple[int, int]:
         gc.unfreeze()
 
 
-def _streamed(running: Run) -> int:
+def _streamed(running: ActiveRun) -> int:
     """How many events there were; circles that nobody holds are no memory of the run."""
     count = 0
     for event in running.stream():

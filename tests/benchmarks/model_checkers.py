@@ -1,4 +1,4 @@
-"""The core protocol in other explicit-state checkers, beside `failsim check`: `python -m tests.benchmarks.model_checkers`.
+"""The core protocol in other model checkers and in `failsim check`: `python -m tests.benchmarks.model_checkers`.
 
 The model: some edits of values below a checkpointed key, saves on change, flushes of the node's hive, a power loss, a
 failover; in Promela for Spin, in Python for minicheck (from PyPI, breadth first), as a scenario for the check. All of
@@ -26,7 +26,7 @@ from typing import NamedTuple
 from unittest.mock import patch
 
 import failsim
-from failsim.driver.run import Run
+from failsim.driver.run import ActiveRun
 from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.checker.tally import Tally
 from failsim.scenario.model import Scenario
@@ -146,16 +146,16 @@ until: 3min
 def explored(scenario: Scenario, edits: int) -> Explored:
     """By the check: a state for each step of the world that is taken on some path."""
     states = 0
-    step = Run.step
+    step = ActiveRun.step
 
-    def counted(run: Run) -> bool:
+    def counted(run: ActiveRun) -> bool:
         nonlocal states
         states += 1
         return step(run)
 
     tally = Tally()
     start = time.process_time()
-    with patch.object(Run, "step", counted):
+    with patch.object(ActiveRun, "step", counted):
         for leaf in CheckJob(scenario).search():
             tally.add(leaf)
     seconds = time.process_time() - start

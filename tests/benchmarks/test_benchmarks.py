@@ -13,25 +13,25 @@ from tests.benchmarks.memory import peak
 from tests.benchmarks.throughput import bare, shares, throughput
 
 
-def test_simpy_alone_waits_as_often_as_the_run() -> None:
+def test_simpy_baseline_waits_as_often_as_the_run() -> None:
     found = throughput(busy(2, 2, 600), naive=True, rounds=1)
     beats = 600 // 1.2 * 2 + 600 // 3 + 600 // 5 * 4  # of both nodes; of the disk; of four resources
     assert found.waits > beats * 0.9
     assert bare([[1, 2, 5], [5]]) == 4
 
 
-def test_a_busy_cluster_is_the_same_with_every_beat_simulated() -> None:
+def test_skipping_heartbeats_preserves_busy_cluster_history() -> None:
     plan = busy(3, 4, 1200)
     assert to_lines(run(plan)[0]) == to_lines(run(plan, naive=True)[0])
 
 
-def test_whose_time_it_is_adds_up() -> None:
+def test_profile_shares_add_up() -> None:
     found = shares(busy(2, 2, 600), naive=True)
     assert sum(found.values()) == pytest.approx(1)
     assert {"SimPy", "registries", "store on the quorum disk"} <= set(found)
 
 
-def test_a_streamed_run_holds_no_more_the_longer_it_is(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_streamed_run_memory_does_not_grow_with_length(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(world, "LOG_ENTRIES", 50)  # the event logs are full sooner
     peak(restless(3600), streamed=True)  # what is made once in a process
     (short, few), (long, many) = (peak(restless(3600 * hours), streamed=True) for hours in (1, 3))
@@ -39,12 +39,12 @@ def test_a_streamed_run_holds_no_more_the_longer_it_is(monkeypatch: pytest.Monke
     assert long < short * 1.1
 
 
-def test_a_streamed_history_is_the_history() -> None:
+def test_streamed_history_equals_stored_history() -> None:
     plan = busy(2, 2, 600)
     assert to_lines(start_run(plan, seed=1).stream()) == to_lines(run(plan, seed=1)[0])
 
 
 @pytest.mark.ci
-def test_the_busy_hour_is_told(capsys: pytest.CaptureFixture[str]) -> None:
+def test_busy_hour_benchmark_prints_its_report(capsys: pytest.CaptureFixture[str]) -> None:
     simulation.busy_hour(2, 2, 600)
     assert "every beat simulated" in capsys.readouterr().out

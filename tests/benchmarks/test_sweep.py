@@ -8,13 +8,13 @@ from failsim.explore.runs.outcome import SweepJob
 from tests.benchmarks.sweep import cost, main, offline_edit
 
 
-def test_what_is_swept_has_more_than_one_schedule_and_one_fate() -> None:
+def test_swept_scenario_has_several_schedules_and_fates() -> None:
     found = {SweepJob(offline_edit()).outcome(seed) for seed in range(10)}
     assert [str(fate) for each in found for _, fates, _ in each.writes for fate in fates] == ["lost"]
     assert any(SweepJob(offline_edit()).told(seed).taken for seed in range(10))
 
 
-def test_a_round_costs_this_process_and_those_that_it_has_started(capsys: pytest.CaptureFixture[str]) -> None:
+def test_round_cpu_time_includes_child_processes(capsys: pytest.CaptureFixture[str]) -> None:
     assert cost(lambda: sum(range(2_000_000))).cpu > 0
     main(60, 1)
     told = capsys.readouterr().out

@@ -75,7 +75,7 @@ def test_a_key_of_an_offline_resource_is_not_watched() -> None:
     )
 
 
-def test_adding_twice_and_adding_nothing_are_documented_errors() -> None:
+def test_duplicate_or_missing_key_returns_documented_error() -> None:
     """Facts 16 and 20."""
     assert (
         plays(add_checkpoint("Spooler", KEY, online_here=True), [(e.Claim("Spooler", KEY), Win32.ALREADY_EXISTS)])
@@ -129,7 +129,7 @@ def test_every_checkpoint_is_restored_then_watched_before_online() -> None:
     )
 
 
-def test_a_missing_image_is_event_1024_and_the_resource_goes_on() -> None:
+def test_missing_image_logs_1024_and_resource_continues() -> None:
     """KB 316772; the local key is left alone (assumed: fact 147)."""
     op = before_online("Spooler")
     assert op.send(None) == e.ListCheckpoints("Spooler")
@@ -170,7 +170,7 @@ def test_an_image_that_is_removed_while_it_is_read_is_not_restored() -> None:
     assert op.send(()) == e.RestoreImpossible(CPT, Win32.FILE_NOT_FOUND)
 
 
-def test_a_damaged_image_is_said_and_the_last_good_one_used() -> None:
+def test_damaged_image_is_reported_and_last_good_image_restored() -> None:
     op = before_online("Spooler")
     op.send(None)
     op.send((CPT,))
@@ -206,7 +206,7 @@ def test_the_watch_is_rearmed_before_the_key_is_read() -> None:
     )
 
 
-def test_what_changes_during_a_save_leads_to_one_more() -> None:
+def test_change_during_a_save_triggers_another_save() -> None:
     plays(
         save_on_change(CPT),
         [
@@ -222,7 +222,7 @@ def test_what_changes_during_a_save_leads_to_one_more() -> None:
     )
 
 
-def test_a_failing_save_is_reported_once_and_tried_until_the_watch_is_closed() -> None:
+def test_failing_save_is_reported_once_and_retried_until_watch_closes() -> None:
     op = save_on_change(CPT)
     op.send(None)
     op.send(None)
@@ -263,7 +263,7 @@ def test_offline_stops_watching_waits_for_saves_in_flight_then_saves_all() -> No
     )
 
 
-def test_a_save_at_offline_that_fails_is_reported_and_the_next_one_made() -> None:
+def test_failed_save_at_offline_is_reported_and_next_key_is_saved() -> None:
     op = after_offline("Spooler")
     for answer in (None, None, None, (CPT, OTHER), (CPT, OTHER)):
         op.send(answer)
@@ -278,7 +278,7 @@ def test_a_failure_saves_nothing() -> None:
     plays(after_failure("Spooler"), [(e.Unwatch("Spooler"), None)])
 
 
-def test_a_merely_conforming_engine_restores_and_does_no_more() -> None:
+def test_minimal_engine_only_restores() -> None:
     """MS-CMRP 3.1.4.3.1.21: the restore is a MUST, to watch and to save a SHOULD; of offline it does not speak."""
     image = Image(1, TREE)
     plays(
@@ -297,7 +297,7 @@ def test_a_merely_conforming_engine_restores_and_does_no_more() -> None:
     )
 
 
-def test_a_merely_conforming_engine_saves_a_key_that_is_specified_and_does_not_watch_it() -> None:
+def test_minimal_engine_saves_an_added_key_without_watching_it() -> None:
     plays(
         add_checkpoint("Spooler", KEY, Policy.OVERWRITE, CONFORMING, online_here=True),
         [
@@ -310,7 +310,7 @@ def test_a_merely_conforming_engine_saves_a_key_that_is_specified_and_does_not_w
     )
 
 
-def test_an_engine_that_is_told_to_saves_on_failure() -> None:
+def test_engine_saves_on_failure_when_configured() -> None:
     plays(
         after_failure("Spooler", Policy.OVERWRITE, Obligations(saves_on_failure=True)),
         [

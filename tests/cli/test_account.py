@@ -40,14 +40,14 @@ REPORTS = {
 
 
 @pytest.mark.parametrize("report", REPORTS.values(), ids=REPORTS)
-def test_a_report_has_the_whole_account(report):
+def test_report_includes_the_full_account(report):
     shown = " ".join(report().lower().replace("not-reached", "not reached").split())
     assert "--harmless reset-everything" in shown
     assert "not reached" in shown
     assert "send-note (declared harmless)" in shown
 
 
-def test_a_script_that_reaches_no_edit_is_not_said_to_have_none():
+def test_unreached_edits_are_not_reported_as_no_edits():
     result = runbook("a.ps1", f"if ($false) {{ {SET.format(1)} }}")
     assert result.exit_code == 0
     assert result.stdout.splitlines()[-1] == "PASS: the script changed nothing: line 1 did not run."
@@ -74,7 +74,7 @@ def test_a_pasted_line_that_a_shell_runs_keeps_its_line_number():
     assert runbook("a.txt", f"{STOP}\n\n{piped}\n{START}", "--format", "lines").stdout.startswith("a.txt:3:1: lost: ")
 
 
-def test_a_rejected_command_is_a_finding_and_no_correction():
+def test_rejected_command_is_a_finding_without_a_fix():
     text = "Get-Date\nAdd-ClusterCheckpoint Spooler -RegistryCheckpoint 'SOFTWARE\\Contoso\\Spooler'\n"
     assert runbook("a.ps1", text, "--format", "lines").stdout.startswith("a.ps1:2:1: rejected: ")
     assert runbook("a.ps1", text, "--fix").stdout.startswith("# NOT CORRECTED. Do not run this text: line 3 ")

@@ -60,7 +60,7 @@ def every_command(group: click.Group, *names: str) -> Iterator[tuple[str, ...]]:
 
 
 @pytest.mark.parametrize("names", list(every_command(main)), ids=" ".join)
-def test_every_help_fits_a_terminal_and_is_said_to_its_end(
+def test_help_fits_the_terminal_and_is_not_truncated(
     names: tuple[str, ...], capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("COLUMNS", "80")
@@ -71,7 +71,7 @@ def test_every_help_fits_a_terminal_and_is_said_to_its_end(
 
 
 @pytest.mark.parametrize("names", [each for each in every_command(main) if each], ids=" ".join)
-def test_every_help_ends_with_calls_of_its_command(names: tuple[str, ...], capsys: pytest.CaptureFixture[str]) -> None:
+def test_help_ends_with_examples_of_its_command(names: tuple[str, ...], capsys: pytest.CaptureFixture[str]) -> None:
     told, _, examples = called(capsys, *names, "--help")[1].partition("Examples:")
     call = " ".join(("failsim", *names))
     assert examples.strip().startswith(call)
@@ -81,13 +81,15 @@ def test_every_help_ends_with_calls_of_its_command(names: tuple[str, ...], capsy
     assert options <= set(re.findall(r"--[\w-]+", told))
 
 
-def test_a_wrong_call_names_the_help_of_its_own_command(capsys: pytest.CaptureFixture[str]) -> None:
+def test_usage_error_points_to_the_subcommand_help(capsys: pytest.CaptureFixture[str]) -> None:
     assert called(capsys, "run")[2].endswith("; see 'failsim run --help'\n")
     assert called(capsys, "hive", "diff")[2].endswith("; see 'failsim hive diff --help'\n")
     assert called(capsys, "rnu")[2].endswith("did you mean 'run'? See 'failsim --help'\n")
 
 
-def test_a_scenario_that_expects_nothing_shows_nothing(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
+def test_scenario_without_expectations_reports_nothing_checked(
+    capsys: pytest.CaptureFixture[str], tmp_path: Path
+) -> None:
     """The last line says that nothing was checked, and the loss is reported."""
     file = tmp_path / "x.yaml"
     file.write_text(Path(EDIT).read_text(encoding="utf-8").split("expect:", maxsplit=1)[0], encoding="utf-8")
@@ -101,7 +103,7 @@ def test_a_scenario_that_expects_nothing_shows_nothing(capsys: pytest.CaptureFix
     assert "so nothing can fail; 1 registry change is lost" in several
 
 
-def test_the_demo_writes_its_scenario_to_begin_with(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
+def test_demo_writes_its_scenario_as_a_starting_point(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     page, file = ("--page", os.devnull), tmp_path / "my.yaml"
     status, out, _ = called(capsys, "demo", *page, "--scenario", str(file))
     assert status == 0
@@ -125,7 +127,7 @@ def test_help_imports_nothing_heavy() -> None:
     assert out.splitlines()[-1] == "[]"
 
 
-def test_the_list_of_commands_begins_each_help() -> None:
+def test_command_list_summaries_match_the_start_of_each_help() -> None:
     """The list is written without an import of the commands, and so a second time."""
     for name, (_, begins) in COMMANDS.items():
         assert " ".join((main.commands[name].help or "").split()).startswith(begins), name
@@ -145,7 +147,7 @@ def by_shell(line: str, folder: Path) -> subprocess.CompletedProcess[str]:
 
 
 @pytest.mark.skipif(not Path("/dev/full").exists(), reason="needs Linux's /dev/full")
-def test_a_full_or_closed_output_is_no_traceback(tmp_path: Path) -> None:
+def test_full_or_closed_stdout_gives_no_traceback(tmp_path: Path) -> None:
     full = by_shell(f"failsim run {EDIT} > /dev/full", tmp_path)
     assert full.returncode == 2
     assert full.stderr == (
@@ -169,7 +171,7 @@ def test_a_written_file_stays_what_it_was(tmp_path: Path) -> None:
     assert sorted(path.name for path in tmp_path.iterdir()) == ["link.jsonl", "pipe", "real.jsonl", "real.jsonl.part"]
 
 
-def test_the_history_does_not_know_from_where_it_was_run(tmp_path: Path) -> None:
+def test_history_is_independent_of_the_working_directory(tmp_path: Path) -> None:
     (tmp_path / "deep").mkdir()
     (tmp_path / "edit.yaml").write_bytes(Path(EDIT).read_bytes())
     told = [
@@ -181,7 +183,7 @@ def test_the_history_does_not_know_from_where_it_was_run(tmp_path: Path) -> None
 
 
 @pytest.mark.parametrize("wrong", [-5, "5", 1.5, True, "-1s"])
-def test_an_end_that_is_none_is_refused_everywhere(wrong):
+def test_invalid_until_is_rejected_by_every_function(wrong):
     edit = failsim.load(EDIT)
     for call in (failsim.run, failsim.stream, failsim.check, failsim.blame, failsim.loss_map, failsim.images):
         with pytest.raises(ValueError, match=f"until={wrong!r}: "):
@@ -190,7 +192,7 @@ def test_an_end_that_is_none_is_refused_everywhere(wrong):
         failsim.sweep(edit, seeds=1, until=wrong)
 
 
-def test_a_time_is_a_text_or_a_number_of_microseconds():
+def test_time_accepts_a_string_or_microseconds():
     edit = failsim.load(EDIT)
     run = failsim.run(edit, until="1min30s")
     assert run.ended_at == failsim.run(edit, until=90_000_000).ended_at == 90_000_000
@@ -200,7 +202,7 @@ def test_a_time_is_a_text_or_a_number_of_microseconds():
     assert texts[0] == texts[1]
 
 
-def test_images_are_put_into_an_empty_folder(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
+def test_images_are_written_to_an_empty_folder(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     folder = tmp_path / "disk"
     assert called(capsys, "run", EDIT, "--images", str(folder))[0] == 0
     (published,) = folder.glob("*/00000001.CPT")
@@ -212,14 +214,14 @@ def test_images_are_put_into_an_empty_folder(capsys: pytest.CaptureFixture[str],
     assert "the folder is not empty" in err
 
 
-def test_a_run_that_is_as_expected_is_status_0(capsys: pytest.CaptureFixture[str]) -> None:
+def test_met_expectations_exit_0(capsys: pytest.CaptureFixture[str]) -> None:
     status, out, err = called(capsys, "run", EDIT)
     assert (status, err) == (0, "")
     assert "LOST (offline-edit)" in out
     assert "run this instead in cmd.exe (Spooler is offline again afterward; " in " ".join(out.split())
 
 
-def test_an_expectation_that_fails_is_status_1(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
+def test_failed_expectation_exits_1(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     text = Path(EDIT).read_text(encoding="utf-8").replace("{fate: lost, cause: offline-edit}", "kept")
     (tmp_path / "x.yaml").write_text(text, encoding="utf-8")
     status, out, _ = called(capsys, "run", str(tmp_path / "x.yaml"))
@@ -253,7 +255,9 @@ def test_json_is_an_object_for_one_and_a_list_for_several(capsys: pytest.Capture
     }
 
 
-def test_history_is_written_whole_and_judged_alike(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
+def test_written_history_is_complete_and_gives_the_same_verdict(
+    capsys: pytest.CaptureFixture[str], tmp_path: Path
+) -> None:
     import hashlib
 
     status, out, _ = called(capsys, "run", EDIT, "--json", "--history", str(tmp_path / "h.jsonl"))
@@ -264,7 +268,7 @@ def test_history_is_written_whole_and_judged_alike(capsys: pytest.CaptureFixture
     assert [path.name for path in tmp_path.iterdir()] == ["h.jsonl"]
 
 
-def test_a_history_that_is_streamed_is_the_same(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
+def test_streamed_history_is_identical(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     _, told, _ = called(capsys, "run", EDIT, "--json", "--seed", "3")
     status, out, _ = called(capsys, "run", EDIT, "--json", "--seed", "3", "--stream", str(tmp_path / "h.jsonl"))
     document = json.loads(out)
@@ -308,7 +312,7 @@ WRONG = [
 
 
 @pytest.mark.parametrize(("arguments", "says"), WRONG, ids=lambda each: " ".join(each)[-30:])
-def test_a_wrong_call_is_one_line_and_status_2(
+def test_usage_error_prints_one_line_and_exits_2(
     capsys: pytest.CaptureFixture[str], arguments: tuple[str, ...], says: str
 ) -> None:
     status, out, err = called(capsys, *arguments)
@@ -317,7 +321,7 @@ def test_a_wrong_call_is_one_line_and_status_2(
     assert err.count("\n") == 1
 
 
-def test_a_gigabyte_is_refused_unread(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
+def test_gigabyte_file_is_rejected_without_reading_it(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     path = tmp_path / "big.yaml"
     path.touch()
     os.truncate(path, 1 << 30)
@@ -326,7 +330,7 @@ def test_a_gigabyte_is_refused_unread(capsys: pytest.CaptureFixture[str], tmp_pa
     assert "larger than 4 MiB" in err
 
 
-def test_schema_is_the_schema(capsys: pytest.CaptureFixture[str]) -> None:
+def test_schema_command_prints_the_schema(capsys: pytest.CaptureFixture[str]) -> None:
     status, out, _ = called(capsys, "schema")
     assert status == 0
     assert json.loads(out)["$schema"].endswith("2020-12/schema")
@@ -353,7 +357,7 @@ def test_every_command_writes_in_any_encoding(encoding: str, arguments: tuple[st
     (done.stdout + done.stderr).decode(encoding)
 
 
-def test_a_pipe_gets_no_colours_and_may_be_closed() -> None:
+def test_piped_output_has_no_colors_and_may_be_closed() -> None:
     assert b"\x1b[" not in process("run", EDIT).stdout
     for arguments in (f"run {EDIT}", f"run {EDIT} --json", "schema", "fidelity"):
         script = f"{sys.executable} -m failsim {arguments} | (read -r line); echo ${{PIPESTATUS[0]}}"
@@ -362,14 +366,14 @@ def test_a_pipe_gets_no_colours_and_may_be_closed() -> None:
         assert int(done.stdout) in (0, 141), "not 1: no expectation has failed"
 
 
-def test_no_line_of_a_story_ends_with_blanks() -> None:
+def test_timeline_has_no_trailing_whitespace() -> None:
     told = process("run", EDIT).stdout.decode("utf-8").splitlines()
     assert [line for line in told if line != line.rstrip()] == []
 
 
 @pytest.mark.parametrize("width", [40, 60, 80, 120, 200])
 @pytest.mark.parametrize("name", ["offline-edit", "shared-key", "cluster-aware"])
-def test_no_line_is_wider_than_the_terminal_but_commands_to_copy(width: int, name: str) -> None:
+def test_only_copyable_commands_exceed_the_terminal_width(width: int, name: str) -> None:
     out = io.StringIO()
     show_scenario(failsim.run(scenario(name)), Console(file=out, width=width, highlight=False))
     *lines, last = out.getvalue().splitlines()
@@ -378,7 +382,7 @@ def test_no_line_is_wider_than_the_terminal_but_commands_to_copy(width: int, nam
         assert len(line) <= width or line.startswith("      ") or " " not in line.strip(), line
 
 
-def test_a_command_in_a_lane_is_cut_behind_a_backslash_or_a_hyphen() -> None:
+def test_lane_command_wraps_after_a_backslash_or_hyphen() -> None:
     """A prompt that stands alone, or half a name, is no command that somebody recognises."""
     out = io.StringIO()
     show_scenario(failsim.run(scenario("wrong-node")), Console(file=out, width=64, highlight=False))
@@ -387,19 +391,19 @@ def test_a_command_in_a_lane_is_cut_behind_a_backslash_or_a_hyphen() -> None:
     assert any(line.endswith("SOFTWARE\\") for line in lane), lane
 
 
-def test_it_runs_from_any_folder(tmp_path: Path) -> None:
+def test_cli_runs_from_any_folder(tmp_path: Path) -> None:
     done = process("run", EDIT, cwd=tmp_path)
     assert done.returncode == 0
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_every_story_can_be_shown(name: str) -> None:
+def test_every_timeline_renders(name: str) -> None:
     out = io.StringIO()
     show_scenario(failsim.run(scenario(name)), Console(file=out, width=100))
     assert out.getvalue().splitlines()[-1].startswith("PASS: ")
 
 
-def test_a_run_whose_time_stands_still_ends(
+def test_run_terminates_when_time_does_not_advance(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     """A process that dies of its registry, restarted for ever by timers that are all 0."""
@@ -421,7 +425,7 @@ def test_a_run_whose_time_stands_still_ends(
     assert len(error.splitlines()) == 1
 
 
-def test_a_question_is_put_without_its_answer(capsys):
+def test_guess_prints_the_question_without_the_answer(capsys):
     status, out, err = called(capsys, "run", str(EDIT), "--guess")
     assert (status, err) == (0, "")
     assert out.endswith("What happens to 'edit'?\n")
@@ -429,7 +433,7 @@ def test_a_question_is_put_without_its_answer(capsys):
     assert called(capsys, "run", str(EDIT), "--guess", "--json")[0] == 2
 
 
-def test_too_little_memory_is_one_line(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> None:
+def test_out_of_memory_is_a_one_line_error(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> None:
     def run(*_: object, **__: object) -> None:
         raise MemoryError
 
@@ -452,7 +456,7 @@ WRITING = {
 
 
 @pytest.mark.parametrize("arguments", WRITING.values(), ids=WRITING)
-def test_what_was_written_is_said_beside_the_result(
+def test_written_files_are_reported_with_the_result(
     capsys: pytest.CaptureFixture[str], tmp_path: Path, arguments: tuple[str, ...]
 ) -> None:
     name = str(tmp_path / "written")

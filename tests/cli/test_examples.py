@@ -74,7 +74,7 @@ def test_a_changed_file_is_not_overwritten(capsys: Capture) -> None:
         (("version",), "did you mean '--version'?"),
     ],
 )
-def test_a_wrong_call_names_the_next_step(capsys: Capture, arguments: tuple[str, ...], says: str) -> None:
+def test_usage_error_suggests_the_next_step(capsys: Capture, arguments: tuple[str, ...], says: str) -> None:
     for name in ("change.ps1", "my change.cmd", "collected.zip", "app.reg"):
         Path(name).write_text("reg add HKLM\\SOFTWARE\\A /f\n", encoding="utf-8")
     Path("ticket.txt").write_text("Cluster: PROD\nSteps:\n1. Set Port to 8080.\n", encoding="utf-8")

@@ -128,7 +128,7 @@ def site(name: str, data: bytes, code_page: int = 1252) -> tuple[str, str]:
         ("", "utf-8", "\r"),
     ],
 )
-def test_fix_keeps_encoding_mark_and_line_endings(call, mark, encoding, ending):
+def test_fix_keeps_encoding_bom_and_line_endings(call, mark, encoding, ending):
     given, fixed = ((mark + text.replace("\n", ending)).encode(encoding) for text in (LOSING, FIXED))
     save({"a.ps1": given})
     assert call(*RUNBOOK, "--fix")[:2] == (0, fixed)
@@ -144,7 +144,7 @@ def test_mixed_line_endings_stay_with_their_lines():
     assert read_procedure_file(b"a\r\nb\nc\r\nd", "a.ps1").encode("b\nnew\na\nc\nd") == b"b\nnew\r\na\r\nc\r\nd"
 
 
-def test_an_ascii_script_that_gains_other_characters_gets_a_mark():
+def test_ascii_script_gets_a_bom_when_it_gains_non_ascii_text():
     assert read_procedure_file(b"a\n", "a.ps1").encode("ö\n") == "ö\n".encode("utf-8-sig")
 
 
@@ -203,7 +203,7 @@ def test_an_output_that_is_an_input_is_refused(call, arguments):
     assert {path: path.read_bytes() for path in Path().rglob("*.*")} == before
 
 
-def test_a_file_whose_name_is_only_part_of_a_word_is_no_input(call):
+def test_file_name_inside_a_longer_word_is_not_an_input(call):
     save({"spool": b"an earlier result"})
     assert call(*RUNBOOK, "--fix", "--out", "spool")[0] == 0
 
@@ -260,7 +260,7 @@ def test_a_closed_pipe_ends_with_141(option):
 
 
 @pytest.mark.parametrize("node", ["../../mine", "..\\mine", "/mine", "C:mine", "..", "NUL", "a\0b", "n" * 300])
-def test_a_node_name_that_is_no_file_name_is_refused(call, node):
+def test_node_name_that_is_an_invalid_file_name_is_rejected(call, node):
     save(collection(node), "coll")
     assert "not a valid node name" in refusal(call("import", "coll", "--out", "new.yaml"))
     assert sorted(path.name for path in Path().iterdir()) == ["a.ps1", "c.yaml", "coll"]
@@ -290,7 +290,7 @@ def test_a_zip_with_backslashes_is_read_as_its_folder():
     assert (cluster.unread, cluster.registry) == ((), read_cluster("coll").registry)
 
 
-def test_a_damaged_zip_is_an_error_that_says_so():
+def test_damaged_zip_is_reported_as_damaged():
     whole, chance = zipped(collection()), random.Random(1)
     body = whole.index(b"NODE2/a.reg") + len("NODE2/a.reg")
     for _ in range(20):
@@ -315,13 +315,13 @@ def test_a_zip_that_is_unsafe_or_ambiguous_is_refused(call, monkeypatch, name, c
 
 
 @pytest.mark.parametrize(("data", "cause"), [(b"", "is empty"), (REG.replace("\n", "").encode(), "CR line endings")])
-def test_an_export_that_is_not_read_says_why(data, cause):
+def test_unreadable_export_reports_the_reason(data, cause):
     save({**collection(), "NODE2/a.reg": data}, "coll")
     assert cause in read_cluster("coll").unread[0].why
 
 
 @pytest.mark.parametrize("ending", ["\r\n", "\r"])
-def test_lists_that_were_saved_for_excel_are_read_and_an_unreadable_one_is_named(ending):
+def test_excel_lists_are_read_and_unreadable_ones_reported(ending):
     lists = {
         "nodes.csv": "sep=;\nName;State;Id\nNODE1; up ;1\n",
         "resources.csv": "sep=;\nName;State;OwnerGroup\nSpooler;ONLINE;Print\n",
@@ -372,7 +372,7 @@ def test_a_ticket_is_read_in_the_code_page_of_the_cluster(above):
 
 
 @pytest.mark.parametrize(("encoding", "ending"), [("cp1252", "\r\n"), ("utf-8", "\r"), ("utf-16", "\r\n")])
-def test_a_called_script_is_read_as_the_main_one(encoding, ending):
+def test_called_script_is_decoded_like_the_main_script(encoding, ending):
     text = f"# A comment\n{EDIT}".replace("\n", ending).encode(encoding)
     save({"inner.ps1": text})
     assert site("a.ps1", b". .\\inner.ps1")[0] == site("b.ps1", text)[0] == "Köln"
@@ -427,6 +427,6 @@ def test_a_mail_is_decoded(body):
     ],
     ids=["attachment", "no end", "base64", "charset"],
 )
-def test_a_mail_that_cannot_be_read_whole_is_refused(call, body, cause):
+def test_partly_unreadable_mail_is_rejected(call, body, cause):
     save({"a.eml": (HEADERS + body).encode()})
     assert cause in refusal(call("runbook", "a.eml", "--cluster", "c.yaml"))

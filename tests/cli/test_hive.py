@@ -32,7 +32,7 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 
 @pytest.mark.usefixtures("folder")
-def test_show_says_what_the_file_is_and_all_that_is_in_it(capsys: pytest.CaptureFixture[str]) -> None:
+def test_show_prints_the_file_type_and_all_contents(capsys: pytest.CaptureFixture[str]) -> None:
     status, out, err = called(capsys, "hive", "show", "x.hiv")
     assert (status, err) == (0, "")
     assert out.splitlines() == [
@@ -66,9 +66,7 @@ def test_diff_is_status_0_for_equal_and_1_for_different(capsys: pytest.CaptureFi
     ]
 
 
-def test_two_reg_files_are_compared_at_the_key_that_both_are_below(
-    capsys: pytest.CaptureFixture[str], folder: Path
-) -> None:
+def test_reg_files_are_compared_at_their_common_ancestor(capsys: pytest.CaptureFixture[str], folder: Path) -> None:
     (folder / "z.reg").write_bytes(write_reg(TREE, KEY.parent / "Fabrikam"))
     status, out, _ = called(capsys, "hive", "diff", "x.reg", "z.reg")
     assert status == 1
@@ -76,7 +74,7 @@ def test_two_reg_files_are_compared_at_the_key_that_both_are_below(
     assert "- \\Contoso\n" in out
 
 
-def test_a_hive_becomes_a_reg_file_and_a_hive_again(capsys: pytest.CaptureFixture[str], folder: Path) -> None:
+def test_hive_round_trips_through_a_reg_file(capsys: pytest.CaptureFixture[str], folder: Path) -> None:
     assert called(capsys, "hive", "to-reg", "x.hiv", "--key", KEY.hklm, "--out", "z.reg") == (0, "", "Wrote z.reg\n")
     assert (folder / "z.reg").read_bytes() == (folder / "x.reg").read_bytes()
     assert called(capsys, "hive", "from-reg", "z.reg", "--out", "z.hiv") == (0, "", "Wrote z.hiv\n")
@@ -93,7 +91,7 @@ def test_a_hive_becomes_a_reg_file_and_a_hive_again(capsys: pytest.CaptureFixtur
     assert sorted(path.name for path in folder.iterdir()) == ["x.hiv", "x.reg", "y.hiv", "z.hiv", "z.reg"]
 
 
-def test_what_a_reg_file_deletes_is_said(capsys: pytest.CaptureFixture[str], folder: Path) -> None:
+def test_deletions_in_a_reg_file_are_reported(capsys: pytest.CaptureFixture[str], folder: Path) -> None:
     text = write_reg(
         TREE, KEY
     ) + '[-HKEY_LOCAL_MACHINE\\SOFTWARE\\Old]\r\n[HKEY_LOCAL_MACHINE\\SOFTWARE]\r\n"v"=-\r\n'.encode("utf-16-le")
@@ -137,7 +135,7 @@ HEADER = "Windows Registry Editor Version 5.00\n\n"
         (("diff", "x.reg"), "failsim: Missing argument 'B'; see 'failsim hive diff --help'"),
     ],
 )
-def test_what_is_wrong_is_one_line_and_status_2(
+def test_invalid_input_prints_one_line_and_exits_2(
     capsys: pytest.CaptureFixture[str], folder: Path, arguments: tuple[str, ...], told: str
 ) -> None:
     (folder / "is-a-folder").mkdir()
@@ -166,7 +164,7 @@ def test_help_has_examples_for_every_verb(capsys: pytest.CaptureFixture[str]) ->
     assert called(capsys, "hive")[1] == out
 
 
-def test_an_output_that_lacks_a_character_gets_another_one(folder: Path) -> None:
+def test_unencodable_characters_are_replaced(folder: Path) -> None:
     (folder / "j.hiv").write_bytes(write_hive(KeyTree(NameMap.of([("日", Value.sz("é日"))]), class_name="日")))
     shown = process("hive", "show", "j.hiv", cwd=folder, PYTHONIOENCODING="cp1252")
     assert (shown.returncode, shown.stderr) == (0, b"")
@@ -175,7 +173,7 @@ def test_an_output_that_lacks_a_character_gets_another_one(folder: Path) -> None
 
 
 @pytest.mark.parametrize("width", [40, 80])
-def test_a_terminal_is_not_written_beyond_its_width(width: int) -> None:
+def test_output_fits_the_terminal_width(width: int) -> None:
     long = KeyTree(NameMap.of([(f"a long name of a value {number}", Value.sz("x y " * 40)) for number in range(3)]))
     out = io.StringIO()
     terminal = Console(file=out, width=width, force_terminal=True, no_color=True, highlight=False)
@@ -185,9 +183,7 @@ def test_a_terminal_is_not_written_beyond_its_width(width: int) -> None:
     assert max(map(len, plain.splitlines())) <= width
 
 
-def test_data_that_differ_beyond_what_is_shown_are_said_to_differ(
-    capsys: pytest.CaptureFixture[str], folder: Path
-) -> None:
+def test_difference_in_truncated_data_is_reported(capsys: pytest.CaptureFixture[str], folder: Path) -> None:
     for name, end in (("p", b"1"), ("q", b"22")):
         (folder / name).write_bytes(write_hive(KeyTree(NameMap.of([("v", Value.binary(bytes(90) + end))]))))
     status, out, _ = called(capsys, "hive", "diff", "p", "q")
@@ -196,7 +192,7 @@ def test_data_that_differ_beyond_what_is_shown_are_said_to_differ(
     assert "(91 bytes)" in out
 
 
-def test_a_time_that_cannot_be_is_no_error(capsys: pytest.CaptureFixture[str], folder: Path) -> None:
+def test_invalid_timestamp_is_tolerated(capsys: pytest.CaptureFixture[str], folder: Path) -> None:
     (folder / "t").write_bytes(write_hive(TREE, written=2**64 - 1))
     assert "invalid timestamp" in called(capsys, "hive", "show", "t")[1]
     (folder / "t").write_bytes(write_hive(TREE))
@@ -204,7 +200,7 @@ def test_a_time_that_cannot_be_is_no_error(capsys: pytest.CaptureFixture[str], f
 
 
 @pytest.mark.usefixtures("folder")
-def test_a_text_without_its_null_and_a_class_are_told(capsys: pytest.CaptureFixture[str]) -> None:
+def test_missing_null_terminator_and_key_class_are_reported(capsys: pytest.CaptureFixture[str]) -> None:
     """An export shows neither, so beside one neither is a difference."""
     bare = Value(Value.sz("a").type, Value.sz("a").data[:-2])
     whole_list = Value.multi_sz(["a", "b"])
@@ -222,9 +218,7 @@ def test_a_text_without_its_null_and_a_class_are_told(capsys: pytest.CaptureFixt
     assert 'x = REG_SZ "a" (not null-terminated)' in called(capsys, "hive", "show", "bare.hiv")[1]
 
 
-def test_a_reg_file_in_ansi_is_read_in_the_code_page_that_is_named(
-    capsys: pytest.CaptureFixture[str], folder: Path
-) -> None:
+def test_ansi_reg_file_is_read_in_the_given_code_page(capsys: pytest.CaptureFixture[str], folder: Path) -> None:
     text = HEADER + '[HKEY_LOCAL_MACHINE\\x]\n"Ort"="Łódź"\n'
     (folder / "ansi.reg").write_bytes(text.encode("cp1250"))
     status, out, err = called(capsys, "hive", "show", "ansi.reg", "--code-page", "1250")

@@ -9,7 +9,7 @@ from click.testing import CliRunner
 import failsim
 from failsim.cli import main
 from failsim.shells.detect import ProcedureForm, detect
-from failsim.shells.environment import ScriptEnvironment, names_of
+from failsim.shells.environment import ScriptEnvironment, collect_cluster_names
 
 CLUSTER = r"""
 scenario: A print cluster
@@ -97,7 +97,7 @@ WRONG = {
 
 
 @pytest.mark.parametrize(("file", "options", "says"), WRONG.values(), ids=WRONG)
-def test_wrong_use_is_one_line(file, options, says):
+def test_usage_error_is_one_line(file, options, says):
     result = runbook(file, ADD.format(8080), *options)
     assert (result.exit_code, result.stdout, result.stderr.count("\n")) == (2, "", 1)
     assert says in result.stderr
@@ -111,7 +111,7 @@ def test_a_pasted_line_that_is_refused_names_its_option(text, option):
     assert option in runbook("a.txt", f"{ADD.format(1)}\n{text}").stderr
 
 
-def test_a_wrong_input_of_a_scenario_has_its_place():
+def test_invalid_scenario_input_reports_its_location():
     with pytest.raises(failsim.ScenarioError, match=r":14:13: .*'Prt'"):
         failsim.loads(f"{CLUSTER}steps:\n  - script: '[CmdletBinding()] param($Port)'\n    arguments: [-Prt, 1]\n")
     with pytest.raises(failsim.ScenarioError, match=r":16:15: harmless 'reg'"):
@@ -136,7 +136,7 @@ def test_the_fix_is_tried_with_the_inputs():
     assert (result.exit_code, result.stdout.splitlines()) == (0, [lines[0], lines[2], STOP, START])
 
 
-def test_the_library_takes_the_same():
+def test_python_api_accepts_the_same_inputs():
     text = f"param($P)\nSend-Note\nfunction Go {{ {SET.format('([int]$P + [int]$env:Q)')} }}"
     inputs = {"arguments": [8000], "call": "Go", "env": {"Q": 80}, "harmless": ["Send-Note"]}
     run = failsim.run(failsim.runbook("a.ps1", failsim.loads(CLUSTER), text=text, **inputs))
@@ -169,7 +169,7 @@ FORMS = {
 
 @pytest.mark.parametrize(("file", "text", "form", "is_file"), FORMS.values(), ids=FORMS)
 def test_the_form_of_a_procedure_is_detected(file, text, form, is_file):
-    found = detect(text, file, ScriptEnvironment(names_of(failsim.loads(CLUSTER).cluster), "NODE1"))
+    found = detect(text, file, ScriptEnvironment(collect_cluster_names(failsim.loads(CLUSTER).cluster), "NODE1"))
     assert (found.form, found.is_file) == (form, is_file)
 
 

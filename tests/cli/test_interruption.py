@@ -114,7 +114,7 @@ def cases() -> Iterator[Any]:
 
 
 @pytest.mark.parametrize(("name", "to_all"), list(cases()))
-def test_it_says_what_is_complete_and_what_to_do(name: str, to_all: bool, folder: Path) -> None:
+def test_interrupt_reports_progress_and_the_next_step(name: str, to_all: bool, folder: Path) -> None:
     arguments, says = CALLS[name]
     if name == "shrink":
         token = failsim.run(failsim.load(folder / "busier.yaml")).replay
@@ -145,7 +145,7 @@ def test_it_says_what_is_complete_and_what_to_do(name: str, to_all: bool, folder
     assert set(folder.iterdir()) == made | written
 
 
-def test_no_process_of_a_pool_starts_later_when_it_could_be_interrupted() -> None:
+def test_pool_starts_no_worker_late() -> None:
     before = set(multiprocessing.active_children())
     with process_pool(2):
         assert len(set(multiprocessing.active_children()) - before) == 2

@@ -45,30 +45,30 @@ def called(capsys, tmp_path, text, command, *arguments):
     [(LATE, "run"), (SCENARIO, "check"), (SCENARIO, "check --map step/1/1"), (SCENARIO, "sweep --seeds 20")],
     ids=["run", "check", "map", "sweep"],
 )
-def test_it_is_said_once_and_nothing_is_decided(capsys, tmp_path, text, call):
+def test_unanalyzed_line_is_reported_once_and_is_inconclusive(capsys, tmp_path, text, call):
     status, out = called(capsys, tmp_path, text, *call.split())
     assert (status, out.count("line 1 was not analyzed"), "PASS" in out) == (3, 1, False)
     assert json.loads(called(capsys, tmp_path, text, *call.split(), "--json")[1])["passed"] is None
 
 
 @pytest.mark.ci
-def test_nor_is_it_on_real_processes(capsys, tmp_path):
+def test_unanalyzed_line_is_inconclusive_on_real_processes(capsys, tmp_path):
     always = LATE.replace("-eq 'Offline'", "-ne 'Unknown'")
     assert called(capsys, tmp_path, always, "live", "--dir", str(tmp_path / "nodes"))[0] == 3
 
 
-def test_a_failure_stays_one():
+def test_unanalyzed_line_does_not_hide_a_failure():
     failing = failsim.loads(LATE.replace("anomalies: []", "resources: {Spooler: {state: Online}}"))
     assert (failsim.run(failing).passed, failsim.sweep(failing, seeds=2).passed) == (False, False)
 
 
-def test_a_notebook_says_it():
+def test_notebook_reports_the_unanalyzed_line():
     late = failsim.loads(LATE)
     for each in (failsim.run(late), failsim.sweep(late, seeds=2)):
         assert "line 1 was not analyzed" in each._repr_html_().partition("INCONCLUSIVE")[2]
 
 
-def test_a_sweep_names_the_first_seed_and_only_its_own(tmp_path):
+def test_sweep_reports_the_first_seed_among_its_own_seeds(tmp_path):
     scenario = failsim.loads(SCENARIO.replace("at: 50s", "at: 62s"))
     first = next(seed for seed in range(60) if failsim.run(scenario, seed=seed).passed_over)
     (left,) = failsim.sweep(scenario, seeds=60, out=tmp_path).left
@@ -76,7 +76,7 @@ def test_a_sweep_names_the_first_seed_and_only_its_own(tmp_path):
     assert failsim.sweep(scenario, seeds=first, out=tmp_path).passed is True
 
 
-def test_a_folder_that_did_not_keep_such_lines_is_swept_again(tmp_path):
+def test_stored_sweep_without_unanalyzed_lines_is_rerun(tmp_path):
     scenario, log = failsim.loads(SCENARIO), tmp_path / "sweep.log"
     whole = failsim.sweep(scenario, seeds=20, out=tmp_path)
     heading, *batches = log.read_bytes().splitlines(keepends=True)
@@ -99,7 +99,7 @@ def test_a_folder_that_did_not_keep_such_lines_is_swept_again(tmp_path):
         ("$global:ErrorActionPreference = 'Stop'; $stop = $ErrorActionPreference -ne 'Stop'", True),
     ],
 )
-def test_a_variable_that_is_both_global_and_the_scripts_own_decides_nothing(before, passed):
+def test_variable_in_both_global_and_script_scope_is_inconclusive(before, passed):
     line = next(each.strip() for each in LATE.splitlines() if "setup.exe" in each)
     script = f"{before}; if ($stop) {{ Start-ClusterResource Spooler }}"
     assert failsim.run(failsim.loads(LATE.replace(line, script))).passed is passed

@@ -27,7 +27,7 @@ def test_functions_take_a_path_in_place_of_a_scenario(path):
     assert failsim.owner_conditions("change.txt", path, text=EDIT)
 
 
-def test_something_that_is_not_a_path_is_refused_in_one_line():
+def test_non_path_argument_is_a_one_line_error():
     with pytest.raises(TypeError, match="expected a scenario or a path, not dict"):
         failsim.run({"scenario": "x"})
     with pytest.raises(ValueError, match=r"failsim\.loads"):

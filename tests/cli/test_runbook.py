@@ -31,7 +31,7 @@ def called(capsys: pytest.CaptureFixture[str], *arguments: str) -> tuple[int, st
     return int(end.value.code or 0), out, err
 
 
-def test_the_line_that_is_undone_is_named_with_one_fix(capsys: pytest.CaptureFixture[str]) -> None:
+def test_reverted_line_is_reported_with_one_fix(capsys: pytest.CaptureFixture[str]) -> None:
     status, out, err = called(capsys, TIDY, *ONLINE)
     assert (status, err) == (1, "")
     assert "30 s between lines, and a failover after the last line (NODE1 loses power)" in " ".join(out.split())
@@ -39,7 +39,9 @@ def test_the_line_that_is_undone_is_named_with_one_fix(capsys: pytest.CaptureFix
     assert (out.count("Fix: "), "reg add" in out) == (1, False)
 
 
-def test_a_step_below_a_pasted_prompt_is_no_output_of_it(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
+def test_step_below_a_pasted_prompt_is_not_treated_as_output(
+    capsys: pytest.CaptureFixture[str], tmp_path: Path
+) -> None:
     ticket = tmp_path / "CHG0041877.txt"
     ticket.write_text(
         "Saturday 22:00\n1. Look who owns what:\n   PS C:\\> Get-ClusterGroup\n2. cluster res Spooler /offline\n"
@@ -50,14 +52,14 @@ def test_a_step_below_a_pasted_prompt_is_no_output_of_it(capsys: pytest.CaptureF
     assert (status, f"{ticket}:5: lost" in out) == (1, True)
 
 
-def test_what_survives_is_status_0_also_in_every_schedule(capsys: pytest.CaptureFixture[str]) -> None:
+def test_surviving_edit_exits_0_in_every_schedule(capsys: pytest.CaptureFixture[str]) -> None:
     status, out, _ = called(capsys, SAFE, *ONLINE)
     assert (status, "PASS: 1 registry change survives a failover" in out) == (0, True)
     status, out, _ = called(capsys, SAFE, *ONLINE, "--check")
     assert (status, f"{SAFE}:5: kept: " in out) == (0, True)
 
 
-def test_the_advice_in_place_of_the_line_cures_the_procedure(tmp_path: Path) -> None:
+def test_applying_the_advice_fixes_the_procedure(tmp_path: Path) -> None:
     lines = Path(TIDY).read_text(encoding="utf-8").splitlines()
     lost = failsim.run(failsim.runbook(TIDY, scenario("offline-edit")))
     lines[6:7] = lost.writes["line 7"].advice
@@ -65,7 +67,7 @@ def test_the_advice_in_place_of_the_line_cures_the_procedure(tmp_path: Path) -> 
 
 
 @pytest.mark.parametrize("every", [(), ("--check",)])
-def test_json_is_that_of_run_and_check(capsys: pytest.CaptureFixture[str], every: tuple[str, ...]) -> None:
+def test_json_matches_run_and_check(capsys: pytest.CaptureFixture[str], every: tuple[str, ...]) -> None:
     status, out, _ = called(capsys, TIDY, *ONLINE, "--json", *every)
     document = json.loads(out)
     assert (status, document["passed"], document["file"]) == (1, False, TIDY)
@@ -79,7 +81,7 @@ def _json_of(command: str, capsys: pytest.CaptureFixture[str]) -> str:
     return capsys.readouterr().out
 
 
-def test_it_is_read_from_a_pipe(capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) -> None:
+def test_procedure_is_read_from_a_pipe(capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) -> None:
     text = f"reg add {SPOOLER} /v Port /d 8080 /f\r\ncluster resource Spooler /ofline\r\n"
     monkeypatch.setattr(sys, "stdin", io.TextIOWrapper(io.BytesIO(text.encode("utf-16"))))
     status, out, err = called(capsys, "-", *ONLINE)
@@ -88,7 +90,7 @@ def test_it_is_read_from_a_pipe(capsys: pytest.CaptureFixture[str], monkeypatch:
 
 
 @pytest.mark.parametrize("profile", ["nt4", "wsfc"])
-def test_it_becomes_a_scenario_for_all_the_other_commands(
+def test_procedure_converts_to_a_scenario_for_other_commands(
     capsys: pytest.CaptureFixture[str], tmp_path: Path, profile: str
 ) -> None:
     """That comes to the same, to the byte; and its token needs no file."""
@@ -103,7 +105,9 @@ def test_it_becomes_a_scenario_for_all_the_other_commands(
             assert failsim.replay(run.replay).history == run.history
 
 
-def test_what_needs_a_file_beside_it_is_run_and_not_written(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
+def test_procedure_that_needs_another_file_is_run_but_not_written(
+    capsys: pytest.CaptureFixture[str], tmp_path: Path
+) -> None:
     """A ticket names the file by the path that it has there; here it lies beside the runbook."""
     key = SPOOLER.replace("HKLM", "HKEY_LOCAL_MACHINE")
     (tmp_path / "port.reg").write_text(f'REGEDIT4\n\n[{key}]\n"Port"=dword:1F90\n')
@@ -124,7 +128,7 @@ SCRIPTED = {
 
 
 @pytest.mark.parametrize("name", SCRIPTED)
-def test_a_script_comes_to_the_same_as_a_scenario_and_in_a_check(
+def test_script_gives_the_same_result_as_a_scenario_and_in_a_check(
     capsys: pytest.CaptureFixture[str], tmp_path: Path, name: str
 ) -> None:
     """Its pace is a time, or a window of times; both are written into the scenario."""
@@ -181,7 +185,7 @@ No other restart is needed. Thanks, Anna
 
 
 @pytest.mark.parametrize("kind", PLAIN)
-def test_words_around_the_steps_take_no_promise_away(
+def test_commentary_around_steps_does_not_prevent_a_pass(
     capsys: pytest.CaptureFixture[str], tmp_path: Path, kind: str
 ) -> None:
     (tmp_path / "x.txt").write_text(PLAIN[kind])
@@ -189,14 +193,14 @@ def test_words_around_the_steps_take_no_promise_away(
     assert (status, "PASS: 1 registry change survives" in out) == (0, True), out
 
 
-def test_a_step_that_is_not_run_takes_the_promise_away(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
+def test_unanalyzed_step_prevents_a_pass(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     (tmp_path / "x.txt").write_text(f"1. Put the Spooler into maintenance.\n2. On NODE1: {REG_ADD}\n")
     status, out, _ = called(capsys, str(tmp_path / "x.txt"), *ONLINE)
     assert (status, "PASS" in out) == (3, False)
     assert "x.txt:1: not analyzed: Put the Spooler into maintenance." in " ".join(out.split())
 
 
-def test_where_nothing_is_written_nothing_is_praised(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
+def test_procedure_without_writes_is_not_reported_as_safe(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     (tmp_path / "x.txt").write_text(f"reg query {SPOOLER}")
     status, out, _ = called(capsys, str(tmp_path / "x.txt"), *ONLINE)
     assert status == 0
@@ -213,7 +217,7 @@ def test_a_later_line_may_replace_an_earlier_one() -> None:
 
 @pytest.mark.parametrize("width", [40, 60, 80])
 @pytest.mark.parametrize("path", RUNBOOKS, ids=lambda path: path.stem)
-def test_it_fits_the_terminal(path: Path, width: int) -> None:
+def test_output_fits_the_terminal(path: Path, width: int) -> None:
     out = io.StringIO()
     found = rehearsed(path)
     context = RunbookContext(file="FILE", timeline=True)
@@ -222,7 +226,7 @@ def test_it_fits_the_terminal(path: Path, width: int) -> None:
         assert len(line) <= width or re.match("      |FILE:|  Hint: ", line) or " " not in line.strip(), line
 
 
-def test_a_check_of_a_script_tells_of_each_line(tmp_path):
+def test_script_check_reports_each_line(tmp_path):
     (tmp_path / "x.cmd").write_text(
         "set P=8080\nreg add HKLM\\SOFTWARE\\Contoso\\Spooler /v Port /t REG_DWORD /d %P% /f\n", encoding="utf-8"
     )
@@ -245,7 +249,7 @@ def change(tmp_path: Path) -> str:
     return str(path)
 
 
-def test_the_corrected_text_is_printed_alone_and_loses_nothing(
+def test_fix_prints_only_the_fixed_text_which_loses_nothing(
     capsys: pytest.CaptureFixture[str], change: str, tmp_path: Path
 ) -> None:
     status, out, err = called(capsys, change, *ONLINE, "--fix")
@@ -273,7 +277,7 @@ def test_the_corrected_text_is_printed_alone_and_loses_nothing(
         ),
     ],
 )
-def test_what_is_no_correction_says_so_in_its_first_line(capsys, tmp_path, name, text, first, ending):
+def test_incomplete_fix_is_flagged_in_its_first_line(capsys, tmp_path, name, text, first, ending):
     file = tmp_path / name
     file.write_text(f"{text}\n", encoding="utf-8")
     status, out, err = called(capsys, str(file), *ONLINE, "--fix")
@@ -284,7 +288,7 @@ def test_what_is_no_correction_says_so_in_its_first_line(capsys, tmp_path, name,
     assert called(capsys, str(file), *ONLINE, "--fix")[:2] == (ending, out)
 
 
-def test_findings_are_there_for_editors_and_ci(capsys: pytest.CaptureFixture[str], change: str) -> None:
+def test_findings_are_formatted_for_editors_and_ci(capsys: pytest.CaptureFixture[str], change: str) -> None:
     status, out, _ = called(capsys, change, *ONLINE, "--format", "lines")
     assert (status, out.startswith(f"{change}:3:1: lost: ")) == (1, True)
     (result,) = json.loads(called(capsys, change, *ONLINE, "--format", "sarif")[1])["runs"][0]["results"]
@@ -292,7 +296,7 @@ def test_findings_are_there_for_editors_and_ci(capsys: pytest.CaptureFixture[str
     assert (result["ruleId"], place["region"]["startLine"]) == ("lost", 3)
 
 
-def test_findings_of_every_schedule_have_the_format_as_well(capsys, tmp_path):
+def test_check_findings_use_the_same_format(capsys, tmp_path):
     file = tmp_path / "change.txt"
     file.write_text(f"reg add {SPOOLER} /v Port /t REG_DWORD /d 8080 /f\n", encoding="utf-8")
     checked = (str(file), *ONLINE, "--check", "--format")
@@ -307,15 +311,13 @@ def test_findings_of_every_schedule_have_the_format_as_well(capsys, tmp_path):
     assert (status, [each["ruleId"] for each in json.loads(out)["runs"][0]["results"]]) == (3, ["not-run"])
 
 
-def test_a_text_is_corrected_for_the_policy_that_is_given(capsys, change):
+def test_fix_uses_the_given_policy(capsys, change):
     merging = (change, *ONLINE, "--policy", "merge")
     assert called(capsys, *merging)[0] == 0
     assert called(capsys, *merging, "--fix")[:2] == (0, Path(change).read_text(encoding="utf-8"))
 
 
-def test_a_page_shows_it_to_whoever_approves_it(
-    capsys: pytest.CaptureFixture[str], change: str, tmp_path: Path
-) -> None:
+def test_page_shows_the_procedure_for_approval(capsys: pytest.CaptureFixture[str], change: str, tmp_path: Path) -> None:
     page = tmp_path / "change.html"
     assert called(capsys, change, *ONLINE, "--page", str(page))[0] == 1
     text = page.read_text(encoding="utf-8")
@@ -326,7 +328,7 @@ def test_a_page_shows_it_to_whoever_approves_it(
     assert "Result of --check: writes: line 3" in page.read_text(encoding="utf-8")
 
 
-def test_a_check_proves_nothing_where_a_line_was_not_run(capsys, tmp_path):
+def test_check_is_inconclusive_with_an_unanalyzed_line(capsys, tmp_path):
     text = "Put Spooler in maintenance.\n\nreg add HKLM\\SOFTWARE\\Contoso\\Spooler /v Port /t REG_DWORD /d 8080 /f\n"
     (tmp_path / "x.txt").write_text(text, encoding="utf-8")
     cluster = str(ROOT / "scenarios" / "offline-edit.yaml")
@@ -337,7 +339,7 @@ def test_a_check_proves_nothing_where_a_line_was_not_run(capsys, tmp_path):
 
 
 @pytest.mark.parametrize("name", ["change.txt", "change.cmd", "change.ps1"])
-def test_what_an_import_leaves_out_is_said_whoever_types_it(
+def test_import_omissions_are_reported_however_it_is_invoked(
     capsys: pytest.CaptureFixture[str], tmp_path: Path, name: str
 ) -> None:
     """reg.exe takes what it can of a file: so does a script's, and what is not taken is no promise."""
@@ -352,7 +354,7 @@ def test_what_an_import_leaves_out_is_said_whoever_types_it(
     assert "change.reg:7:14: line skipped: " in err
 
 
-def test_what_is_corrected_for_another_cluster_is_said(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
+def test_fix_for_another_cluster_is_reported(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     file = tmp_path / "fax.cmd"
     file.write_text(r"reg add HKLM\SOFTWARE\Harbour\FaxQueue /v Retries /t REG_DWORD /d 5 /f", encoding="utf-8")
     status, out, err = called(capsys, str(file), *ONLINE, "--fix")
@@ -371,7 +373,7 @@ def ticket(tmp_path: Path) -> str:
 
 
 @pytest.mark.parametrize("more", [(), ("--check",)])
-def test_what_was_taken_for_talk_stands_with_the_verdict(capsys, ticket, tmp_path, more):
+def test_ignored_sentences_are_listed_with_the_verdict(capsys, ticket, tmp_path, more):
     page = tmp_path / "ticket.html"
     status, out, _ = called(capsys, ticket, *ONLINE, *more, "--page", str(page))
     assert status == 0
@@ -382,13 +384,13 @@ def test_what_was_taken_for_talk_stands_with_the_verdict(capsys, ticket, tmp_pat
 
 
 @pytest.mark.parametrize("more", [("--fix",), ("--fix", "--check"), ("--format", "lines"), ("--format", "sarif")])
-def test_talk_is_a_note_where_standard_output_is_for_something_else(capsys, ticket, more):
+def test_ignored_sentences_become_a_note_when_stdout_is_in_use(capsys, ticket, more):
     status, out, err = called(capsys, ticket, *ONLINE, *more)
     assert (status, "commentary" in out) == (0, False)
     assert f"{ticket}:5:1: note: ignored as commentary: {THANKS}\n" in err
 
 
-def test_commands_alone_have_no_talk(capsys, change):
+def test_plain_commands_have_no_ignored_sentences(capsys, change):
     for file in (SAFE, change):
         assert "commentary" not in called(capsys, file, *ONLINE)[1]
         assert "taken_for_talk" not in json.loads(called(capsys, file, *ONLINE, "--json")[1])

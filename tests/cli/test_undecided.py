@@ -25,27 +25,27 @@ def doubtful(tmp_path, monkeypatch):
 
 
 @pytest.mark.parametrize("files", [1, 2])
-def test_run_names_the_line(files):
+def test_run_reports_the_unresolved_line(files):
     told = call("run" + " scenarios/a.yaml" * files)
     assert "line 2 was not fully analyzed" in told.output
     assert told.output.splitlines()[-1].startswith("INCONCLUSIVE: ")
 
 
-def test_reports_name_it():
+def test_reports_include_the_unresolved_line():
     call("report scenarios/a.yaml --out out")
     for pattern in ("*.md", "*.xml"):
         assert "line 2 was not fully analyzed" in next(Path("out").glob(pattern)).read_text("utf-8")
     assert '">inconclusive</td>' in Path("a.html").read_text("utf-8")
 
 
-def test_pytest_does_not_pass_it():
+def test_pytest_does_not_pass_an_unresolved_line():
     command = [sys.executable, "-m", "pytest", "-o", "failsim_scenarios=scenarios", "scenarios"]
     ran = subprocess.run(command, capture_output=True, check=False)
     assert ran.returncode == 1
     assert b"line 2 was not fully analyzed" in ran.stdout
 
 
-def test_the_page_does_not_say_that_all_survives_where_a_check_has_found_a_loss():
+def test_page_shows_fail_when_a_check_finds_a_loss():
     Path("edit.txt").write_text(EDIT, "utf-8")
     assert call("runbook edit.txt --cluster cluster.yaml --check --disturbed --page b.html").exit_code == 1
     page = Path("b.html").read_text("utf-8")

@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from failsim.judge.wording import join_with_and, line_ranges
+from failsim.judge.wording import format_line_ranges, join_with_and
 from tests.cli.test_inputs import SET, START, STOP, folder, runbook  # noqa: F401 - the fixture
 from tests.cli.test_results import EDIT, PATH, call
 
@@ -54,7 +54,7 @@ def test_a_file_without_steps_points_to_runbook():
     assert "policy merge" in said(call("run", "cluster.yaml", "--policy", "merge"))
 
 
-def test_lists():
+def test_list_formatting():
     assert [join_with_and(["A", "B", "C"][:n]) for n in (1, 2, 3)] == ["A", "A and B", "A, B and C"]
-    assert line_ranges([9, 7, 8, 12]) == "lines 7-9, 12"
-    assert line_ranges(range(1, 24, 2)).endswith(", 19 and 2 more")
+    assert format_line_ranges([9, 7, 8, 12]) == "lines 7-9, 12"
+    assert format_line_ranges(range(1, 24, 2)).endswith(", 19 and 2 more")

@@ -12,7 +12,7 @@ from failsim.commands.parse import parse_command
 from failsim.commands.requests import Request
 from failsim.shells.environment import ScriptEnvironment
 from failsim.shells.powershell.script import script
-from failsim.shells.protocol import Answer, End, Execute, Print
+from failsim.shells.protocol import Answer, Execute, Print, ScriptEnd
 
 NAMES = ClusterNames(("NODE1", "NODE2"), ("Web",), ("Site", "Disk"), {"SiteSvc": "Site"})
 NO_FILES = FileReaders(lambda _: None, lambda _: None)
@@ -26,7 +26,7 @@ def in_script(text: str) -> list[object]:
     """The requests of a script whose commands all succeed, and what it prints."""
     machine, found = script(text, ScriptEnvironment(NAMES, "NODE1")), list[object]()
     asked = machine.resume(None)
-    while not isinstance(asked, End):
+    while not isinstance(asked, ScriptEnd):
         if isinstance(asked, Execute | Print):
             found.append(asked.command.request if isinstance(asked, Execute) else asked.output)
         asked = machine.resume(Answer())

@@ -35,7 +35,7 @@ def typed(*lines: str, profile: str = "nt4") -> list[tuple[events.Command, event
 
 
 @pytest.mark.parametrize("row", ROWS, ids=lambda row: f"{row.profile} {row.line} after {len(row.before)}")
-def test_a_line_does_what_is_documented_or_is_refused(row: Row) -> None:
+def test_command_behaves_as_documented_or_is_rejected(row: Row) -> None:
     if row.refused is not None:
         with pytest.raises(failsim.ScenarioError) as caught:
             failsim.loads(scenario(*row.before, row.line))
@@ -112,7 +112,7 @@ def asked(line: str) -> list[object]:
 
 
 @pytest.mark.parametrize("alias", ALIASES)
-def test_an_alias_asks_for_what_its_cmdlet_asks_for(alias: str) -> None:
+def test_alias_gives_the_same_request_as_its_cmdlet(alias: str) -> None:
     cmdlet = ALIASES[alias]
     lines = [row.line for row in ROWS if row.refused is None and not row.before and f"{cmdlet} " in row.line]
     assert lines, f"{cmdlet} is typed nowhere"
@@ -120,7 +120,7 @@ def test_an_alias_asks_for_what_its_cmdlet_asks_for(alias: str) -> None:
         assert asked(line.replace(f"{cmdlet} ", f"{alias.upper()} ")) == asked(line)
 
 
-def test_a_command_may_stand_in_a_block_of_yaml() -> None:
+def test_command_can_be_a_yaml_block_scalar() -> None:
     """Which folds a long line, and ends in a line's end of its own."""
     long = r"reg add HKLM\SOFTWARE\Contoso\Spooler /v Port /t REG_DWORD /d 8080 /f"
     folded = long.replace(" /t", "\n      /t")

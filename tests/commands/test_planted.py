@@ -67,7 +67,7 @@ def dropped(seed: int) -> str:
 
 
 @pytest.mark.parametrize("seed", range(3 * len(WRAPPINGS)))
-def test_a_planted_command_takes_the_tick_away(seed):
+def test_planted_command_prevents_a_pass(seed):
     assert not dropped(seed)
 
 

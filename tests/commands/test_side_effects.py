@@ -5,7 +5,7 @@ import shlex
 import pytest
 
 from failsim.commands import harmless_cmdlets
-from failsim.commands.side_effects import is_harmless, may_change
+from failsim.commands.side_effects import can_change_state, is_harmless
 from failsim.shells.powershell.library.table import CMDLETS
 from failsim.shells.protocol import Note, Skipped
 from tests.shells.alone import Alone
@@ -97,11 +97,11 @@ def harmless(line, **options):
     return is_harmless(name, arguments, **options)
 
 
-def test_these_are_harmless():
+def test_allowed_commands_are_harmless():
     assert [line for line in HARMLESS.strip().splitlines() if not harmless(line)] == []
 
 
-def test_these_are_not():
+def test_other_commands_are_not_harmless():
     assert [line for line in NOT_HARMLESS.strip().splitlines() if harmless(line)] == []
 
 
@@ -118,8 +118,10 @@ def test_the_user_can_declare_a_command_harmless():
 
 
 def test_the_table_says_which_modelled_cmdlets_change_something():
-    assert all(map(may_change, ["Set-ItemProperty", "stop-clustergroup", "Test-ClusterResourceFailure", "Set-Unknown"]))
-    assert not any(map(may_change, ["Get-ItemProperty", "Write-Host", "Invoke-Command"]))
+    assert all(
+        map(can_change_state, ["Set-ItemProperty", "stop-clustergroup", "Test-ClusterResourceFailure", "Set-Unknown"])
+    )
+    assert not any(map(can_change_state, ["Get-ItemProperty", "Write-Host", "Invoke-Command"]))
     assert {name.lower() for name in (*harmless_cmdlets.MODELLED, *harmless_cmdlets.RUN_CODE)} <= CMDLETS.keys()
 
 

@@ -34,7 +34,7 @@ def python(folder, *arguments, path=""):
 
 @pytest.mark.parametrize("where", ["beside the tests", "on the path"])
 @pytest.mark.parametrize("form", FORMS)
-def test_a_project_keeps_its_own(tmp_path, form, where):
+def test_project_module_named_sim_takes_precedence(tmp_path, form, where):
     base = tmp_path if where == "beside the tests" else tmp_path / "installed"
     for name, text in FORMS[form].items():
         (base / name).parent.mkdir(parents=True, exist_ok=True)
@@ -63,12 +63,12 @@ except ModuleNotFoundError as error:
 
 @pytest.mark.parametrize(("first", "second"), [("sim", "failsim"), ("failsim", "sim")])
 @pytest.mark.parametrize("folder", [None, ROOT], ids=["elsewhere", "in the repository"])
-def test_both_names_are_one_copy(tmp_path, first, second, folder):
+def test_both_names_refer_to_the_same_modules(tmp_path, first, second, folder):
     status, out, err = python(folder or tmp_path, "-c", ONE_COPY.format(first=first, second=second))
     assert (status, out, err) == (0, "No module named 'sim.nothing'\n", "")
 
 
-def test_pytest_started_by_a_program_that_uses_the_old_name_has_one_copy(tmp_path):
+def test_pytest_started_under_the_old_name_imports_one_copy(tmp_path):
     (tmp_path / "test_it.py").write_text(
         "import sim, sys\n\ndef test_it(failsim):\n    assert sim is sys.modules['failsim']\n", encoding="utf-8"
     )

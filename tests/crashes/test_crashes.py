@@ -25,7 +25,7 @@ SMALLEST = {
 
 
 @pytest.mark.parametrize("name", SCRIPTS)
-def test_every_crash_of(name: str) -> None:
+def test_store_recovers_from_every_crash_point(name: str) -> None:
     enumeration = Enumeration(twice=name in TWICE)
     enumeration.run((SCRIPTS[name],))
     assert enumeration.crashes > 100
@@ -34,7 +34,7 @@ def test_every_crash_of(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", late(RACES, "two take-overs"))
-def test_owners_at_once(name: str) -> None:
+def test_store_invariants_hold_with_concurrent_owners(name: str) -> None:
     race = Race(name, switches=RACES[name].most if sizes.SIZE == "long" else None)
     race.run()
     assert 0 < race.refused < 2 * race.ends
@@ -50,7 +50,7 @@ def test_a_planted_mistake_is_found(mistake: Mistake) -> None:
 @pytest.mark.parametrize(
     "title", late(SMALLEST, "a damaged newest image is not listed", "the sweep deletes images of any epoch")
 )
-def test_the_smallest_case_is_shown_and_its_command_repeats_it(title: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_minimal_counterexample_is_printed_and_replayable(title: str, capsys: pytest.CaptureFixture[str]) -> None:
     """No act can be left out of it; where the mistake is not made, the same case breaks no law."""
     (mistake,) = (each for each in MISTAKES if each.title == title)
     case = smallest_of(mistake)
@@ -65,7 +65,7 @@ def test_the_smallest_case_is_shown_and_its_command_repeats_it(title: str, capsy
 
 
 @pytest.mark.parametrize("replay", ["", "NODE1 App=1/999/at rest", "NODE1 App=1/9/names [7] of 1", "race/none/a1", "x"])
-def test_a_replay_of_nothing_says_so(replay: str) -> None:
+def test_replay_of_unknown_case_exits_2(replay: str) -> None:
     assert crashes.main([replay]) == 2
     assert planted.main(["--mistake", MISTAKES[0].title, replay]) == 2
     assert planted.main(["--mistake", "none", replay]) == 2

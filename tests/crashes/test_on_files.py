@@ -53,7 +53,7 @@ def put(root: Path, survival: Survival, disk: Disk, number: int) -> RealFiles:
 
 
 @pytest.mark.parametrize("name", SCRIPTS)
-def test_crash_states_as_files_give_the_same_answers(
+def test_crash_recovery_on_real_files_matches_the_model(
     name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(live_files, "_flush", lambda path: None)  # nothing fails here any more: only time

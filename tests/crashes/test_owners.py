@@ -16,7 +16,7 @@ from failsim.checkpoint.store import Contested, Found
 from failsim.cluster.membership import RESERVATION_LOST
 from failsim.cluster.plan import ClusterPlan, GroupPlan, ResourcePlan
 from failsim.driver.core.quorum_disk import DiskReport
-from failsim.driver.run import Run
+from failsim.driver.run import ActiveRun
 from failsim.history import events
 from failsim.history.events import AnyEvent
 from failsim.live import files as live_files
@@ -46,7 +46,9 @@ def story(*steps: str) -> Scenario:
     return failsim.loads(STORY + "".join(f"  - {step}\n" for step in steps))
 
 
-def played(scenario: Scenario, acts: Callable[[Run, QuorumDisk], None]) -> tuple[QuorumDisk, tuple[AnyEvent, ...]]:
+def played(
+    scenario: Scenario, acts: Callable[[ActiveRun, QuorumDisk], None]
+) -> tuple[QuorumDisk, tuple[AnyEvent, ...]]:
     """The disk and the history at the end of a run, in which `acts` does something to it after every step."""
     running = start_run(scenario)
     disk = running.world.disk
@@ -67,7 +69,7 @@ def images(disk: QuorumDisk) -> set[str]:
 # --- a disk that cannot be claimed ----------------------------------------------------------------------------------
 
 
-def test_a_node_that_cannot_claim_the_disk_saves_only_after_it_could() -> None:
+def test_node_saves_only_after_claiming_the_disk() -> None:
     """It restores what the last owner left, and does not save under that owner's name."""
     steps = ("{at: 10s, fault: quorum-write-error}", "{at: 11s, fault: crash, node: NODE1}")
     disk, history = played(story(*steps, "{at: 60s, fault: quorum-online}", EDIT % ("70s", "NODE2")), lambda *_: None)
@@ -89,10 +91,10 @@ def test_while_the_disk_cannot_be_claimed_nobody_owns_it() -> None:
 # --- damage that a take-over finds ----------------------------------------------------------------------------------
 
 
-def damaging(start: str) -> Callable[[Run, QuorumDisk], None]:
+def damaging(start: str) -> Callable[[ActiveRun, QuorumDisk], None]:
     """Damage the files whose names start so, once NODE1's edit is saved."""
 
-    def acts(running: Run, disk: QuorumDisk) -> None:
+    def acts(running: ActiveRun, disk: QuorumDisk) -> None:
         if running.world.clock.now < 25_000_000:
             return
         for files in disk.files.values():
@@ -114,7 +116,7 @@ def damaging(start: str) -> Callable[[Run, QuorumDisk], None]:
         ("00000001-e1-v2", "image FOLDER/00000001-e1-v2-NODE1.img does not read"),
     ],
 )
-def test_damage_found_at_a_take_over_is_logged_and_kept_aside(start: str, text: str) -> None:
+def test_damage_found_at_takeover_is_logged_and_quarantined(start: str, text: str) -> None:
     """Nobody restores from these files, so that event 1024 would not say it."""
     steps = (EDIT % ("10s", "NODE1"), EDIT.replace("/d 2", "/d 3") % ("15s", "NODE1"))
     disk, history = played(story(*steps, "{at: 30s, fault: crash, node: NODE1}"), damaging(start))
@@ -159,7 +161,7 @@ def claimed(folder: Path, node: str) -> Found:
     return found
 
 
-def test_an_owner_that_was_overtaken_is_refused_and_told_by_whom(tmp_path: Path) -> None:
+def test_superseded_owner_is_refused_with_the_new_owners_name(tmp_path: Path) -> None:
     disk = live_disk(tmp_path)
     assert disk.take_over("NODE1") is None
     assert disk.save(CHECKPOINT, tree(1), "NODE1") is None
@@ -187,7 +189,7 @@ def test_two_owners_in_turn_lose_no_acknowledged_save(tmp_path: Path) -> None:
     assert files.carry_out(store.save(rival, slot, tree(4))) == Contested("NODE1", 3)
 
 
-def test_an_undo_file_of_an_owner_that_was_overtaken_is_not_answered(tmp_path: Path) -> None:
+def test_undo_file_of_superseded_owner_is_not_acknowledged(tmp_path: Path) -> None:
     disk = live_disk(tmp_path)
     assert disk.take_over("NODE1") is None
     assert disk.save(CHECKPOINT, tree(1), "NODE1") is None
@@ -202,13 +204,13 @@ def test_a_disk_that_another_process_has_reserved_is_not_taken_over(
 ) -> None:
     monkeypatch.setattr(live_files, "LOCK_TIMEOUT", 0.0)
     disk = live_disk(tmp_path)
-    other = live_files.Reservation(tmp_path)
+    other = live_files.DiskLock(tmp_path)
     assert other.reserve("RIVAL") is None
     assert disk.take_over("NODE1") is Win32.QUORUM_OWNER_ALIVE
     assert disk.reports == [DiskReport("NODE1", Contested("RIVAL", 0))]
 
 
-def test_the_loser_s_cluster_service_stops(tmp_path: Path) -> None:
+def test_cluster_service_stops_on_the_losing_node(tmp_path: Path) -> None:
     """On real processes: 5034 for the save, 1038 with the rival's name, and the group goes to the other node."""
 
     def rival(_: LiveBackend) -> None:

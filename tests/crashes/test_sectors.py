@@ -30,7 +30,7 @@ def image(number: int) -> ImageFile:
 NEW, OLD = encode(image(2)), encode(image(1))
 
 
-def test_every_subset_of_sectors() -> None:
+def test_partial_sector_writes_are_detected() -> None:
     """Over nothing (zeros), and over an older image in the same place."""
     for before in (bytes(len(NEW)), OLD.ljust(len(NEW), b"\0")[: len(NEW)]):
         sectors = range(0, len(NEW), SECTOR)
@@ -47,18 +47,18 @@ def test_every_subset_of_sectors() -> None:
             assert whole or decode(bytes(data)) == UNREADABLE or bytes(data) == OLD
 
 
-def test_every_torn_sector() -> None:
+def test_torn_sector_is_unreadable() -> None:
     for at in range(0, len(NEW), SECTOR):
         for cut in range(at + 1, min(at + SECTOR, len(NEW)), sizes.CUTS):
             data = NEW[:cut] + bytes(min(at + SECTOR, len(NEW)) - cut) + NEW[at + SECTOR :]
             assert data == NEW or decode(data) == UNREADABLE
 
 
-def test_every_cut() -> None:
+def test_truncated_file_is_unreadable() -> None:
     assert all(decode(NEW[:length]) == UNREADABLE for length in range(0, len(NEW), sizes.CUTS))
 
 
-def test_every_flipped_bit() -> None:
+def test_flipped_bit_is_unreadable() -> None:
     for at in range(0, len(NEW) * 8, sizes.CUTS * 3):
         data = bytearray(NEW)
         data[at // 8] ^= 1 << at % 8
@@ -66,7 +66,7 @@ def test_every_flipped_bit() -> None:
 
 
 @given(trees(), st.text(min_size=1, max_size=20), st.integers(min_value=1, max_value=10**6))
-def test_what_was_encoded_is_decoded(stored: KeyTree, writer: str, version: int) -> None:
+def test_encoding_round_trips(stored: KeyTree, writer: str, version: int) -> None:
     contents = ImageFile(
         folder="f", number=7, key=r"SOFTWARE\Ü", epoch=3, writer=writer, version=version, tree=stored.without_volatile()
     )

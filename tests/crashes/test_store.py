@@ -54,7 +54,7 @@ def rows(heading: str) -> list[str]:
     return [line.split(" | ")[0].removeprefix("| ") for line in section.splitlines()[2:]]
 
 
-def test_the_page_lists_every_effect_of_a_save() -> None:
+def test_store_md_lists_every_effect_of_a_save() -> None:
     tenure, disk = taken(Disk())
     (act,) = acts("App=1")
     made = effects_of(perform(act, tenure), disk)
@@ -63,19 +63,19 @@ def test_the_page_lists_every_effect_of_a_save() -> None:
     assert plain == rows("### Save")
 
 
-def test_the_page_lists_every_effect_of_an_undo_file() -> None:
+def test_store_md_lists_every_effect_of_an_undo_file() -> None:
     tenure, disk = taken(Disk())
     made = effects_of(store.quarantine(tenure, APP, undo(1)), saved(disk, tenure, 1))
     assert [each.replace(APP.folder, "<f>") for each in made] == rows("### Undo file")
 
 
-def test_the_page_lists_every_effect_of_a_take_over() -> None:
+def test_store_md_lists_every_effect_of_a_takeover() -> None:
     made = effects_of(store.take_over("NODE1"), Disk())
     plain = [re.sub(r"(claim|index)-e1-NODE1", r"\1", each) for each in made]
     assert plain == rows("### Take-over")
 
 
-def test_the_last_good_image_is_used_and_the_damaged_one_kept_aside() -> None:
+def test_damaged_image_is_quarantined_and_last_good_image_used() -> None:
     tenure, disk = taken(Disk())
     for number in (1, 2):
         disk = saved(disk, tenure, number)
@@ -87,7 +87,7 @@ def test_the_last_good_image_is_used_and_the_damaged_one_kept_aside() -> None:
     assert drive(store.load(tenure, APP), after)[0] == Image(3, tree(3))
 
 
-def test_an_owner_that_was_overtaken_is_told_so() -> None:
+def test_superseded_owner_is_refused() -> None:
     """A stale owner that claims a later epoch: a disk that ignores reservations. The other hears of it, and by whom."""
     old, disk = taken(Disk())
     disk = saved(disk, old, 1)
@@ -108,14 +108,14 @@ def test_an_absent_and_a_removed_checkpoint_are_not_found() -> None:
     assert drive(store.load(tenure, APP), disk)[0] is Win32.FILE_NOT_FOUND
 
 
-def test_where_no_image_reads_that_is_an_error() -> None:
+def test_load_fails_when_no_image_is_readable() -> None:
     tenure, disk = taken(Disk())
     disk = saved(disk, tenure, 1)
     hurt = next(left for path, left in disk.damages() if path.endswith(".img"))
     assert drive(store.load(tenure, APP), hurt)[0] is Win32.REGISTRY_CORRUPT
 
 
-def test_a_newest_image_that_is_gone_is_damage() -> None:
+def test_missing_newest_image_is_reported_as_damage() -> None:
     """The index names it, so that its absence is no accident of a crash: whoever loads hears of it."""
     tenure, disk = taken(Disk())
     for number in (1, 2):
@@ -128,13 +128,13 @@ def test_a_newest_image_that_is_gone_is_damage() -> None:
     assert drive(store.load(found.tenure, APP), disk)[0] == Image(1, tree(1), damaged=True)
 
 
-def test_a_node_s_name_is_safe_in_a_file_s_name() -> None:
+def test_node_name_is_escaped_in_file_names() -> None:
     assert store.file_safe("NODE1") == "NODE1"
     assert store.image_name(f"00000001-e1-v1-{store.file_safe('A.B-e9/C')}.img") is not None
     assert not set(store.file_safe('a/b\\c:d*e?"<>|.new')) & set('/\\:*?"<>|.')
 
 
-def test_an_image_is_a_hive_for_ordinary_tools() -> None:
+def test_image_is_a_standard_hive() -> None:
     image, _ = drive(store.save(Tenure(1, "NODE1", {}), APP, tree(5)), Disk())
     assert isinstance(image, ImageFile)
     assert read_hive(encode(image)) == tree(5)

@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 import failsim
-from failsim.explore.repair.autofix import corrected_text
+from failsim.explore.repair.autofix import correct_text
 from tests.differential.equivalence import lost, violations
 from tests.differential.generator import MAIN, Script
 from tests.differential.hazards import PLOTS, Losing, generate
@@ -45,7 +45,7 @@ class Fix:
     @classmethod
     def of(cls, script: Losing) -> Fix:
         """Correct a script."""
-        text, verdict = corrected_text(script.text, lambda text: failsim.runbook(FILE, cluster(), text=text))
+        text, verdict = correct_text(script.text, lambda text: failsim.runbook(FILE, cluster(), text=text))
         return cls(script, text, verdict.passed)
 
     @property

@@ -28,7 +28,7 @@ from failsim.driver.core.choices import SeededSource
 from failsim.driver.run import RunError
 from failsim.explore.check import Check, check
 from failsim.explore.checker.symbolic_choices import SymbolicChoices
-from failsim.explore.runs.outcome import outcome_of
+from failsim.explore.runs.outcome import summarize_outcome
 from failsim.explore.runs.rerun import run_scenario
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import At, Scenario
@@ -174,7 +174,7 @@ def contradiction(found: Scenario, checked: Check, runs: int, seed: int) -> str 
 
 
 def _unknown(checked: Check, verdict: Verdict) -> str | None:
-    come_to = outcome_of(verdict)
+    come_to = summarize_outcome(verdict)
     for label, fates, causes in come_to.writes:
         known = checked.writes.get(label)
         if known is None or "+".join(fates) not in known.fates:

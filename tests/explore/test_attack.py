@@ -7,7 +7,7 @@ import pytest
 import failsim
 from failsim.explore.check import check
 from failsim.explore.lossmap import loss_map
-from failsim.explore.runs.outcome import outcome_of
+from failsim.explore.runs.outcome import summarize_outcome
 from failsim.explore.runs.rerun import run_scenario
 from failsim.judge.verdict import Verdict
 from tests.explore.attack import attack, attacked, made, old_window
@@ -29,11 +29,11 @@ expect: {writes: {edit: kept}}
 """
 
 
-def test_no_run_shows_what_the_check_does_not() -> None:
+def test_check_covers_every_outcome_of_plain_runs() -> None:
     assert [contradicted for *_, contradicted in attack(6, 120)] == [None] * 6
 
 
-def test_the_attack_finds_the_window_that_ended_too_early() -> None:
+def test_attack_detects_a_fault_window_that_ends_too_early() -> None:
     seed = 33
     with old_window():
         assert attacked(made(seed), 20, seed)[1] is not None
@@ -50,7 +50,7 @@ def test_a_fault_is_tried_until_the_run_ends() -> None:
         found, pinned={}, source=lambda name, low, _: end - 1 if "/at/" in name else max(low, "may" in name)
     )
     assert any(event.at == end - 1 for event in last.history)
-    ((_, fates, _),) = outcome_of(Verdict(last.history)).writes
+    ((_, fates, _),) = summarize_outcome(Verdict(last.history)).writes
     assert "+".join(fates) in checked.writes["edit"].fates
     window = loss_map(found, ["may/1/at/1"])
     assert window.windows == (("may/1/at/1", (0, end)),)
@@ -64,12 +64,12 @@ def test_a_fault_is_tried_until_the_run_ends() -> None:
         ("{may/2/1: 1}", "does not vary in this scenario"),
     ],
 )
-def test_a_pinned_choice_that_no_run_offers_is_refused(choices: str, said: str) -> None:
+def test_pinned_choice_that_never_occurs_is_rejected(choices: str, said: str) -> None:
     with pytest.raises(ValueError, match=said):
         failsim.check(failsim.loads(CHAINED.replace("CHOICES", f"choices: {choices}")))
 
 
-def test_what_is_pinned_is_said_with_the_bounds() -> None:
+def test_pinned_choices_are_reported_with_the_bounds() -> None:
     checked = failsim.check(failsim.loads(CHAINED.replace("CHOICES", "choices: {may/1/1: 1, may/1/at/1: 115s}")))
     assert set(checked.writes["edit"].fates) >= {"lost"}
     assert checked.bounds["choices"] == {"may/1/1": 1, "may/1/at/1": "1min55s"}

@@ -56,7 +56,7 @@ def fates(plan: Scenario, label: str, cure: Cure, seed: int | None = None) -> se
 
 
 @pytest.mark.parametrize("name", LOSING)
-def test_every_loss_of_the_library_has_a_change_that_keeps_it(name: str) -> None:
+def test_every_library_loss_has_a_fix(name: str) -> None:
     plan = scenario(name)
     for label, cure in failsim.blame(plan).items():
         if name == "new-item-force":  # to keep the write would make the key's implicit deletes permanent
@@ -67,7 +67,7 @@ def test_every_loss_of_the_library_has_a_change_that_keeps_it(name: str) -> None
 
 
 @pytest.mark.parametrize("name", ["offline-edit", "edit-while-coming-online", "wrong-side"])
-def test_a_time_is_at_its_border(name: str) -> None:
+def test_proposed_time_is_at_the_boundary(name: str) -> None:
     """A microsecond nearer to where the step stood, and there is a schedule in which it is lost."""
     plan = scenario(name)
     ((label, cure),) = failsim.blame(plan).items()
@@ -81,20 +81,20 @@ def test_a_time_is_at_its_border(name: str) -> None:
     assert failsim.check(replace(cure.scenario, steps=tuple(steps))).writes[label].always != "kept"
 
 
-def test_the_other_node_comes_before_any_other_time() -> None:
+def test_changing_the_node_is_preferred_to_changing_the_time() -> None:
     cure = failsim.blame(scenario("wrong-node"))["port"]
     assert cure is not None
     assert (cure.change.node, cure.change.at, cure.change.size, cure.runs) == ("NODE1", None, 1, 1)
     assert cure.sentence == "if made on NODE1 instead of NODE2"
 
 
-def test_who_loses_nothing_is_not_blamed() -> None:
+def test_run_without_a_loss_gets_no_blame() -> None:
     assert failsim.blame(scenario("online-edit")) == {}
     with pytest.raises(ValueError, match="'edit' has no lost or stranded write"):
         blame(scenario("online-edit"), "edit")
 
 
-def test_the_run_that_is_blamed_is_that_of_the_seed() -> None:
+def test_blame_uses_the_run_of_the_given_seed() -> None:
     """With a window before it, the edit is lost under some seeds only; its change is found for those."""
     plan = failsim.loads(WINDOW)
     found = {seed: failsim.blame(plan, seed=seed) for seed in range(4)}
@@ -126,7 +126,7 @@ def test_a_change_that_holds_in_every_schedule_is_preferred_to_a_smaller_one() -
     assert cure.change.at is not None
 
 
-def test_what_was_not_followed_to_the_end_is_not_called_verified() -> None:
+def test_incompletely_checked_fix_is_not_called_verified() -> None:
     plan = failsim.loads(WINDOW)
     cure = failsim.blame(plan)["edit"]
     assert cure is not None
@@ -137,14 +137,14 @@ def test_what_was_not_followed_to_the_end_is_not_called_verified() -> None:
     assert (part.schedules, part.complete, part.breaks, part.everywhere) == (3, False, None, False)
 
 
-def test_an_advice_says_where_it_was_followed_and_does_not_hold() -> None:
+def test_advice_has_a_caveat_if_it_depends_on_timing() -> None:
     """The service may be taken offline while the advice is being typed; in a scenario with one schedule it cannot."""
     caveat = failsim.run(failsim.loads(WINDOW)).writes["edit"].advised.caveat
     assert caveat.startswith("works with this timing, but not with every timing")
     assert "schedule" not in failsim.run(scenario("offline-edit")).writes["edit"].advised.caveat
 
 
-def test_a_change_that_no_fault_spares_says_which_schedule_breaks_it() -> None:
+def test_fix_defeated_by_a_fault_reports_the_breaking_schedule() -> None:
     plan = failsim.loads(WINDOW + "may: [{fault: disk-loss, node: N1, at_most: 1}, {fault: disk-loss, node: N2}]\n")
     cure = failsim.blame(plan)["edit"]
     assert cure is not None
@@ -152,7 +152,7 @@ def test_a_change_that_no_fault_spares_says_which_schedule_breaks_it() -> None:
     assert not cure.verified.everywhere
 
 
-def test_a_change_that_leaves_the_service_offline_costs_it() -> None:
+def test_fix_that_keeps_the_service_online_is_preferred() -> None:
     """Taken offline after the change, a resource saves it and serves nobody: the smallest change is another one."""
     cure = failsim.blame(scenario("saves-only-at-offline"))["jobs"]
     assert cure is not None
@@ -196,7 +196,7 @@ def survey(first: int, last: int) -> Counter[str]:
     return counts
 
 
-def test_the_losses_of_random_timelines_have_one() -> None:
+def test_losses_in_random_timelines_have_a_fix() -> None:
     counts = survey(0, sizes.BLAMED)
     assert counts["wrong"] == 0
     assert counts["no proposal"] <= WITHOUT_AT_MOST * counts["kept"]

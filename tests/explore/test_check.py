@@ -14,11 +14,11 @@ import failsim
 from failsim.cli import main
 from failsim.driver.core.choices import PinnedSource
 from failsim.explore.check import Check, check
-from failsim.explore.checker.search import ALL, DEFAULT_REDUCTIONS, HISTORIES, Leaf, Reduction, Search
+from failsim.explore.checker.search import ALL, DEFAULT_REDUCTIONS, HISTORIES, Leaf, PathSearch, Reduction
 from failsim.explore.checker.shortest import shorten_witnesses
 from failsim.explore.checker.strategy import CheckJob, PartialSearch, RunCache, explore
 from failsim.explore.checker.tally import Tally
-from failsim.explore.runs.outcome import Outcome, outcome_of
+from failsim.explore.runs.outcome import Outcome, summarize_outcome
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
 from failsim.simulated.run import run
@@ -29,7 +29,7 @@ from tests.library import NAMES, ROOT, scenario
 
 def come_to(leaf: Leaf) -> Outcome:
     """What a schedule comes to, whichever label was written first."""
-    found = outcome_of(Verdict(leaf.history()))
+    found = summarize_outcome(Verdict(leaf.history()))
     return msgspec.structs.replace(found, writes=tuple(sorted(found.writes)))
 
 
@@ -42,7 +42,7 @@ class Case:
     @cached_property
     def leaves(self) -> list[Leaf]:
         """Every schedule, none left out."""
-        search = Search(self.scenario, reductions=frozenset())
+        search = PathSearch(self.scenario, reductions=frozenset())
         leaves = list(search)
         assert not search.left
         assert not search.reasons
@@ -64,7 +64,7 @@ def case(request) -> Case:
     return Case(CASES[request.param])
 
 
-def test_every_run_goes_as_exactly_one_schedule(case: Case) -> None:
+def test_every_run_matches_exactly_one_schedule(case: Case) -> None:
     """The regions of the schedules share no run and leave none out; each says of its runs what they show."""
     for seed in range(sizes.SEEDS):
         history, taken = run(case.scenario, seed=seed)
@@ -74,7 +74,7 @@ def test_every_run_goes_as_exactly_one_schedule(case: Case) -> None:
         assert leaf.history(times)[1:] == history[1:]
 
 
-def test_every_schedule_is_a_run_of_the_simulated_world(case: Case) -> None:
+def test_every_schedule_is_a_valid_simulation_run(case: Case) -> None:
     """As many as `sizes.SCHEDULES` says, from all over the search."""
     for leaf in case.leaves[:: -(-len(case.leaves) // sizes.SCHEDULES)]:
         for times in (leaf.region.earliest(), leaf.region.roundest()):
@@ -102,7 +102,7 @@ def every_run(found: Scenario) -> Iterator[Outcome]:
     while True:
         counting = Counting(script)
         history, _ = run(found, source=counting)
-        shown = outcome_of(Verdict(history))
+        shown = summarize_outcome(Verdict(history))
         yield msgspec.structs.replace(shown, writes=tuple(sorted(shown.writes)))
         script = [*script, *[0] * (len(counting.options) - len(script))]
         while script and script[-1] + 1 == counting.options[len(script) - 1]:
@@ -113,24 +113,24 @@ def every_run(found: Scenario) -> Iterator[Outcome]:
 
 
 @pytest.mark.parametrize("name", sizes.late(NARROW, "two saves and the disk", long=["a flush and a power loss"]))
-def test_brute_force_comes_to_the_same_outcomes(name: str) -> None:
+def test_brute_force_finds_the_same_outcomes(name: str) -> None:
     found = NARROW[name]
     forced = set(every_run(found))
     assert len(forced) > 1, "nothing is open"
     for reductions in (ALL, frozenset[Reduction]()):
-        assert {come_to(leaf) for leaf in Search(found, reductions=reductions)} == forced
+        assert {come_to(leaf) for leaf in PathSearch(found, reductions=reductions)} == forced
 
 
 @pytest.mark.parametrize(
     "reductions",
     sizes.late([DEFAULT_REDUCTIONS, ALL, *(ALL - {one} for one in Reduction if ALL - {one} != DEFAULT_REDUCTIONS)]),
 )
-def test_what_is_left_out_shows_nothing_new(case: Case, reductions) -> None:
+def test_pruned_schedules_add_no_outcomes(case: Case, reductions) -> None:
     """With the usual reductions, with all, and with all but one, the outcomes are the same."""
-    assert {come_to(leaf) for leaf in Search(case.scenario, reductions=reductions)} == case.outcomes
+    assert {come_to(leaf) for leaf in PathSearch(case.scenario, reductions=reductions)} == case.outcomes
 
 
-def test_the_shortest_schedule_of_each_outcome_is_as_short_with_reductions(case: Case) -> None:
+def test_reductions_preserve_the_shortest_schedule_of_each_outcome(case: Case) -> None:
     """As few departures from the run without a seed, and as few events."""
 
     def ranks(reductions: frozenset[Reduction]) -> dict[Outcome, tuple[int, int]]:
@@ -148,12 +148,12 @@ def checked(name: str) -> Check:
 
 
 @pytest.mark.parametrize("name", sizes.late(NAMES, "maintenance-window"))
-def test_the_library_is_checked_whole_and_no_seed_shows_what_the_check_did_not(name: str) -> None:
+def test_library_checks_complete_and_cover_every_seed(name: str) -> None:
     found = checked(name)
     assert found.left == ()
     for seed in range(sizes.SEEDS if found.schedules > 1 else 1):
         verdict = failsim.run(scenario(name), seed=seed)
-        for label, fates, _ in outcome_of(verdict).writes:
+        for label, fates, _ in summarize_outcome(verdict).writes:
             assert "+".join(fates) in found.writes[label].fates
         assert verdict.passed or found.failing
     if name == "maintenance-window":  # heartbeats that only count have no order among what else happens
@@ -168,12 +168,12 @@ SCHEDULES = {
 
 
 @pytest.mark.parametrize("name", SCHEDULES)
-def test_the_number_of_schedules(name: str) -> None:
+def test_schedule_count(name: str) -> None:
     """A fork that vanishes is a mistake that no fate may show."""
-    assert len(list(Search(CASES[name], reductions=frozenset()))) == SCHEDULES[name]
+    assert len(list(PathSearch(CASES[name], reductions=frozenset()))) == SCHEDULES[name]
 
 
-def test_a_check_tells_what_can_become_of_each_write_and_how() -> None:
+def test_check_reports_each_possible_fate_and_its_schedule() -> None:
     checked = failsim.check(scenario("race-with-failover"))
     edit = checked.writes["edit"]
     assert checked.complete
@@ -187,7 +187,7 @@ def test_a_check_tells_what_can_become_of_each_write_and_how() -> None:
     assert edit.fates["lost"].departures[0].startswith("step 1 (edit) comes at 10.8 s")
 
 
-def test_what_chance_decides_is_told_in_words() -> None:
+def test_random_choices_are_described_in_words() -> None:
     found = failsim.loads(
         "scenario: a group goes where chance has it\n"
         "cluster: {profile: wsfc, nodes: [A, B, C], groups: {'Web/1': {resources: {App: {}}}}}\n"
@@ -198,7 +198,7 @@ def test_what_chance_decides_is_told_in_words() -> None:
     assert shown.departures == ("Web/1 moves to possible owner number 2 instead of the first",)
 
 
-def test_processes_together_come_to_what_one_comes_to(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_parallel_check_matches_serial_check(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("failsim.explore.check.ALONE", 5)
     found = CASES["three edits of one value in any order"]
     assert check(found, jobs=2, reductions=HISTORIES).to_json() == check(found, reductions=HISTORIES).to_json()
@@ -213,13 +213,13 @@ def test_processes_together_come_to_what_one_comes_to(monkeypatch: pytest.Monkey
 DRIFTING = made("heartbeat: {between: [1s, 2s]}", "  - {at: {between: [5s, 6s]}, fault: crash, node: A}\n")
 
 
-def test_what_no_difference_constraint_says_is_not_decided() -> None:
+def test_condition_beyond_difference_constraints_is_inconclusive() -> None:
     checked = failsim.check(DRIFTING)
     assert (checked.complete, checked.passed) == (False, None)
     assert checked.left == ("the search skipped 1 branch, because a repeating timer has a variable interval",)
 
 
-def test_too_many_schedules_are_not_decided_and_a_counterexample_is_one_all_the_same() -> None:
+def test_schedule_limit_is_inconclusive_but_keeps_counterexamples() -> None:
     found = CASES["three edits of one value in any order"]
     checked = failsim.check(found, at_most=10)
     assert (checked.schedules, checked.passed) == (10, None)
@@ -228,7 +228,7 @@ def test_too_many_schedules_are_not_decided_and_a_counterexample_is_one_all_the_
     assert failsim.check(scenario("maintenance-window"), at_most=40).passed is False
 
 
-def test_ctrl_c_ends_a_check_and_what_is_done_is_told() -> None:
+def test_ctrl_c_stops_a_check_and_reports_partial_results() -> None:
     def stop(done: int, _left: int) -> None:
         if done == 7:
             raise KeyboardInterrupt
@@ -241,7 +241,7 @@ def test_ctrl_c_ends_a_check_and_what_is_done_is_told() -> None:
         failsim.check(found, progress=stop)
 
 
-def test_a_step_that_may_make_no_write_has_no_fate_that_is_always() -> None:
+def test_step_that_may_be_rejected_has_no_constant_fate() -> None:
     steps = write("10s", "X", 2, "x") + "  - {at: {between: [9s, 11s]}, do: cluster resource R /offline}\n"
     steps += "  - {app: R, at: 10s, do: 'reg add HKLM\\SOFTWARE\\Y /v V /t REG_DWORD /d 3 /f', as: own}\n"
     checked = failsim.check(made("checkpoint_save: 200ms", steps))
@@ -257,7 +257,7 @@ def called(capsys: pytest.CaptureFixture[str], *arguments: str) -> tuple[int, st
     return int(end.value.code or 0), out, err
 
 
-def test_the_command_says_what_the_result_says(capsys: pytest.CaptureFixture[str]) -> None:
+def test_cli_output_matches_the_result(capsys: pytest.CaptureFixture[str]) -> None:
     file = str(ROOT / "scenarios" / "offline-edit.yaml")
     status, out, err = called(capsys, "check", file, "--json")
     assert (status, err) == (0, "")
@@ -267,9 +267,7 @@ def test_the_command_says_what_the_result_says(capsys: pytest.CaptureFixture[str
     assert "edit is always lost, as expected" in out
 
 
-def test_where_no_step_has_a_label_the_command_says_how_a_write_gets_one(
-    capsys: pytest.CaptureFixture[str], tmp_path: Path
-) -> None:
+def test_cli_explains_labels_when_no_step_has_one(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     text = (ROOT / "scenarios" / "offline-edit.yaml").read_text(encoding="utf-8")
     unlabelled = "".join(line for line in text.split("expect:")[0].splitlines(keepends=True) if "as: " not in line)
     file = tmp_path / "unlabelled.yaml"
@@ -279,7 +277,7 @@ def test_where_no_step_has_a_label_the_command_says_how_a_write_gets_one(
     assert "No step has a label. Add one, such as 'as: edit'," in out
 
 
-def test_the_command_shows_a_counterexample_or_says_what_is_left(capsys: pytest.CaptureFixture[str]) -> None:
+def test_cli_shows_a_counterexample_or_the_remaining_work(capsys: pytest.CaptureFixture[str]) -> None:
     file = str(ROOT / "scenarios" / "maintenance-window.yaml")
     status, out, _ = called(capsys, "check", file, "--at-most", "60", "--jobs", "1", "--verbose")
     assert status == 1
@@ -289,7 +287,7 @@ def test_the_command_shows_a_counterexample_or_says_what_is_left(capsys: pytest.
     assert "Inconclusive:" in out
 
 
-def test_a_check_ends_within_its_time_and_says_what_would_make_it_finish(capsys: pytest.CaptureFixture[str]) -> None:
+def test_check_respects_its_time_limit_and_says_how_to_finish(capsys: pytest.CaptureFixture[str]) -> None:
     file = str(ROOT / "scenarios" / "maintenance-window.yaml")
     status, out, err = called(capsys, "check", file, "--within", "0s", "--jobs", "1")
     assert (status, err) == (3, "")

@@ -27,7 +27,7 @@ def token_of(capsys: pytest.CaptureFixture[str], *arguments: str) -> tuple[dict[
     return document, document["replay"]
 
 
-def test_replay_tells_what_run_told(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
+def test_replay_prints_the_same_output_as_run(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     document, token = token_of(capsys, WINDOW, "--seed", "3", "--history", str(tmp_path / "one"))
     status, out, err = called(capsys, "replay", token, "--json", "--history", str(tmp_path / "two"))
     assert (status, json.loads(out), err) == (
@@ -38,7 +38,7 @@ def test_replay_tells_what_run_told(capsys: pytest.CaptureFixture[str], tmp_path
     assert (tmp_path / "one").read_bytes() == (tmp_path / "two").read_bytes()
 
 
-def test_a_replay_that_diverges_says_where_and_is_not_decided(capsys: pytest.CaptureFixture[str]) -> None:
+def test_diverging_replay_reports_where_and_is_inconclusive(capsys: pytest.CaptureFixture[str]) -> None:
     other = str(ROOT / "scenarios" / "offline-edit.yaml")
     _, token = token_of(capsys, WINDOW, "--seed", "3")
     status, out, err = called(capsys, "replay", token, other, "--json")
@@ -57,11 +57,11 @@ def test_a_replay_that_diverges_says_where_and_is_not_decided(capsys: pytest.Cap
         ("fs9-abc", "failsim: token format 'fs9' is not supported; this version of failsim reads 'fs1'\n"),
     ],
 )
-def test_what_is_no_token_is_one_line(capsys: pytest.CaptureFixture[str], token: str, said: str) -> None:
+def test_invalid_token_is_a_one_line_error(capsys: pytest.CaptureFixture[str], token: str, said: str) -> None:
     assert called(capsys, "replay", token) == (2, "", said)
 
 
-def test_a_token_whose_scenario_is_elsewhere_asks_for_it(
+def test_token_with_a_missing_scenario_asks_for_the_file(
     capsys: pytest.CaptureFixture[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(ROOT)

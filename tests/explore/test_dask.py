@@ -45,7 +45,7 @@ def test_a_worker_killed_in_the_middle_changes_nothing(monkeypatch: pytest.Monke
     assert swept == plain
 
 
-def test_no_scheduler_is_one_line(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_missing_scheduler_is_a_one_line_error(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("failsim.explore.runs.executors.PATIENCE", "1s")
     with (
         pytest.raises(DaskError, match=r"no Dask scheduler at 'tcp://127.0.0.1:1'") as refused,

@@ -25,7 +25,7 @@ EDIT = r"""steps:
 """
 
 
-def test_somebody_may_move_the_group_at_any_time() -> None:
+def test_group_move_can_occur_at_any_time() -> None:
     found = check(failsim.loads(CLUSTER + EDIT + "may:\n  - do: Move-ClusterGroup G -Node B\n"))
     assert found.complete
     assert {"kept", "stranded"} <= found.writes["port"].fates.keys()
@@ -42,7 +42,7 @@ def test_somebody_may_move_the_group_at_any_time() -> None:
         ("{do: Get-Cluster, node: A}", "use 'on' for a command's node"),
     ],
 )
-def test_what_may_does_not_take(entry: str, problem: str) -> None:
+def test_invalid_may_entries_are_rejected(entry: str, problem: str) -> None:
     with pytest.raises(failsim.ScenarioError, match=problem):
         failsim.loads(CLUSTER + EDIT + f"may: [{entry}]\n")
 
@@ -61,7 +61,7 @@ def test_each_usual_disturbance_is_tried_alone_and_can_be_replayed() -> None:
     assert not again.passed
 
 
-def test_the_switch_of_runbook(tmp_path: Path, capsys) -> None:
+def test_runbook_disturbed_option(tmp_path: Path, capsys) -> None:
     cluster, change = tmp_path / "cluster.yaml", tmp_path / "change.txt"
     cluster.write_text(CLUSTER, encoding="utf-8")
     change.write_text("reg add HKLM\\SOFTWARE\\R /v Port /t REG_DWORD /d 81 /f\n", encoding="utf-8")
@@ -78,7 +78,7 @@ def test_the_switch_of_runbook(tmp_path: Path, capsys) -> None:
     assert "If G is moved:" in called()
 
 
-def test_within_is_the_time_of_the_whole_call(tmp_path: Path, monkeypatch) -> None:
+def test_within_limits_the_whole_call(tmp_path: Path, monkeypatch) -> None:
     """Not of each disturbance."""
     begun = []
 
@@ -100,7 +100,7 @@ def test_within_is_the_time_of_the_whole_call(tmp_path: Path, monkeypatch) -> No
 @pytest.mark.parametrize(
     "late", ["$until -lt (Get-Date)", "(Get-Date) -gt $until", "((Get-Date) - $until).TotalSeconds -gt 0"]
 )
-def test_a_script_that_gives_up_after_a_time_is_explored_with_it(late: str) -> None:
+def test_script_timeout_is_explored(late: str) -> None:
     """Its dates are times that the check leaves undecided: where somebody moves the group, it waits in vain."""
     script = rf"""
         Stop-ClusterResource R

@@ -244,7 +244,7 @@ quick = settings(
 )
 
 
-def test_the_engine_keeps_its_promises_under_any_order() -> None:
+def test_engine_invariants_hold_in_any_order() -> None:
     run_state_machine_as_test(Engine, settings=quick)
 
 
@@ -290,7 +290,7 @@ MISTAKES: dict[str, tuple[str, Callable[..., Op[Any]]]] = {
 
 
 @pytest.mark.parametrize("mistake", MISTAKES)
-def test_each_planted_mistake_is_found(mistake: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_each_planted_bug_is_found(mistake: str, monkeypatch: pytest.MonkeyPatch) -> None:
     name, broken = MISTAKES[mistake]
     monkeypatch.setattr(engine, name, broken)
     search = settings(quick, max_examples=2000, derandomize=True, phases=[Phase.generate], report_multiple_bugs=False)

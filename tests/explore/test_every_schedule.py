@@ -119,7 +119,7 @@ def test_blame_passes_only_what_a_run_passes(text: str, code: int, tmp_path: Pat
     assert ("No labeled write is lost" in capsys.readouterr().out) is (code == 0)
 
 
-def test_no_tick_is_printed_next_to_a_loss() -> None:
+def test_no_check_mark_is_printed_next_to_a_loss() -> None:
     steps = f"steps: [{{on: B, do: '{EDIT}', as: edit}}]\nexpect: {{resources: {{R: Online}}}}\n"
     result = check(failsim.loads(QUICK + steps))
     assert (result.passed, result.unjudged) == (True, ("edit",))

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from failsim.cluster.state import Cluster
+from failsim.cluster.state import ClusterState
 from failsim.driver.core.pending_effects import RunningOperation
 from failsim.driver.core.world import World
 from failsim.explore.checker.fingerprint import RESET_BY_WAIT
@@ -19,7 +19,7 @@ from tests.library import NAMES, scenario
 class PlanAlone:
     """What is left of a cluster that was looked at before a wait. Anything else of it that is read fails."""
 
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: ClusterState) -> None:
         self.plan = cluster.plan
 
 
@@ -28,7 +28,7 @@ def forget(running: RunningOperation) -> int:
     generator: Any = running.generator
     found = 0
     while generator is not None and (frame := getattr(generator, "gi_frame", None)) is not None:
-        names = [name for name, value in frame.f_locals.items() if isinstance(value, Cluster)]
+        names = [name for name, value in frame.f_locals.items() if isinstance(value, ClusterState)]
         for name in names:
             frame.f_locals[name] = PlanAlone(frame.f_locals[name])
             ctypes.pythonapi.PyFrame_LocalsToFast(ctypes.py_object(frame), ctypes.c_int(0))
@@ -55,7 +55,7 @@ def forgotten(monkeypatch) -> list[int]:
     return found
 
 
-def test_the_short_sighted_read_nothing_of_a_cluster_that_they_saw_before_a_wait(forgotten) -> None:
+def test_operations_do_not_read_cluster_state_from_before_a_wait(forgotten) -> None:
     known = [scenario(name) for name in NAMES]
     for each in (*known, real(("edit", "stop", "start"), "30s"), procedure(20, groups=3, pace="30s")):
         for seed in (None, 1, 2):

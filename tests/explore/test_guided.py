@@ -12,7 +12,7 @@ import pytest
 import failsim
 from failsim.cli import main
 from failsim.driver.core.choices import SeededSource
-from failsim.explore.runs.guided import guided_source
+from failsim.explore.runs.guided import make_guided_source
 from failsim.explore.runs.rerun import run_scenario
 from failsim.explore.sampling.journal import NAME, JournalError
 from failsim.history.jsonl import to_lines
@@ -39,7 +39,7 @@ may:
 
 def drawn(of: failsim.Scenario, seed: int, *, plain: bool = False) -> dict[str, int]:
     """What the run of the seed decides, by the names of its choices."""
-    source = SeededSource(seed) if plain else guided_source(of, seed)
+    source = SeededSource(seed) if plain else make_guided_source(of, seed)
     found = {}
 
     def noting(name: str, low: int, high: int) -> int:
@@ -61,7 +61,7 @@ def nearest(choices: dict[str, int]) -> int:
     return min(later - earlier for earlier, later in pairwise(ordered))
 
 
-def test_the_same_faults_strike_and_only_times_are_moved() -> None:
+def test_guidance_changes_only_times_and_not_faults() -> None:
     of = failsim.loads(TEXT)
     for seed in range(SEEDS):
         found, plain = drawn(of, seed), drawn(of, seed, plain=True)
@@ -71,19 +71,19 @@ def test_the_same_faults_strike_and_only_times_are_moved() -> None:
         assert drawn(of, seed) == found
 
 
-def test_times_lie_near_one_another() -> None:
+def test_guided_times_are_close_together() -> None:
     """Half of the guided runs have two times within a few seconds; of plain runs, half have none within ten."""
     of = failsim.loads(TEXT)
     gaps = [median(nearest(drawn(of, seed, plain=plain)) for seed in range(SEEDS)) for plain in (False, True)]
     assert 3 * gaps[0] < gaps[1], f"{gaps[0]} us, plainly {gaps[1]}"
 
 
-def test_what_is_pinned_stays() -> None:
+def test_pinned_choices_are_preserved() -> None:
     of = failsim.loads(TEXT + "choices: {step/1/1: 11000000}\n")
     assert {drawn(of, seed)["step/1/1"] for seed in range(8)} == {11_000_000}
 
 
-def test_a_guided_sweep_is_the_same_whoever_runs_it_and_each_first_run_is_repeated() -> None:
+def test_guided_sweep_is_deterministic_and_first_runs_replay() -> None:
     of = scenario("maintenance-window")
     found = failsim.sweep(of, seeds=SEEDS, guided=True, jobs=1)
     with ThreadPoolExecutor(3) as threads:
@@ -92,11 +92,11 @@ def test_a_guided_sweep_is_the_same_whoever_runs_it_and_each_first_run_is_repeat
     for share in found.writes["edit"].fates.values():
         again = failsim.replay(share.replay)
         assert again.diverged is None
-        told = run_scenario(of, source=guided_source(of, share.first_seed))
+        told = run_scenario(of, source=make_guided_source(of, share.first_seed))
         assert to_lines(again.history) == to_lines(told.history)
 
 
-def test_it_goes_on_where_it_was_stopped_and_no_plain_sweep_goes_on_there(tmp_path: Path) -> None:
+def test_guided_sweep_resumes_but_not_as_a_plain_sweep(tmp_path: Path) -> None:
     of = scenario("maintenance-window")
     whole = failsim.sweep(of, seeds=SEEDS, guided=True)
     failsim.sweep(of, seeds=SEEDS // 2, guided=True, out=tmp_path)
@@ -105,7 +105,7 @@ def test_it_goes_on_where_it_was_stopped_and_no_plain_sweep_goes_on_there(tmp_pa
         failsim.sweep(of, seeds=SEEDS, out=tmp_path)
 
 
-def test_guided_shares_are_no_estimates(capsys: pytest.CaptureFixture[str]) -> None:
+def test_guided_shares_are_not_reported_as_estimates(capsys: pytest.CaptureFixture[str]) -> None:
     document = failsim.sweep(scenario("maintenance-window"), seeds=20, guided=True).to_json()
     assert document["guided"]
     assert not any("ci95" in share for share in document["writes"]["edit"]["fates"].values())

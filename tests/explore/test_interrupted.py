@@ -13,7 +13,7 @@ from contextlib import suppress
 import pytest
 
 from failsim.explore.check import check
-from failsim.explore.checker.search import Search, gc_disabled
+from failsim.explore.checker.search import PathSearch, gc_disabled
 from failsim.explore.checker.tally import Tally
 from tests import sizes
 from tests.library import ROOT, scenario
@@ -60,7 +60,7 @@ def interrupted(*arguments: str) -> tuple[int, str, str]:
 
 @pytest.mark.skipif(not sys.platform.startswith("linux"), reason="a signal to a session is POSIX")
 @pytest.mark.parametrize("jobs", sizes.late(["1", "2"]))
-def test_an_interrupted_check_tells_what_it_found_and_is_not_complete(jobs: str) -> None:
+def test_interrupted_check_reports_findings_and_is_incomplete(jobs: str) -> None:
     status, out, err = interrupted("check", WINDOW, "--search", "histories", "--jobs", jobs, "--json")
     document = json.loads(out)
     assert status == 130
@@ -73,7 +73,7 @@ def test_an_interrupted_check_tells_what_it_found_and_is_not_complete(jobs: str)
 
 
 @pytest.mark.skipif(not sys.platform.startswith("linux"), reason="a signal to a session is POSIX")
-def test_an_interrupted_map_tells_what_it_has() -> None:
+def test_interrupted_map_reports_partial_results() -> None:
     call = ["check", WINDOW, "--map", "edit", "--map", "may/1/at/1"]
     status, out, err = interrupted(*call, "--json")
     document = json.loads(out)
@@ -84,13 +84,13 @@ def test_an_interrupted_map_tells_what_it_has() -> None:
     assert f"Inconclusive: {document['left'][0]}" in " ".join(out.split())
 
 
-def test_what_a_search_made_goes_with_it() -> None:
+def test_search_leaves_no_reference_cycles() -> None:
     """No cycles: else its forks stay until they are looked for, which took ten times as long as to end otherwise."""
 
     def left_by(leaves: int) -> int:
         gc.collect()
         with gc_disabled():
-            search, tally = Search(scenario("maintenance-window")), Tally()
+            search, tally = PathSearch(scenario("maintenance-window")), Tally()
             for _, leaf in zip(range(leaves), search, strict=False):
                 tally.add(leaf)
             del search, leaf
@@ -100,10 +100,10 @@ def test_what_a_search_made_goes_with_it() -> None:
     assert left_by(100) < left_by(20) + 80
 
 
-def test_a_check_that_was_interrupted_on_its_only_way_is_not_complete(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_check_interrupted_on_its_only_path_is_incomplete(monkeypatch: pytest.MonkeyPatch) -> None:
     def stop(*_: object) -> None:
         raise KeyboardInterrupt
 
-    monkeypatch.setattr(Search, "_follow", stop)
+    monkeypatch.setattr(PathSearch, "_follow", stop)
     checked = check(scenario("race-with-failover"))
     assert checked.left == ("the search stopped early (interrupted), so some timings were not checked",)

@@ -12,8 +12,8 @@ from hypothesis import strategies as st
 import failsim
 from failsim.cli import main
 from failsim.driver.core.choices import PinnedSource
-from failsim.explore.lossmap import Fates, LossMap, Piece
-from failsim.explore.runs.outcome import outcome_of
+from failsim.explore.lossmap import ConvexArea, Fates, LossMap
+from failsim.explore.runs.outcome import summarize_outcome
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
 from failsim.simulated.run import run
@@ -21,7 +21,7 @@ from tests import sizes
 from tests.library import ROOT, scenario
 
 SPAN = st.tuples(st.integers(-6, 6), st.integers(-6, 6)).map(lambda pair: (min(pair), max(pair)))
-PIECES = st.builds(Piece, SPAN, SPAN, SPAN)
+PIECES = st.builds(ConvexArea, SPAN, SPAN, SPAN)
 
 TEXT = r"""
 scenario: An edit and a power loss
@@ -45,16 +45,16 @@ def made(save: str, crash: str = "{between: [10s, 40s]}") -> Scenario:
 def fates_of(found: Scenario, choices: dict[str, int]) -> Fates:
     """What becomes of the writes in the run of these choices."""
     history, _ = run(found, source=PinnedSource(choices))
-    return tuple((label, "+".join(fates)) for label, fates, _ in outcome_of(Verdict(history)).writes)
+    return tuple((label, "+".join(fates)) for label, fates, _ in summarize_outcome(Verdict(history)).writes)
 
 
 @given(PIECES)
-def test_the_size_of_a_piece_is_the_number_of_its_runs(piece: Piece) -> None:
+def test_piece_size_equals_its_number_of_runs(piece: ConvexArea) -> None:
     assert piece.size == sum(piece.holds(x, y) for x in range(-6, 7) for y in range(-6, 7))
 
 
 @given(PIECES, PIECES)
-def test_joined_pieces_hold_what_both_held(one: Piece, other: Piece) -> None:
+def test_merged_pieces_cover_both_originals(one: ConvexArea, other: ConvexArea) -> None:
     joined = one.joined(other)
     if joined is not None:
         for x in range(-6, 7):
@@ -84,7 +84,7 @@ def test_runs_on_both_sides_of_every_outline_agree_with_the_map(save: str) -> No
 
 
 @pytest.mark.parametrize("milliseconds", [300, 301, 2000])
-def test_an_outline_moves_with_the_latency_that_makes_it(milliseconds: int) -> None:
+def test_outline_moves_with_its_latency(milliseconds: int) -> None:
     """What is written is lost where the power goes before its save is through, and kept after that."""
     drawn = failsim.loss_map(made(f"{milliseconds}ms"), "edit", "step/2")
     outlines = {dict(part.fates)["edit"]: part.piece.apart for part in drawn.parts}
@@ -93,9 +93,7 @@ def test_an_outline_moves_with_the_latency_that_makes_it(milliseconds: int) -> N
 
 
 @pytest.mark.parametrize(("shortest", "longest"), [(100, 300), (250, 2000)])
-def test_where_a_latency_is_open_as_well_both_fates_are_possible_between_its_bounds(
-    shortest: int, longest: int
-) -> None:
+def test_variable_latency_allows_both_fates_within_its_bounds(shortest: int, longest: int) -> None:
     """Kept is what the shortest save has saved in time, lost what the longest has not: by hand, from the bounds."""
     found = made(f"{{between: [{shortest}ms, {longest}ms]}}")
     drawn = failsim.loss_map(found, "edit", "step/2")
@@ -116,7 +114,7 @@ def test_where_a_latency_is_open_as_well_both_fates_are_possible_between_its_bou
             assert dict(fates)["edit"] == ("rejected" if second < first else "kept" if in_time else "lost")
 
 
-def test_a_window_and_a_latency_that_begins_with_it() -> None:
+def test_map_of_a_window_and_a_latency_that_start_together() -> None:
     """The edit is lost where it and its save together end after the crash at 20 s."""
     found = made("{between: [100ms, 300ms]}", "20s")
     drawn = failsim.loss_map(found, "edit", "checkpoint_save/R/00000001/1")
@@ -132,7 +130,7 @@ def test_a_window_and_a_latency_that_begins_with_it() -> None:
         )
 
 
-def test_one_window_alone() -> None:
+def test_map_of_a_single_window() -> None:
     drawn = failsim.loss_map(made("300ms", "20s"), "edit")
     assert drawn.fates(19_699_999) == {(("edit", "kept"),)}
     assert drawn.fates(19_700_000) == {(("edit", "kept"),), (("edit", "lost"),)}
@@ -149,20 +147,20 @@ def test_one_window_alone() -> None:
         ([], "a map needs one time range or two different ones, found none"),
     ],
 )
-def test_what_cannot_be_drawn_is_said(windows: list[str], said: str) -> None:
+def test_undrawable_map_reports_the_reason(windows: list[str], said: str) -> None:
     with pytest.raises(failsim.MapError) as error:
         failsim.loss_map(made("300ms"), *windows)
     assert str(error.value) == said
 
 
-def test_a_latency_is_one_of_many_and_an_example_is_named() -> None:
+def test_ambiguous_latency_error_suggests_an_occurrence() -> None:
     with pytest.raises(failsim.MapError) as error:
         failsim.loss_map(made("{between: [100ms, 300ms]}", "20s"), "checkpoint_save")
     right = "specify one occurrence, such as 'checkpoint_save/R/00000001/1'"
     assert str(error.value) == f"'checkpoint_save' can have a different value each time it occurs; {right}"
 
 
-def test_a_latency_that_is_never_drawn_is_said_with_those_that_are() -> None:
+def test_unused_latency_error_lists_the_used_ones() -> None:
     with pytest.raises(failsim.MapError) as error:
         failsim.loss_map(made("{between: [100ms, 300ms]}", "20s"), "checkpoint_save/Q/00000001/1")
     known = "step/1/1, checkpoint_save/R/00000001/1"

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 import failsim
 from failsim.cli import runbook as rehearsing
-from failsim.cli.runbook import recommendation, runbook
+from failsim.cli.runbook import describe_fix, runbook
 from failsim.explore.repair.autofix import find_correction
 from failsim.explore.repair.trial import run_baseline
 from failsim.explore.runs.scenario_codec import pack_scenario, unpack_scenario
@@ -70,7 +70,7 @@ def commands(scenario: Scenario) -> str:
     return "\n".join((*advised, *(line for change in cures for line in (*change.before, *change.after))))
 
 
-def test_a_scenario_leads_with_editing_before_the_stop() -> None:
+def test_editing_before_the_stop_is_recommended_first() -> None:
     verdict = failsim.run(plan(STOP, EDIT, rf"Set-ItemProperty HKLM:\{APP} Mode fast", START))
     for label in ("s2", "s3"):
         write = verdict.writes[label]
@@ -88,7 +88,7 @@ def test_the_terminal_and_the_page_recommend_what_fix_does(tmp_path: Path) -> No
     file, cluster, page = tmp_path / "a.ps1", tmp_path / "a.yaml", tmp_path / "a.html"
     file.write_text(script, encoding="utf-8")
     cluster.write_text(text(), encoding="utf-8")
-    expected = recommendation(find_correction(script, lambda other: failsim.runbook("a.ps1", plan(), text=other)))
+    expected = describe_fix(find_correction(script, lambda other: failsim.runbook("a.ps1", plan(), text=other)))
     assert expected.startswith("Fix: ")
     for more in (["--page", str(page)], ["--check"]):
         printed = " ".join(CliRunner().invoke(runbook, [str(file), "--cluster", str(cluster), *more]).output.split())

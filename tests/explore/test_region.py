@@ -1,12 +1,12 @@
 """Regions: beats are constrained to their grids."""
 
-from failsim.explore.checker.region import BeatGrid, Region
+from failsim.explore.checker.region import BeatGrid, PathRegion
 from failsim.explore.checker.zone import Zone
 
 
-def test_a_beat_that_leaves_no_place_for_another_is_found_out_early(monkeypatch):
+def test_infeasible_beat_position_is_pruned_early(monkeypatch):
     """Only the eighth place of the first beat leaves one for the last: the free one is not tried with the others."""
-    region = Region()
+    region = PathRegion()
     zone = region.zone
     first, free, one, last = (zone.add() for _ in range(4))
     for beat, most in ((first, 60), (free, 600), (one, 100), (last, 101)):

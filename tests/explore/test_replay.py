@@ -36,7 +36,7 @@ steps:
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_a_token_repeats_its_run_to_the_byte(name: str) -> None:
+def test_token_replays_its_run_byte_for_byte(name: str) -> None:
     """Also with a seed, a policy and an end of its own."""
     for options in ({}, {"seed": 3}, {"seed": 4, "policy": "quarantine", "until": 90_000_000}):
         run = failsim.run(scenario(name), **options)
@@ -52,12 +52,12 @@ def test_a_token_is_short() -> None:
     assert max(map(len, tokens)) <= 240
 
 
-def test_a_scenario_without_a_file_is_in_its_token() -> None:
+def test_token_embeds_a_scenario_without_a_file() -> None:
     run = failsim.run(failsim.loads(WINDOWS), seed=5)
     assert failsim.replay(run.replay).history == run.history
 
 
-def test_so_is_one_that_was_built_in_python() -> None:
+def test_token_embeds_a_scenario_built_in_python() -> None:
     key = KeyPath.parse(r"SOFTWARE\X")
     plan = ClusterPlan(
         nodes=("A", "B"),
@@ -79,7 +79,7 @@ def test_every_scenario_survives_packing_field_by_field(name: str) -> None:
 
 
 @given(st.binary(max_size=60))
-def test_bytes_from_a_stranger_are_no_code_and_no_traceback(data: bytes) -> None:
+def test_untrusted_bytes_run_no_code_and_give_no_traceback(data: bytes) -> None:
     try:
         found = unpack_scenario(data)
     except ScenarioDecodeError:
@@ -98,13 +98,13 @@ def test_every_mistyped_character_is_noticed() -> None:
 
 
 @given(st.text(alphabet=string.ascii_letters + string.digits + "-_ !", max_size=80), st.sampled_from(["", "fs1-"]))
-def test_what_is_no_token_is_refused_in_one_line(text: str, prefix: str) -> None:
+def test_invalid_token_is_a_one_line_error(text: str, prefix: str) -> None:
     with pytest.raises(TokenError) as refused:
         decode_token(prefix + text)
     assert "\n" not in str(refused.value)
 
 
-def test_white_space_that_a_tracker_adds_is_no_part_of_a_token() -> None:
+def test_whitespace_in_a_token_is_ignored() -> None:
     token = failsim.run(scenario("maintenance-window"), seed=3).replay
     assert decode_token(f"  {token[:30]}\n  {token[30:60]} {token[60:]}\r\n") == decode_token(token)
 
@@ -122,7 +122,7 @@ recipes = st.builds(
 
 
 @given(recipes)
-def test_a_token_says_what_it_was_told(recipe: ReplayRecipe) -> None:
+def test_token_round_trips(recipe: ReplayRecipe) -> None:
     assert decode_token(encode_token(recipe)) == recipe
     assert list(decode_token(encode_token(recipe)).choices) == list(recipe.choices)
 
@@ -132,12 +132,12 @@ def divergence(before: str, after: str, seed: int = 5) -> str | None:
     return failsim.replay(failsim.run(failsim.loads(before), seed=seed).replay, failsim.loads(after)).diverged
 
 
-def test_a_choice_that_is_no_more_is_named() -> None:
+def test_removed_choice_is_reported() -> None:
     found = divergence(WINDOWS, WINDOWS.replace("{between: [100ms, 300ms]}", "100ms"))
     assert found == "choice 'checkpoint_save/R/00000001/1' no longer exists"
 
 
-def test_a_choice_with_other_bounds_is_named_with_its_time() -> None:
+def test_choice_with_changed_bounds_is_reported_with_its_time() -> None:
     found = divergence(WINDOWS, WINDOWS.replace("[10s, 20s]", "[10s, 11s]"))
     assert found is not None
     assert found.startswith("choice 'step/1/1' was 1")
@@ -151,16 +151,16 @@ def test_wider_bounds_change_nothing() -> None:
     assert again.history == run.history
 
 
-def test_another_run_by_the_same_choices_is_said() -> None:
+def test_different_run_from_the_same_choices_is_reported() -> None:
     found = divergence(WINDOWS, WINDOWS.replace("/d 2", "/d 4"))
     assert found == "the run differs from the recorded one, because the scenario has changed"
 
 
-def test_a_remark_in_the_file_changes_nothing() -> None:
+def test_comment_in_the_file_does_not_affect_replay() -> None:
     assert divergence(WINDOWS, f"# reviewed\n{WINDOWS}") is None
 
 
-def test_a_moved_file_is_the_same_run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_moved_file_replays_the_same_run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     Path("a.yaml").write_text(WINDOWS, encoding="utf-8")
     run = failsim.run(failsim.load("a.yaml"), seed=5)
@@ -187,7 +187,7 @@ def test_pinned_choices_are_taken_by_every_run_and_the_others_are_drawn() -> Non
         assert (second == 15_250_000) is (seed is None)
 
 
-def test_a_pinned_choice_that_is_no_more_is_named() -> None:
+def test_removed_pinned_choice_is_reported() -> None:
     run = failsim.run(failsim.loads(WINDOWS + PINS + "  step/7/1: 3s\n"))
     assert run.diverged == "choice 'step/7/1' no longer exists"
     assert run.to_json()["diverged"] == run.diverged

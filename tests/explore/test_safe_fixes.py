@@ -4,7 +4,7 @@ import pytest
 
 import failsim
 from failsim.explore.repair.autofix import find_correction
-from failsim.shells.tracing import TracedCall, recording
+from failsim.shells.tracing import TracedCall, record_trace
 from tests.procedure.procedures import MAIL, SCAN
 
 KEY, SCAN_KEY = "HKLM:\\SOFTWARE\\Corvin\\Relay", "HKLM:\\SOFTWARE\\Lumen\\Scan"
@@ -26,7 +26,7 @@ def fix(file, *lines, cluster=MAIL):
 
 def test_recording_sees_harmless_commands_and_leaves_the_history_alone():
     scenario = failsim.runbook("a.ps1", failsim.loads(MAIL), text=f"$to = 'F:'\nrobocopy E: $to\n{EDIT}")
-    with recording() as records:
+    with record_trace() as records:
         recorded = failsim.run(scenario)
     assert recorded.history == failsim.run(scenario).history
     copies = [each for each in records if isinstance(each.action, TracedCall) and each.action.name == "robocopy"]

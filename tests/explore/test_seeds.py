@@ -31,7 +31,7 @@ def test_a_seed_and_its_token_give_one_history(picks: list[Pick], expected: Dige
 
 @pytest.mark.parametrize("way", [by_pool, by_dask])
 @pytest.mark.filterwarnings("ignore")  # Dask's own of sockets and loops
-def test_the_histories_are_the_same_whoever_makes_them(
+def test_histories_are_identical_across_executors(
     picks: list[Pick], expected: Digests, way: Callable[[list[Pick]], Digests | None]
 ) -> None:
     found = way(picks)

@@ -61,7 +61,7 @@ def check(run: failsim.Verdict, write_id: str, small: failsim.Shrunk) -> None:
         assert (before.fate, before.cause) not in less.fates.get(label, ()), f"step {gone + 1} is not needed"
 
 
-def test_long_failures_become_short_and_stay_so() -> None:
+def test_shrinking_shortens_long_failures_and_is_stable() -> None:
     left = []
     for _, run, write_id in long_failures(sizes.SHRINKS):
         small = failsim.shrink(run.replay, write=write_id)
@@ -134,11 +134,11 @@ expect:
 """
 
 
-def test_the_minimum_is_found_whole_and_reads_like_the_library() -> None:
+def test_shrinking_finds_the_minimum_and_formats_it_like_the_library() -> None:
     assert shrunk(NOISY, seed=3, write="edit").text == MINIMUM.lstrip("\n")
 
 
-def test_a_time_after_the_step_before_is_written_out_as_one() -> None:
+def test_relative_step_time_is_written_as_relative() -> None:
     """`{between: [+5s, +10min]}`: what was drawn counts from the step before, as the window did."""
     text = NOISY.replace("at: 75s", "at: {between: [+5s, +10s]}").replace("at: 90s", "at: {between: [+5s, +10s]}")
     run = failsim.run(failsim.loads(text), seed=3)
@@ -161,7 +161,7 @@ until: 11s
 """
 
 
-def test_what_was_drawn_is_written_out_as_steps() -> None:
+def test_random_choices_are_written_as_steps() -> None:
     """A fault of `may:` that struck becomes a step, a window a time: the result needs no seed."""
     seed = next(
         seed
@@ -175,14 +175,14 @@ def test_what_was_drawn_is_written_out_as_steps() -> None:
     assert small.verdict.fates["edit"] == ((failsim.Fate.LOST, failsim.Cause.UNSAVED),)
 
 
-def test_an_expectation_that_fails_still_fails_with_the_same_words() -> None:
+def test_shrunk_scenario_fails_with_the_same_message() -> None:
     run = failsim.run(scenario("maintenance-window"), seed=0)
     small = failsim.shrink(run.replay)
     assert run.failures[0] in small.verdict.failures
     assert small.steps == 3
 
 
-def test_an_anomaly_is_kept_where_nothing_else_is_amiss() -> None:
+def test_anomaly_is_preserved_when_it_is_the_only_problem() -> None:
     run = failsim.run(failsim.loads(to_yaml(generate(5))))
     small = failsim.shrink(run.replay)
     assert [str(each.kind) for each in small.verdict.anomalies] == ["diverged"]
@@ -199,7 +199,7 @@ def test_files_beside_the_scenario_are_still_found() -> None:
     assert small.verdict.passed
 
 
-def test_where_there_is_nothing_to_shrink_that_is_said() -> None:
+def test_nothing_to_shrink_is_reported() -> None:
     with pytest.raises(ShrinkError, match="nothing to shrink"):
         failsim.shrink(failsim.run(scenario("online-edit")).replay)
     with pytest.raises(ShrinkError, match="unknown write 'x'; labels in this run: 'edit'"):
@@ -209,7 +209,7 @@ def test_where_there_is_nothing_to_shrink_that_is_said() -> None:
         failsim.shrink(run.replay, scenario("offline-edit"))
 
 
-def test_the_measure_is_an_order() -> None:
+def test_size_measure_is_an_ordering() -> None:
     document = compose(NOISY.encode(), "noisy").data()
     assert size_key(document) == size_key(compose(write(document).encode(), "again").data())
     assert size_key({**document, "steps": document["steps"][:-1]}) < size_key(document)

@@ -22,7 +22,7 @@ calm = settings(deadline=None, max_examples=60, suppress_health_check=list(Healt
 
 @calm
 @given(schedules(WINDOW))
-def test_a_schedule_is_a_run(schedule: Schedule) -> None:
+def test_generated_schedule_is_a_valid_run(schedule: Schedule) -> None:
     again = failsim.run(WINDOW, choices=schedule)
     assert again.diverged is None
     assert to_lines(again.history) == to_lines(failsim.replay(schedule.replay).history)
@@ -34,7 +34,7 @@ def lost(run: failsim.Verdict) -> bool:
     return any(fate is failsim.Fate.LOST for fate, _ in run.fates.get("edit", ()))
 
 
-def test_the_smallest_lost_edit_takes_one_choice_that_is_not_the_first() -> None:
+def test_smallest_lost_edit_needs_one_non_default_choice() -> None:
     """It shrinks towards the empty map: the edit just after the service is stopped, no crash, the shortest saves."""
     found = find(runs(WINDOW), lost, settings=settings(calm, max_examples=100))
     assert list(decode_token(found.replay).choices) == ["step/1/1"]
@@ -44,7 +44,7 @@ def test_the_smallest_lost_edit_takes_one_choice_that_is_not_the_first() -> None
     assert not any(type(event).__name__ == "Fault" for event in found.history)
 
 
-def test_what_fails_is_shown_with_its_token() -> None:
+def test_failure_is_shown_with_its_token() -> None:
     @settings(calm, max_examples=50, derandomize=True)
     @given(run=runs(WINDOW))
     def test_the_edit_survives(run: failsim.Verdict) -> None:
@@ -59,7 +59,7 @@ def test_what_fails_is_shown_with_its_token() -> None:
 
 @settings(calm, max_examples=sizes.SCENARIOS)
 @given(scenarios())
-def test_any_scenario_is_told_whole_and_repeated(found: failsim.Scenario) -> None:
+def test_any_generated_scenario_is_reported_and_replays(found: failsim.Scenario) -> None:
     """The history explains every registry (each run's end asserts it), naive time tells the same, a token repeats."""
     run = failsim.run(found, seed=1)
     assert to_lines(failsim.run(found, seed=1, naive=True).history) == to_lines(run.history)
@@ -83,7 +83,7 @@ def test_scenarios_reach_every_fate_and_most_causes() -> None:
     assert len(causes) >= 4, causes  # the others need an accident at the right moment
 
 
-def test_without_hypothesis_the_rest_of_failsim_works_and_the_door_says_what_is_missing() -> None:
+def test_missing_hypothesis_affects_only_strategies_and_is_reported() -> None:
     script = (
         "import sys; sys.modules['hypothesis'] = None\n"
         "import failsim\n"

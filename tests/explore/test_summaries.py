@@ -10,7 +10,7 @@ import pytest
 import failsim
 from failsim.cli import main
 from failsim.explore.sampling.journal import NAME
-from failsim.report.failure_text import golden_facts, render_golden
+from failsim.report.failure_text import extract_stable_lines, render_golden
 from failsim.report.markdown import markdown
 from failsim.report.regions import describe_region
 from tests.library import ROOT, scenario
@@ -134,5 +134,7 @@ def test_a_golden_verdict_does_not_depend_on_the_wording_of_an_unexpected_anomal
     text = render_golden(failsim.run(unexpected_anomaly()))
     older = text.replace("latest change to", "newest write of")
     assert older != text
-    assert golden_facts(older) == golden_facts(text)
-    assert golden_facts(text.replace("unexpected stale-read", "unexpected diverged")) != golden_facts(text)
+    assert extract_stable_lines(older) == extract_stable_lines(text)
+    assert extract_stable_lines(text.replace("unexpected stale-read", "unexpected diverged")) != extract_stable_lines(
+        text
+    )

@@ -66,7 +66,7 @@ def test_run_17_is_the_run_of_seed_17(plain: failsim.Sweep) -> None:
     assert any("crash" in str(event) for run in runs for event in run.history), "no fault of `may` struck"
 
 
-def test_it_does_not_matter_who_runs_the_seeds(plain: failsim.Sweep, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_result_is_independent_of_the_executor(plain: failsim.Sweep, monkeypatch: pytest.MonkeyPatch) -> None:
     found = scenario("maintenance-window")
     with process_pool(2) as pool:
         assert failsim.sweep(found, seeds=SEEDS, executor=pool) == plain
@@ -97,7 +97,7 @@ def test_batches_are_smaller_towards_the_end(plain: failsim.Sweep, monkeypatch: 
     assert counts[-1] <= counts[0] // 4
 
 
-def test_a_label_with_several_fates_in_a_run_has_them_together() -> None:
+def test_multiple_fates_of_a_label_in_one_run_are_combined() -> None:
     torn = failsim.sweep(scenario("vanished-subkey"), seeds=2)
     whole = failsim.run(scenario("vanished-subkey"))
     for label in whole.writes.labels:
@@ -106,7 +106,7 @@ def test_a_label_with_several_fates_in_a_run_has_them_together() -> None:
         assert set(found.split("+")) == fates
 
 
-def test_a_run_that_breaks_failsim_itself_fails_the_sweep(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_internal_error_in_a_run_fails_the_sweep(monkeypatch: pytest.MonkeyPatch) -> None:
     def broken(_: object) -> NoReturn:
         raise AssertionError("the history does not explain NODE1")
 
@@ -121,7 +121,7 @@ def test_a_run_that_breaks_failsim_itself_fails_the_sweep(monkeypatch: pytest.Mo
 # --- the record -----------------------------------------------------------------------------------------------
 
 
-def test_a_record_cut_or_damaged_anywhere_loses_and_repeats_no_seed(
+def test_damaged_journal_neither_loses_nor_repeats_seeds(
     plain: failsim.Sweep, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(module, "BATCH", 300)
@@ -142,7 +142,7 @@ def test_a_record_cut_or_damaged_anywhere_loses_and_repeats_no_seed(
             assert failsim.sweep(found, seeds=SEEDS, out=folder) == plain, at
 
 
-def test_a_sweep_goes_on_to_more_seeds_and_can_be_asked_for_fewer(
+def test_sweep_resumes_with_more_or_fewer_seeds(
     plain: failsim.Sweep, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(module, "BATCH", 300)
@@ -154,7 +154,7 @@ def test_a_sweep_goes_on_to_more_seeds_and_can_be_asked_for_fewer(
     assert failsim.sweep(found, seeds=40, out=tmp_path) == few
 
 
-def test_a_record_of_something_else_is_refused(tmp_path: Path) -> None:
+def test_journal_of_another_sweep_is_rejected(tmp_path: Path) -> None:
     failsim.sweep(scenario("maintenance-window"), seeds=2, out=tmp_path)
     wrongs: list[Callable[[], failsim.Sweep]] = [
         lambda: failsim.sweep(scenario("offline-edit"), seeds=2, out=tmp_path),
@@ -205,7 +205,7 @@ def members(session: int) -> list[str]:
 
 
 @pytest.mark.skipif(not sys.platform.startswith("linux"), reason="SIGKILL and sessions are POSIX")
-def test_a_sweep_killed_at_any_moment_goes_on_to_the_same_result(tmp_path: Path) -> None:
+def test_killed_sweep_resumes_to_the_same_result(tmp_path: Path) -> None:
     rng = random.Random(7)
     seeds = 600
     undisturbed = failsim.sweep(failsim.load(WINDOW), seeds=seeds).to_json()
@@ -230,7 +230,7 @@ def test_a_sweep_killed_at_any_moment_goes_on_to_the_same_result(tmp_path: Path)
 
 
 @pytest.mark.skipif(not sys.platform.startswith("linux"), reason="a signal to a session is POSIX")
-def test_ctrl_c_says_what_is_complete_and_how_to_go_on(tmp_path: Path) -> None:
+def test_ctrl_c_reports_progress_and_how_to_resume(tmp_path: Path) -> None:
     sweep = start(tmp_path, 100_000_000)
     try:
         await_lines(tmp_path, 3)
@@ -264,7 +264,7 @@ def test_the_json_is_as_documented(capsys: pytest.CaptureFixture[str]) -> None:
     assert (status, json.loads(out)["failures"]) == (0, [])
 
 
-def test_the_text_names_the_way_back(capsys: pytest.CaptureFixture[str]) -> None:
+def test_text_output_shows_how_to_replay(capsys: pytest.CaptureFixture[str]) -> None:
     status, out, _ = called(capsys, "sweep", str(WINDOW), "--seeds", "60", "--verbose")
     token = next(line.split()[-1] for line in out.splitlines() if line.strip().startswith("failsim replay fs1-"))
     assert status == 1
@@ -279,7 +279,7 @@ def test_the_text_names_the_way_back(capsys: pytest.CaptureFixture[str]) -> None
         (["--seeds", "5", "--out", str(WINDOW)], f"{WINDOW}: cannot use this folder"),
     ],
 )
-def test_a_wrong_call_is_one_line(capsys: pytest.CaptureFixture[str], arguments: list[str], said: str) -> None:
+def test_usage_error_is_one_line(capsys: pytest.CaptureFixture[str], arguments: list[str], said: str) -> None:
     status, out, err = called(capsys, "sweep", str(WINDOW), *arguments)
     assert (status, out) == (2, "")
     assert err.startswith(said)

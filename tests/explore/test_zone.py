@@ -14,7 +14,7 @@ CONSTRAINT = st.tuples(st.integers(0, 3), st.integers(0, 3), st.integers(-5, 5))
 
 
 @given(ranges=st.lists(RANGE, min_size=3, max_size=3), wanted=st.lists(CONSTRAINT, max_size=6))
-def test_a_zone_knows_exactly_what_its_solutions_have_in_common(
+def test_zone_bounds_match_its_enumerated_solutions(
     ranges: list[tuple[int, int]], wanted: list[tuple[int, int, int]]
 ) -> None:
     """Difference bounds, closed: each bound is reached, and what is allowed has a solution (Dill 1989)."""

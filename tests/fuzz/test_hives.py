@@ -147,7 +147,7 @@ def hostile() -> list[bytes]:
 
 
 @pytest.mark.parametrize("number", range(3))
-def test_what_would_unfold_is_refused(number: int) -> None:
+def test_expansion_bomb_is_rejected(number: int) -> None:
     assert not tried(hostile()[number])
 
 

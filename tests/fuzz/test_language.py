@@ -51,7 +51,7 @@ def garbled(rng: random.Random) -> str:
     return " ".join(words)
 
 
-def test_a_garbled_line_is_taken_or_told_in_one_line() -> None:
+def test_garbled_command_is_accepted_or_rejected_in_one_line() -> None:
     rng = random.Random(5)
     plan = failsim.loads(f"{BASE}steps: []\n").cluster
     names = ClusterNames(plan.nodes, tuple(plan.groups), tuple(plan.resources), {"Spool": "Spooler"})
@@ -78,7 +78,7 @@ def day(rng: random.Random) -> str:
     return f"{BASE}until: 10min\nsteps:\n{''.join(steps)}"
 
 
-def test_whatever_is_typed_in_whatever_order_the_run_ends_and_is_judged() -> None:
+def test_any_command_sequence_terminates_with_a_verdict() -> None:
     """Resources that others have deleted, nodes that are gone, groups on their way: an answer, never a traceback."""
     ran = 0
     for seed in range(sizes.DAYS):

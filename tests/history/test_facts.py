@@ -12,7 +12,7 @@ from failsim.history.jsonl import digest
 from tests.library import ROOT, scenario
 
 
-def test_words_are_no_facts_and_data_is() -> None:
+def test_digest_ignores_wording_but_not_data() -> None:
     history = failsim.run(scenario("offline-edit")).history
     reworded = [
         replace(event, output="other words") if isinstance(event, events.Command) else event for event in history
@@ -22,7 +22,7 @@ def test_words_are_no_facts_and_data_is() -> None:
     assert facts_digest(other) != facts_digest(history)
 
 
-def test_a_token_with_the_digest_of_every_word_is_still_recognised() -> None:
+def test_token_with_full_text_digest_still_replays() -> None:
     run = failsim.run(failsim.load(ROOT / "scenarios" / "offline-edit.yaml"), seed=3)
     first = encode_token(replace(decode_token(run.replay), history=digest(run.history)))
     for token in (first, run.replay):

@@ -67,7 +67,7 @@ def test_every_tool_reads_the_images_of_the_library(name: str) -> None:
 
 @pytest.mark.usefixtures("needed")
 @pytest.mark.parametrize("tool", TOOLS, ids=lambda tool: tool.name)
-def test_a_difference_would_be_seen(tool: object) -> None:
+def test_every_tool_detects_a_modified_hive(tool: object) -> None:
     """One more byte of data, another name, a key less: each tool tells it from what we say."""
     ours = KeyTree(NameMap.of([("a", Value.binary(b"data and more"))]), NameMap.of([("k", EMPTY)]))
     for other in (

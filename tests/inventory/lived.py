@@ -9,7 +9,7 @@ import yaml
 from msgspec.structs import replace
 
 import failsim
-from failsim.driver.run import Run
+from failsim.driver.run import ActiveRun
 from failsim.history import events
 from failsim.history.events import AnyEvent
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value, as_typed
@@ -162,7 +162,7 @@ class Lived:
         others = [other for other in self.possible[name] if other != host and node in (other, host)]
         return {("unprotected", name, as_typed(key), "Start", other) for other in others}
 
-    def _lived(self) -> tuple[Run, tuple[AnyEvent, ...]]:
+    def _lived(self) -> tuple[ActiveRun, tuple[AnyEvent, ...]]:
         quorum = self.rng.choice(QUORUMS)
         cluster = {"profile": "wsfc", "quorum": quorum, "nodes": self.nodes}
         self.steps[0]["at"] = "1min"

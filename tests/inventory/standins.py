@@ -20,7 +20,7 @@ from typing import Any
 from failsim.cluster import database, reconfiguration
 from failsim.driver.core.world import World
 from failsim.driver.execution import cmdlet_objects, listings
-from failsim.driver.run import Run
+from failsim.driver.run import ActiveRun
 from failsim.history import events
 from failsim.registry import KeyPath
 from failsim.shells.protocol import CmdletObject
@@ -48,7 +48,7 @@ class Collector:
 
     def __init__(
         self,
-        run: Run,
+        run: ActiveRun,
         history: tuple[events.AnyEvent, ...],
         folder: Path,
         *,
@@ -81,7 +81,7 @@ class Collector:
             "quorum": {"QuorumType": str(world.plan.quorum.model), "QuorumResource": world.plan.quorum.witness},
             "nodes": [
                 {
-                    **_plain(cmdlet_objects.node_object(world.cluster, node)),
+                    **_plain(cmdlet_objects.make_node_object(world.cluster, node)),
                     "Closed": node in closed,
                     "Silent": node in silent,
                     "LogBegins": _file_time(BEFORE + 1_000_000 * number),
@@ -90,7 +90,7 @@ class Collector:
                 for number, node in enumerate(world.plan.nodes)
             ],
             "groups": [
-                {**_plain(cmdlet_objects.group_object(world.cluster, name)), "OwnerNodes": group.preferred_owners}
+                {**_plain(cmdlet_objects.make_group_object(world.cluster, name)), "OwnerNodes": group.preferred_owners}
                 for name, group in world.cluster.plan.groups.items()
             ],
             "resources": [_resource(world, name, (parameters or {}).get(name, {})) for name in world.cluster.resources],
@@ -151,11 +151,11 @@ def _resource(world: World, name: str, more: Mapping[str, object] | str) -> dict
     cluster, root = world.cluster, world.database.root
     stored = {
         each: value.plain()
-        for each, value in listings.stored_properties(cluster.plan, root, name, common=False).items()
+        for each, value in listings.read_stored_properties(cluster.plan, root, name, common=False).items()
     }
     private = {} if isinstance(more, str) else {**stored, **more}
     return {
-        **_plain(cmdlet_objects.resource_object(cluster, name)),
+        **_plain(cmdlet_objects.make_resource_object(cluster, name)),
         "OwnerNodes": reconfiguration.possible_owners(cluster, name),
         "DependencyExpression": " and ".join(f"([{need}])" for need in cluster.plan.resources[name].depends_on),
         "Checkpoints": [{"Name": str(each.key)} for each in database.listed_checkpoints(world.plan, root, name)],

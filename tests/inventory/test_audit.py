@@ -47,7 +47,7 @@ def two(tmp_path: Path) -> Path:
     return tmp_path
 
 
-def test_the_finding_says_what_to_type(two: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_finding_includes_the_command_to_run(two: Path, capsys: pytest.CaptureFixture[str]) -> None:
     status, out, err = called(capsys, "audit", str(two), "--json")
     assert (status, err) == (3, "")
     key, port = json.loads(out)["findings"]
@@ -92,7 +92,7 @@ def test_the_last_line_agrees_with_the_exit_code(
 
 
 @pytest.mark.parametrize("build", [17763, 3790])
-def test_what_is_advised_can_be_typed(tmp_path: Path, build: int) -> None:
+def test_advised_commands_can_be_run(tmp_path: Path, build: int) -> None:
     """Each line on the cluster that it is for, old or new: none is refused, or not understood."""
     kinds = set()
     for seed in range(12):
@@ -115,7 +115,7 @@ def test_a_zip_is_read_as_the_folder(two: Path, tmp_path_factory: pytest.TempPat
     assert found(audit(archive)) == found(audit(two)) != set()
 
 
-def test_what_is_not_understood_is_named_and_the_rest_is_read(two: Path) -> None:
+def test_unrecognized_input_is_reported_and_the_rest_is_read(two: Path) -> None:
     (two / "NODE2" / "bad.reg").write_text("reg query says")
     (two / "NODE2" / "saved.hiv").write_bytes(b"regf" + bytes(9000))
     (two / "notes.txt").write_text("ours")
@@ -125,7 +125,7 @@ def test_what_is_not_understood_is_named_and_the_rest_is_read(two: Path) -> None
 
 
 @pytest.mark.parametrize("given", ["", "{", "[]", "{}", '{"nodes": 5}', '{"nodes": [{"Name": "A"}]}'])
-def test_what_holds_no_cluster_is_refused_in_one_line(tmp_path: Path, given: str) -> None:
+def test_input_without_a_cluster_is_a_one_line_error(tmp_path: Path, given: str) -> None:
     (tmp_path / "cluster.json").write_text(given)
     with pytest.raises(ClusterError) as caught:
         audit(tmp_path)
@@ -165,7 +165,7 @@ def test_mutated_folders_are_read_or_refused(tmp_path: Path) -> None:
         assert "\n" not in told
 
 
-def test_of_many_resources_those_that_lack_something_are_named(two: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_only_resources_with_missing_data_are_listed(two: Path, capsys: pytest.CaptureFixture[str]) -> None:
     about = json.loads((two / "cluster.json").read_text())
     for number in range(20):
         key = KeyPath.parse(f"SOFTWARE\\Other\\{number}")

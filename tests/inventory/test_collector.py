@@ -27,7 +27,7 @@ def collected(lived: Lived, folder: Path, **given: object) -> Collector:
 
 
 @pytest.mark.parametrize("seed", range(sizes.COLLECTED))
-def test_what_is_planted_is_found_and_the_scenario_begins_as_the_cluster_is(tmp_path: Path, seed: int) -> None:
+def test_planted_edits_are_found_and_the_scenario_matches_the_cluster(tmp_path: Path, seed: int) -> None:
     lived = Lived(seed)
     collected(lived, tmp_path, renews=seed % 2 == 1)
     result = audit(tmp_path)
@@ -91,7 +91,7 @@ def small(folder: Path, registry: dict[str, KeyTree] | None = None, more: str = 
     return Collector(run, run.finish(), folder, **given)
 
 
-def test_the_command_writes_the_script_which_is_powershell(capfdbinary: pytest.CaptureFixture[bytes]) -> None:
+def test_command_writes_a_valid_powershell_script(capfdbinary: pytest.CaptureFixture[bytes]) -> None:
     """Pure ASCII: Windows PowerShell reads a file without a byte-order mark in the machine's code page."""
     tree_sitter = pytest.importorskip("tree_sitter", reason="needs the extra test")
     grammar = pytest.importorskip("tree_sitter_pwsh", reason="needs the extra test")
@@ -103,7 +103,7 @@ def test_the_command_writes_the_script_which_is_powershell(capfdbinary: pytest.C
     assert not tree_sitter.Parser(tree_sitter.Language(grammar.language())).parse(script).root_node.has_error
 
 
-def test_it_says_what_it_takes_before_it_takes_it(tmp_path: Path) -> None:
+def test_collector_announces_what_it_will_collect(tmp_path: Path) -> None:
     said = small(tmp_path).said
     assert said.index("  SOFTWARE\\Contoso") < said.index("Reading NODE1 ...")
     said = small(tmp_path / "none", list=True, only=True, keys="HKLM:\\SOFTWARE\\Fabrikam\\, SOFTWARE\\No").said
@@ -115,7 +115,7 @@ def test_it_says_what_it_takes_before_it_takes_it(tmp_path: Path) -> None:
     assert not (tmp_path / "none").exists(), "-List takes nothing"
 
 
-def test_what_it_writes_of_the_cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_collector_writes_the_cluster_description(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """NODE3 never had the role, so its log tells no change; NODE4 is down."""
     monkeypatch.setattr(f"{__name__}.SMALL", SMALL.replace("[NODE1, NODE2]", "[NODE1, NODE2, NODE3, NODE4]"))
     small(tmp_path, more="  - {at: +1min, fault: crash, node: NODE4}\n", only=True, keys="SOFTWARE\\No")
@@ -133,7 +133,7 @@ def test_what_it_writes_of_the_cluster(tmp_path: Path, monkeypatch: pytest.Monke
     assert not (tmp_path / "NODE4").exists()
 
 
-def test_it_writes_over_no_other_cluster(tmp_path: Path) -> None:
+def test_collector_does_not_overwrite_another_cluster(tmp_path: Path) -> None:
     small(tmp_path)
     with pytest.raises(CollectorError, match="already contains a collected cluster"):
         small(tmp_path)
@@ -149,7 +149,7 @@ def test_it_writes_over_no_other_cluster(tmp_path: Path) -> None:
         ({"locked": ("Other",)}, "edited", ["NODE1: HKLM\\SOFTWARE\\Contoso", "NODE2: HKLM\\SOFTWARE\\Contoso"]),
     ],
 )
-def test_it_goes_on_where_something_cannot_be_read_and_notes_it(
+def test_collector_records_read_errors_and_continues(
     tmp_path: Path, given: dict[str, object], kind: str, missed: list[str]
 ) -> None:
     small(tmp_path, **given)
@@ -158,7 +158,7 @@ def test_it_goes_on_where_something_cannot_be_read_and_notes_it(
     assert [each.rpartition(": ")[0] for each in result.missed] == missed
 
 
-def test_what_changed_on_both_nodes_is_not_said_to_be_an_edit_of_one(tmp_path: Path) -> None:
+def test_change_on_both_nodes_is_not_attributed_to_one(tmp_path: Path) -> None:
     """Only keys have times: what is new on the host looks as if it had been taken away elsewhere."""
     small(tmp_path / "one")
     (finding,) = audit(tmp_path / "one").findings
@@ -192,7 +192,7 @@ def _values(cluster: Cluster, node: str, key: KeyPath) -> dict[str, object]:
     return {name: value.plain() for name, value in tree.values}
 
 
-def test_secrets_are_taken_as_hashes_that_tell_only_whether_they_are_equal(tmp_path: Path) -> None:
+def test_secrets_are_collected_as_hashes_that_reveal_only_equality(tmp_path: Path) -> None:
     values = [(name, Value.sz(text)) for name, text in (SECRET | PLAIN).items()]
     tree = KeyTree.built([*values, ("PasswordExpires", Value.dword(1)), ("Secret pin", Value.dword(4711))])
     tree = tree.with_value(("Passwords",), "sa", Value.sz("a")).with_value(("Token service",), "Port", Value.sz("80"))
@@ -207,7 +207,7 @@ def test_secrets_are_taken_as_hashes_that_tell_only_whether_they_are_equal(tmp_p
     assert _values(cluster, "NODE1", KEY / "Token service") == {"Port": "80"}
 
 
-def test_a_checkpoint_of_a_32_bit_program_is_found_where_its_keys_are(tmp_path: Path) -> None:
+def test_checkpoint_of_a_32_bit_program_is_matched_to_its_keys(tmp_path: Path) -> None:
     key = KeyPath.parse(r"SOFTWARE\Wow6432Node\Contoso\Print")
     gone = "".join(f"  - {{at: +1min, on: {node}, do: 'reg delete {KEY.hklm} /f'}}\n" for node in ("NODE1", "NODE2"))
     tree = EMPTY.with_value(key, "Port", Value.dword(80)).with_key(KEY)

@@ -15,7 +15,7 @@ from tests.inventory.collected import Planted
 
 
 @pytest.mark.parametrize("seed", range(12))
-def test_the_scenario_begins_as_the_cluster_is(tmp_path: Path, seed: int) -> None:
+def test_scenario_starts_in_the_collected_state(tmp_path: Path, seed: int) -> None:
     planted = Planted(seed)
     folder = planted.write(tmp_path / "c")
     scenario, cluster = import_cluster(folder), read_cluster(folder)
@@ -53,7 +53,7 @@ def test_the_command_writes_the_scenario_with_its_files_and_overwrites_none(
     assert not (tmp_path / "new.yaml").exists()
 
 
-def test_what_is_offline_stays_so_and_what_is_online_does_without_it(tmp_path: Path) -> None:
+def test_offline_resources_stay_offline_without_blocking_online_ones(tmp_path: Path) -> None:
     """Of two addresses, either of which will do, one is always offline: each subnet has its own."""
     kinds = {"Address 1": ("Online", []), "Address 2": ("Offline", []), "Name": ("Online", ["Address 1", "Address 2"])}
     kinds |= {"Agent": ("Failed", ["Address 2"])}
@@ -79,7 +79,7 @@ def test_what_is_offline_stays_so_and_what_is_online_does_without_it(tmp_path: P
     assert "Name is online although its dependency Address 2 is not" in scenario.text
 
 
-def test_what_is_assumed_of_a_collected_cluster_is_said(tmp_path: Path) -> None:
+def test_assumptions_about_a_collected_cluster_are_reported(tmp_path: Path) -> None:
     about = {
         "format": 1,
         "nodes": [{"Name": "NODE1", "State": "Up"}, {"Name": "NODE2", "State": "Down"}],
@@ -93,7 +93,9 @@ def test_what_is_assumed_of_a_collected_cluster_is_said(tmp_path: Path) -> None:
     assert "not up when collected, but are simulated as up: NODE2" in text
 
 
-def test_what_a_node_was_not_asked_for_is_like_nobody_elses(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_uncollected_key_is_not_assumed_to_match_other_nodes(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
     """A value deleted wherever it was seen may still be on the node that was down."""
     held, bare = KeyPath.parse("SOFTWARE\\C\\App"), KeyPath.parse("SOFTWARE\\C")
     tree = EMPTY.with_value((), "Site", Value.sz("all")).with_value(("App",), "Port", Value.dword(80))
@@ -165,7 +167,7 @@ FAILBACK = {"AutoFailbackType": 1, "FailbackWindowStart": 4294967295, "FailoverP
         ({"Type": "DiskOnly", "Resource": "Q"}, "Physical Disk", "DiskOnly"),
     ],
 )
-def test_votes_and_failbacks_are_as_they_are_today(
+def test_votes_and_failback_settings_match_the_collected_state(
     tmp_path: Path, told: dict[str, object], kind: str, model: str
 ) -> None:
     """By the words of Get-ClusterQuorum, and where a release has others, by the witness itself."""

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 
 import failsim
 from failsim.inventory import read_cluster
-from failsim.inventory.model import mask_of
+from failsim.inventory.model import get_secret_mask
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value, write_reg
 from failsim.simulated.run import start_run
 from tests.inventory.planted import (
@@ -121,7 +121,7 @@ def test_the_search_for_leaks_finds_every_secret_in_an_unmasked_export(tmp_path:
     assert leaked(tmp_path, stored) == [each.name for each in stored]
 
 
-def test_secrets_that_were_written_after_the_rules(tmp_path: Path) -> None:
+def test_secrets_added_after_the_masking_rules_were_written(tmp_path: Path) -> None:
     planted = [*LATER, *UNRECOGNIZED]
     assert leaked(tmp_path, planted, collect(tmp_path, planted)) == [each.name for each in UNRECOGNIZED]
 
@@ -129,14 +129,14 @@ def test_secrets_that_were_written_after_the_rules(tmp_path: Path) -> None:
 def test_mask_adds_words(tmp_path: Path) -> None:
     planted = [Planted(APP, "TENANTID"), Planted(APP, "Line", "a badge=$"), Planted(rf"{APP}\Badges", "Port", "4711")]
     collect(tmp_path, planted, Mask="tenantid|badge", culture="tr-TR")
-    assert all(value and mask_of(value) for value in values(tmp_path, planted).values())
+    assert all(value and get_secret_mask(value) for value in values(tmp_path, planted).values())
 
 
 def test_mask_all_leaves_only_numbers_and_names(tmp_path: Path) -> None:
     planted = [*SECRETS, *UNRECOGNIZED, Planted(PARAMETER, "Note"), Planted(ERROR, "plain", "No $ here.")]
     said = collect(tmp_path, [*planted, *ORDINARY], [Planted(APP, "TcpPort", "14330")], MaskAll=True)
     assert leaked(tmp_path, planted, said) == []
-    shown = [value for value in values(tmp_path, ORDINARY, "NODE2").values() if not (value and mask_of(value))]
+    shown = [value for value in values(tmp_path, ORDINARY, "NODE2").values() if not (value and get_secret_mask(value))]
     assert shown == [each.value for each in ORDINARY if each.form == "dword"]
     assert {name for name, each in resource_parameters(tmp_path).items() if each != "(masked)"} == {"ServiceName"}
     assert [each.value for each in failsim.audit(tmp_path).findings] == ["TcpPort"]

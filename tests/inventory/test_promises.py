@@ -51,7 +51,7 @@ def procedure(rng: random.Random, lived: Lived) -> list[dict[str, Any]]:
 
 
 @pytest.mark.parametrize("seed", range(sizes.PROMISES))
-def test_what_is_kept_on_the_imported_cluster_is_kept_on_the_cluster(tmp_path: Path, seed: int) -> None:
+def test_edit_kept_on_the_imported_cluster_is_kept_on_the_original(tmp_path: Path, seed: int) -> None:
     lived = Lived(seed)
     collected(lived, tmp_path / "collected")
     write_imported(build_scenario(read_cluster(tmp_path / "collected"), "my"), tmp_path / "my.yaml")

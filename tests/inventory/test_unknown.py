@@ -10,7 +10,7 @@ import pytest
 
 from failsim import Scenario, ScenarioError, audit, import_cluster, load, loads, run, runbook
 from failsim.registry import EMPTY, KeyPath, Value, write_hive, write_reg
-from failsim.report.page.audit import audit_page
+from failsim.report.page.audit import render_audit_page
 from tests.cli.test_command_line import called
 from tests.inventory.collected import stamp
 
@@ -56,7 +56,7 @@ def test_an_audit_with_a_gap_is_inconclusive(
     result = json.loads(out)
     assert (status, result["passed"], result["findings"]) == (3, False, [])
     assert reason in result["inconclusive"][0]
-    page = audit_page(audit(tmp_path))
+    page = render_audit_page(audit(tmp_path))
     assert "INCONCLUSIVE" in page
     assert reason in page
 
@@ -156,7 +156,7 @@ def test_the_remedy_names_the_key_to_collect(cluster: Scenario) -> None:
 
 
 @pytest.mark.parametrize("path", [f"{APP}\\Sub", r"HKLM:\SOFTWARE\Gone"])
-def test_what_was_collected_is_known_to_be_absent(cluster: Scenario, path: str) -> None:
+def test_key_missing_from_collected_data_is_known_to_be_absent(cluster: Scenario, path: str) -> None:
     verdict = run(runbook("a.ps1", cluster, text=f"if (!(Test-Path {path})) {{ Set-ItemProperty {path} A 1 }}"))
     assert ([write.fate for write in verdict.writes], list(verdict.unresolved)) == (["rejected"], [])
 

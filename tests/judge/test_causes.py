@@ -40,11 +40,11 @@ def first(*steps: str) -> WriteVerdict:
         ),
     ],
 )
-def test_the_cause_is_what_made_the_difference(steps: tuple[str, ...], cause: Cause) -> None:
+def test_loss_is_attributed_to_the_deciding_cause(steps: tuple[str, ...], cause: Cause) -> None:
     assert first(*steps).cause is cause
 
 
-def test_a_failed_restore_is_told_with_its_event() -> None:
+def test_failed_restore_is_explained_with_its_event() -> None:
     """Also when B has saved what it had, and A has that now."""
     there, back = f"at: 60s, {MOVE}", f"at: 2min, {MOVE.replace(':B', ':A')}"
     for steps in ((there,), (there, back)):

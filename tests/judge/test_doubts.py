@@ -45,7 +45,7 @@ def write_of(text, file="a.cmd", folder=None):
         ("a.cmd", f"reg add {KEY} /v Wokers /t REG_DWORD /d 9 /f", WOKERS),
     ],
 )  # fmt: skip
-def test_what_survives_and_may_not_be_meant_is_said(file, text, said):
+def test_suspicious_kept_write_gets_a_warning(file, text, said):
     write = write_of(text, file)
     assert (write.fate, write.doubt, write.why[1]) == ("kept", said, said)
 
@@ -62,22 +62,22 @@ def test_what_survives_and_may_not_be_meant_is_said(file, text, said):
         ("a.txt", f"New-ItemProperty {PATH} -Name Workers -Value '9' -Force"),  # both keep the type
     ],
 )
-def test_what_is_new_or_as_before_is_no_slip(file, text):
+def test_new_value_or_unchanged_type_gets_no_warning(file, text):
     assert write_of(text, file).doubt is None
 
 
-def test_an_imported_file_changes_a_type_as_well(tmp_path):
+def test_type_change_by_import_gets_a_warning(tmp_path):
     (tmp_path / "new.reg").write_text(f'{REG}"Workers"="9"\n', encoding="utf-16")
     assert write_of("reg import new.reg", folder=tmp_path).doubt is not None
 
 
-def test_a_key_that_is_almost_one_that_is_there_is_not_to_be_protected():
+def test_likely_misspelled_key_gets_no_checkpoint_advice():
     write = write_of(r"reg add HKLM\SOFTWARE\Northbay\Ledgr /v Workers /t REG_DWORD /d 9 /f")
     assert (write.fate, write.advice) == ("unprotected", ())
     assert write.doubt == rf"The key HKLM\SOFTWARE\Northbay\Ledgr did not exist. Did you mean {KEY}?"
 
 
-def test_the_key_of_another_cluster_becomes_no_checkpoint_of_this_one():
+def test_key_of_another_cluster_gets_no_checkpoint_advice():
     write = write_of(r"reg add HKLM\SOFTWARE\Harbour\FaxQueue /v Retries /t REG_DWORD /d 5 /f")
     assert r"HKLM\SOFTWARE\Harbour does not exist on any node. Is this the right cluster?" in write.why
     assert [line.split()[0:2] for line in write.advice] == [["reg", "add"]]

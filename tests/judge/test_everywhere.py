@@ -44,20 +44,20 @@ def first(*typed: tuple[str, str], profile: str = "wsfc") -> WriteVerdict:
         (r"HKLM\SOFTWARE\Free /v Port", "ABC", Fate.KEPT),
     ],
 )
-def test_equal_on_every_node_that_can_own_it_is_kept(key: str, nodes: str, fate: Fate) -> None:
+def test_value_equal_on_all_possible_owners_is_kept(key: str, nodes: str, fate: Fate) -> None:
     run = made(*((node, f"{key} /d 3") for node in nodes))
     assert {write.fate for write in run.writes} == {fate}
     assert [each.kind for each in run.anomalies] == ([] if fate is Fate.KEPT else [AnomalyKind.DIVERGED])
 
 
-def test_other_data_on_one_of_them_later_is_a_difference_again() -> None:
+def test_later_change_on_one_node_makes_nodes_differ_again() -> None:
     assert first(
         ("A", f"{AGENT} /v Start /d 3"), ("B", f"{AGENT} /v Start /d 3"), ("B", f"{AGENT} /v Start /d 4")
     ).fate is (Fate.UNPROTECTED)
 
 
 @pytest.mark.parametrize("profile", ["nt4", "wsfc"])
-def test_the_root_key_of_a_service_is_typed_on_the_others_and_what_is_below_it_becomes_a_checkpoint(
+def test_advice_copies_service_root_key_and_checkpoints_subkeys(
     profile: str,
 ) -> None:
     (typed,) = first(("A", f"{AGENT} /v Start /d 3"), profile=profile).advice
@@ -74,10 +74,10 @@ def test_the_root_key_of_a_service_is_typed_on_the_others_and_what_is_below_it_b
         ("A", "the change exists only on A and does not follow a failover."),
     ],
 )
-def test_why_says_who_can_own_the_service(nodes: str, said: str) -> None:
+def test_explanation_names_the_possible_owners(nodes: str, said: str) -> None:
     assert first(*((node, f"{AGENT} /v Start /d 3") for node in nodes)).why[-1].endswith(said)
 
 
-def test_why_names_the_nodes_that_lack_it() -> None:
+def test_explanation_names_the_nodes_missing_the_change() -> None:
     why = first(("A", r"HKLM\SOFTWARE\Free /v Port /d 3"), ("B", r"HKLM\SOFTWARE\Free /v Port /d 3")).why
     assert why[-1] == r"No checkpoint covers HKLM\SOFTWARE\Free, and the change is not made on C."

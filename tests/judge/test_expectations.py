@@ -35,5 +35,5 @@ TEXT = (ROOT / "scenarios" / "offline-edit.yaml").read_text(encoding="utf-8").sp
         ),
     ],
 )
-def test_what_was_expected_and_what_was_found(expected, failure):
+def test_failure_message_shows_expected_and_actual(expected, failure):
     assert failsim.run(failsim.loads(f"{TEXT}expect:\n  {expected}\n")).failures[0] == failure

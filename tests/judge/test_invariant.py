@@ -87,7 +87,7 @@ def test_would_have_been_kept_agrees_with_a_run_without_the_later_writes(seed: i
             assert write.survives == (run(*alone, file="change.txt").writes[write.label].fate == "kept"), lines
 
 
-def test_outside_a_procedure_superseded_is_what_it_was() -> None:
+def test_superseded_fate_is_unchanged_outside_procedures() -> None:
     steps = f"steps:\n  - {{do: '{port(1, 'B')}', as: first}}\n  - {{do: '{port(80, 'B')}'}}\n"
     verdict = failsim.run(failsim.loads(CLUSTER + steps + "expect: {writes: {first: superseded}}\n"))
     assert verdict.passed

@@ -33,7 +33,7 @@ def verdict(monitor: Monitor) -> object:
 
 
 @pytest.mark.parametrize("seed", range(12))
-def test_a_copy_goes_on_by_itself(seed: int) -> None:
+def test_copied_monitor_continues_independently(seed: int) -> None:
     profile = (Profile.NT4, Profile.WSFC)[seed % 2]
     history = failsim.run(failsim.loads(to_yaml(generate(seed))), profile=profile).history
     whole, middle = monitor_history(history), len(history) // 2
@@ -66,7 +66,7 @@ def variants(seed: int) -> Iterator[tuple[Timeline, int]]:
 
 
 @pytest.mark.parametrize("seed", [2, 21, 51, 60])
-def test_equal_keys_come_to_equal_verdicts(seed: int) -> None:
+def test_equal_state_keys_give_equal_verdicts(seed: int) -> None:
     found: dict[object, object] = {}
     runs = 0
     for timeline, half in variants(seed):

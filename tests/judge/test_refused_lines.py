@@ -17,12 +17,12 @@ def failures(text: str) -> tuple[str, ...]:
     return failsim.run(failsim.runbook("change.txt", failsim.loads(CLUSTER), text=text)).failures
 
 
-def test_a_checkpoint_that_is_refused_fails_the_procedure_and_names_the_line() -> None:
+def test_rejected_checkpoint_fails_the_procedure_and_names_the_line() -> None:
     (failure,) = failures('cluster resource App /addcheckpoints:"HKEY_LOCAL_MACHINE\\SOFTWARE\\App"')
     assert "line 1" in failure
     assert "ERROR_FILE_NOT_FOUND (2)" in failure
     assert not failures('cluster resource App /addcheckpoints:"SOFTWARE\\App"')
 
 
-def test_a_question_without_an_answer_fails_nothing() -> None:
+def test_failed_query_does_not_fail_the_procedure() -> None:
     assert not failures("reg query HKLM\\SOFTWARE\\Nowhere")

@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 
 import failsim
-from failsim.cluster.network import Link
+from failsim.cluster.network import NetworkLink
 from failsim.history import events
 from failsim.history.events import AnyEvent
 
@@ -130,7 +130,7 @@ class Sight:
     joining: set[str] = field(default_factory=set)
     still: set[str] = field(default_factory=set)
     evicted: set[str] = field(default_factory=set)
-    cuts: set[Link] = field(default_factory=set)
+    cuts: set[NetworkLink] = field(default_factory=set)
     delayed: dict[str, int] = field(default_factory=dict)
     lossy: set[str] = field(default_factory=set)
     views: dict[str, Believes] = field(default_factory=dict)
@@ -153,7 +153,7 @@ class Sight:
         """Whether the one hears the other, loss aside."""
         if listener == speaker:
             return True
-        links = (Link(speaker, listener, network) for network in self.between)
+        links = (NetworkLink(speaker, listener, network) for network in self.between)
         return any(link not in self.cuts and link.network not in self.delayed for link in links)
 
     def active(self) -> set[str]:
@@ -247,7 +247,7 @@ class Sight:
                 for here, heard in enumerate(sides):
                     for there, hearing in enumerate(sides):
                         if there < here or (there > here and "one_way" not in told):
-                            self.cuts |= {Link(s, n, name) for s in heard for n in hearing for name in networks}
+                            self.cuts |= {NetworkLink(s, n, name) for s in heard for n in hearing for name in networks}
             case "heal":
                 self.cuts = {link for link in self.cuts if link.network not in networks}
             case "network-loss":

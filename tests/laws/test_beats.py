@@ -22,12 +22,12 @@ def same_in_both(plan: Scenario, seed: int | None) -> bool:
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_the_library_is_the_same_with_every_beat_simulated(name: str) -> None:
+def test_skipping_heartbeats_preserves_library_histories(name: str) -> None:
     assert all(same_in_both(scenario(name), seed) for seed in (None, 1, 2))
 
 
 @pytest.mark.parametrize("batch", range(4))
-def test_random_timelines_are_the_same_with_every_beat_simulated(batch: int) -> None:
+def test_skipping_heartbeats_preserves_random_histories(batch: int) -> None:
     for number in range(batch, sizes.BEATS, 4):
         plan = failsim.loads(to_yaml((generate, with_policies)[number // 4 % 2](number)))
         assert same_in_both(plan, None), f"timeline {number}"
@@ -59,7 +59,7 @@ until: UNTIL
 """
 
 
-def test_a_quiet_time_costs_nothing_however_long_it_is() -> None:
+def test_idle_time_simulates_no_extra_heartbeats() -> None:
     hour, year = (failsim.loads(QUIET.replace("UNTIL", until)) for until in ("1h", "365d"))
     assert simulated(year, naive=False) == simulated(hour, naive=False) == 0
     beats = 2 * 3600 / 1.2 + 3600 / 3 + 3600 / 5 + 3600 / 60  # of nodes, disk and service
@@ -78,7 +78,7 @@ until: 60s
 
 
 @pytest.mark.parametrize(("at", "noticed"), [("10s", 16.8), ("10800ms", 18.0), ("10799ms", 16.8), ("10801ms", 18.0)])
-def test_the_sixth_heartbeat_missed_is_the_one_that_counts(at: str, noticed: float) -> None:
+def test_node_is_lost_after_six_missed_heartbeats(at: str, noticed: float) -> None:
     """KB 892422: heartbeats every 1.2 s, six missed; one that comes at the instant of the crash has come."""
     plan = failsim.loads(CRASH.replace("AT", at))
     for naive in (False, True):
@@ -99,7 +99,7 @@ until: 60s
 
 
 @pytest.mark.parametrize(("again", "stops"), [("11900ms", False), ("12100ms", True)])
-def test_what_is_mended_before_the_next_renewal_was_never_noticed(again: str, stops: bool) -> None:
+def test_fault_repaired_before_reservation_renewal_is_not_detected(again: str, stops: bool) -> None:
     """The reservation is renewed every 3 s (fact 78): at 12 s here."""
     plan = failsim.loads(FLICKER.replace("AGAIN", again))
     assert same_in_both(plan, None)

@@ -25,8 +25,8 @@ from failsim.cluster import quorum_log
 from failsim.cluster.database import ROOT
 from failsim.cluster.effects import Sleep
 from failsim.cluster.global_update import Apply, Ask, Conclude, DatabaseCopy, GlobalUpdate, WriteAhead, apply_update
-from failsim.cluster.quorum_log import Unusable, replay_log
-from failsim.driver.run import Run
+from failsim.cluster.quorum_log import RecoveryFailure, replay_log
+from failsim.driver.run import ActiveRun
 from failsim.history import events
 from failsim.registry import (
     EMPTY,
@@ -64,7 +64,7 @@ def lines(*steps: str, nodes: str = "N1, N2, N3", length: str = "100ms", until: 
     return failsim.loads(CLUSTER.format(nodes=nodes, length=length, until=until) + listed)
 
 
-def watched(run: Run) -> Iterator[None]:
+def watched(run: ActiveRun) -> Iterator[None]:
     """Take the run to its end, a step at a time, and ask the law of atomicity at every quiet instant."""
     while run.step():
         databases, cluster = run.world.database, run.world.cluster
@@ -74,7 +74,7 @@ def watched(run: Run) -> Iterator[None]:
         yield
 
 
-def port(run: Run, node: str) -> object:
+def port(run: ActiveRun, node: str) -> object:
     """What the node's copy has of the property that the update sets."""
     tree = run.world.database.copies[node].root.at(KeyPath.parse("Cluster\\Contoso"))
     value = None if tree is None else tree.value("Port")
@@ -133,7 +133,7 @@ def test_an_update_waits_for_the_one_before_it() -> None:
     assert [str(each.fate) for each in fates] == ["superseded", "kept"]
 
 
-def test_who_joins_in_an_update_has_it() -> None:
+def test_node_joining_during_an_update_receives_it() -> None:
     """Whoever comes back while one is under way waits, and takes the whole of it."""
     for wait in range(0, 500, 50):
         run = start_run(lines("at: 1s, fault: stop-service, node: N3", "at: 30s, fault: start-service, node: N3",
@@ -269,11 +269,11 @@ def test_a_replay_is_the_fold_of_the_updates(listed: list[tuple[RegEntry, ...]],
         assert found.replayed == len(records) - place
     if place + 2 <= len(records):
         gap = replay_log(file_of(fold(records[:place])), tuple(records[place + 1 :]))
-        assert (gap.copy, gap.unusable) == (None, Unusable.LOG)
+        assert (gap.copy, gap.unusable) == (None, RecoveryFailure.LOG)
 
 
 @given(updates)
-def test_the_files_are_read_as_they_were_written(listed: list[tuple[RegEntry, ...]]) -> None:
+def test_database_files_round_trip(listed: list[tuple[RegEntry, ...]]) -> None:
     log = LogFile(checkpoint="Chk001.tmp", digest="3-00", records=tuple(numbered(listed)))
     data = encode(log)
     assert decode(data) == log
@@ -286,7 +286,7 @@ def test_the_files_are_read_as_they_were_written(listed: list[tuple[RegEntry, ..
         assert decode(bytes(damaged)) is UNREADABLE
 
 
-def test_an_update_is_the_next_one_or_none() -> None:
+def test_updates_apply_only_in_sequence() -> None:
     assert apply_update(START, LogRecord(5, ())) is Win32.CLUSTER_DATABASE_SEQMISMATCH
     assert apply_update(START, LogRecord(4, ())) == DatabaseCopy(4, START.root)
 
@@ -366,10 +366,10 @@ def test_a_checkpoint_that_is_not_the_logs_own_is_not_used() -> None:
     assert disk.checkpoint(START, "N1") is None
     other = DatabaseCopy(START.sequence, apply_reg(START.root, RegFile(5, FOUR.entries)))
     disk.files[""]["Chk001.tmp"] = file_of(other)
-    assert disk.recovered("N1").unusable is Unusable.CHECKPOINT
+    assert disk.recovered("N1").unusable is RecoveryFailure.CHECKPOINT
 
 
-def test_the_simulated_disk_keeps_the_files_by_their_names() -> None:
+def test_simulated_disk_stores_database_files_by_name() -> None:
     run = start_run(lines("at: 1s, fault: crash, node: N3", "at: 30s, do: cluster res R /priv Size=1"))
     run.finish()
     disk = run.world.disk

@@ -71,20 +71,20 @@ def broken_laws(history: tuple[AnyEvent, ...], plan: ClusterPlan) -> Iterator[st
 
 
 @pytest.mark.parametrize("batch", range(4))
-def test_a_majority_acts_and_nobody_else(batch: int) -> None:
+def test_only_a_majority_acts(batch: int) -> None:
     for seed in range(batch, sizes.MAJORITY, 4):
         found = drawn(seed)
         assert list(broken_laws(run(found)[0], found.cluster)) == [], f"timeline {seed}"
 
 
-def test_of_sixteen_nodes_as_well() -> None:
+def test_only_a_majority_acts_with_sixteen_nodes() -> None:
     for seed in range(sizes.MAJORITY // 20):
         found = drawn(seed, largest=16)
         assert list(broken_laws(run(found)[0], found.cluster)) == [], f"timeline {seed}"
 
 
 @pytest.mark.parametrize("batch", range(4))
-def test_it_is_the_same_with_every_heartbeat_simulated(batch: int) -> None:
+def test_skipping_heartbeats_preserves_history(batch: int) -> None:
     for seed in range(batch, sizes.MAJORITY // 5, 4):
         found = drawn(seed, largest=4)
         assert to_lines(run(found)[0]) == to_lines(run(found, naive=True)[0]), f"timeline {seed}"

@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 import failsim
-from failsim.cluster.regroup import Hearing, best_clique, sides
+from failsim.cluster.regroup import Hearing, find_best_clique, sides
 from failsim.history import events
 from failsim.history.jsonl import to_lines
 from failsim.simulated.run import run
@@ -19,14 +19,14 @@ from tests.laws.membership import in_the_end, objections, timeline, two_views
 
 
 @pytest.mark.parametrize("batch", range(4))
-def test_one_side_goes_on_and_all_comes_back(batch: int) -> None:
+def test_one_partition_survives_and_the_cluster_recovers(batch: int) -> None:
     for seed in range(batch, sizes.MEMBERSHIP, 4):
         history = run(timeline(seed, nodes=(2, 8)), seed=seed)[0]
         assert [*objections(history), *in_the_end(history)] == [], f"timeline {seed}"
 
 
 @pytest.mark.parametrize(("seed", "nodes"), [(3925, 7), (434, 2), (1996, 3)])
-def test_a_timeline_of_the_campaign_that_failed_once(seed: int, nodes: int) -> None:
+def test_campaign_regression_timelines(seed: int, nodes: int) -> None:
     """3925: nobody was left to take a group, and its node joined without it; 434: a refused eviction is none;
     1996: a node that nobody had missed yet formed no cluster, and hosted a group all the same.
     """
@@ -35,13 +35,13 @@ def test_a_timeline_of_the_campaign_that_failed_once(seed: int, nodes: int) -> N
 
 
 @pytest.mark.parametrize("batch", range(4))
-def test_what_is_cut_late_or_lost_is_the_same_with_every_heartbeat_simulated(batch: int) -> None:
+def test_skipping_heartbeats_preserves_history_under_network_faults(batch: int) -> None:
     for seed in range(batch, sizes.MEMBERSHIP // 4, 4):
         plan = timeline(seed)
         assert to_lines(run(plan, seed=seed)[0]) == to_lines(run(plan, seed=seed, naive=True)[0]), f"timeline {seed}"
 
 
-def test_a_disk_that_ignores_reservations_splits_the_cluster_and_the_store_refuses_one_side() -> None:
+def test_ignored_reservations_cause_split_brain_and_store_fences_one_side() -> None:
     """Split brain can be shown, and each of its saves that could undo another's is refused (fact 44, event 1038)."""
     split = put_out = 0
     for seed in range(60):
@@ -71,7 +71,7 @@ def hearings(draw: st.DrawFn) -> Hearing:
 
 
 @given(heard=hearings(), owner=st.sampled_from((None, *NODES)))
-def test_survivors_hear_each_other_and_no_node_survives_twice(heard: Hearing, owner: str | None) -> None:
+def test_survivors_are_fully_connected_and_disjoint(heard: Hearing, owner: str | None) -> None:
     """ "Survivors must be fully connected" (Vogels et al., FTCS 1998; fact 76)."""
     found = sides(NODES, heard, owner)
     for side in found:
@@ -87,12 +87,12 @@ def test_the_owner_of_the_disk_survives(heard: Hearing, owner: str) -> None:
 
 
 @given(heard=hearings())
-def test_pruning_leaves_as_many_as_it_can(heard: Hearing) -> None:
+def test_pruning_keeps_the_largest_connected_set(heard: Hearing) -> None:
     """No larger set of nodes hears each other, both ways (assumed; by counting all of them)."""
     both = {pair for pair in heard if pair[::-1] in heard}
     subsets = [[node for bit, node in enumerate(NODES) if number >> bit & 1] for number in range(1, 2 ** len(NODES))]
     fitting = [each for each in subsets if all((a, b) in both for a in each for b in each if a != b)]
-    assert len(best_clique(NODES, heard, None)) == max(map(len, fitting))
+    assert len(find_best_clique(NODES, heard, None)) == max(map(len, fitting))
 
 
 # --- clauses --------------------------------------------------------------------------------------------------------
@@ -122,7 +122,7 @@ def views(history: tuple[events.AnyEvent, ...]) -> list[tuple[float, tuple[str, 
     return [(event.at / 1e6, event.members) for event in history if isinstance(event, events.View)]
 
 
-def test_two_heartbeats_missed_on_one_network_are_reported_and_nothing_else() -> None:
+def test_two_missed_heartbeats_on_one_network_are_only_logged() -> None:
     """KB 892422: event 1123 after 2.4 s, 1122 when it is heard again; the other network carries on (fact 74)."""
     history = told("at: 10s, fault: partition, between: [[N1], [N2, N3]], network: Private, for: 20s")
     lost, back = logged(history, 1123), logged(history, 1122)
@@ -132,14 +132,14 @@ def test_two_heartbeats_missed_on_one_network_are_reported_and_nothing_else() ->
     assert views(history) == []
 
 
-def test_a_node_is_missed_on_all_networks_between_nodes() -> None:
+def test_node_is_lost_only_when_all_internal_networks_fail() -> None:
     """A network for clients alone is monitored, and does not count (KB 892422)."""
     cut = "at: 10s, fault: partition, between: [[N1, N3], [N2]], network: Private"
     assert views(told(cut)) == []
     assert views(told(cut, public="client")) == [(16.8, ("N1", "N3"))]
 
 
-def test_whoever_is_not_heard_is_pruned_though_it_hears() -> None:
+def test_node_that_cannot_send_is_pruned() -> None:
     """A one-way cut is no hearing: the node hears of the regroup, and that it is none of it."""
     history = told("at: 10s, fault: partition, between: [[N1], [N2]], one_way: true")
     down = [(event.at / 1e6, event.node) for event in history if isinstance(event, events.NodeState)]
@@ -147,21 +147,21 @@ def test_whoever_is_not_heard_is_pruned_though_it_hears() -> None:
     assert views(history) == [(16.8, ("N1", "N3"))]
 
 
-def test_whoever_hears_nobody_challenges_and_is_refused() -> None:
+def test_node_that_cannot_receive_loses_arbitration() -> None:
     """The other way round it hears of nothing, and finds out at the disk (fact 78, KB 176320)."""
     history = told("at: 10s, fault: partition, between: [[N2], [N1, N3]], one_way: true")
     down = [(event.at / 1e6, event.node) for event in history if isinstance(event, events.NodeState)]
     assert down == [(26.8, "N2")]
 
 
-def test_a_delay_is_noticed_by_the_gap_at_its_start() -> None:
+def test_constant_delay_is_detected_by_its_initial_gap() -> None:
     """Heartbeats that are all late by the same time come as regularly as before."""
     assert views(told("at: 10s, fault: network-delay, by: 5s")) == []
     assert logged(told("at: 10s, fault: network-delay, by: 5s"), 1123) != []
     assert views(told("at: 10s, fault: network-delay, by: 9s")) != []
 
 
-def test_a_challenger_whose_wait_is_broken_into_waits_anew() -> None:
+def test_interrupted_challenger_restarts_its_wait() -> None:
     """Of two challengers the first does not profit by the bus reset of the second (assumed; found by timeline 120)."""
     history = told(
         """
@@ -192,7 +192,7 @@ def test_an_evicted_node_is_out_of_every_view() -> None:
     assert views(history)[-1][1] == ("N1", "N2")
 
 
-def test_a_group_that_nobody_can_host_waits_for_somebody_who_can() -> None:
+def test_group_without_a_host_waits_for_an_eligible_node() -> None:
     """A paused node takes it where nobody else is left, and brings it online once it may (CMRP 3.1.4.1.70).
 
     Here the other paused node is resumed first, and can host it before the one that keeps it.

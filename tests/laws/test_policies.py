@@ -69,9 +69,7 @@ def merged(base: Any, local: Any, image: Any) -> Any:
 
 
 @given(base=small_trees(), local=small_trees(), image=small_trees())
-def test_a_merge_takes_each_side_s_changes_and_where_both_changed_the_checkpoint_s(
-    base: KeyTree, local: KeyTree, image: KeyTree
-) -> None:
+def test_merge_takes_both_sides_and_checkpoint_wins_conflicts(base: KeyTree, local: KeyTree, image: KeyTree) -> None:
     found = reconcile(base, local, image, Policy.MERGE)
     assert plain(found.tree) == merged(plain(base), plain(local), plain(image))
     assert apply(image, found.taken) == found.tree
@@ -98,7 +96,7 @@ def test_a_merge_never_brings_back_what_the_checkpoint_deleted(base: KeyTree, lo
 
 
 @given(base=st.none() | small_trees(), local=small_trees(), image=small_trees(), policy=st.sampled_from(BEYOND))
-def test_every_local_change_is_in_the_new_image_or_among_what_is_lost(
+def test_every_local_change_is_merged_or_listed_as_lost(
     base: KeyTree | None, local: KeyTree, image: KeyTree, policy: Policy
 ) -> None:
     """And the undo file brings the lost ones back: after it, every local change stands, and nothing else has moved."""
@@ -253,7 +251,7 @@ def undo_brings_back(plan: Scenario, policy: Policy, counts: Counter[str]) -> li
 
 @pytest.mark.parametrize("policy", BEYOND)
 @pytest.mark.parametrize("name", NAMES)
-def test_the_library_loses_nothing_without_a_trace(name: str, policy: Policy) -> None:
+def test_library_scenarios_report_every_lost_write(name: str, policy: Policy) -> None:
     verdict = failsim.run(scenario(name), policy=policy)
     assert untold(verdict) == []
 
@@ -265,7 +263,7 @@ def test_an_undo_file_brings_back_exactly_the_lost_edits(batch: int, policy: Pol
         assert undo_brings_back(failsim.loads(to_yaml(generate(seed))), policy, Counter()) == [], f"seed {seed}"
 
 
-def test_the_default_is_what_the_product_does() -> None:
+def test_default_policy_matches_the_product() -> None:
     verdict = failsim.run(scenario("offline-edit"))
     assert verdict.begin.policy == Policy.OVERWRITE
     assert quarantined(verdict) == []

@@ -5,7 +5,7 @@ from __future__ import annotations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from failsim.cluster.reservation import Reservation, defend, preempt, register, release, reserve
+from failsim.cluster.reservation import DiskReservation, defend, preempt, register, release, reserve
 
 NODES = ("NODE1", "NODE2", "NODE3")
 ACTS = st.lists(
@@ -17,11 +17,11 @@ ACTS = st.lists(
 @given(ACTS)
 def test_a_disk_has_one_holder_which_is_registered(acts: list[tuple[str, str]]) -> None:
     """SPC-3 5.6: only a registered initiator can reserve or preempt, and nothing but a registered one takes it away."""
-    disk = Reservation()
+    disk = DiskReservation()
     for act, node in acts:
         match act:
             case "register":
-                after: Reservation | None = register(disk, node)
+                after: DiskReservation | None = register(disk, node)
             case "reserve":
                 after = reserve(disk, node)
             case "preempt":
@@ -40,22 +40,22 @@ def test_a_disk_has_one_holder_which_is_registered(acts: list[tuple[str, str]]) 
 
 def test_a_reservation_outlives_its_holder() -> None:
     """Nobody else reserves it, however long the holder has been gone; it has to be preempted."""
-    held = reserve(register(Reservation(), "NODE1"), "NODE1")
+    held = reserve(register(DiskReservation(), "NODE1"), "NODE1")
     assert held is not None
     assert reserve(register(held, "NODE2"), "NODE2") is None
-    assert preempt(register(held, "NODE2"), "NODE2") == Reservation(frozenset({"NODE2"}), "NODE2")
+    assert preempt(register(held, "NODE2"), "NODE2") == DiskReservation(frozenset({"NODE2"}), "NODE2")
 
 
 def test_a_challenger_wins_only_what_is_not_defended() -> None:
     """The holder that defends has thrown its registration out before it comes to preempt."""
-    challenged = register(Reservation(frozenset({"NODE1"}), "NODE1"), "NODE2")
+    challenged = register(DiskReservation(frozenset({"NODE1"}), "NODE1"), "NODE2")
     assert preempt(defend(challenged), "NODE2") is None
-    assert preempt(challenged, "NODE2") == Reservation(frozenset({"NODE2"}), "NODE2")
+    assert preempt(challenged, "NODE2") == DiskReservation(frozenset({"NODE2"}), "NODE2")
 
 
 def test_one_that_was_preempted_cannot_come_back_by_itself() -> None:
     """It stood still, and was preempted: it holds no registration by which to preempt in turn."""
-    won = preempt(register(Reservation(frozenset({"NODE1"}), "NODE1"), "NODE2"), "NODE2")
+    won = preempt(register(DiskReservation(frozenset({"NODE1"}), "NODE1"), "NODE2"), "NODE2")
     assert won is not None
     assert preempt(won, "NODE1") is None
     assert reserve(won, "NODE1") is None

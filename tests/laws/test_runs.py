@@ -20,7 +20,7 @@ TEN = NAMES[:: max(1, len(NAMES) // 10)][:10]
 
 
 @pytest.mark.parametrize("name", TEN)
-def test_a_world_copied_at_any_point_goes_on_as_the_original(name: str) -> None:
+def test_copied_world_continues_like_the_original(name: str) -> None:
     """A world is immutable data and the answers that its operations have received."""
     whole = start_run(scenario(name)).finish()
     run = start_run(scenario(name))
@@ -35,7 +35,7 @@ def test_a_world_copied_at_any_point_goes_on_as_the_original(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_a_history_alone_read_back_from_its_lines_is_judged_alike(name: str) -> None:
+def test_deserialized_history_gives_the_same_verdict(name: str) -> None:
     run = failsim.run(scenario(name))
     verdict = Verdict(run.history, run.replay, run.file)
     lines = to_lines(verdict.history)
@@ -84,7 +84,7 @@ def _digests(hash_seed: str, folder: Path) -> str:
     ).stdout
 
 
-def test_equal_histories_in_another_process_with_another_hash_seed_from_another_folder(tmp_path: Path) -> None:
+def test_history_is_independent_of_process_hash_seed_and_directory(tmp_path: Path) -> None:
     first = _digests("1", ROOT)
     assert first == _digests("4242", tmp_path)
     assert len(first.splitlines()) == len(NAMES)
@@ -102,7 +102,7 @@ steps:
 """
 
 
-def test_seeds_differ_where_there_is_a_choice_and_only_there() -> None:
+def test_seeds_affect_only_runs_with_choices() -> None:
     windows = failsim.loads(WINDOWS)
     assert len({digest(failsim.run(windows, seed=seed).history[1:]) for seed in range(20)}) == 20
     assert digest(failsim.run(windows, seed=3).history) == digest(failsim.run(windows, seed=3).history)

@@ -55,7 +55,7 @@ def test_the_engine_never_loses_an_acknowledged_save(seed: int) -> None:
 @given(seeds)
 @example(123536325)  # a save that began while the first image was being taken: its version is known when it lands
 @settings(max_examples=sizes.RUNS)
-def test_an_image_holds_what_stood_when_its_save_started(seed: int) -> None:
+def test_image_holds_the_key_as_of_save_start(seed: int) -> None:
     """Between start and end of a save the key may change; what is stored is what was read."""
     verdict = run(seed)
     started = {event.id: event for event in verdict.history if isinstance(event, events.SaveStarted)}

@@ -8,7 +8,14 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from failsim.cluster.votes import Model, QuorumConfiguration, Votes, adjust_votes, configured_votes, newest_votes
+from failsim.cluster.votes import (
+    Model,
+    QuorumConfiguration,
+    VoteAssignment,
+    adjust_votes,
+    configured_votes,
+    newest_votes,
+)
 
 NAMES = tuple(f"NODE{number}" for number in range(1, 8))
 WITNESS = "witness"
@@ -41,7 +48,7 @@ def test_at_most_one_side_has_quorum(
 ) -> None:
     """Each side decides by the newest votes that any of it knows; only one that has quorum agrees on others."""
     quorum, nodes, splits = history
-    known: dict[str, Votes] = dict.fromkeys((*nodes, WITNESS), configured_votes(quorum, nodes))
+    known: dict[str, VoteAssignment] = dict.fromkeys((*nodes, WITNESS), configured_votes(quorum, nodes))
     for sides, with_witness in splits:
         quorate = []
         for side in (1, 2, 3):
@@ -62,12 +69,12 @@ def test_at_most_one_side_has_quorum(
 
 
 @given(histories())
-def test_those_who_agreed_last_include_whoever_goes_on(
+def test_surviving_quorum_overlaps_the_last_agreement(
     history: tuple[QuorumConfiguration, tuple[str, ...], list[tuple[dict[str, int], int]]],
 ) -> None:
     """Whoever goes on knows the newest votes: so it has the newest database as well, or its witness knows of one."""
     quorum, nodes, splits = history
-    known: dict[str, Votes] = dict.fromkeys((*nodes, WITNESS), configured_votes(quorum, nodes))
+    known: dict[str, VoteAssignment] = dict.fromkeys((*nodes, WITNESS), configured_votes(quorum, nodes))
     for sides, with_witness in splits:
         for side in (1, 2, 3):
             present = [node for node in nodes if sides[node] == side]
@@ -139,13 +146,13 @@ def test_of_two_nodes_without_a_witness_only_one_may_fail() -> None:
     assert not votes.suffice(("NODE1",), False)
 
 
-def test_one_that_leaves_hands_its_vote_over() -> None:
+def test_graceful_shutdown_transfers_the_vote() -> None:
     """dbi-services, minimal configurations II: one that is shut down gracefully gives its vote to the other."""
     both = adjust_votes(DYNAMIC, NAMES[:2], configured_votes(DYNAMIC, NAMES[:2]), NAMES[:2], False)
     assert adjust_votes(DYNAMIC, NAMES[:2], both, ("NODE1",), False).nodes == {"NODE1"}
 
 
-def test_one_that_comes_back_gets_its_vote_again() -> None:
+def test_rejoining_node_regains_its_vote() -> None:
     """Savill, Mastering Windows Server 2016 Hyper-V: "When a node joins the cluster, it gets its vote back."""
     three, two = NAMES[:3], NAMES[:2]
     left = adjust_votes(DYNAMIC, three, configured_votes(DYNAMIC, three), two, False)
@@ -153,7 +160,7 @@ def test_one_that_comes_back_gets_its_vote_again() -> None:
     assert adjust_votes(DYNAMIC, three, left, three, False).nodes == set(three)
 
 
-def test_the_named_node_gives_up_its_vote_first() -> None:
+def test_lower_quorum_priority_node_loses_its_vote_first() -> None:
     """LowerQuorumPriorityNodeID (dizdarevic.ba 2013-10)."""
     quorum = QuorumConfiguration(model=Model.NODE_MAJORITY, dynamic=True, tie_breaker=True, lower_priority="NODE3")
     assert adjust_votes(quorum, NAMES[:4], configured_votes(quorum, NAMES[:4]), NAMES[:4], False).nodes == {
@@ -163,7 +170,7 @@ def test_the_named_node_gives_up_its_vote_first() -> None:
     }
 
 
-def test_among_the_same_nodes_the_vote_stays_where_it_is() -> None:
+def test_votes_are_stable_while_membership_is_unchanged() -> None:
     """Another agreement among them draws no lots; one among others does, whoever had none before."""
     four = NAMES[:4]
     drawn = adjust_votes(DYNAMIC, four, configured_votes(DYNAMIC, four), four, False).without("NODE3")

@@ -55,11 +55,11 @@ def test_most_of_the_library_can_run_live() -> None:
 
 
 @pytest.mark.parametrize("name", sizes.late(LIVE, *(each for each in LIVE if each not in LIVE[::4])))
-def test_a_live_run_says_what_the_simulation_says(name: str, tmp_path: Path) -> None:
+def test_live_run_matches_the_simulation(name: str, tmp_path: Path) -> None:
     assert same(run(scenario(name), tmp_path / "cluster", speed=AT_ONCE), name)
 
 
-def test_in_compressed_real_time(tmp_path: Path) -> None:
+def test_live_run_in_accelerated_real_time(tmp_path: Path) -> None:
     began = time.monotonic()
     live = run(scenario("wrong-node"), tmp_path / "cluster", speed=60)
     assert same(live, "wrong-node")
@@ -224,14 +224,14 @@ def test_no_process_outlives_failsim(how: signal.Signals, tmp_path: Path) -> Non
         time.sleep(0.02)
 
 
-def test_only_an_empty_folder_is_taken(tmp_path: Path) -> None:
+def test_nonempty_folder_is_rejected(tmp_path: Path) -> None:
     (tmp_path / "mine").write_text("precious", encoding="utf-8")
     with pytest.raises(RunError, match="not an empty folder"):
         run(scenario("offline-edit"), tmp_path, speed=AT_ONCE)
     assert [path.name for path in tmp_path.iterdir()] == ["mine"]
 
 
-def test_a_socket_is_for_its_user_alone(tmp_path: Path) -> None:
+def test_sockets_are_accessible_only_to_their_owner(tmp_path: Path) -> None:
     modes: list[int] = []
 
     def look(ground: LiveBackend) -> None:

@@ -1,6 +1,6 @@
 """A live run on Wine matches the simulation when processes are killed, and leaves no Wine process behind.
 
-Node prefixes are copies of one cached prefix (`Prefix.installed`). Without Wine these tests skip, or fail in CI
+Node prefixes are copies of one cached prefix (`WinePrefix.installed`). Without Wine these tests skip, or fail in CI
 (tests/wine/conftest.py).
 """
 
@@ -24,7 +24,7 @@ from failsim.driver.run import RunError
 from failsim.judge.verdict import Verdict
 from failsim.live.backend import LiveBackend
 from failsim.live.run import LiveRun, run
-from failsim.live.wine import Prefix
+from failsim.live.wine import WinePrefix
 from failsim.live.wine_registry import WineRegistry
 from failsim.registry import EMPTY, KeyPath, KeyTree, Registry, Value, Win32Error
 from failsim.registry.reg_text import apply_reg, parse_reg
@@ -48,21 +48,21 @@ def on_wine(
 
 
 @pytest.mark.parametrize("name", sizes.late(LIVE, long=set(LIVE) - set(LIVE[::3])))
-def test_a_run_on_wine_says_what_the_simulation_says(name: str, tmp_path: Path) -> None:
+def test_wine_run_matches_the_simulation(name: str, tmp_path: Path) -> None:
     assert same(on_wine(scenario(name), tmp_path), name)
 
 
-def test_in_compressed_real_time(tmp_path: Path) -> None:
+def test_wine_run_in_accelerated_real_time(tmp_path: Path) -> None:
     assert same(on_wine(scenario("wrong-node"), tmp_path, speed=60), "wrong-node")
 
 
 @pytest.mark.parametrize("name", sizes.late(["resurrected-value", "vanished-subkey", "key-next-door", "other-view"]))
-def test_the_stock_reg_exe_finds_what_the_verdict_says(name: str, tmp_path: Path) -> None:
+def test_stock_reg_exe_confirms_the_verdict(name: str, tmp_path: Path) -> None:
     """In the prefixes that the run leaves; on Windows `CurrentControlSet` is a link, in them it is linked to."""
     verdict = Verdict(on_wine(scenario(name), tmp_path).history)
     looked_at = 0
     for node, keys in verdict.to_json()["registry"].items():
-        with Prefix(tmp_path / "cluster" / node) as prefix, prefix.start_agent() as agent:
+        with WinePrefix(tmp_path / "cluster" / node) as prefix, prefix.start_agent() as agent:
             for key, values in keys.items():
                 typed = key.replace("ControlSet001", "CurrentControlSet")
                 assert agent.run(rf'reg export "{typed}" C:\out.reg /y').status == 0
@@ -94,7 +94,7 @@ BROKEN = {
 
 
 @pytest.mark.parametrize("broken", sizes.late(BROKEN))
-def test_a_broken_ground_is_noticed(broken: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_broken_backend_is_detected(broken: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Either the history does not explain the registries any more, or the verdicts differ."""
     (tmp_path / "sitecustomize.py").write_text(f"{SABOTAGE}\n{BROKEN[broken]}\n", encoding="utf-8")
     monkeypatch.syspath_prepend(tmp_path)
@@ -137,8 +137,8 @@ NAMES = ("", "Port", "SystemRoot", "ProductName")
 
 
 @pytest.fixture(scope="module")
-def machine(needed: None, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Prefix]:
-    with Prefix.installed().copy_to(tmp_path_factory.mktemp("machine") / "prefix") as prefix:
+def machine(needed: None, tmp_path_factory: pytest.TempPathFactory) -> Iterator[WinePrefix]:
+    with WinePrefix.installed().copy_to(tmp_path_factory.mktemp("machine") / "prefix") as prefix:
         yield prefix
 
 
@@ -175,7 +175,7 @@ def act(registry: Registry | WineRegistry, drawn: random.Random) -> object:
 
 
 @pytest.mark.parametrize("seed", sizes.late(range(8)))
-def test_the_scenario_s_part_behaves_as_our_registry_does(seed: int, machine: Prefix) -> None:
+def test_scenario_keys_in_wine_behave_like_the_simulated_registry(seed: int, machine: WinePrefix) -> None:
     """Also where Wine has keys of the same names: they are not seen, and they stay."""
     machine.lose_power()
     agent = machine.start_agent()
@@ -214,14 +214,14 @@ until: 90s
 """
 
 
-def test_kill_9_of_a_wineserver_takes_what_was_not_flushed(tmp_path: Path) -> None:
+def test_killing_wineserver_loses_unflushed_writes(tmp_path: Path) -> None:
     """Killed by another hand, between the edit at 30 s and the lazy writer at 50 s: three seconds of real time."""
 
     def kill(ground: LiveBackend) -> None:
         while ground.clock.now < 30_000_000:
             time.sleep(0.01)
         time.sleep(1)  # the edit is being made, on a busy machine too
-        server = Prefix(tmp_path / "cluster" / "NODE2").server()
+        server = WinePrefix(tmp_path / "cluster" / "NODE2").server()
         assert server is not None
         os.kill(server, signal.SIGKILL)
 
@@ -263,7 +263,7 @@ def command(folder: Path) -> list[str]:
 
 def wines(folder: Path) -> set[int]:
     """Wine's processes in a run below that folder."""
-    return {pid for node in ("NODE1", "NODE2") for pid in Prefix(folder / "cluster" / node).programs()}
+    return {pid for node in ("NODE1", "NODE2") for pid in WinePrefix(folder / "cluster" / node).programs()}
 
 
 def gone(processes: set[int], seconds: float) -> None:
@@ -309,7 +309,7 @@ def test_no_process_outlives_failsim_killed_at_any_moment(after: float, tmp_path
     gone(wines(tmp_path), 5)
 
 
-def test_wine_ends_by_itself_where_nobody_is_left_to_end_it(
+def test_wine_exits_when_all_failsim_processes_die(
     running: tuple[subprocess.Popen[bytes], set[int]], tmp_path: Path
 ) -> None:
     """All of ours dead at once: the agents end with their input, each wineserver with the last program."""
@@ -320,20 +320,20 @@ def test_wine_ends_by_itself_where_nobody_is_left_to_end_it(
     gone(below, 15)
 
 
-def test_nobody_else_can_reach_a_node(tmp_path: Path) -> None:
+def test_node_sockets_are_accessible_only_to_their_owner(tmp_path: Path) -> None:
     modes: list[int] = []
 
     def look(ground: LiveBackend) -> None:
         modes.extend(path.stat().st_mode & 0o777 for path in ground.sockets.iterdir())
         for node in ("NODE1", "NODE2"):
-            server = Prefix(tmp_path / "cluster" / node).server_folder()
+            server = WinePrefix(tmp_path / "cluster" / node).server_folder()
             modes.append(server.stat().st_mode & 0o777 & ~0o100)
 
     on_wine(scenario("offline-edit"), tmp_path, watch=look)
     assert modes == [0o600] * 4
 
 
-def test_without_wine_it_is_one_line_and_status_2(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_missing_wine_prints_one_line_and_exits_2(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("PATH", str(tmp_path))
     done = subprocess.run(command(tmp_path / "cluster"), capture_output=True, text=True, check=False)
     assert (done.returncode, done.stdout) == (2, "")

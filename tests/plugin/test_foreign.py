@@ -50,7 +50,7 @@ def foreign(tmp_path_factory: pytest.TempPathFactory) -> Foreign:
 
 
 @pytest.mark.parametrize("workers", [(), ("-n", "2")], ids=["alone", "xdist"])
-def test_scenarios_are_tests_there(foreign: Foreign, workers: tuple[str, ...]) -> None:
+def test_scenarios_run_as_tests_in_an_external_project(foreign: Foreign, workers: tuple[str, ...]) -> None:
     """Passing, failing, wrong, and golden verdicts."""
     failing = foreign.folder / "scenarios" / "failing.yaml"
     wrong = foreign.folder / "scenarios" / "wrong.yaml"
@@ -112,7 +112,7 @@ def test_help_and_import_stay_light(foreign: Foreign) -> None:
 
 
 @pytest.mark.parametrize("service", SERVICES, ids=[each.file for each in SERVICES])
-def test_a_first_user_has_a_failing_scenario_in_ci(foreign: Foreign, tmp_path: Path, service: Service) -> None:
+def test_new_user_can_get_a_failing_scenario_in_ci(foreign: Foreign, tmp_path: Path, service: Service) -> None:
     """The how-to page from its beginning to its end, as its reader types it, and then as the service does."""
     expected = next(block for block in PAGE.split("```yaml\n") if block.startswith("expect:")).split("```")[0]
     shutil.copytree(foreign.environment.folder.parent / "wheel", tmp_path / "vendor")

@@ -34,7 +34,7 @@ def test_a_file_on_the_command_line_is_run(project: Project) -> None:
     project.run(f"one.yaml::{TITLE}").assert_outcomes(passed=1)
 
 
-def test_without_being_asked_nothing_is_collected(project: Project) -> None:
+def test_nothing_is_collected_by_default(project: Project) -> None:
     """Also not from the folders that an ini file names, which are not given on the command line; nor by a worker."""
     project.write("tests/one.yaml")
     project.write("tests/test_it.py", "def test_it():\n    pass\n")
@@ -73,7 +73,7 @@ def test_a_folder_names_all_its_scenarios(project: Project) -> None:
 
 
 @pytest.mark.parametrize("named", ["scenario/*.yaml", "scenarios/*.yml", "nowhere"])
-def test_a_name_of_nothing_is_an_error(project: Project, named: str) -> None:
+def test_name_that_matches_nothing_is_an_error(project: Project, named: str) -> None:
     """Else a misspelt folder is a green CI for ever."""
     project.write("tox.ini", f"[pytest]\nfailsim_scenarios = scenarios/*.yaml {named}\n")
     project.write("scenarios/one.yaml")
@@ -107,7 +107,7 @@ def test_labels_titles_files_and_a_marker_select(project: Project) -> None:
         project.run("s", *arguments).assert_outcomes(passed=passed, deselected=2 - passed)
 
 
-def test_who_has_no_scenarios_pays_nothing(project: Project) -> None:
+def test_project_without_scenarios_has_no_overhead(project: Project) -> None:
     """Nothing of failsim's own dependencies is imported, and warnings as errors find none."""
     project.write(
         "test_it.py",
@@ -131,7 +131,7 @@ def failing(result: pytest.RunResult) -> str:
     return ended.strip("\n") + "\n"
 
 
-def test_a_failure_tells_the_story(project: Project) -> None:
+def test_failure_shows_the_timeline(project: Project) -> None:
     """`FAILSIM_UPDATE_SNAPSHOTS=1` rewrites the committed output, to be read as prose."""
     project.write("scenarios/port.yaml", WRONGLY_EXPECTED)
     result = project.run("scenarios")
@@ -143,7 +143,7 @@ def test_a_failure_tells_the_story(project: Project) -> None:
     assert "Traceback" not in result.stdout.str()
 
 
-def test_a_failure_tells_the_same_story_from_a_worker(project: Project) -> None:
+def test_failure_on_an_xdist_worker_shows_the_same_timeline(project: Project) -> None:
     project.write("scenarios/port.yaml", WRONGLY_EXPECTED)
     told = [line for line in failing(project.run("scenarios", "-n", "2")).splitlines() if not line.startswith("[gw")]
     wanted = SNAPSHOT.read_text(encoding="utf-8").splitlines()
@@ -157,7 +157,7 @@ def test_in_ci_the_summary_says_what_was_lost(project: Project, monkeypatch: pyt
     assert summary.endswith("writes: edit: expected kept, found lost (offline-edit)")
 
 
-def test_ci_reads_the_story_in_junit(project: Project) -> None:
+def test_junit_output_includes_the_timeline(project: Project) -> None:
     import junitparser
 
     project.write("port.yaml", WRONGLY_EXPECTED)
@@ -169,7 +169,7 @@ def test_ci_reads_the_story_in_junit(project: Project) -> None:
     assert "Fix: make this change before " in case.result[0].text
 
 
-def test_a_scenario_that_is_wrong_is_one_line_with_its_place(project: Project) -> None:
+def test_invalid_scenario_is_a_one_line_error_with_its_location(project: Project) -> None:
     project.write("scenarios/bad.yaml", MISSPELT)
     project.write("scenarios/good.yaml")
     result = project.run("scenarios", "--continue-on-collection-errors")
@@ -210,7 +210,7 @@ def test_golden_verdicts_are_written_and_then_guarded(project: Project, workers:
     )
 
 
-def test_a_new_scenario_wants_its_golden_verdict_beside_the_others(project: Project) -> None:
+def test_new_scenario_needs_a_golden_verdict_if_others_have_one(project: Project) -> None:
     project.write("scenarios/one.yaml")
     project.run("scenarios", "--failsim-update").assert_outcomes(passed=1)
     project.write("scenarios/two.yaml")
@@ -253,7 +253,7 @@ def test_the_fixture_runs_scenarios_beside_the_test_and_from_the_root(project: P
     project.run().assert_outcomes(passed=1)
 
 
-def test_a_test_that_fails_tells_the_story_of_its_runs(project: Project) -> None:
+def test_failing_test_shows_the_timelines_of_its_runs(project: Project) -> None:
     project.write("near.yaml")
     project.write(
         "test_it.py", "def test_it(failsim):\n    assert failsim.run('near.yaml').writes['edit'].fate == 'kept'\n"
@@ -265,7 +265,7 @@ def test_a_test_that_fails_tells_the_story_of_its_runs(project: Project) -> None
     )
 
 
-def test_the_fixture_names_a_file_that_is_not_there(project: Project) -> None:
+def test_fixture_reports_a_missing_file(project: Project) -> None:
     project.write("test_it.py", "def test_it(failsim):\n    failsim.run('nowhere.yaml')\n")
     result = project.run()
     result.assert_outcomes(failed=1)
@@ -287,7 +287,7 @@ expect: {writes: {port: kept}}
 """
 
 
-def test_every_schedule_is_explored_where_that_is_asked_for(project):
+def test_every_schedule_is_explored_on_request(project):
     """Run once, the edit is saved long before the crash; it may also come just before it."""
     project.write("open.yaml", OPEN)
     once = project.run("open.yaml")

@@ -53,13 +53,13 @@ AROUND = {
 
 
 @pytest.mark.parametrize("text", AROUND.values(), ids=AROUND)
-def test_what_stands_around_a_command_is_passed_over(text: str) -> None:
+def test_text_around_a_command_is_ignored(text: str) -> None:
     assert typed(text) == [(None, PORT)]
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
 @pytest.mark.parametrize("newline", ["\n", "\r\n", "\r"])
-def test_it_is_read_as_any_editor_wrote_it(encoding: str, newline: str) -> None:
+def test_runbook_is_read_as_saved_by_any_editor(encoding: str, newline: str) -> None:
     text = newline.join(["rem Größe", PORT, ""])
     assert typed(text.encode(encoding)) == [(None, PORT)]
 
@@ -76,7 +76,7 @@ ELSEWHERE = {
 
 
 @pytest.mark.parametrize("text", ELSEWHERE.values(), ids=ELSEWHERE)
-def test_it_is_typed_where_the_text_says(text: str) -> None:
+def test_command_runs_on_the_node_that_the_text_names(text: str) -> None:
     """And what comes after it is typed where the rest is."""
     query = f"reg query {SPOOLER}"
     assert typed(f"{text}\n{query}", on="node1") == [("NODE2", PORT), ("NODE1", query)]
@@ -103,26 +103,26 @@ WAITS = {"timeout /t 30 /nobreak >nul": 30, "TIMEOUT 30": 30, "Start-Sleep -Seco
 
 
 @pytest.mark.parametrize("wait", WAITS)
-def test_what_waits_comes_on_top_of_the_pace(wait: str) -> None:
+def test_waits_are_added_to_the_pace(wait: str) -> None:
     steps = failsim.runbook("x.txt", CLUSTER, text=f"{PORT}\n{wait}\n{PORT}", pace="10s").steps
     waited = 20_000_000 + int(WAITS[wait] * 1_000_000)
     assert [each.when for each in steps] == [At(10_000_000), After(waited), After(10_000_000)]
 
 
-def test_commands_on_a_line_follow_at_once() -> None:
+def test_commands_on_one_line_run_without_delay() -> None:
     steps = failsim.runbook("x.txt", CLUSTER, text=f"{PORT}; reg query {SPOOLER}; {PORT}").steps
     assert [each.when for each in steps[1:3]] == [After(0), After(0)]
     assert [each.label for each in steps] == ["line 1, command 1", "line 1, command 2", "line 1, command 3", None]
 
 
 @pytest.mark.parametrize(("joined", "data"), [("||", 8080), ("&&", 80)])
-def test_what_follows_a_failure_is_run_as_its_shell_runs_it(joined: str, data: int) -> None:
+def test_commands_after_a_failure_follow_the_shell_rules(joined: str, data: int) -> None:
     text = f"reg query {SPOOLER}\\None {joined} {PORT}"
     run = failsim.run(failsim.runbook("x.txt", CLUSTER, text=text))
     assert run.to_json()["registry"]["NODE2"][SPOOLER]["Port"] == data
 
 
-def test_where_there_are_prompts_the_rest_is_output() -> None:
+def test_lines_without_a_prompt_are_output_in_a_transcript() -> None:
     """Pasted from a terminal; a command without a prompt is one all the same."""
     query = f"reg query {SPOOLER}"
     text = f"C:\\>{PORT}\nThe operation completed successfully.\n\nC:\\>\n{query}\n    Port    REG_DWORD    0x50"
@@ -143,14 +143,14 @@ MISTAKES = {
 
 
 @pytest.mark.parametrize("text", MISTAKES)
-def test_a_mistake_is_said_with_its_place_in_the_text(text: str) -> None:
+def test_error_reports_its_location_in_the_text(text: str) -> None:
     assert str(mistake(text)).startswith(MISTAKES[text])
 
 
 CUT = "is not valid UTF-16-LE; the file may be truncated or corrupt"
 
 
-def test_what_is_no_text_is_said() -> None:
+def test_non_text_input_is_reported() -> None:
     assert mistake(f"rem Größe\n{PORT}".encode("cp1252")) is None
     cut = mistake(PORT.encode("utf-16")[:-1])
     assert str(cut) == f"x.txt:1:{len(PORT)}: byte 0x{PORT.encode()[-1:].hex()} {CUT}"
@@ -161,7 +161,7 @@ def test_what_is_no_text_is_said() -> None:
     prompt=st.sampled_from(["", "C:\\>", "[NODE2]: PS C:\\> ", "\t", "cls & ", "psexec \\\\NODE1 "]),
     words=st.lists(st.sampled_from([" ", " ^\n", " ^\n    ", "  "]), min_size=4, max_size=4),
 )
-def test_a_place_is_that_of_the_word(before: list[str], prompt: str, words: list[str]) -> None:
+def test_error_location_points_to_the_word(before: list[str], prompt: str, words: list[str]) -> None:
     """Whatever stands before it, on its line or over several: editors jump to FILE:LINE:COLUMN."""
     command = "".join(f"{word}{gap}" for word, gap in zip(("cluster", "resource", "Spooler"), words, strict=False))
     text = "\n".join([*before, f"{prompt}{command}/ofline"])
@@ -185,7 +185,7 @@ def mutated(rng: random.Random, data: bytes) -> bytes:
 
 
 @pytest.mark.parametrize("batch", range(2))
-def test_a_mutated_runbook_is_read_or_refused_at_a_place_in_it(batch: int) -> None:
+def test_mutated_runbook_is_read_or_rejected_with_a_location(batch: int) -> None:
     rng = random.Random(batch)
     texts = [path.read_bytes() for path in RUNBOOKS] + [text.encode() for text in (AROUND | ELSEWHERE).values()]
     read = 0

@@ -12,7 +12,7 @@ FROM_BEST = ("kept", "superseded", "unprotected", "stranded", "lost", "rejected"
 
 
 @pytest.mark.parametrize("procedure", PROCEDURES, ids=lambda each: each.file)
-def test_a_procedure_is_judged_right(procedure):
+def test_procedure_gets_the_expected_verdict(procedure):
     cluster = failsim.loads(procedure.cluster)
     verdict = failsim.run(failsim.runbook(procedure.file, cluster, text=procedure.text, on=procedure.on))
     fates = {}
@@ -23,7 +23,7 @@ def test_a_procedure_is_judged_right(procedure):
     assert exit_code_for_runs([verdict]) == procedure.status, procedure.why
 
 
-def test_a_row_that_is_not_run_does_not_go_on_in_the_next():
+def test_unanalyzed_row_does_not_continue_into_the_next():
     cost = next(each for each in PROCEDURES if each.file == "cost.txt")
     head, rule, stop, copy, change, edit, start, *_ = cost.text.split("\n")
     by_hand = copy.replace("Copy T:\\Data to T:\\Data.old", "Reinstall Dispatch from the share")

@@ -13,7 +13,7 @@ from __future__ import annotations
 import sys
 from dataclasses import dataclass, field
 
-from failsim.driver.run import Run
+from failsim.driver.run import ActiveRun
 from failsim.history import events
 from failsim.simulated.run import start_run
 from tests.laws.membership import bound, in_the_end, objections, recovery, timeline
@@ -63,7 +63,7 @@ def play(seed: int, size: int, profile: str, tally: Tally) -> None:
         tally.slowest = took, bound(history[0])
 
 
-def settled(running: Run) -> int:
+def settled(running: ActiveRun) -> int:
     """How many effects came due, to the end of the run."""
     count = 0
     while running.step():

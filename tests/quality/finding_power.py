@@ -30,8 +30,8 @@ from failsim.driver.core.choices import ChoiceSource, PinnedSource, SeededSource
 from failsim.explore.checker.search import Leaf
 from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.runs.executors import cpu_count, process_pool
-from failsim.explore.runs.guided import guided_source
-from failsim.explore.runs.outcome import Outcome, outcome_of
+from failsim.explore.runs.guided import make_guided_source
+from failsim.explore.runs.outcome import Outcome, summarize_outcome
 from failsim.explore.runs.rerun import run_scenario
 from failsim.history.events import AnyEvent
 from failsim.judge.verdict import Verdict
@@ -70,7 +70,7 @@ def seen(of: Scenario, telling: Tell) -> Seen:
     try:
         history = telling()
         verdict = Verdict(history)
-        return Seen(outcome_of(verdict), str(verdict.resources), frozenset(_broken_laws(of, history)))
+        return Seen(summarize_outcome(verdict), str(verdict.resources), frozenset(_broken_laws(of, history)))
     except Exception as broken:  # whatever a mistake leads to: it does not go unnoticed
         return Seen(broken=type(broken).__name__)
 
@@ -143,7 +143,7 @@ DRAWS: dict[str, Draw] = {
     UNIFORM: lambda _, seed: SeededSource(seed),
     "priorities": priorities,
     "swarm": swarm,
-    GUIDED: guided_source,
+    GUIDED: make_guided_source,
 }
 
 
@@ -346,7 +346,7 @@ runs counts as having needed them all.
 
 {deciding}
 
-`uniform` is `failsim sweep`, `guided` is `failsim sweep --guided` (`sim/failsim/explore/runs/guided.py`): times that lie
+`uniform` is `failsim sweep`, `guided` is `failsim sweep --guided` (`explore/runs/guided.py`): times that lie
 near one another. `priorities` are those of PCT, `swarm` leaves out half of what is open, `coverage` changes runs that
 showed something new (in one campaign, so that later starts know what earlier ones have found, which flatters it).
 These three are in `tests/quality/candidates.py` and nowhere else, so that this table can be made again.

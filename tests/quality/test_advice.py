@@ -20,7 +20,7 @@ from failsim.history import events
 from failsim.history.fates import Fate
 from failsim.judge import advice
 from failsim.judge.history_index import ONLINE_OR_STARTING
-from failsim.judge.registry_commands import edit_command, top_level_writes
+from failsim.judge.suggested_writes import render_write_command, select_top_level_writes
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.scenario.model import After, Do, Scenario, Step
 from tests import sizes
@@ -136,8 +136,8 @@ def edits(verdict: Verdict, loss: Loss, node: str) -> list[str]:
     """The command's changes as commands on that node."""
     reading = verdict.reading
     command = reading.writes[loss.writes[0].id][1].command
-    made = top_level_writes([event for _, event in reading.writes.values() if event.command == command])
-    return [line for line in (edit_command(event, node) for event in made) if line is not None]
+    made = select_top_level_writes([event for _, event in reading.writes.values() if event.command == command])
+    return [line for line in (render_write_command(event, node) for event in made) if line is not None]
 
 
 def cure_of(plan: Scenario, verdict: Verdict, loss: Loss) -> str | None:
@@ -185,11 +185,11 @@ def random_plan(seed: int) -> Scenario:
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_following_the_advice_cures_the_library(name: str) -> None:
+def test_advice_fixes_library_scenarios(name: str) -> None:
     assert not tried(scenario(name), failsim.run(scenario(name)), Counter())
 
 
-def test_under_the_other_generation_the_cure_is_typed_as_cmdlets() -> None:
+def test_advice_uses_cmdlets_under_wsfc() -> None:
     cmdlets = 0
     for seed in range(sizes.sized(10, 40, 400, few=10)):
         plan = random_plan(seed).under(Profile.WSFC)
@@ -202,14 +202,14 @@ def test_under_the_other_generation_the_cure_is_typed_as_cmdlets() -> None:
 
 
 @pytest.mark.parametrize("batch", range(4))
-def test_following_the_advice_cures_random_timelines(batch: int) -> None:
+def test_advice_fixes_random_timelines(batch: int) -> None:
     for seed in range(batch, sizes.ADVICE, 4):
         plan = random_plan(seed)
         assert not tried(plan, failsim.run(plan), Counter()), f"seed {seed}"
 
 
 @pytest.mark.ci
-def test_where_no_command_would_have_helped_the_standard_cures_do_not() -> None:
+def test_standard_fixes_rarely_help_when_there_is_no_advice() -> None:
     counts: Counter[str] = Counter()
     for seed in range(sizes.ADVICE):
         plan = random_plan(seed)
@@ -220,7 +220,7 @@ def test_where_no_command_would_have_helped_the_standard_cures_do_not() -> None:
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_where_no_command_would_have_helped_in_the_library_none_does(name: str) -> None:
+def test_standard_fixes_never_help_library_writes_without_advice(name: str) -> None:
     counts: Counter[str] = Counter()
     doubted(scenario(name), failsim.run(scenario(name)), counts)
     del counts["beyond help, it was said"]
@@ -228,7 +228,7 @@ def test_where_no_command_would_have_helped_in_the_library_none_does(name: str) 
 
 
 @pytest.mark.ci
-def test_rules_that_do_not_ask_what_comes_after_are_found_out(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_advice_rules_that_ignore_later_events_are_detected(monkeypatch: pytest.MonkeyPatch) -> None:
     """By sabotage: rules that err advise what does not help where nobody can try; what is tried is not advised."""
     monkeypatch.setattr(advice, "would_survive", lambda *_: True)
     wrong = 0
@@ -240,7 +240,7 @@ def test_rules_that_do_not_ask_what_comes_after_are_found_out(monkeypatch: pytes
     assert wrong
 
 
-def test_advice_that_nobody_could_try_says_so() -> None:
+def test_untested_advice_is_marked_as_untested() -> None:
     """A history from elsewhere cannot be run again."""
     edit = Verdict(failsim.run(scenario("offline-edit")).history).writes["edit"]
     lease = Verdict(failsim.run(scenario("full-quorum-disk")).history).writes["lease"]
@@ -273,7 +273,7 @@ IN_BATCH = "powershell -Command "
         ("a.ps1", "Stop-ClusterResource Spooler", "Start-ClusterResource Spooler", "Start-ClusterResource"),
     ],
 )
-def test_a_script_is_advised_in_words_that_its_shell_knows(file: str, stop: str, start: str, shown: str) -> None:
+def test_advice_uses_the_syntax_of_the_scripts_shell(file: str, stop: str, start: str, shown: str) -> None:
     """They have been tried in place of the line."""
     edit = r"reg add HKLM\SOFTWARE\Contoso\Spooler /v Port /t REG_DWORD /d 8080 /f"
     cluster = scenario("offline-edit").under(Profile.WSFC)
@@ -289,7 +289,7 @@ def test_a_script_is_advised_in_words_that_its_shell_knows(file: str, stop: str,
         ("", "Spooler is offline again afterward"),
     ],
 )
-def test_commands_that_leave_a_service_offline_say_how_it_goes_on(after: str, then: str) -> None:
+def test_advice_that_leaves_a_service_offline_says_how_to_restart_it(after: str, then: str) -> None:
     """Typed by themselves they would leave production stopped."""
     edit = r"Set-ItemProperty HKLM:\SOFTWARE\Contoso\Spooler Port 8080"
     text = f"Stop-ClusterResource Spooler\n{edit}\n{after}"
@@ -299,7 +299,7 @@ def test_commands_that_leave_a_service_offline_say_how_it_goes_on(after: str, th
 
 
 @pytest.mark.parametrize("text", ["try {{ {} }}\ncatch {{ Write-Host failed }}", "do {{ {} }}\nuntil ($true)"])
-def test_advice_that_would_tear_a_statement_is_not_tried(text: str) -> None:
+def test_advice_that_would_split_a_statement_is_not_tried(text: str) -> None:
     """What protects an edit belongs below its line, where `catch` and `until` stand."""
     edit = r"New-Item -Force HKLM:\SOFTWARE\Contoso\Reports"
     cluster = scenario("offline-edit").under(Profile.WSFC)

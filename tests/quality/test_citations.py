@@ -29,7 +29,7 @@ def kept() -> list[Path]:
     return [ROOT / name for name in names if (ROOT / name).is_file()]
 
 
-def test_each_fact_has_its_number_once_and_says_who_says_so() -> None:
+def test_each_fact_has_a_unique_number_and_a_strength() -> None:
     found = FACT.findall(PAGE.read_text(encoding="utf-8"))
     assert [int(number) for number, _, _ in found] == list(range(1, len(found) + 1))
     assert [number for number, shown, _ in found if number != shown] == []
@@ -53,7 +53,7 @@ def anchors(page: Path) -> set[str]:
     return slugs | set(re.findall(r'<a id="([^"]+)"', text))
 
 
-def test_every_link_leads_somewhere_in_a_clone() -> None:
+def test_every_link_resolves_in_a_clone() -> None:
     """A page that is made elsewhere, or left out of the repository, is nowhere for who reads these files."""
     files = kept()
     lost = []
@@ -96,7 +96,7 @@ def test_the_architecture_page_names_only_code_that_exists() -> None:
     assert [each for each in paths if not any((folder / each).exists() for folder in below)] == []
 
 
-def test_citations_are_read_as_people_write_them() -> None:
+def test_citation_formats_are_parsed() -> None:
     assert facts("facts 13, 142-144 and 7; facts 5, 9; fact 20, assumed") == {13, 142, 143, 144, 7, 5, 9, 20}
     assert facts("(fact\n# 3; facts 4,\n    5)") == {3, 4, 5}
     assert facts("artefact 12, a fact") == set()

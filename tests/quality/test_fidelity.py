@@ -18,7 +18,7 @@ from failsim.checkpoint.policy import Policy
 from failsim.cluster import database
 from failsim.cluster.plan import QuorumPlan
 from failsim.cluster.profile import COUNTS, GENERATIONS, TIMERS
-from failsim.report.fidelity import MEANINGS, Clause, Strength, load_ledger, markdown, show_ledger
+from failsim.report.fidelity import MEANINGS, Clause, SourceStrength, load_ledger, markdown, show_ledger
 from tests import sizes
 from tests.cli.test_command_line import called, process
 from tests.library import ROOT
@@ -81,7 +81,7 @@ def there(pin: str) -> bool:
     return test in defined_in(file) if test else file.startswith("scenarios/") and file.endswith(".yaml")
 
 
-def test_the_ledger_is_large_and_no_id_stands_twice() -> None:
+def test_ledger_is_large_and_ids_are_unique() -> None:
     ids = Counter(clause.id for clause in CLAUSES)
     assert len(ids) > 150
     assert [each for each, times in ids.items() if times > 1] == []
@@ -90,7 +90,7 @@ def test_the_ledger_is_large_and_no_id_stands_twice() -> None:
 
 
 @pytest.mark.parametrize("clause", CLAUSES, ids=lambda clause: clause.id)
-def test_what_a_row_cites_is_there(clause: Clause) -> None:
+def test_everything_a_row_cites_exists(clause: Clause) -> None:
     assert re.fullmatch(r"[a-z0-9]+(-[a-z0-9]+)*", clause.id)
     assert clause.statement.endswith("."), "a sentence"
     assert clause.source
@@ -103,8 +103,8 @@ def test_what_a_row_cites_is_there(clause: Clause) -> None:
 
 
 @pytest.mark.parametrize("clause", CLAUSES, ids=lambda clause: clause.id)
-def test_what_is_assumed_can_be_set_or_says_why_not(clause: Clause) -> None:
-    if clause.strength is not Strength.ASSUMED:
+def test_assumption_is_configurable_or_explains_why_not(clause: Clause) -> None:
+    if clause.strength is not SourceStrength.ASSUMED:
         assert (clause.set, clause.fixed) == (None, None), "only what is assumed is up to us"
         return
     assert (clause.set is None) != (clause.fixed is None), "set or fixed, one of the two"
@@ -116,12 +116,12 @@ def test_what_is_assumed_can_be_set_or_says_why_not(clause: Clause) -> None:
 
 
 @pytest.mark.parametrize("clause", CLAUSES, ids=lambda clause: clause.id)
-def test_a_strength_has_the_sources_for_it(clause: Clause) -> None:
+def test_each_strength_is_backed_by_matching_sources(clause: Clause) -> None:
     """MUST and SHOULD are the protocol document's words; what rests on nobody's document is assumed."""
-    if clause.strength in (Strength.MUST, Strength.SHOULD):
+    if clause.strength in (SourceStrength.MUST, SourceStrength.SHOULD):
         assert any(source.startswith("MS-CMRP ") for source in clause.source)
     if set(clause.source) == {"our default"}:
-        assert clause.strength is Strength.ASSUMED
+        assert clause.strength is SourceStrength.ASSUMED
 
 
 def test_few_assumptions_are_fixed() -> None:
@@ -157,7 +157,7 @@ def test_every_assumed_timer_is_in_the_ledger() -> None:
     assert engine >= {"saves_on_failure"}, "the one obligation that no document decides"
 
 
-def test_a_difference_from_wine_that_is_cited_is_listed_there() -> None:
+def test_cited_wine_differences_exist() -> None:
     text = (ROOT / "tests" / "wine" / "differences.yaml").read_text(encoding="utf-8")
     listed = set(re.findall(r"^([a-z0-9-]+):", text, re.MULTILINE))
     matches = [parsed(source) for clause in CLAUSES for source in clause.source]
@@ -184,12 +184,12 @@ def test_the_table_fits_its_terminal(width: int) -> None:
 def test_both_listings_explain_every_strength() -> None:
     out = io.StringIO()
     show_ledger(LEDGER, Console(file=out, width=200, highlight=False))
-    for strength in Strength:
+    for strength in SourceStrength:
         assert f"{strength}: {MEANINGS[strength]}" in out.getvalue()
         assert f"| {strength} | {MEANINGS[strength]} |" in markdown(LEDGER)
 
 
-def test_the_door(capsys: pytest.CaptureFixture[str]) -> None:
+def test_fidelity_command_output_and_exit_status(capsys: pytest.CaptureFixture[str]) -> None:
     status, out, err = called(capsys, "fidelity", "--json")
     assert (status, err) == (0, "")
     assert json.loads(out) == json.loads(msgspec.json.encode(LEDGER))

@@ -20,7 +20,7 @@ FOUND = (
 )
 
 
-def test_every_mistake_is_searched_for_and_every_scenario_searched() -> None:
+def test_every_mistake_has_a_scenario_and_every_scenario_is_used() -> None:
     assert len(NAMED) == len(MISTAKES), "two mistakes have one name"
     assert set(ELSEWHERE) <= set(NAMED)
     assert {each.scenario for each in MISTAKES} == set(SCENARIOS)
@@ -35,7 +35,7 @@ def test_a_planted_mistake_is_found_by_a_check_a_sweep_and_the_strategies(name: 
     assert f"| {name} | {NAMED[name].scenario} | {row.check.found} |" in report([row])
 
 
-def test_the_right_model_has_no_mistake(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_correct_model_gives_no_findings(monkeypatch: pytest.MonkeyPatch) -> None:
     """What is the same as in the right model is no find: the mistake that is none is not found."""
     monkeypatch.setitem(PLANTED["engine"], "none", lambda _: None)
     mistake = Mistake("engine", "none")
@@ -44,7 +44,7 @@ def test_the_right_model_has_no_mistake(monkeypatch: pytest.MonkeyPatch) -> None
     assert (row.check.found, row.strategies) == (None, None)
 
 
-def test_a_check_finds_what_sampling_hardly_ever_meets() -> None:
+def test_check_finds_a_mistake_that_sampling_rarely_hits() -> None:
     """A write within the 200 ms of the save before it, and no save after: some tenth of a per cent of all runs."""
     rare = NAMED["re-arm after the read"]
     assert by_check(rare, scenario(rare.scenario), 100).found is not None

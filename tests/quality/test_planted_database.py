@@ -72,7 +72,7 @@ def keeping_records(tenure: Tenure, copy: DatabaseCopy) -> Op[Any]:
 
 def log_first(tenure: Tenure, copy: DatabaseCopy) -> Op[Any]:
     """The log names a checkpoint that is not durable yet."""
-    checkpoint = DatabaseFile(sequence=copy.sequence, tree=quorum_log.tree_of(copy))
+    checkpoint = DatabaseFile(sequence=copy.sequence, tree=quorum_log.get_database_tree(copy))
     log = LogFile(checkpoint="Chk009.tmp", digest=quorum_log.digest(checkpoint))
     yield from put("", quorum_log.LOG, log, aside_name(tenure, quorum_log.LOG))
     yield from put("", "Chk009.tmp", checkpoint, aside_name(tenure, "Chk009.tmp"))
@@ -92,7 +92,7 @@ def newer_clusdb(world: World, running: Any, effect: effects.FormDatabase) -> No
 
 
 def without_advance(copy: DatabaseCopy, update: LogRecord) -> DatabaseCopy:
-    return DatabaseCopy(copy.sequence, updates.applied_to(copy.root, update))
+    return DatabaseCopy(copy.sequence, updates.apply_update_to_root(copy.root, update))
 
 
 def locker_last(self: GlobalUpdate, members: tuple[str, ...]) -> Op[Any]:
@@ -216,7 +216,7 @@ def caught(name: str) -> bool:
 
 
 @pytest.mark.parametrize("mistake", MISTAKES)
-def test_a_planted_mistake_is_caught_by_what_is_named_for_it(mistake: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_planted_mistake_is_caught_by_its_listed_checks(mistake: str, monkeypatch: pytest.MonkeyPatch) -> None:
     plant, catchers = MISTAKES[mistake]
     plant(monkeypatch)
     assert not {name for name in catchers if not caught(name)}

@@ -19,7 +19,7 @@ from failsim.cluster.conditions import MayJoin, NodeGone, ReservationAtRisk
 from failsim.cluster.membership import GoOn
 from failsim.cluster.reconfiguration import EvictNode
 from failsim.cluster.regroup import Side, hearing, sides
-from failsim.cluster.state import Cluster, with_view
+from failsim.cluster.state import ClusterState, with_view
 from failsim.driver import interpreter
 from failsim.driver.core.pending_effects import RunningOperation
 from failsim.driver.core.world import World
@@ -50,7 +50,7 @@ def nothing(*_: object, **__: object) -> Op[None]:
 
 def without_asking(self: GoOn) -> Op[None]:
     cluster = yield from effects.look()
-    yield from self.clean_up(membership.at_stage(cluster, self.nodes, state.Stage.PRUNING))
+    yield from self.clean_up(membership.filter_by_stage(cluster, self.nodes, state.Stage.PRUNING))
 
 
 def granted(world: World, running: RunningOperation, effect: effects.Reserve) -> bool:
@@ -69,43 +69,45 @@ def nobody_pruned(*told: Any) -> tuple[Side, ...]:
     return tuple(Side(side.survivors, ()) for side in sides(*told))
 
 
-def one_way_is_enough(cluster: Cluster, nodes: tuple[str, ...]) -> regroup.Hearing:
+def one_way_is_enough(cluster: ClusterState, nodes: tuple[str, ...]) -> regroup.Hearing:
     heard = hearing(cluster, nodes)
     return heard | {(speaker, listener) for listener, speaker in heard}
 
 
-def one_too_many(missed: network.Missed, silent: tuple[network.Link, ...], most: int, beats: int = 1) -> network.Missed:
+def one_too_many(
+    missed: network.Missed, silent: tuple[network.NetworkLink, ...], most: int, beats: int = 1
+) -> network.Missed:
     before = dict(missed)
     return tuple((link, min(before.get(link, 1) + beats, most)) for link in silent)
 
 
-def same_epoch(cluster: Cluster, members: tuple[str, ...]) -> Cluster:
+def same_epoch(cluster: ClusterState, members: tuple[str, ...]) -> ClusterState:
     found = with_view(cluster, members)
     view = replace(found.view, epoch=cluster.view.epoch)
     nodes = {name: replace(node, view=view) if node.view == found.view else node for name, node in found.nodes.items()}
     return replace(found, view=view, nodes=nodes)
 
 
-def joins_at_once(self: MayJoin, cluster: Cluster) -> bool:
+def joins_at_once(self: MayJoin, cluster: ClusterState) -> bool:
     if not cluster.hears_a_member(self.node):
         return not cluster.forming
     return self.node not in cluster.view.members
 
 
-def undefended(self: ReservationAtRisk, cluster: Cluster) -> bool:
+def undefended(self: ReservationAtRisk, cluster: ClusterState) -> bool:
     return not cluster.owns_quorum(self.node)
 
 
-def as_it_was(self: EvictNode, cluster: Cluster, here: str) -> Cluster:
+def as_it_was(self: EvictNode, cluster: ClusterState, here: str) -> ClusterState:
     return cluster
 
 
-def any_network(self: Cluster, listener: str, speaker: str) -> bool:
-    links = (network.Link(speaker, listener, name) for name in self.plan.networks)
+def any_network(self: ClusterState, listener: str, speaker: str) -> bool:
+    links = (network.NetworkLink(speaker, listener, name) for name in self.plan.networks)
     return listener == speaker or any(self.carries(link) for link in links)
 
 
-def one_network_is_enough(cluster: Cluster, listener: str, node: str, missed: network.Missed) -> bool:
+def one_network_is_enough(cluster: ClusterState, listener: str, node: str, missed: network.Missed) -> bool:
     enough = cluster.plan.timing.counts["heartbeats_missed"]
     missing = any(link.listener == listener and count >= enough for link, count in missed)
     seen = cluster.nodes[listener]
@@ -180,13 +182,13 @@ MISTAKES: dict[str, tuple[Break, Catcher]] = {
         everywhere("may_regroup", one_network_is_enough, membership, conditions),
         laws.missed_enough,
     ),
-    "a network for clients counts": (put(Cluster, "hears", any_network), laws.survivors_hear),
+    "a network for clients counts": (put(ClusterState, "hears", any_network), laws.survivors_hear),
     "the epoch is not advanced": (put(state, "with_view", same_epoch), laws.epochs),
     JOINS: (put(MayJoin, "holds", joins_at_once), laws.joins_when_settled),
     "an evicted node joins": (put(EvictNode, "applied", as_it_was), laws.joins_when_settled),
     "groups are taken from nodes that run": (put(NodeGone, "holds", lambda *_: True), laws.running_twice),
     "a save needs no way to the quorum disk": (put(images, "_cut_off", lambda *_: None), laws.saved_from_afar),
-    "who was put out is not told": (put(Cluster, "outcasts", lambda *_: ()), None),
+    "who was put out is not told": (put(ClusterState, "outcasts", lambda *_: ()), None),
 }
 """Mistake: how it is planted, and the oracle that finds it."""
 

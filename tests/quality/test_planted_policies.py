@@ -17,7 +17,7 @@ from failsim.cluster import effects, group, resource
 from failsim.cluster.application import Reads
 from failsim.cluster.conditions import ProcessUnhealthy
 from failsim.cluster.properties import NEVER, failback_window, failover_threshold, resource_property
-from failsim.cluster.state import Cluster
+from failsim.cluster.state import ClusterState
 from failsim.driver.core.world import World
 from failsim.driver.handlers import node_registries, polls, processes
 from failsim.simulated.run import run
@@ -56,7 +56,7 @@ def window_backwards(plan: Any, of: str) -> tuple[int, int] | None:
     return None if found is None else (found[1], found[0])
 
 
-def in_order_of_setup(cluster: Cluster, _: str, besides: str | None, after: str | None) -> Any:
+def in_order_of_setup(cluster: ClusterState, _: str, besides: str | None, after: str | None) -> Any:
     nodes = cluster.plan.nodes
     start = 0 if after is None else nodes.index(after) + 1
     return (node for node in (*nodes[start:], *nodes[:start]) if node in cluster.members() and node != besides)
@@ -83,8 +83,8 @@ MISTAKES: dict[str, tuple[Break, set[str]]] = {
         {"failover threshold", "ping-pong-cured"},
     ),
     "failover period never over": (put(resource, "forget_failover", nothing), {"failover period"}),
-    "possible owners ignored": (put(Cluster, "may_own", lambda *_: True), {"possible owners"}),
-    "preferred owners ignored": (put(Cluster, "_owners", in_order_of_setup), {"preferred owners"}),
+    "possible owners ignored": (put(ClusterState, "may_own", lambda *_: True), {"possible owners"}),
+    "preferred owners ignored": (put(ClusterState, "_owners", in_order_of_setup), {"preferred owners"}),
     "IsAlive never asked": (put(polls, "_begin_polls", only_looks), {"hang", "hung-service"}),
     "LooksAlive asks as closely as IsAlive": (put(resource, "ProcessGone", ProcessUnhealthy), {"hang", "hung-service"}),
     "a process that hangs is not ended": (put(resource, "terminate_process", nothing), {"hang", "hang while starting"}),
@@ -96,8 +96,8 @@ MISTAKES: dict[str, tuple[Break, set[str]]] = {
         put(resource, "hand_over", spawned),
         {"hang while starting", "ping-pong"},
     ),
-    "dependents left online": (put(Cluster, "all_dependents", lambda *_: ()), {"dependents"}),
-    "offline from the bottom": (put(Cluster, "dependents", lambda *_: ()), {"tree"}),
+    "dependents left online": (put(ClusterState, "all_dependents", lambda *_: ()), {"dependents"}),
+    "offline from the bottom": (put(ClusterState, "dependents", lambda *_: ()), {"tree"}),
     "failback outside its window": (
         put(group, "failback_window", lambda *_: None),
         {"window", "window missed", "failback-in-change"},

@@ -16,10 +16,10 @@ from msgspec.structs import replace
 from failsim.checkpoint.effects import Op
 from failsim.cluster import membership, node, quorum, reservation, state, votes
 from failsim.cluster.membership import WatchWitness
-from failsim.cluster.quorum import Quorum
-from failsim.cluster.reservation import Reservation
-from failsim.cluster.state import Cluster
-from failsim.cluster.votes import QuorumConfiguration, Votes, adjust_votes, configured_votes
+from failsim.cluster.quorum import QuorumStatus
+from failsim.cluster.reservation import DiskReservation
+from failsim.cluster.state import ClusterState
+from failsim.cluster.votes import QuorumConfiguration, VoteAssignment, adjust_votes, configured_votes
 from failsim.driver.handlers import images, updates
 from failsim.driver.handlers import membership as carried
 from tests import sizes
@@ -43,51 +43,55 @@ def nothing(*_: object) -> Op[None]:
     yield from ()
 
 
-def half_is_enough(self: Votes, nodes: Any, witness: bool) -> bool:
+def half_is_enough(self: VoteAssignment, nodes: Any, witness: bool) -> bool:
     return 2 * self.held_by(nodes, witness) >= self.total
 
 
-def witness_always_counts(self: Votes, nodes: Any, witness: bool) -> int:
+def witness_always_counts(self: VoteAssignment, nodes: Any, witness: bool) -> int:
     return len(self.nodes & set(nodes)) + self.witness
 
 
-def oldest(known: Iterable[Votes]) -> Votes:
+def oldest(known: Iterable[VoteAssignment]) -> VoteAssignment:
     return min(known, key=lambda each: each.agreed)
 
 
-def below_three(quorum: QuorumConfiguration, nodes: Any, before: Votes, members: Any, witness: bool) -> Votes:
+def below_three(
+    quorum: QuorumConfiguration, nodes: Any, before: VoteAssignment, members: Any, witness: bool
+) -> VoteAssignment:
     """A last node takes the votes of the second and of the witness, as if there were none."""
     only = [each for each in nodes if each in members]
     if quorum.dynamic and len(only) == 1:
-        return Votes(frozenset(only), witness=False, agreed=before.agreed + 1)
+        return VoteAssignment(frozenset(only), witness=False, agreed=before.agreed + 1)
     return adjust_votes(quorum, nodes, before, members, witness)
 
 
-def without_members(quorum: QuorumConfiguration, nodes: Any, before: Votes, members: Any, witness: bool) -> Votes:
+def without_members(
+    quorum: QuorumConfiguration, nodes: Any, before: VoteAssignment, members: Any, witness: bool
+) -> VoteAssignment:
     """Whoever is gone keeps its vote."""
     return adjust_votes(quorum, nodes, before, nodes, witness)
 
 
-def counted_twice(quorum: QuorumConfiguration, nodes: Any) -> Votes:
+def counted_twice(quorum: QuorumConfiguration, nodes: Any) -> VoteAssignment:
     """A node whose NodeWeight is 0 has a vote all the same."""
     return configured_votes(replace(quorum, without_vote=()), nodes)
 
 
-def preempted_unregistered(disk: Reservation, node: str) -> Reservation:
-    return Reservation(frozenset({node}), node)
+def preempted_unregistered(disk: DiskReservation, node: str) -> DiskReservation:
+    return DiskReservation(frozenset({node}), node)
 
 
-def undefended(disk: Reservation) -> Reservation:
+def undefended(disk: DiskReservation) -> DiskReservation:
     return disk
 
 
 MISTAKES: dict[str, tuple[Break, set[str]]] = {
     "half of the votes is enough": (
-        put("suffice", half_is_enough, Votes),
+        put("suffice", half_is_enough, VoteAssignment),
         {"test_half_of_the_votes_is_not_enough", "test_at_most_one_side_has_quorum"},
     ),
     "the witness votes for both sides": (
-        put("held_by", witness_always_counts, Votes),
+        put("held_by", witness_always_counts, VoteAssignment),
         {"test_at_most_one_side_has_quorum", "share-gone"},
     ),
     "who was away decides by the votes it knew": (
@@ -114,7 +118,7 @@ MISTAKES: dict[str, tuple[Break, set[str]]] = {
         {"test_a_node_without_weight_is_never_given_a_vote"},
     ),
     "a node that waits counts those that are not there": (
-        put("gathered", lambda self, _: self.plan.nodes, Cluster),
+        put("gathered", lambda self, _: self.plan.nodes, ClusterState),
         {"test_a_node_without_a_majority_waits_until_the_others_have_started"},
     ),
     "a challenger preempts without a registration": (
@@ -126,11 +130,11 @@ MISTAKES: dict[str, tuple[Break, set[str]]] = {
         {"test_the_half_that_holds_the_witness_goes_on", "test_a_challenger_wins_only_what_is_not_defended"},
     ),
     "who holds the witness is not asked": (
-        put("holds_witness", lambda self, nodes: self.witness_there, Cluster),
+        put("holds_witness", lambda self, nodes: self.witness_there, ClusterState),
         {"test_the_half_that_holds_the_witness_goes_on"},
     ),
     "the share's time stamp is not read": (
-        put("is_behind_share", lambda *_: False, Cluster),
+        put("is_behind_share", lambda *_: False, ClusterState),
         {"behind-the-share"},
     ),
     "the share is not told of a change": (
@@ -154,7 +158,7 @@ MISTAKES: dict[str, tuple[Break, set[str]]] = {
         {"test_a_node_that_leaves_in_order_hands_its_vote_over"},
     ),
     "those who lose the majority go on": (
-        put("quorum_status", lambda *_: Quorum.HELD, membership, quorum),
+        put("quorum_status", lambda *_: QuorumStatus.HELD, membership, quorum),
         {"minority-gives-way", "test_a_half_without_a_witness_is_none"},
     ),
 }
@@ -197,7 +201,7 @@ def caught(name: str) -> bool:
 @pytest.mark.parametrize(
     "mistake", sizes.late(MISTAKES, "half of the votes is enough", "the witness votes for both sides")
 )
-def test_a_planted_mistake_is_caught_by_what_is_named_for_it(mistake: str) -> None:
+def test_planted_mistake_is_caught_by_its_listed_checks(mistake: str) -> None:
     plant, named = MISTAKES[mistake]
     with pytest.MonkeyPatch.context() as patch:
         plant(patch)

@@ -45,7 +45,7 @@ def test_releases_are_named_in_order(generation: Generation) -> None:
         assert 0 not in at or number.assumed, f"{name} is another in the first release"
 
 
-def test_the_generations_know_the_same_properties() -> None:
+def test_generations_define_the_same_properties() -> None:
     nt4, wsfc = (GENERATIONS[profile] for profile in Profile)
     assert list(nt4.resource) == list(wsfc.resource)
     assert list(nt4.group) == list(wsfc.group)
@@ -59,7 +59,7 @@ def test_the_generations_know_the_same_properties() -> None:
     ("profile", "release", "missed"),
     [("nt4", "2003", 6), ("wsfc", "2008 R2", 5), ("wsfc", "2012 R2", 5), ("wsfc", "2016", 10)],
 )
-def test_heartbeats_missed_of_each_release(profile: str, release: str, missed: int) -> None:
+def test_missed_heartbeat_threshold_per_release(profile: str, release: str, missed: int) -> None:
     """facts 74, 75."""
     assert timing(Profile(profile), release).counts["heartbeats_missed"] == missed
 
@@ -78,7 +78,7 @@ def test_a_group_fails_over_to_every_other_node_once() -> None:
     assert failover_threshold(under(plan, Profile.WSFC), "G") == 2
 
 
-def test_what_a_scenario_states_stays_under_another_generation() -> None:
+def test_explicit_settings_survive_a_change_of_generation() -> None:
     plan = failsim.loads(
         "scenario: s\ncluster:\n  nodes: [A, B]\n  timing: {heartbeat: 2s}\n  defaults: {FailoverThreshold: 4}\n"
         "  groups: {G: {}}\n"
@@ -89,7 +89,7 @@ def test_what_a_scenario_states_stays_under_another_generation() -> None:
     assert under(other, Profile.NT4) == plan
 
 
-def test_a_witness_is_there_where_the_nodes_are_even_in_number() -> None:
+def test_even_node_count_gets_a_witness_by_default() -> None:
     """What is recommended (markou.me 2016-04, the table); `nt4` has its quorum disk and nothing else."""
     for nodes, model in (("[A]", "NodeMajority"), ("[A, B]", "NodeAndDiskMajority"), ("[A, B, C]", "NodeMajority")):
         plan = failsim.loads(f"scenario: s\ncluster: {{nodes: {nodes}}}\n").cluster
@@ -108,7 +108,7 @@ def test_dynamic_quorum_came_with_2012_and_its_witness_with_2012_r2() -> None:
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_every_scenario_of_the_library_is_one_of_the_other_generation_too(name: str) -> None:
+def test_every_library_scenario_converts_to_the_other_generation(name: str) -> None:
     for profile in Profile:
         assert scenario(name).under(profile).cluster.profile is profile
 

@@ -114,7 +114,7 @@ def failing(rule: str) -> list[str]:
 
 
 @pytest.mark.parametrize("rule", RULES)
-def test_breaking_a_rule_turns_the_scenarios_red_that_are_named_for_it(rule: str) -> None:
+def test_breaking_a_rule_fails_its_listed_scenarios(rule: str) -> None:
     assert not any(red(name) for name in NAMES), "the library is green before anything is broken"
     found = failing(rule)
     assert RULES[rule][1] <= set(found), f"{rule}: only {found}"

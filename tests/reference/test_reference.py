@@ -64,25 +64,25 @@ def test_the_reference_agrees(batch: int) -> None:
 
 
 @pytest.mark.parametrize("batch", range(BATCHES))
-def test_the_reference_agrees_where_processes_hang_and_die_of_their_registry(batch: int) -> None:
+def test_reference_agrees_with_process_hangs_and_bad_configuration(batch: int) -> None:
     for seed in range(batch, sizes.REFERENCE, BATCHES):
         assert not differences(seed, with_policies), f"seed {seed}"
 
 
 @pytest.mark.parametrize("batch", range(BATCHES))
-def test_the_reference_agrees_where_the_database_changes_while_nodes_come_and_go(batch: int) -> None:
+def test_reference_agrees_with_database_updates_and_membership_changes(batch: int) -> None:
     for seed in range(batch, sizes.REFERENCE, BATCHES):
         assert not differences(seed, with_updates), f"seed {seed}"
 
 
 @pytest.mark.parametrize("batch", range(BATCHES))
-def test_the_reference_agrees_where_a_resource_is_offline_when_time_starts(batch: int) -> None:
+def test_reference_agrees_with_initially_offline_resources(batch: int) -> None:
     for seed in range(batch, sizes.REFERENCE, BATCHES):
         assert not differences(seed, with_offline), f"seed {seed}"
 
 
 @pytest.mark.parametrize("batch", range(BATCHES))
-def test_the_reference_agrees_where_the_nodes_votes_are_the_quorum(batch: int) -> None:
+def test_reference_agrees_under_majority_quorum(batch: int) -> None:
     for seed in range(batch, sizes.REFERENCE, BATCHES):
         assert not differences(seed, with_votes), f"seed {seed}"
 

@@ -40,7 +40,7 @@ def by_name(pair: tuple[str, Value]) -> str:
 @example(key(("", Value.sz("")), ("\ud800", Value.none())), 5)
 @example(with_names("\ud800", "\udc00x", "\U0001f600", "\ue000", "\uffff"), 5)
 @example(KeyTree(class_name=""), 5)
-def test_a_tree_is_read_as_it_was_written_but_for_what_is_volatile(tree: KeyTree, minor: int) -> None:
+def test_tree_round_trips_except_volatile_keys(tree: KeyTree, minor: int) -> None:
     data = write_hive(tree, minor=minor)
     again = read_hive(data, strict=True)
     assert again == tree.without_volatile()
@@ -65,7 +65,7 @@ def test_equal_trees_give_equal_bytes_in_whatever_order_they_were_built(
 
 @pytest.mark.parametrize("size", [0, 1, 4, 5, 16343, 16344, 16345, 16348, 32688, 32689, 100_000])
 @pytest.mark.parametrize("minor", [3, 5])
-def test_data_of_every_size(size: int, minor: int) -> None:
+def test_data_of_every_size_round_trips(size: int, minor: int) -> None:
     data = bytes(number % 251 for number in range(size))
     tree = key(("v", Value(0x77, data)))
     image = write_hive(tree, minor=minor)
@@ -75,7 +75,7 @@ def test_data_of_every_size(size: int, minor: int) -> None:
 
 @pytest.mark.parametrize("count", [1, 499, 500, 501, 1000, 1001, 1014, 10_000])
 @pytest.mark.parametrize("minor", [3, 5])
-def test_subkeys_of_every_number(count: int, minor: int) -> None:
+def test_any_number_of_subkeys_round_trips(count: int, minor: int) -> None:
     tree = with_names(*(f"Key {number}" for number in range(count)))
     image = write_hive(tree, minor=minor)
     assert read_hive(image, strict=True) == tree
@@ -97,7 +97,7 @@ def test_subkeys_are_ordered_by_utf16_unit() -> None:
     assert read_hive(image, strict=True) == with_names("\uffee", "\U0001f600", "b", "A")
 
 
-def test_the_hash_is_the_specifications() -> None:
+def test_name_hash_matches_the_specification() -> None:
     for name in ("Software", "größe", "\U0001f600", ""):
         number = 0
         for (unit,) in struct.iter_unpack("<H", upcase(name).encode("utf-16-le")):
@@ -105,13 +105,13 @@ def test_the_hash_is_the_specifications() -> None:
         assert name_hash(name) == number.to_bytes(4, "little"), name
 
 
-def test_the_checksum_is_never_none_or_all() -> None:
+def test_checksum_is_never_zero_or_all_ones() -> None:
     assert checksum(bytes(508)) == 1
     assert checksum(b"\xff" * 4 + bytes(504)) == 0xFFFFFFFE
     assert checksum(b"regf" + bytes(504)) == int.from_bytes(b"regf", "little")
 
 
-def test_the_header_says_version_and_time() -> None:
+def test_header_records_version_and_time() -> None:
     header = read_header(write_hive(EMPTY, minor=3, written=1 << 60))
     assert (header.minor, header.written, header.root, header.size) == (3, 1 << 60, 32, 4096)
 
@@ -124,7 +124,7 @@ def test_the_header_says_version_and_time() -> None:
         (with_names("\ud83d\ude00"), "split UTF-16 surrogate pair"),
     ],
 )
-def test_what_a_hive_cannot_hold(tree: KeyTree, told: str) -> None:
+def test_unrepresentable_tree_is_rejected(tree: KeyTree, told: str) -> None:
     with pytest.raises(ValueError, match=told):
         write_hive(tree)
 
@@ -136,7 +136,7 @@ def nested(levels: int) -> KeyTree:
     return tree
 
 
-def test_512_levels_and_no_more() -> None:
+def test_depth_limit_is_512_levels() -> None:
     assert read_hive(write_hive(nested(512)), strict=True) == nested(512)
     with pytest.raises(ValueError, match="512 levels"):
         write_hive(nested(513))
@@ -156,7 +156,7 @@ def test_limits_of_the_format(monkeypatch: pytest.MonkeyPatch) -> None:
         write_hive(with_names(*map(str, range(1001))))
 
 
-def test_the_longest_names_and_data_are_told() -> None:
+def test_key_records_its_longest_name_and_data_lengths() -> None:
     tree = KeyTree(
         NameMap.of([("four", Value.binary(bytes(77))), ("яя", Value.dword(1))]),
         NameMap.of([("sub", EMPTY), ("longest", KeyTree(class_name="Class")), ("яя", EMPTY)]),
@@ -283,19 +283,19 @@ def test_damage_is_refused_and_named(damage: Damage, told: str) -> None:
 
 
 @pytest.mark.parametrize("length", [0, 3, 4, 100, 4096, 8191, 12_288, 49_151])
-def test_a_hive_that_is_cut_off(length: int) -> None:
+def test_truncated_hive_is_rejected(length: int) -> None:
     with pytest.raises(HiveError, match=r"truncated|is not a registry hive"):
         read_hive(write_hive(SAMPLE)[:length])
 
 
-def test_a_wrong_checksum() -> None:
+def test_wrong_checksum_is_rejected() -> None:
     image = bytearray(write_hive(SAMPLE))
     image[300] ^= 1
     with pytest.raises(HiveError, match=r"at byte 508: .* checksum"):
         read_hive(bytes(image))
 
 
-def test_more_behind_the_bins_is_legal() -> None:
+def test_trailing_data_after_bins_is_accepted() -> None:
     assert read_hive(memoryview(write_hive(SAMPLE) + bytes(5000))) == SAMPLE
 
 
@@ -325,14 +325,14 @@ def test_only_the_strict_reader_refuses(damage: Damage, told: str) -> None:
     assert told in str(error.value)
 
 
-def test_a_wrong_hint_of_version_3() -> None:
+def test_wrong_name_hint_in_version_3_is_detected() -> None:
     image = bytearray(write_hive(SAMPLE, minor=3))
     put(b"lf\1\0", 8, "<I", 0)(image)
     with pytest.raises(HiveError, match="the name hint of subkey 'Deep' is wrong"):
         read_hive(fixed(image), strict=True)
 
 
-def test_a_key_name_that_is_too_long_for_windows_is_read_but_not_strictly() -> None:
+def test_overlong_key_name_is_rejected_only_in_strict_mode() -> None:
     image = bytearray(write_hive(with_names("x" * 255)))
     put(b"x" * 255, -4, "<H", 256)(image)
     assert read_hive(fixed(image)) == with_names("x" * 255 + "\0")
@@ -360,7 +360,7 @@ def second_security(image: bytearray) -> int:
     return int(place)
 
 
-def test_two_security_cells_are_one_ring() -> None:
+def test_security_cells_must_form_one_ring() -> None:
     image = bytearray(write_hive(SAMPLE))
     place = second_security(image)
     read_hive(fixed(image), strict=True)
@@ -374,7 +374,7 @@ def test_two_security_cells_are_one_ring() -> None:
         read_hive(fixed(image), strict=True)
 
 
-def test_records_at_the_very_end_of_the_file_are_not_read_beyond_it() -> None:
+def test_records_at_end_of_file_are_bounds_checked() -> None:
     image = bytearray(write_hive(EMPTY))
     last = len(image) - 8
     free = next(at for at in range(4128, len(image), 8) if struct.unpack_from("<i", image, at)[0] == len(image) - at)

@@ -111,7 +111,7 @@ def test_shape_and_digest_depend_on_the_contents_alone(steps: list[Step], shuffl
 
 
 @given(st.dictionaries(names.map(upcase), st.integers(0, 2), max_size=30), st.data())
-def test_differences_are_those_of_the_dicts(before: dict[str, int], data: st.DataObject) -> None:
+def test_diff_matches_the_dict_model(before: dict[str, int], data: st.DataObject) -> None:
     changed = data.draw(st.dictionaries(names.map(upcase), st.integers(0, 2), max_size=30))
     after = {**before, **changed}
     for name in data.draw(st.lists(st.sampled_from(sorted(before)), unique=True)) if before else ():
@@ -136,7 +136,7 @@ def test_maps_of_every_size_grow_and_collapse_canonically(count: int) -> None:
         assert [node for node in nodes(grown) if node._branches and node._size <= 16] == []
 
 
-def test_names_of_one_crc_share_one_leaf_of_any_size() -> None:
+def test_names_with_colliding_crc_share_one_leaf() -> None:
     """When all 32 bits are used up, a leaf grows beyond 16 entries."""
     names = colliding(40)
     found = built([(name, number) for number, name in enumerate(names)])
@@ -156,7 +156,7 @@ def many() -> NameMap[int]:
     return NameMap.of((f"Value{number}", number) for number in range(100_000))
 
 
-def test_a_change_keeps_what_did_not_change_identical() -> None:
+def test_update_shares_unchanged_nodes() -> None:
     """Structural sharing: of 100,000 values one changes, and all other branches are the same objects."""
     before = many()
     after = before.with_item("value77", -1)
@@ -206,7 +206,7 @@ def test_a_digest_visits_only_what_is_new() -> None:
     assert list(after.undigested()) == []
 
 
-def test_putting_the_same_item_and_dropping_nothing_change_nothing() -> None:
+def test_redundant_put_and_remove_return_the_same_map() -> None:
     for size in (3, 300):
         found = NameMap.of((f"Value{number}", str(number)) for number in range(size))
         item = found.get("value2")
@@ -218,7 +218,7 @@ def test_putting_the_same_item_and_dropping_nothing_change_nothing() -> None:
 
 @example("ß", "SS")
 @given(value_names, value_names)
-def test_the_first_case_of_a_name_stays(one: str, other: str) -> None:
+def test_name_keeps_its_original_case(one: str, other: str) -> None:
     """fact 96; that the case is kept is UNSOURCED there."""
     both = NameMap.of([(one, 1), (other, 2)])
     assert both.items() == built([(one, 1), (other, 2)]).items()
@@ -228,7 +228,7 @@ def test_the_first_case_of_a_name_stays(one: str, other: str) -> None:
         assert len(both) == 2
 
 
-def test_leaf_and_fork_digests_cannot_meet() -> None:
+def test_leaf_and_branch_digests_cannot_collide() -> None:
     """A digest says whether it is over entries or over branches."""
     leaf = NameMap.of([("a", 1)])
     body = (2).to_bytes(4, "little") + b"A\0" + item_digest(1)

@@ -27,14 +27,14 @@ def by_the_rule(unit: str) -> str:
 
 
 @pytest.mark.skipif(sys.version_info >= (3, 14), reason="Unicode 16 has new case pairs; the table is older")
-def test_the_frozen_table_is_the_rule_on_every_unit_of_the_bmp() -> None:
+def test_upcase_table_matches_the_rule_for_the_whole_bmp() -> None:
     units = [chr(code) for code in range(0x10000) if not 0xD800 <= code < 0xE000]
     assert len(units) == 63_488
     assert [unit for unit in units if upcase(unit) != by_the_rule(unit)] == []
     assert len(UPPER) == 1163
 
 
-def test_str_upper_would_be_wrong() -> None:
+def test_upcase_differs_from_str_upper() -> None:
     """Python expands or merges what Windows leaves alone, one unit to one."""
     for unit in "ßµıſςŉǰ":
         assert upcase(unit) == unit != unit.upper()
@@ -53,7 +53,7 @@ def test_upcase_keeps_the_length_and_is_idempotent(name: str) -> None:
     assert upcase(upcase(name)) == upcase(name)
 
 
-def test_a_path_says_its_names_in_each_form() -> None:
+def test_path_exposes_its_names_in_each_form() -> None:
     assert SPOOLER.names == ("SOFTWARE", "Contoso", "Spooler")
     assert SPOOLER.folded == ("SOFTWARE", "CONTOSO", "SPOOLER")
     assert str(SPOOLER) == r"SOFTWARE\Contoso\Spooler"
@@ -65,7 +65,7 @@ def test_a_path_says_its_names_in_each_form() -> None:
     assert len(SPOOLER) == 3
 
 
-def test_the_empty_path_is_hklm_and_true() -> None:
+def test_empty_path_is_hklm_and_truthy() -> None:
     root = KeyPath.parse("")
     assert (str(root), root.hklm, len(root), bool(root)) == ("", "HKLM", 0, True)
     with pytest.raises(IndexError, match="HKEY_LOCAL_MACHINE has no parent"):
@@ -130,7 +130,7 @@ def test_equality_hash_and_order_are_those_of_the_folded_names(one: KeyPath, oth
 
 
 @given(paths, key_names)
-def test_a_path_survives_text_pickle_and_a_step_down(path: KeyPath, name: str) -> None:
+def test_path_round_trips_through_text_pickle_and_join(path: KeyPath, name: str) -> None:
     assert KeyPath.parse(str(path)).names == path.names
     assert pickle.loads(pickle.dumps(path)).names == path.names
     below = path / name

@@ -47,7 +47,7 @@ TAKEN = [
 
 
 @pytest.mark.parametrize(("line", "value"), TAKEN)
-def test_what_reg_exe_takes_is_taken_without_a_word(line: str, value: Value) -> None:
+def test_lines_accepted_by_reg_exe_import_without_warnings(line: str, value: Value) -> None:
     assert values(KEY + line + B) == {"A": value, "B": Value.sz("b")}
     assert imported(KEY + line + B).remarks == ()
 
@@ -72,7 +72,7 @@ PASSED_OVER = [
 
 
 @pytest.mark.parametrize(("line", "told"), PASSED_OVER)
-def test_a_line_that_reg_exe_passes_over_is_said_and_the_others_are_taken(line: str, told: str) -> None:
+def test_skipped_line_is_reported_and_other_lines_are_imported(line: str, told: str) -> None:
     assert values(KEY + line + B) == {"B": Value.sz("b")}
     (remark,) = imported(KEY + line + B).remarks
     assert f"{remark.line}:{remark.column}: {remark.message}".startswith(told)
@@ -80,17 +80,17 @@ def test_a_line_that_reg_exe_passes_over_is_said_and_the_others_are_taken(line: 
         parse_reg((KEY + line + B).encode())
 
 
-def test_values_below_a_root_that_is_none_go_nowhere() -> None:
+def test_values_under_an_invalid_root_are_dropped() -> None:
     for line in ("[HKEY_LOCAL_MACHINES\\X]", "[HKLM\\X]", "[-HKEY_LOCAL_MACHINE\\X]"):
         assert values(KEY + line + B) == {}
         assert len(imported(KEY + line + B).remarks) == 1
 
 
-def test_keys_with_a_backslash_too_much_are_the_keys_without_it() -> None:
+def test_extra_backslashes_in_key_paths_are_ignored() -> None:
     assert values(HEAD + "[HKEY_LOCAL_MACHINE\\A\\\\B\\]" + B, "A\\B") == {"B": Value.sz("b")}
 
 
-def test_a_single_backslash_vanishes_and_is_said() -> None:
+def test_single_backslash_is_dropped_with_a_warning() -> None:
     """Assumed from Wine: nothing documented says it."""
     text = KEY + r'"Icon"="%windir%\system32\x.dll"'
     assert values(text) == {"Icon": Value.sz("%windir%system32x.dll")}
@@ -98,7 +98,7 @@ def test_a_single_backslash_vanishes_and_is_said() -> None:
     assert 'read as Icon = "%windir%system32x.dll"' in remark.message
 
 
-def test_other_roots_are_left_out_and_counted_but_classes_are_the_machines() -> None:
+def test_other_roots_are_skipped_and_hkcr_maps_to_hklm() -> None:
     """HKEY_CLASSES_ROOT shows HKLM\\SOFTWARE\\Classes, and takes what is new there."""
     text = HEAD + '[HKEY_CLASSES_ROOT\\.contoso]\n@="Contoso.File"\n[HKEY_CURRENT_USER\\A]\n"A"=hex:01,\\\n 02\n'
     text += '[HKEY_USERS\\A]\n"A"="a"\n[-HKEY_CURRENT_USER\\B]\n'
@@ -113,17 +113,17 @@ def test_other_roots_are_left_out_and_counted_but_classes_are_the_machines() -> 
 
 
 @pytest.mark.parametrize("head", ["REGEDIT", "REGEDIT4 ", "REGEDIT 4", "REGEDIT5"])
-def test_a_head_after_which_reg_exe_says_success_and_imports_nothing_is_refused(head: str) -> None:
+def test_header_that_reg_exe_silently_ignores_is_rejected(head: str) -> None:
     with pytest.raises(RegTextError, match="imports nothing if the header is 'REGEDIT"):
         imported(head + KEY.removeprefix(HEAD.strip()) + B)
 
 
 @pytest.mark.parametrize("head", [" REGEDIT4", "\tWindows Registry Editor Version 5.00"])
-def test_a_head_may_be_indented(head: str) -> None:
+def test_header_may_be_indented(head: str) -> None:
     assert values(head + KEY.removeprefix(HEAD.strip()) + B) == {"B": Value.sz("b")}
 
 
-def test_ansi_is_read_in_the_code_page_that_is_named_and_said() -> None:
+def test_ansi_file_uses_the_given_code_page_and_reports_it() -> None:
     for head in (HEAD, "REGEDIT4\n\n"):
         data = (head + '[HKEY_LOCAL_MACHINE\\K]\n"Ort"="Łódź"').encode("cp1250")
         found = import_reg(data, code_page=1250)
@@ -133,13 +133,13 @@ def test_ansi_is_read_in_the_code_page_that_is_named_and_said() -> None:
         ]
 
 
-def test_keys_are_those_that_a_view_reaches() -> None:
+def test_keys_are_redirected_by_the_registry_view() -> None:
     text = HEAD + "[HKEY_LOCAL_MACHINE\\SYSTEM\\CurrentControlSet\\X]\n[-HKEY_LOCAL_MACHINE\\SOFTWARE\\X]\n"
     assert [str(each.key) for each in in_view(imported(text)).entries] == ["SYSTEM\\ControlSet001\\X", "SOFTWARE\\X"]
     assert str(in_view(imported(text), 32).entries[1].key) == "SOFTWARE\\Wow6432Node\\X"
 
 
-def test_texts_over_many_lines_take_time_in_step_with_the_file() -> None:
+def test_multiline_strings_parse_in_linear_time() -> None:
     """A text that is never closed is looked for once: each later line with a quote ends the search."""
     text = KEY + '"A"="x\ny\n' * 20_000
     assert len(imported(text).remarks) == 20_000

@@ -71,14 +71,14 @@ def written(tree: KeyTree, version: int) -> bytes | str:
 
 
 @given(plain_trees())
-def test_what_is_written_is_read_back(tree: KeyTree) -> None:
+def test_reg_file_round_trips(tree: KeyTree) -> None:
     file = parse_reg(write_reg(tree, CONTOSO))
     assert file.version == 5
     assert walked(apply_reg(EMPTY, file)) == walked(EMPTY.with_key(CONTOSO, tree))
 
 
 @given(plain_trees())
-def test_what_is_written_in_ansi_is_read_back_or_refused(tree: KeyTree) -> None:
+def test_ansi_reg_file_round_trips_or_is_rejected(tree: KeyTree) -> None:
     """What version 4 cannot store is refused, never written wrongly."""
     data = written(tree, 4)
     if isinstance(data, str):
@@ -98,7 +98,7 @@ def test_utf_8_and_bare_line_feeds_are_read_as_well(tree: KeyTree, mark: bool) -
 
 
 @given(plain_trees(), plain_trees())
-def test_a_difference_written_as_a_file_makes_the_other_tree(before: KeyTree, after: KeyTree) -> None:
+def test_importing_a_written_diff_gives_the_target_tree(before: KeyTree, after: KeyTree) -> None:
     """Deletions included: how local edits can be kept as an undo file."""
     data = write_changes(entries_of(diff(before, after), CONTOSO))
     root = EMPTY.with_key(CONTOSO, before)
@@ -106,7 +106,7 @@ def test_a_difference_written_as_a_file_makes_the_other_tree(before: KeyTree, af
 
 
 @given(plain_trees())
-def test_entries_survive_being_written(tree: KeyTree) -> None:
+def test_entries_round_trip(tree: KeyTree) -> None:
     file = parse_reg(write_reg(tree, CONTOSO))
     assert parse_reg(write_changes(file.entries)) == file
 
@@ -233,7 +233,7 @@ def test_no_version_can_hold_a_key_whose_name_would_end_in_a_comment() -> None:
         assert parse_reg(write_reg(EMPTY, CONTOSO / name)).entries == (RegCreate(CONTOSO / name, 3, 1),)
 
 
-def test_changes_share_one_head_for_each_run_of_a_key() -> None:
+def test_consecutive_changes_to_a_key_share_one_header() -> None:
     entries: list[RegEntry] = [
         RegSet(CONTOSO, "a", Value.dword(1)),
         RegDeleteValue(CONTOSO, "b"),
@@ -306,7 +306,7 @@ def test_every_form_of_data_is_read(line: str, value: Value) -> None:
     assert value_of(line) == value
 
 
-def test_regedit4_texts_are_taken_from_ansi() -> None:
+def test_regedit4_strings_are_decoded_as_ansi() -> None:
     head = "REGEDIT4\n[HKEY_LOCAL_MACHINE\\SOFTWARE\\Contoso]\n"
     for line, value in (
         ('"x"=hex(2):e4,00', Value.expand_sz("ä")),
@@ -319,7 +319,7 @@ def test_regedit4_texts_are_taken_from_ansi() -> None:
         assert entry.value == value
 
 
-def test_entries_come_in_file_order_with_their_places() -> None:
+def test_entries_are_in_file_order_with_positions() -> None:
     text = (
         "Windows Registry Editor Version 5.00 \r\n"
         "; a comment\r\n"
@@ -346,7 +346,7 @@ def test_entries_come_in_file_order_with_their_places() -> None:
     )
 
 
-def test_an_import_applies_in_file_order_and_passes_over_what_is_not_there() -> None:
+def test_import_applies_in_order_and_skips_missing_targets() -> None:
     """facts 112, 113."""
     tree = EMPTY.with_value(CONTOSO, "Port", Value.dword(80)).with_value(CONTOSO / "Old", "x", Value.dword(1))
     text = KEY + (
@@ -447,7 +447,7 @@ MALFORMED = [
 
 
 @pytest.mark.parametrize(("text", "message"), MALFORMED, ids=[message[:40] for _, message in MALFORMED])
-def test_what_is_wrong_is_told_with_its_place_and_what_would_be_right(text: str | bytes, message: str) -> None:
+def test_syntax_error_reports_position_and_expected_form(text: str | bytes, message: str) -> None:
     with pytest.raises(RegTextError) as refused:
         parse_reg(text if isinstance(text, bytes) else text.encode("utf-8"), source="node2.reg")
     assert str(refused.value).startswith(message)

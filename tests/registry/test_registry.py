@@ -37,7 +37,7 @@ def refused(verb: Callable[[], object], code: Win32, *, of: Registry | None = No
 # --- keys and values --------------------------------------------------------------------------------------
 
 
-def test_what_is_set_is_queried_in_any_case() -> None:
+def test_queries_are_case_insensitive() -> None:
     registry = machine(SPOOLER)
     registry.set_value(KeyPath.parse(r"software\CONTOSO\spooler"), "Port", PORT)
     registry.set_value(SPOOLER, "", Value.sz("default"))
@@ -64,7 +64,7 @@ def test_no_key_is_created_right_below_the_root() -> None:
     assert registry.create_key(KeyPath(())) is False
 
 
-def test_what_is_absent_is_not_found() -> None:
+def test_missing_key_or_value_is_not_found() -> None:
     """facts 107, 20: the key must be opened first."""
     registry = machine(CONTOSO)
     for verb in (
@@ -86,7 +86,7 @@ def test_what_is_absent_is_not_found() -> None:
         refused(verb, Win32.FILE_NOT_FOUND, of=registry)
 
 
-def test_delete_key_spares_a_key_with_subkeys() -> None:
+def test_delete_key_rejects_a_key_with_subkeys() -> None:
     """RegDeleteKey on a key with subkeys is 5, as Wine has it."""
     registry = machine(SPOOLER)
     refused(lambda: registry.delete_key(CONTOSO), Win32.ACCESS_DENIED, of=registry)
@@ -140,7 +140,7 @@ def test_data_has_at_most_one_megabyte() -> None:
     refused(lambda: registry.set_value(SOFTWARE, "y", large), Win32.INVALID_PARAMETER, of=registry)
 
 
-def test_one_call_creates_at_most_32_levels_and_512_are_the_end() -> None:
+def test_create_is_limited_to_32_levels_per_call_and_512_total() -> None:
     registry = machine()
     path = SOFTWARE
     too_many = KeyPath((*path.names, *["x"] * (LEVELS_LIMIT + 1)))
@@ -167,7 +167,7 @@ def test_a_stable_key_below_a_volatile_one_is_refused() -> None:
     assert registry.query_key(SPOOLER).volatile
 
 
-def test_the_flag_is_ignored_for_a_key_that_is_there() -> None:
+def test_volatile_flag_is_ignored_for_an_existing_key() -> None:
     registry = machine(CONTOSO)
     assert registry.create_key(CONTOSO, volatile=True) is False
     assert not registry.query_key(CONTOSO).volatile
@@ -207,7 +207,7 @@ def test_a_restore_of_what_was_just_saved_is_identity(tree: KeyTree, path: KeyPa
     assert list(registry.root.walk()) == list(before.walk()), "names' case included"
 
 
-def test_the_key_keeps_its_own_name() -> None:
+def test_restore_keeps_the_target_key_name() -> None:
     """fact 104: values and subkeys are those of the file's top key, the name is not."""
     registry = machine(CONTOSO)
     registry.restore_key(KeyPath.parse(r"software\CONTOSO"), EMPTY.with_value((), "x", PORT))
@@ -240,7 +240,7 @@ def test_force_restores_under_open_handles() -> None:
 # --- handles ----------------------------------------------------------------------------------------------
 
 
-def test_a_handle_of_a_deleted_key_says_so_also_when_the_key_is_created_again() -> None:
+def test_handle_of_deleted_key_stays_invalid_after_recreation() -> None:
     """1018 KEY_DELETED (fact 107)."""
     registry = machine(SPOOLER)
     handle, other = registry.open_key(SPOOLER), registry.open_key(SOFTWARE)
@@ -256,7 +256,7 @@ def test_a_handle_of_a_deleted_key_says_so_also_when_the_key_is_created_again() 
     refused(lambda: registry.close_key(handle), Win32.INVALID_HANDLE)
 
 
-def test_handles_and_watches_are_never_taken_for_each_other() -> None:
+def test_handle_and_watch_ids_are_distinct() -> None:
     registry = machine(SPOOLER)
     handle, watch = registry.open_key(SPOOLER), registry.watch(SPOOLER)
     assert handle != watch
@@ -267,7 +267,7 @@ def test_handles_and_watches_are_never_taken_for_each_other() -> None:
 # --- copies and determinism -------------------------------------------------------------------------------
 
 
-def test_a_copy_is_independent_and_keeps_its_numbers() -> None:
+def test_copy_is_independent_and_keeps_handle_numbering() -> None:
     registry = machine(SPOOLER)
     handle, watch = registry.open_key(SPOOLER), registry.watch(SPOOLER)
     registry.set_value(SPOOLER, "Port", PORT)
@@ -284,7 +284,7 @@ def test_a_copy_is_independent_and_keeps_its_numbers() -> None:
 
 
 @given(st.lists(st.tuples(st.sampled_from(("create", "set", "delete")), paths, st.integers(0, 2)), max_size=25))
-def test_verbs_follow_a_model_of_sets(steps: list[tuple[str, KeyPath, int]]) -> None:
+def test_operations_match_a_set_based_model(steps: list[tuple[str, KeyPath, int]]) -> None:
     """Keys as a set of folded paths, values as a dict; every verb agrees or fails without a trace."""
     registry = machine()
     keys: dict[tuple[str, ...], dict[str, Value]] = {(): {}, ("SOFTWARE",): {}}

@@ -25,7 +25,7 @@ LINE = "reg add HKLM\\SOFTWARE\\Contoso /v Ort /d Zürich"
         (LINE.encode("cp1252"), "cp1252"),
     ],
 )
-def test_a_text_is_the_same_however_it_was_saved(data: bytes, encoding: str) -> None:
+def test_text_decodes_the_same_in_every_encoding(data: bytes, encoding: str) -> None:
     for end in (b"", "\x1a".encode(encoding)):
         found = read_text(data + end)
         assert (found.text, found.encoding) == (LINE, encoding)
@@ -48,14 +48,14 @@ def test_the_code_page_can_be_named() -> None:
         (b"\x7fELF\1\1\0\0\0\0", "1:1: expected a text file, found binary data"),
     ],
 )
-def test_what_is_no_text_is_told_with_its_place(data: bytes, told: str) -> None:
+def test_invalid_text_is_reported_with_its_position(data: bytes, told: str) -> None:
     with pytest.raises(TextError) as caught:
         read_text(data)
     assert str(caught.value).startswith(told)
 
 
 @given(st.binary(max_size=80), st.sampled_from([437, 874, 932, 1250, 1252]))
-def test_any_bytes_are_a_text_or_refused(data: bytes, code_page: int) -> None:
+def test_arbitrary_bytes_are_decoded_or_rejected(data: bytes, code_page: int) -> None:
     try:
         place = (1, 1) if read_text(data, code_page) else (0, 0)
     except TextError as error:

@@ -45,7 +45,7 @@ def deep(levels: int = 512, *, volatile_from: int = 1000) -> KeyTree:
 
 
 @given(pairs_of_trees())
-def test_digest_equality_and_empty_difference_are_one_thing(pair: tuple[KeyTree, KeyTree]) -> None:
+def test_equal_digest_equality_and_empty_diff_are_equivalent(pair: tuple[KeyTree, KeyTree]) -> None:
     one, other = pair
     same = contents(one) == contents(other)
     assert (one.digest == other.digest) is same
@@ -55,7 +55,7 @@ def test_digest_equality_and_empty_difference_are_one_thing(pair: tuple[KeyTree,
 
 
 @given(trees())
-def test_the_case_of_names_is_presentation(tree: KeyTree) -> None:
+def test_name_case_does_not_affect_equality(tree: KeyTree) -> None:
     assert recased(tree) == tree
     assert list(diff(tree, recased(tree))) == []
 
@@ -69,9 +69,7 @@ def test_applying_the_difference_gives_the_other_tree(pair: tuple[KeyTree, KeyTr
 
 
 @given(trees(), paths, value_names, values())
-def test_a_value_that_is_set_stands_there_and_nothing_else_changes(
-    tree: KeyTree, path: KeyPath, name: str, value: Value
-) -> None:
+def test_setting_a_value_changes_only_that_value(tree: KeyTree, path: KeyPath, name: str, value: Value) -> None:
     after = tree.with_value(path, name, value)
     place = after.at(path)
     assert place is not None
@@ -85,7 +83,7 @@ def test_a_value_that_is_set_stands_there_and_nothing_else_changes(
 
 
 @given(trees(), paths, trees())
-def test_a_key_that_is_put_stands_there_whole(tree: KeyTree, path: KeyPath, below: KeyTree) -> None:
+def test_with_key_inserts_the_whole_subtree(tree: KeyTree, path: KeyPath, below: KeyTree) -> None:
     after = tree.with_key(path, below)
     assert after.at(path) == below
     assert after.at(path.names) is after.at(path)
@@ -97,7 +95,7 @@ def test_a_key_that_is_put_stands_there_whole(tree: KeyTree, path: KeyPath, belo
 
 
 @given(trees())
-def test_walk_visits_each_key_before_its_own_and_in_order(tree: KeyTree) -> None:
+def test_walk_is_sorted_preorder(tree: KeyTree) -> None:
     seen = list(tree.walk())
     assert seen[0] == ((), tree)
     folded = [tuple(map(upcase, names)) for names, _ in seen]
@@ -149,7 +147,7 @@ def test_class_name_and_volatility_are_contents() -> None:
     assert repr(EMPTY.with_value(SPOOLER, "", PORT)).startswith("<KeyTree 0 values, 1 keys, ")
 
 
-def test_a_tree_of_the_same_contents_is_equal_in_whatever_order_it_was_built() -> None:
+def test_equality_is_independent_of_insertion_order() -> None:
     pairs = [(f"Value{number}", Value.dword(number)) for number in range(700)]
     grown = EMPTY
     for name, value in reversed(pairs):
@@ -158,14 +156,14 @@ def test_a_tree_of_the_same_contents_is_equal_in_whatever_order_it_was_built() -
     assert grown.digest.hex() == "74ef8b8618dcb0606d45cb4349091156"
 
 
-def test_a_change_shares_all_that_is_beside_the_path() -> None:
+def test_update_shares_subtrees_off_the_changed_path() -> None:
     before = EMPTY.with_value(SPOOLER, "Port", PORT).with_value(KeyPath.parse(r"SOFTWARE\Other"), "x", PORT)
     after = before.with_value(SPOOLER, "Port", Value.dword(8080))
     assert after.at(("SOFTWARE", "Other")) is before.at(("SOFTWARE", "Other")) is not None
     assert before.at(SPOOLER).value("Port") == PORT  # type: ignore[union-attr]
 
 
-def test_of_100_000_values_one_change_costs_what_differs(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_one_change_in_100_000_values_visits_few_nodes(monkeypatch: pytest.MonkeyPatch) -> None:
     """Counted, not timed: new digests and visited nodes for one changed value below 300 keys."""
     keys = [
         (f"key{number}", KeyTree.built([(f"v{at}", Value.dword(at)) for at in range(333)])) for number in range(300)
@@ -218,7 +216,7 @@ def test_a_registry_of_512_levels_works_throughout() -> None:
     assert tree.without_key([f"k{level}" for level in range(512)]).count_values() == 0
 
 
-def test_differences_come_in_an_order_that_can_be_repeated() -> None:
+def test_diff_order_is_replayable() -> None:
     """A key that appears before what is in it; a key that vanishes after all that was in it, deepest first."""
     before = (
         EMPTY.with_value(("Old", "Deep"), "d", PORT).with_value(("Old",), "o", PORT).with_value(("Same",), "s", PORT)
@@ -237,7 +235,7 @@ def test_differences_come_in_an_order_that_can_be_repeated() -> None:
     ]
 
 
-def test_a_key_of_other_volatility_vanishes_and_appears_again() -> None:
+def test_volatility_change_diffs_as_delete_and_create() -> None:
     before = EMPTY.with_value(("K",), "x", PORT)
     after = EMPTY.with_key(("K",), KeyTree(volatile=True)).with_value(("K",), "x", PORT)
     assert list(diff(before, after)) == [
@@ -248,14 +246,14 @@ def test_a_key_of_other_volatility_vanishes_and_appears_again() -> None:
     ]
 
 
-def test_the_compared_key_itself_is_created_anew_where_only_its_class_differs() -> None:
+def test_root_class_change_diffs_as_create() -> None:
     before = EMPTY.with_value((), "x", PORT)
     after = KeyTree(before.values, class_name="Shell")
     assert list(diff(before, after)) == [Change(kind=ChangeKind.CREATED, path=(), class_name="Shell")]
 
 
 @given(pairs_of_trees())
-def test_a_difference_never_speaks_of_a_key_that_is_not_there(pair: tuple[KeyTree, KeyTree]) -> None:
+def test_diff_never_refers_to_a_missing_key(pair: tuple[KeyTree, KeyTree]) -> None:
     before, after = pair
     tree = before
     for change in diff(before, after):
@@ -271,7 +269,7 @@ def test_a_difference_never_speaks_of_a_key_that_is_not_there(pair: tuple[KeyTre
         assert one != other
 
 
-def test_a_subtree_that_stands_in_two_places_is_one_object_and_digested_once() -> None:
+def test_shared_subtree_is_stored_and_digested_once() -> None:
     shared = EMPTY.with_value((), "x", PORT)
     tree = EMPTY.with_key(("a",), shared).with_key(("b", "c"), shared)
     apart = EMPTY.with_value(("a",), "x", PORT).with_value(("b", "c"), "x", PORT)
@@ -279,7 +277,7 @@ def test_a_subtree_that_stands_in_two_places_is_one_object_and_digested_once() -
     assert tree.at(("a",)) is tree.at(("b", "c"))
 
 
-def test_a_tree_cannot_be_without_itself_and_a_text_is_no_path() -> None:
+def test_removing_the_root_and_string_paths_are_rejected() -> None:
     with pytest.raises(ValueError, match="cannot remove the root key"):
         EMPTY.without_key(())
     with pytest.raises(AssertionError, match=r"use KeyPath\.parse"):

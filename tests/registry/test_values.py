@@ -54,19 +54,19 @@ def test_constructors_write_the_documented_bytes(value: Value, kind: int, data: 
         Value.binary(b"abcd"),
     ],
 )
-def test_data_that_no_friendly_form_says_exactly_has_none(value: Value) -> None:
+def test_irregular_data_has_no_friendly_form(value: Value) -> None:
     assert value.plain() is None
     assert value.to_json() == {"type": type_name(value.type), "data": value.data.hex(" ")}
     assert Value.from_exact(value.to_exact()) == value
 
 
 @given(values())
-def test_the_exact_form_is_reversible_and_json(value: Value) -> None:
+def test_exact_form_round_trips_through_json(value: Value) -> None:
     assert Value.from_exact(json.loads(json.dumps(value.to_exact()))) == value
 
 
 @given(values())
-def test_the_plain_form_says_the_bytes_exactly(value: Value) -> None:
+def test_plain_form_round_trips_to_the_same_bytes(value: Value) -> None:
     """Re-encoding what `plain` says gives the same bytes."""
     match value.plain(), value.type:
         case int(number), _:
@@ -85,7 +85,7 @@ def test_json_is_bare_for_numbers_texts_and_lists(number: int, text: str) -> Non
     assert isinstance(Value.dword_big_endian(number).to_json(), dict)
 
 
-def test_exact_forms_are_what_people_may_type() -> None:
+def test_exact_form_matches_the_user_input_format() -> None:
     assert Value.dword(8080).to_exact() == 8080
     assert Value.sz("x").to_exact() == "x"
     assert Value.multi_sz(["a", "b"]).to_exact() == ["a", "b"]
@@ -115,7 +115,7 @@ def test_exact_forms_are_what_people_may_type() -> None:
         (("a", "b"), Value.multi_sz(["a", "b"])),
     ],
 )
-def test_maps_take_what_is_natural_for_the_type(given: object, value: Value) -> None:
+def test_mapping_form_accepts_natural_data_for_each_type(given: object, value: Value) -> None:
     assert Value.from_exact(given) == value
 
 
@@ -145,7 +145,7 @@ def test_maps_take_what_is_natural_for_the_type(given: object, value: Value) -> 
         ({"type": "REG_BINARY", "hex": 10}, "invalid REG_BINARY data 10; expected hex bytes"),
     ],
 )
-def test_other_data_is_refused_with_what_would_be_right(given: object, message: str) -> None:
+def test_invalid_data_is_rejected_with_the_expected_form(given: object, message: str) -> None:
     with pytest.raises(ValueError, match=re.escape(message)):
         Value.from_exact(given)
 

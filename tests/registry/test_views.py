@@ -34,7 +34,7 @@ def test_physical(asked: str, view: int, opened: str) -> None:
 @pytest.mark.parametrize(
     "text", [r"HKLM\SYSTEM\CurrentControlSet\Services\X", r"HKLM\SYSTEM\Setup", r"HKLM\SOFTWARE\X", "HKLM"]
 )
-def test_a_key_is_told_by_the_name_by_which_people_know_it(text: str) -> None:
+def test_as_typed_returns_the_familiar_key_name(text: str) -> None:
     assert as_typed(physical(KeyPath.parse_hklm(text))) == text
 
 
@@ -49,7 +49,7 @@ def test_physical_is_idempotent(path: KeyPath, view: int) -> None:
     assert physical(once) == once, "a physical key is one in every view"
 
 
-def test_the_case_that_was_asked_for_is_kept_whatever_was_asked_before() -> None:
+def test_physical_preserves_case_regardless_of_earlier_calls() -> None:
     """Equal paths may differ in case: an answer must not show the case of an earlier question."""
     for text in (r"SOFTWARE\Contoso", r"software\CONTOSO"):
         assert str(physical(KeyPath.parse(text))) == text

@@ -63,7 +63,7 @@ def test_a_change_between_signal_and_rearm(collecting: bool) -> None:
     assert registry.take_signals() == (), "what was missed is told once"
 
 
-def test_equal_data_signals_nobody() -> None:
+def test_writing_equal_data_does_not_signal() -> None:
     """Seen in an independent implementation (Wine); no document says it."""
     registry = machine()
     watch = registry.watch(SPOOLER)
@@ -73,7 +73,7 @@ def test_equal_data_signals_nobody() -> None:
     assert registry.signalled(watch)
 
 
-def test_a_restore_signals_nobody() -> None:
+def test_restore_does_not_signal() -> None:
     """103: RegNotifyChangeKeyValue does not see changes made with RegRestoreKey."""
     registry = machine()
     watches = [registry.watch(key) for key in (SOFTWARE, SPOOLER, PRINTERS)]
@@ -153,7 +153,7 @@ def test_signals_come_in_order_of_the_watches_not_of_the_changes() -> None:
     assert registry.take_signals() == (first, second)
 
 
-def test_a_watch_signalled_twice_before_anyone_asked_is_told_once() -> None:
+def test_two_pending_signals_are_delivered_once() -> None:
     registry = machine()
     watch = registry.watch(SPOOLER)
     registry.set_value(SPOOLER, "x", Value.sz("x"))
@@ -170,7 +170,7 @@ def test_an_armed_watch_stays_armed_when_it_is_armed_again() -> None:
     assert registry.take_signals() == (watch,)
 
 
-def test_a_watch_that_ends_takes_its_signal_with_it() -> None:
+def test_closing_a_watch_discards_its_signal() -> None:
     registry = machine()
     one, other = registry.watch(SPOOLER), registry.watch(SPOOLER)
     registry.set_value(SPOOLER, "x", Value.sz("x"))
@@ -180,7 +180,7 @@ def test_a_watch_that_ends_takes_its_signal_with_it() -> None:
         refused(lambda verb=verb: verb(one), Win32.INVALID_HANDLE)  # type: ignore[misc]
 
 
-def test_a_watch_of_a_deleted_key_is_dead_also_when_the_key_is_created_again() -> None:
+def test_watch_of_deleted_key_stays_invalid_after_recreation() -> None:
     """1018 KEY_DELETED (fact 107): the handle is that of the key that went."""
     registry = machine()
     watch = registry.watch(SPOOLER)
@@ -194,7 +194,7 @@ def test_a_watch_of_a_deleted_key_is_dead_also_when_the_key_is_created_again() -
     registry.unwatch(watch)
 
 
-def test_the_deletion_of_the_watched_key_itself_tells_nobody() -> None:
+def test_deleting_the_watched_key_does_not_signal() -> None:
     """MSDN Library, June 1998: RegNotifyChangeKeyValue "does not notify the caller if the specified key is deleted"."""
     registry = machine()
     registry.delete_key(PRINTERS)
@@ -205,7 +205,7 @@ def test_the_deletion_of_the_watched_key_itself_tells_nobody() -> None:
     refused(lambda: registry.rearm(watch), Win32.KEY_DELETED)
 
 
-def test_the_deletion_of_a_spent_watchs_key_gives_no_second_signal() -> None:
+def test_deleting_the_key_of_a_fired_watch_does_not_signal_again() -> None:
     registry = machine()
     watch = registry.watch(SPOOLER)
     registry.set_value(SPOOLER, "x", Value.sz("x"))

@@ -38,7 +38,7 @@ FACTS = """
 """
 
 
-def test_every_code_of_the_facts_is_there_under_its_name() -> None:
+def test_every_documented_code_has_its_name() -> None:
     wanted = {int(number): name for number, name in re.findall(r"(\d+) ([A-Z_0-9]+)", FACTS)}
     assert len(wanted) > 90
     assert {number: Win32(number).name for number in wanted} == wanted
@@ -58,11 +58,11 @@ def test_every_error_has_a_message_that_is_a_sentence() -> None:
         (Win32.EPT_S_NOT_REGISTERED, "EPT_S_NOT_REGISTERED"),
     ],
 )
-def test_title_is_the_products_name(error: Win32, title: str) -> None:
+def test_title_is_the_windows_error_name(error: Win32, title: str) -> None:
     assert error.title == title
 
 
-def test_an_error_says_name_number_and_text() -> None:
+def test_error_string_has_name_number_and_text() -> None:
     error = Win32Error(Win32.FILE_NOT_FOUND)
     assert str(error) == "ERROR_FILE_NOT_FOUND (2): The system cannot find the file specified."
     again = pickle.loads(pickle.dumps(Win32Error(Win32.ACCESS_DENIED, r"HKLM\SOFTWARE")))
@@ -70,12 +70,12 @@ def test_an_error_says_name_number_and_text() -> None:
     assert str(again) == r"ERROR_ACCESS_DENIED (5): Access is denied. HKLM\SOFTWARE"
 
 
-def test_an_unknown_number_is_no_error_of_ours() -> None:
+def test_unknown_error_number_is_rejected() -> None:
     with pytest.raises(ValueError, match="4711"):
         Win32(4711)
 
 
-def test_the_room_imports_only_the_standard_library_and_msgspec() -> None:
+def test_registry_package_imports_only_stdlib_and_msgspec() -> None:
     folder = Path(__file__).parents[2] / "sim" / "failsim" / "registry"
     names = {
         line.split()[1].split(".")[0]

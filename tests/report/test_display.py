@@ -29,7 +29,7 @@ def results(found: failsim.Scenario) -> list[object]:
     return [run, run.at("17s"), failsim.check(found), failsim.sweep(found, seeds=2)]
 
 
-def test_a_run_shows_fates_reasons_and_what_to_type() -> None:
+def test_run_shows_fates_reasons_and_advice() -> None:
     run = failsim.run(scenario("offline-edit"))
     shown = parsed(run)
     edit = run.writes["edit"]
@@ -39,7 +39,7 @@ def test_a_run_shows_fates_reasons_and_what_to_type() -> None:
     assert [block.text_content().splitlines() for block in shown.iter("pre")] == [list(edit.advice)]
 
 
-def test_a_moment_shows_what_stands_where_and_whose_it_is() -> None:
+def test_moment_shows_each_value_its_location_and_its_origin() -> None:
     run = failsim.run(scenario("offline-edit"))
     assert rows(run.at("17s")) == [
         ["", "NODE1: Spooler Offline", "NODE2", "checkpoint of Spooler: version 2"],
@@ -49,7 +49,7 @@ def test_a_moment_shows_what_stands_where_and_whose_it_is() -> None:
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_every_moment_is_what_the_ledger_says(name: str) -> None:
+def test_every_moment_matches_the_ledger(name: str) -> None:
     """At each time at which something happens, the tables are those of a ledger that was fed so far."""
     run = failsim.run(scenario(name))
     ledger, history = Ledger(run.begin), list(run.history[1:-1])
@@ -77,13 +77,13 @@ def test_the_last_moment_is_the_end_of_the_run(name: str) -> None:
     assert now.at == run.ended_at
 
 
-def test_what_is_not_there_is_absent() -> None:
+def test_missing_value_is_shown_as_absent() -> None:
     """A value that was deleted where nobody watched is still in the checkpoint."""
     run = failsim.run(scenario("resurrected-value"))
     assert rows(run.at("25s"))[1] == ["Debug", f"≠ {ABSENT} (cleanup)", "1", "1"]
 
 
-def test_what_a_checkpoint_does_not_cover_is_left_empty_there() -> None:
+def test_value_outside_a_checkpoint_has_an_empty_cell() -> None:
     text = (ROOT / "scenarios" / "offline-edit.yaml").read_text(encoding="utf-8")
     below = text.replace(
         "checkpoints: ['SOFTWARE\\Contoso\\Spooler']", "checkpoints: ['SOFTWARE\\Contoso\\Spooler\\Queues']"
@@ -127,7 +127,7 @@ def test_a_loss_map_shows_its_regions() -> None:
     assert rows(drawing)[1][1] == "step 2 (crash NODE1) comes at least 0.3 s after step 1 (edit)"
 
 
-def test_hostile_names_are_shown_and_not_obeyed() -> None:
+def test_hostile_names_are_escaped() -> None:
     """No element, attribute or style comes from a name."""
     scenario = failsim.loads(hostile.TEXT.replace("at: +5s", "at: {between: [11s, 20s]}", 1))
     for result in (*results(scenario), failsim.loss_map(scenario, "step/2")):
@@ -139,7 +139,7 @@ def test_hostile_names_are_shown_and_not_obeyed() -> None:
     assert "# <script>alert(1)</script> *a*" in parsed(failsim.run(failsim.loads(hostile.TEXT))).text_content()
 
 
-def test_in_a_terminal_a_result_is_a_line() -> None:
+def test_result_is_one_line_in_a_terminal() -> None:
     checked, run = failsim.check(RACE), failsim.run(RACE)
     shrunk = failsim.shrink(checked.counterexample or "")
     more = [

@@ -59,7 +59,7 @@ def run(name: str) -> failsim.Run:
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_what_stands_is_what_the_ledger_says(name: str) -> None:
+def test_plotted_values_match_the_ledger(name: str) -> None:
     """After each event, the writes drawn on a node are those whose data the provenance ledger finds there."""
     verdict = run(name)
     ledger = Ledger(verdict.begin)
@@ -103,7 +103,7 @@ def _outside(verdict: Verdict, write: int) -> bool:
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_states_and_images_are_those_of_the_end(name: str) -> None:
+def test_states_and_images_match_the_end_of_the_run(name: str) -> None:
     verdict = run(name)
     data = timeline(verdict)
     last = {span.row: span.what for span in data.states if span.end == data.end}
@@ -136,7 +136,7 @@ def axes(size: tuple[float, float] = (7, 4)) -> Any:
     return Figure(figsize=size).add_subplot()
 
 
-def test_axes_go_in_and_out_and_are_in_seconds() -> None:
+def test_axes_are_accepted_returned_and_scaled_in_seconds() -> None:
     ax = axes()
     verdict = run("offline-edit")
     assert figures.timeline(verdict, ax) is ax
@@ -157,7 +157,7 @@ def test_time_runs_forward_whatever_the_scale(linear: bool) -> None:
     assert back == pytest.approx([moment / 1e6 for moment in data.moments])
 
 
-def test_a_run_draws_itself(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_run_can_be_plotted(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("MPLBACKEND", "agg")
     import matplotlib.pyplot as plt
 
@@ -170,7 +170,7 @@ def test_a_run_draws_itself(monkeypatch: pytest.MonkeyPatch) -> None:
 RACE = scenario("race-with-failover")
 
 
-def test_a_sweep_draws_itself() -> None:
+def test_sweep_can_be_plotted() -> None:
     swept, ax = failsim.sweep(RACE, seeds=40), axes()
     assert swept.plot(ax) is ax
     shares = {fate: share for (_, each) in swept.writes.items() for fate, share in each.fates.items()}
@@ -185,7 +185,7 @@ def test_a_sweep_draws_itself() -> None:
     assert sorted(drawn) == pytest.approx(sorted(100 * bound for share in shares.values() for bound in share.ci95))
 
 
-def test_a_check_draws_itself_without_intervals() -> None:
+def test_check_is_plotted_without_intervals() -> None:
     checked, ax = failsim.check(RACE), axes()
     assert checked.plot(ax) is ax
     found = {str(fate): shown.schedules for fate, shown in checked.writes["edit"].fates.items()}
@@ -195,7 +195,7 @@ def test_a_check_draws_itself_without_intervals() -> None:
     assert ax.get_xlabel() == "share of timings (%)"
 
 
-def test_a_loss_map_draws_itself() -> None:
+def test_loss_map_can_be_plotted() -> None:
     """What stands at a point of the picture is what the map says there, to within the width of a line."""
     drawing, ax = failsim.loss_map(RACE, "edit", "step/2"), axes()
     assert drawing.plot(ax) is ax
@@ -222,13 +222,13 @@ def test_with_one_window_each_fate_has_a_row() -> None:
     assert [(box.x0, box.x1, round((box.y0 + box.y1) / 2)) for box in boxes] == [(0, 9, 0), (0, 9, 1), (4, 6, 2)]
 
 
-def test_what_touches_is_one_in_a_row() -> None:
+def test_adjacent_regions_merge_within_a_row() -> None:
     spans = ((0, 10), (10.000001, 11), (12, 13))
     ax = figures.loss_map([Region(Fate.KEPT, ((start, 0), (end, 0))) for start, end in spans], axes(), x="x")
     assert [(patch.get_x(), patch.get_x() + patch.get_width()) for patch in ax.patches] == [(0, 11), (12, 13)]
 
 
-def test_a_map_of_several_writes_asks_which() -> None:
+def test_map_of_several_writes_requires_choosing_one() -> None:
     text = (ROOT / "scenarios" / "race-with-failover.yaml").read_text(encoding="utf-8")
     jobs = "  - at: 50s\n    do: reg add HKLM\\SOFTWARE\\Contoso\\Spooler /v Jobs /t REG_DWORD /d 7 /f\n    as: jobs\n"
     drawing = failsim.loss_map(failsim.loads(text.replace("until:", f"{jobs}until:")), "edit")
@@ -264,7 +264,7 @@ def test_without_matplotlib_the_extra_is_named() -> None:
     assert out.splitlines() == [MATPLOTLIB_MISSING] * 4
 
 
-def test_shares_are_drawn_as_they_are() -> None:
+def test_plotted_shares_match_the_data() -> None:
     ax = figures.outcome_shares(SHARES, axes())
     assert [bar.get_width() for bar in ax.patches] == pytest.approx([68.4, 31.2, 0.4, 100])
     intervals = [tuple(line.get_xdata()) for line in ax.lines[::2]]
@@ -279,13 +279,13 @@ def test_a_map_covers_its_regions() -> None:
     assert [(*ax.get_xlim(), *ax.get_ylim())] == [(0, 60, 0, 60)]
 
 
-def test_every_fate_has_a_colour_and_a_shape_of_its_own() -> None:
+def test_every_fate_has_a_distinct_color_and_shape() -> None:
     for table in (COLOURS, figures.SHAPES, figures.HATCHES):
         assert set(table) == set(Fate)
         assert len(set(table.values())) == len(Fate)
 
 
-def test_a_hostile_name_is_drawn_and_not_obeyed() -> None:
+def test_hostile_name_is_drawn_literally() -> None:
     with warnings.catch_warnings():
         warnings.simplefilter("error")
         svg, png = figures.timeline_files(hostile.run())
@@ -297,7 +297,7 @@ def test_a_hostile_name_is_drawn_and_not_obeyed() -> None:
 
 
 @pytest.mark.ci
-def test_a_figure_is_the_same_bytes_whoever_draws_it(tmp_path: Path) -> None:
+def test_figure_bytes_are_deterministic(tmp_path: Path) -> None:
     """In another process, with another hash seed, under a user's own style, in another place."""
     (tmp_path / "matplotlibrc").write_text("font.size: 20\nlines.linewidth: 9\nsvg.fonttype: none\n", encoding="utf-8")
     script = (
@@ -344,7 +344,7 @@ DRAWN = ("shares", "map", "strip", "race-check", "race-map", "offline-edit", "me
 
 
 @pytest.mark.parametrize("name", DRAWN)
-def test_a_figure_looks_as_the_committed_image(name: str, tmp_path: Path) -> None:
+def test_figure_matches_the_committed_image(name: str, tmp_path: Path) -> None:
     from matplotlib.testing.compare import compare_images
 
     draw, size = drawings()[name]

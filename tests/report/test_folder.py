@@ -35,7 +35,7 @@ def called(capsys: pytest.CaptureFixture[str], *arguments: str) -> tuple[int, st
     return int(end.value.code or 0), out, err
 
 
-def test_each_form_is_written_and_named(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
+def test_each_format_is_written_and_listed(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     pytest.importorskip("matplotlib")
     status, out, err = called(capsys, "report", str(EDIT), "--out", str(tmp_path / "r"))
     assert (status, err) == (0, "")
@@ -64,7 +64,7 @@ def test_a_failing_scenario_is_reported_with_status_1(capsys: pytest.CaptureFixt
     assert 'failures="1"' in (tmp_path / "junit.xml").read_text(encoding="utf-8")
 
 
-def test_namesakes_get_files_of_their_own() -> None:
+def test_scenarios_with_the_same_name_get_separate_files() -> None:
     verdict = failsim.run(scenario("offline-edit"))
     names = ["a/x.yaml", "b/X.yaml", "c\\x.yaml", "x-2.yaml", "junit.yaml", "AUX.yaml", ""]
     made = render_reports(
@@ -75,7 +75,7 @@ def test_namesakes_get_files_of_their_own() -> None:
     ]  # fmt: skip
 
 
-def test_pages_of_several_have_an_index() -> None:
+def test_multiple_pages_get_an_index() -> None:
     """Which no scenario's page takes the place of; pages of one, and other forms, have none."""
     verdict = failsim.run(scenario("offline-edit"))
     both = [Verdict(verdict.history, file=name) for name in ("a.yaml", "index.yaml")]
@@ -96,7 +96,7 @@ def test_a_name_is_legal_on_ntfs(name: str) -> None:
     assert sanitize_filename(made) == made
 
 
-def test_nothing_is_half_written(tmp_path: Path) -> None:
+def test_no_file_is_partially_written(tmp_path: Path) -> None:
     (tmp_path / "b").mkdir()
     (tmp_path / "b" / "stays").touch()
     (tmp_path / "a").write_bytes(b"old")
@@ -120,7 +120,7 @@ WRONG = [
 
 
 @pytest.mark.parametrize(("arguments", "says"), WRONG, ids=lambda each: " ".join(each)[-30:])
-def test_a_wrong_call_is_one_line(capsys: pytest.CaptureFixture[str], arguments: tuple[str, ...], says: str) -> None:
+def test_usage_error_is_one_line(capsys: pytest.CaptureFixture[str], arguments: tuple[str, ...], says: str) -> None:
     status, out, err = called(capsys, *arguments)
     assert (status, out) == (2, "")
     assert says in err

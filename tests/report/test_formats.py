@@ -56,7 +56,7 @@ def read_markdown(text: str) -> list[tuple[str, str]]:
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_a_ticket_shows_the_story_as_it_is(name: str) -> None:
+def test_ticket_format_shows_the_timeline_verbatim(name: str) -> None:
     verdict = failsim.run(scenario(name))
     shown = read_markdown(markdown(verdict))
     assert shown[0] == ("h1", verdict.begin.scenario)
@@ -68,7 +68,7 @@ def test_a_ticket_shows_the_story_as_it_is(name: str) -> None:
     assert ("code", f"failsim replay {verdict.replay}\n") in shown
 
 
-def test_a_hostile_name_is_shown_and_not_obeyed() -> None:
+def test_hostile_name_is_escaped() -> None:
     verdict = hostile.run()
     shown = read_markdown(markdown(verdict))
     printable = "".join(char if char.isprintable() else " " for char in verdict.begin.scenario)
@@ -87,7 +87,7 @@ def junit_schema() -> etree.XMLSchema:
     return etree.XMLSchema(etree.parse(HERE / "schemas" / "jenkins-junit-10.xsd"))
 
 
-def test_junit_is_what_jenkins_takes() -> None:
+def test_junit_output_is_valid_for_jenkins() -> None:
     verdicts = [*(failsim.run(scenario(name)) for name in NAMES), failing(), hostile.run()]
     junit_schema().assertValid(etree.fromstring(junit(verdicts)))
 
@@ -205,7 +205,7 @@ def strict() -> dict[str, Any]:
     return found
 
 
-def test_every_history_of_the_library_is_as_its_schema_says() -> None:
+def test_every_library_history_matches_the_schema() -> None:
     jsonschema.Draft202012Validator.check_schema(schema())
     found = strict()
     by_kind = {
@@ -227,7 +227,7 @@ def test_every_history_of_the_library_is_as_its_schema_says() -> None:
     [{"kind": "wrote"}, {"at": "10s"}, {"key": "SOFTWARE"}, {"data": {"type": "REG_NONE"}}, {"because": None}],
     ids=str,
 )
-def test_what_is_no_event_is_refused_by_the_schema(change: dict[str, Any]) -> None:
+def test_schema_rejects_invalid_events(change: dict[str, Any]) -> None:
     history = failsim.run(scenario("offline-edit")).history
     written = json.loads(to_lines([each for each in history if isinstance(each, events.Write)]))
     validator = jsonschema.Draft202012Validator(schema())

@@ -20,7 +20,7 @@ def library() -> dict[str, Verdict]:
     return gallery.run_all()
 
 
-def test_there_is_a_golden_verdict_for_each_scenario_and_none_besides() -> None:
+def test_golden_verdicts_match_scenarios_one_to_one() -> None:
     """That each is current, the scenarios say themselves: pytest runs them (`failsim.pytest_plugin`)."""
     assert sorted(path.stem for path in gallery.VERDICTS.iterdir()) == sorted(NAMES), REBUILD
 

@@ -57,7 +57,7 @@ def test_a_notebook_asks_before_it_answers(name: str) -> None:
 @pytest.mark.skipif(
     not os.environ.get("FAILSIM_CI"), reason="needs FAILSIM_CI=1: it installs the extra notebooks from the registry"
 )
-def test_executed_by_a_stranger_they_come_out_as_they_stand(tmp_path: Path) -> None:
+def test_notebooks_reproduce_their_outputs_in_a_fresh_environment(tmp_path: Path) -> None:
     """Words to the letter, pictures within the tolerance of another matplotlib."""
     from matplotlib.testing.compare import compare_images
 

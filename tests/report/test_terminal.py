@@ -5,7 +5,7 @@ from __future__ import annotations
 import io
 
 import failsim
-from failsim.report.failure_text import golden_facts, render_golden
+from failsim.report.failure_text import extract_stable_lines, render_golden
 from failsim.report.terminal import console, show_timeline
 
 CLUSTER = r"""scenario: A service with two keys
@@ -27,18 +27,18 @@ def shown(scenario: str) -> str:
     return " ".join(out.getvalue().split())
 
 
-def test_the_terminal_shows_what_a_command_answers_that_only_asks() -> None:
+def test_terminal_shows_the_output_of_read_only_commands() -> None:
     assert r"Home REG_SZ S:\App" in shown(CLUSTER)
     assert "completed successfully" not in shown(CLUSTER)
 
 
-def test_a_save_is_told_with_its_key_where_a_resource_has_several() -> None:
+def test_save_shows_its_key_if_the_resource_has_several_checkpoints() -> None:
     assert "checkpoint of Two saved with Port" in shown(CLUSTER)
     assert "checkpoint saved" in shown(CLUSTER.replace(r"'SOFTWARE\App\One', ", ""))
 
 
-def test_a_golden_verdict_holds_to_facts_and_not_to_sentences() -> None:
+def test_golden_verdict_records_facts_and_not_wording() -> None:
     found = render_golden(failsim.run(failsim.loads(CLUSTER)))
-    assert golden_facts(found.replace("an operator", "somebody")) == golden_facts(found)
+    assert extract_stable_lines(found.replace("an operator", "somebody")) == extract_stable_lines(found)
     for other in (found.replace("port: kept", "port: lost"), found.replace("Port = 81", "Port = 80")):
-        assert golden_facts(other) != golden_facts(found)
+        assert extract_stable_lines(other) != extract_stable_lines(found)

@@ -17,7 +17,7 @@ from tests.scenario.malformed import BASE, BYTES, CASES, Malformed
 
 
 @pytest.mark.parametrize("case", CASES, ids=lambda case: case.name)
-def test_a_malformed_scenario_is_told_with_its_place(case: Malformed) -> None:
+def test_malformed_scenario_error_has_a_location(case: Malformed) -> None:
     with pytest.raises(ScenarioError) as caught:
         loads(case.text, file="x.yaml")
     error = caught.value
@@ -30,7 +30,7 @@ def test_a_malformed_scenario_is_told_with_its_place(case: Malformed) -> None:
 
 
 @pytest.mark.parametrize(("name", "data", "line", "column", "says"), BYTES)
-def test_bytes_that_are_no_text(name: str, data: bytes, line: int, column: int, says: str) -> None:
+def test_non_text_bytes_are_rejected(name: str, data: bytes, line: int, column: int, says: str) -> None:
     with pytest.raises(ScenarioError) as caught:
         loads(data, file="x.yaml")
     assert str(caught.value).startswith(f"x.yaml:{line}:{column}: {says}"), name
@@ -45,28 +45,28 @@ def test_bytes_that_are_no_text(name: str, data: bytes, line: int, column: int, 
         ("nowhere/x.yaml", "file not found; the folder does not exist"),
     ],
 )
-def test_a_file_that_is_not_there_is_told_with_what_is(name: str, says: str) -> None:
+def test_missing_file_error_suggests_existing_files(name: str, says: str) -> None:
     with pytest.raises(ScenarioError) as caught:
         load(ROOT / "scenarios" / name)
     assert says in str(caught.value)
 
 
-def test_no_name_is_no_folder() -> None:
+def test_empty_file_name_is_rejected() -> None:
     with pytest.raises(ScenarioError, match="the file name is empty; a scenario is a YAML file"):
         load("")
 
 
-def test_a_name_that_is_no_text_is_refused_before_a_history_names_it() -> None:
+def test_invalid_text_in_a_name_is_rejected_before_the_run() -> None:
     with pytest.raises(ScenarioError, match="the file name is not valid Unicode"):
         load("caf\udce9.yaml")
 
 
-def test_there_are_many_of_them_and_none_twice() -> None:
+def test_malformed_cases_are_numerous_and_unique() -> None:
     assert len({case.name for case in CASES}) == len(CASES) >= 60
     assert loads(BASE).title == "One is enough"
 
 
-def test_a_malformed_reg_file_is_told_with_its_own_place(tmp_path: Path) -> None:
+def test_malformed_reg_file_error_has_its_own_location(tmp_path: Path) -> None:
     """What reg.exe refuses is an error; a line that it passes over is remarked on, and the others are taken."""
     head = "Windows Registry Editor Version 5.00\n"
     lines = '\n[HKEY_LOCAL_MACHINE\\SOFTWARE\\X]\n"A"=dword:zz\n"B"=dword:1\n'
@@ -82,7 +82,7 @@ def test_a_malformed_reg_file_is_told_with_its_own_place(tmp_path: Path) -> None
     assert (caught.value.line, caught.value.file) == (1, str(tmp_path / "x.reg"))
 
 
-def test_a_reg_file_sets_up_no_cluster_database(tmp_path: Path) -> None:
+def test_reg_file_cannot_initialize_the_cluster_database(tmp_path: Path) -> None:
     (tmp_path / "x.reg").write_text('REGEDIT4\n\n[HKEY_LOCAL_MACHINE\\Cluster\\X]\n"A"="b"\n', encoding="utf-8")
     with pytest.raises(ScenarioError, match="which failsim generates; remove them"):
         loads(BASE.replace("  all:\n", "  NODE2: {file: x.reg}\n  all:\n"), folder=tmp_path)
@@ -97,7 +97,7 @@ def test_an_independent_validator_accepts_the_library(path: object) -> None:
     VALIDATOR.validate(compose(data, str(path)).data())
 
 
-def test_the_schema_is_one() -> None:
+def test_schema_is_valid_json_schema() -> None:
     Draft202012Validator.check_schema(schema())
 
 
@@ -106,7 +106,7 @@ def test_an_independent_validator_rejects_what_a_schema_can_reject(case: Malform
     assert not VALIDATOR.is_valid(compose(case.text.encode("utf-8"), "x").data())
 
 
-def test_what_the_schema_cannot_see_it_accepts() -> None:
+def test_schema_accepts_errors_that_it_cannot_express() -> None:
     """So that the marks in the table are true: these need the whole scenario, or are no YAML."""
     for case in CASES:
         if not case.schema:
@@ -117,7 +117,7 @@ def test_what_the_schema_cannot_see_it_accepts() -> None:
             assert VALIDATOR.is_valid(data), case.name
 
 
-def test_yaml_1_1_would_have_read_another_language() -> None:
+def test_yaml_1_1_would_parse_scenarios_differently() -> None:
     """`on` is a boolean there, and a key here."""
     assert True in safe_load("on: NODE1")
     assert compose(b"on: NODE1", "x").data() == {"on": "NODE1"}

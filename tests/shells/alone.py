@@ -6,14 +6,14 @@ from typing import Any
 
 from failsim.commands.arguments import ClusterNames
 from failsim.commands.requests import RegistryRequest
-from failsim.driver.execution.cmdlet_objects import key_objects
+from failsim.driver.execution.cmdlet_objects import make_key_objects
 from failsim.driver.execution.edits import compute_outcome
 from failsim.history.events import Change
 from failsim.registry import KeyPath, KeyTree, Type, Value
 from failsim.shells.environment import ScriptEnvironment
 from failsim.shells.powershell.runtime import values
 from failsim.shells.powershell.script import script
-from failsim.shells.protocol import Answer, Clock, End, Execute, Query
+from failsim.shells.protocol import Answer, Execute, Query, ScriptEnd, TimeQuery
 
 KEY = KeyPath.parse("SOFTWARE\\Contoso\\T")
 START = {"": {"Name": ["String", "hello"], "Port": ["DWord", 80]}, "\\Sub": {"In": ["DWord", 1]}}
@@ -55,7 +55,7 @@ class Alone:
         self.shell = script(text, ScriptEnvironment(ClusterNames(("NODE1", "NODE2"), (), ()), "NODE1"), collects=True)
         self.asked: list[Any] = []
         asked = self.shell.resume(None)
-        while not isinstance(asked, End) and len(self.asked) + 1 < only:
+        while not isinstance(asked, ScriptEnd) and len(self.asked) + 1 < only:
             self.asked.append(asked)
             self.shell = self.shell.copy() if copies else self.shell
             asked = self.shell.resume(self.answer(asked))
@@ -65,7 +65,7 @@ class Alone:
         self.errors = [error.get("FullyQualifiedErrorId") for error in reversed(state.errors)]
 
     def answer(self, asked: Any) -> Answer:
-        if isinstance(asked, Clock):
+        if isinstance(asked, TimeQuery):
             return Answer(now=0)
         if not isinstance(asked, Execute | Query) or not isinstance(asked.command.request, RegistryRequest):
             return Answer()
@@ -73,7 +73,7 @@ class Alone:
         found = compute_outcome(request, asked.command.shell, self.root)
         if isinstance(asked, Query):
             return Answer(
-                found.status, found.error and found.error.title, found.output, key_objects(request, self.root)
+                found.status, found.error and found.error.title, found.output, make_key_objects(request, self.root)
             )
         if found.error is None:
             for edit in found.edits:
@@ -102,5 +102,5 @@ def _text(item: Any) -> str:
     if isinstance(item, values.PSObject) and item.kind == values.CUSTOM:
         return ""
     if isinstance(item, list):
-        return [{"type": values.full_name(each), "value": values.text_of(each)} for each in item]
-    return values.text_of(item)
+        return [{"type": values.get_full_type_name(each), "value": values.to_ps_string(each)} for each in item]
+    return values.to_ps_string(item)

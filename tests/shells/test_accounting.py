@@ -8,7 +8,7 @@ from msgspec.structs import replace
 import failsim
 from failsim.history.account import STOPPED, Location
 from failsim.history.jsonl import digest
-from failsim.shells.accounting import marked_lines
+from failsim.shells.accounting import find_harmless_markers
 from failsim.shells.powershell.vm import account, interpreter
 
 KEY = "SOFTWARE\\Contoso\\S"
@@ -129,7 +129,7 @@ def test_any_other_command_is_unresolved_even_if_another_edit_is_kept(text, line
         "if (Get-Process x) { Invoke-Command NODE2 { Get-Date } }",
     ],
 )
-def test_what_changes_nothing_needs_no_account(text):
+def test_harmless_command_needs_no_account_entry(text):
     verdict = run(f"{text}\nEDIT")
     assert verdict.passed
     assert not verdict.not_reached
@@ -272,7 +272,7 @@ def test_commands_of_a_called_file_have_its_lines(tmp_path):
     ],
 )
 def test_a_comment_marks_its_own_line_or_the_next(text, lines):
-    assert marked_lines(text) == lines
+    assert find_harmless_markers(text) == lines
 
 
 def test_a_harmless_comment_is_an_assumption_and_hides_no_loss():
@@ -346,7 +346,7 @@ ADD = "reg add HKLM\\SOFTWARE\\Contoso\\S /v Port /f /d"
         ("a.cmd", f"for /f %%p in (C:\\Temp\\port.txt) do {ADD} %%p", FILE),
     ],
 )
-def test_an_unknown_name_or_a_missing_file_has_a_fitting_remedy(file, text, remedy):
+def test_unknown_name_or_missing_file_gets_a_matching_remedy(file, text, remedy):
     verdict = run(text, file)
     assert [entry.remedy for entry in verdict.unresolved] == [remedy]
     assert verdict.passed is None

@@ -48,7 +48,7 @@ def values(verdict, node="NODE1", key=KEY):
 
 
 @pytest.mark.parametrize("case", CASES, ids=lambda case: case["id"])
-def test_it_says_and_leaves_what_cmd_does(cluster, case):
+def test_output_and_registry_match_cmd(cluster, case):
     verdict = run(cluster, case["text"])
     assert (said(verdict) or [""]) == case["said"]
     for key, kept in case["after"].items():
@@ -105,7 +105,7 @@ def test_a_command_runs_however_it_is_started(cluster, text, port):
     assert [each.why[:33] for each in verdict.passed_over] == ["the command asks for confirmation"] * unanswered
 
 
-def test_what_is_set_locally_stays_when_the_script_jumps(cluster):
+def test_setlocal_variables_survive_a_goto(cluster):
     loop = "setlocal enabledelayedexpansion\nset N=0\n:again\nset /a N+=1\nif !N! LSS 3 goto again"
     assert values(run(cluster, f"{loop}\n{SET} %N% /f"))["Port"] == 3
 
@@ -121,7 +121,7 @@ def test_what_is_set_locally_stays_when_the_script_jumps(cluster):
         (f"exit /b 0\n{SET} 1 /f", None),
     ],
 )
-def test_what_a_script_does_not_come_to_is_said(cluster, text, line):
+def test_unreached_commands_are_reported(cluster, text, line):
     assert [each.line for each in run(cluster, text).passed_over] == ([] if line is None else [line])
 
 
@@ -144,7 +144,7 @@ def test_what_a_script_does_not_come_to_is_said(cluster, text, line):
         ("set PORT=%~1", "uses its arguments, but none were given"),
     ],
 )
-def test_what_is_not_run_is_said(cluster, text, why):
+def test_unanalyzed_commands_are_reported(cluster, text, why):
     verdict = run(cluster, f"@echo off\n{text}")
     (passed,) = verdict.passed_over
     assert passed.line == 2
@@ -157,7 +157,7 @@ def test_what_is_not_run_is_said(cluster, text, why):
     [":a\ngoto a", "for /l %%i in (1,0,2) do rem", "call :a\n:a\ncall :a", "set A=x\n:a\nset A=%A%%A%\ngoto a",
      "for /l %%i in (1,1,99999999) do echo %%i>>x.txt", ":a\ncluster res Spooler\ngoto a"],
 )  # fmt: skip
-def test_what_never_ends_is_one_line(cluster, text):
+def test_infinite_loop_is_a_one_line_error(cluster, text):
     names = ClusterNames(("NODE1",), (), ("Spooler",))
     batch = BatchInterpreter(text, ScriptEnvironment(names, "NODE1"))
     ask = batch.resume(None)
@@ -168,7 +168,7 @@ def test_what_never_ends_is_one_line(cluster, text):
     assert "\n" not in ask.why
 
 
-def test_a_node_that_restarts_leaves_and_comes_back(cluster):
+def test_restarted_node_leaves_and_rejoins(cluster):
     verdict = run(cluster, f"shutdown /r /t 0\n{SET} 1 /f")
     states = [event.state for event in verdict.history if isinstance(event, events.NodeState) and event.node == "NODE1"]
     assert states[-1] == "Up"
@@ -186,11 +186,11 @@ def test_a_node_that_restarts_leaves_and_comes_back(cluster):
         "call :set 5\ngoto :eof\n:set\nset PORT=%1",
     ],
 )
-def test_what_misses_nothing_is_quiet(cluster, text):
+def test_fully_analyzed_script_has_no_warnings(cluster, text):
     assert not run(cluster, text).passed_over
 
 
-def test_a_garbled_file_is_run_or_ends_with_a_line():
+def test_garbled_file_runs_or_gives_a_one_line_error():
     """Neither a traceback nor a hang."""
     words = "if for do else in not call_:x :x goto_x set_/a == /f reg %%a %~dp0 %A:~ 2>&1 || | & < > ^ ( ) ! % * @"
     pieces = [*(word.replace("_", " ") for word in words.split()), '"', " ", "\n", "\x1a"]

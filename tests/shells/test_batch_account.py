@@ -14,7 +14,7 @@ from failsim.shells.batch.interpreter import BatchInterpreter
 from failsim.shells.batch.state import BatchState
 from failsim.shells.environment import ScriptEnvironment
 from failsim.shells.inputs import Inputs
-from failsim.shells.protocol import Answer, End, Execute, Note, Pause, Skipped
+from failsim.shells.protocol import Answer, Execute, Note, Pause, ScriptEnd, Skipped
 from tests.shells.test_batch import CLUSTER, KEY
 
 EDIT = f"reg add {KEY} /v Port /t REG_DWORD /d 1 /f"
@@ -37,7 +37,7 @@ def asks(text, **inputs):
     """All that a batch file asks for when every command succeeds. A copy continues after each ask."""
     machine = started(text, **inputs)
     found = [machine.resume(None)]
-    while not isinstance(found[-1], End):
+    while not isinstance(found[-1], ScriptEnd):
         machine = machine.copy()
         found.append(machine.resume(Answer()))
     assert found[-1].accounted
@@ -86,7 +86,7 @@ FORMS = [
 
 
 @pytest.mark.parametrize("text", FORMS)
-def test_what_runs_needs_no_entry(text):
+def test_executed_command_needs_no_entry(text):
     assert entered(text) == [EDIT]
     assert [entry for entry in account(text) if not entry.startswith("library.cmd line 6: not reached")] == []
 
@@ -192,7 +192,7 @@ def test_a_command_that_does_not_run_has_one_entry(text, entry):
         "choice /c NY\nif errorlevel 2 EDIT",
     ],
 )
-def test_what_changes_nothing_needs_no_entry(text):
+def test_harmless_command_needs_no_entry(text):
     assert account(text) == []
 
 
@@ -233,7 +233,7 @@ def test_paths_that_differ_only_in_warnings_have_the_same_key():
     assert len(keys) == 1
 
 
-def test_a_loop_without_rounds_makes_a_run_inconclusive():
+def test_loop_with_no_iterations_makes_the_run_inconclusive():
     text = f"cluster res Spooler /off\nfor %%n in () do {EDIT}\ncluster res Spooler /on"
     step = Step(act=Script("cmd", text, "NODE1", "change.cmd"))
     verdict = failsim.run(replace(failsim.loads(json.dumps(CLUSTER)), steps=(step,)))

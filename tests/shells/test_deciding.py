@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from failsim.shells.powershell.runtime.values import UnknownValueError, text_of
+from failsim.shells.powershell.runtime.values import UnknownValueError, to_ps_string
 from failsim.shells.protocol import Skipped
 from failsim.syntax.errors import ParseError
 from tests.shells.alone import Alone
@@ -25,7 +25,7 @@ FILES = {
 def compared(case):
     try:
         ran = Alone(case["text"], copies=True)
-        output = [text_of(item) for item in ran.output]
+        output = [to_ps_string(item) for item in ran.output]
     except (ParseError, UnknownValueError):
         return "said"
     if any(isinstance(each, Skipped) for each in ran.asked):
@@ -34,7 +34,7 @@ def compared(case):
 
 
 @pytest.mark.parametrize("name", FILES)
-def test_it_gives_powershells_answer_or_says_that_it_does_not_know(name):
+def test_output_matches_powershell_or_is_reported_as_unknown(name):
     allowed = {"same": {"same"}, "said": {"same", "said"}}
     assert [case["text"] for case in FILES[name] if compared(case) not in allowed[case["here"]]] == []
 

@@ -38,7 +38,7 @@ Invoke-Command NODE2 {
         ("a.txt", f"On NODE1:\n{SAVED}\nOn NODE2:\nreg import C:\\Temp\\s.reg"),
     ],
 )
-def test_what_lies_on_another_node_is_not_imported(file, text):
+def test_file_on_another_node_is_not_imported(file, text):
     verdict = rehearsed(CLUSTER, file, text)
     assert ports(verdict)[1] == 80
     (passed,) = verdict.passed_over
@@ -85,7 +85,7 @@ def test_what_lies_on_another_node_is_not_imported(file, text):
         ("a.txt", f"On NODE1:\n{SAVED}\n\nCopy the file to the other node.\n\nOn NODE2:\nreg import C:\\Temp\\s.reg"),
     ],
 )
-def test_a_copy_is_on_the_other_node(file, text):
+def test_copied_file_exists_on_the_target_node(file, text):
     verdict = rehearsed(CLUSTER, file, text)
     assert verdict.passed_over == ()
     assert ports(verdict)[1] == 81
@@ -109,7 +109,7 @@ def test_exported_objects_are_on_their_node(way, there):
     ],
     ids=["json", "csv", "clixml"],
 )
-def test_what_was_kept_of_objects_is_read_again(keeps, reads):
+def test_exported_objects_can_be_imported_again(keeps, reads):
     text = rf"""Get-ItemProperty HKLM:\SOFTWARE\Contoso\S | {keeps}
 Set-ItemProperty HKLM:\SOFTWARE\Contoso\S Port 81
 $old = {reads}
@@ -118,7 +118,7 @@ Set-ItemProperty HKLM:\SOFTWARE\Contoso\S Port ([int]$old.Port + 2)"""
 
 
 @pytest.mark.parametrize(("moves", "there"), [("", 80), ("cluster group App /moveto:NODE2 /wait", 81)])
-def test_a_clustered_disk_is_where_its_group_is(moves, there):
+def test_clustered_disk_follows_its_group(moves, there):
     cluster = failsim.loads(CLUSTER.replace("{Service: {}}", "{'Disk S:': {type: Physical Disk}, Service: {}}"))
     text = f"{SAVED}\n{moves}\n{IMPORTED}".replace("C:", "S:")
     assert ports(failsim.run(failsim.runbook("a.cmd", cluster, text=text)))[1] == there
@@ -132,7 +132,7 @@ def test_a_file_beside_the_procedure_is_on_every_node(tmp_path):
     assert ports(verdict) == [81, 81]
 
 
-def test_later_steps_know_what_earlier_ones_have_saved():
+def test_later_steps_see_files_saved_by_earlier_steps():
     steps = rf"""steps:
   - do: [reg add {KEY} /v Port /t REG_DWORD /d 81 /f, reg export {KEY} C:\Temp\s.reg]
   - do: reg import C:\Temp\s.reg
@@ -147,7 +147,7 @@ def test_later_steps_know_what_earlier_ones_have_saved():
     assert [str(write.fate) for write in verdict.writes][-2:] == ["rejected", "kept"]
 
 
-def test_a_node_that_is_down_shares_nothing():
+def test_shares_of_a_down_node_are_unavailable():
     steps = rf"""steps:
   - {{do: [reg add {KEY} /v Port /t REG_DWORD /d 81 /f, reg export {KEY} C:\s.reg], on: NODE2}}
   - {{fault: crash, node: NODE2}}
@@ -160,7 +160,7 @@ def test_a_node_that_is_down_shares_nothing():
 
 @pytest.mark.parametrize("saves", [f"script: reg export {KEY} C:\\s.reg /y", f"do: reg export {KEY} C:\\s.reg /y"])
 @pytest.mark.parametrize("found", [80, 81])
-def test_schedules_that_differ_in_a_file_alone_go_on_apart(saves, found):
+def test_schedules_that_differ_only_in_a_file_are_not_merged(saves, found):
     """The edit comes before the export or after it; by the import nothing else tells the two apart."""
     steps = rf"""steps:
   - at: {{between: [1s, 9s]}}
@@ -207,7 +207,7 @@ def test_a_sentence_copies_files_and_nothing_else(sentence, there):
     [r"if exist %TEMP%\port.done EDIT", r"if (Test-Path $env:TEMP\port.done) { EDIT }"],
     ids=["cmd", "powershell"],
 )
-def test_a_line_finds_the_file_that_another_one_has_left(makes, asks):
+def test_line_finds_a_file_written_by_another_line(makes, asks):
     edit = f"reg add {KEY} /v Port /t REG_DWORD /d 81 /f"
     found = [
         failsim.run(failsim.loads(f"{CLUSTER}steps: {json.dumps([{'do': line} for line in lines])}"))

@@ -21,7 +21,7 @@ def answers(file: str, text: str) -> dict[int, str]:
     [("a.ps1", POWERSHELL, f"if ({{}}) {{{{ {EDIT} }}}}"), ("a.cmd", BATCH, f"{{}} {EDIT} >nul")],
     ids=["powershell", "cmd"],
 )
-def test_a_guard_is_answered_or_said_to_be_not_known(file, guards, form):
+def test_guard_is_evaluated_or_reported_as_unknown(file, guards, form):
     found = answers(file, "\n".join(form.format(question) for _, question in guards))
     wrong = {question: found.get(line, "no") for line, (_, question) in enumerate(guards, 1)}
     assert {each: (answer, wrong[each]) for answer, each in guards if wrong[each] != answer} == {}

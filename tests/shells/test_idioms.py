@@ -42,5 +42,5 @@ def found(ending, text):
 
 
 @pytest.mark.parametrize(("ending", "right", "text"), IDIOMS)
-def test_an_idiom_is_judged_right(ending, right, text):
+def test_idiom_gets_the_expected_verdict(ending, right, text):
     assert found(ending, text) == right

@@ -7,7 +7,7 @@ import pytest
 import failsim
 from failsim.shells.powershell.runtime.compiler import Compiler
 from failsim.syntax.powershell.parser import parse_script
-from tests.shells.test_doubt import CLUSTER, EDIT
+from tests.shells.test_skipped import CLUSTER, EDIT
 
 VALID = [
     "$x.Cells.Item(1, 2) = 1; $task.Value('a') += 1; [Foo]::Bar(1) = 2",

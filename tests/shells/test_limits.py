@@ -82,8 +82,8 @@ def test_a_replacement_cannot_grow_without_limit():
 @pytest.mark.parametrize(
     ("line", "why"),
     [
-        ("A" * (limits.LONGEST_LINE + 1), "the line has more than 32,767"),
-        (f"```\n{' ' * limits.LONGEST_LINE}{REG}\n```", "the line has more than 32,767"),
+        ("A" * (limits.MAX_LINE_LENGTH + 1), "the line has more than 32,767"),
+        (f"```\n{' ' * limits.MAX_LINE_LENGTH}{REG}\n```", "the line has more than 32,767"),
         ("and so on " * 401, "more than 4,000 characters"),
         ("QUJD" * 251, "a word of more than 1,000"),
         (f"| 2 | {'QUJD' * 251} |", "a word of more than 1,000"),

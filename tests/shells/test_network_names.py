@@ -38,13 +38,13 @@ MOVES = 'cluster group "SQL Server (MSSQLSERVER)" /moveto:NODE1 /wait'
         ("a.ps1", f"reg {ADD.replace('81', '80')}\npsexec \\\\SQLPROD reg {ADD}"),
     ],
 )
-def test_a_network_name_leads_to_the_owner_of_its_group(file, text):
+def test_network_name_resolves_to_the_owner_of_its_group(file, text):
     verdict = rehearsed(CLUSTER, file, text)
     assert verdict.passed_over == ()
     assert ports(verdict) == [80, 81]
 
 
-def test_it_leads_elsewhere_when_the_group_has_moved():
+def test_network_name_follows_a_group_move():
     assert ports(rehearsed(CLUSTER, "a.cmd", f"{MOVES}\npsexec \\\\SQLPROD reg {ADD}")) == [81, 80]
 
 
@@ -56,7 +56,7 @@ def test_it_leads_elsewhere_when_the_group_has_moved():
         (f'powershell "Invoke-Command SQLPRD {{ {SET} }}"', "'SQLPRD' is not a node or a network name of this cluster"),
     ],
 )
-def test_a_name_that_leads_nowhere_is_said(text, why):
+def test_unresolvable_name_is_reported(text, why):
     verdict = rehearsed(CLUSTER, "a.cmd", text)
     assert ports(verdict) == [80, 80]
     assert why in verdict.passed_over[0].why

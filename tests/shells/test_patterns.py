@@ -57,7 +57,9 @@ def test_wildcards_match_as_in_fnmatch():
     for seed in range(sizes.PATTERNS):
         draw = random.Random(seed)
         pattern, text = ("".join(draw.choices(chars, k=draw.randint(0, 6))) for chars in ("ab**?", "ab"))
-        assert bool(re.fullmatch(safe_patterns.simple_wildcard(pattern), text)) == fnmatch.fnmatchcase(text, pattern)
+        assert bool(re.fullmatch(safe_patterns.simple_wildcard_to_regex(pattern), text)) == fnmatch.fnmatchcase(
+            text, pattern
+        )
 
 
 def steps(pattern: str, text: str) -> int:
@@ -75,7 +77,7 @@ def test_an_ordinary_pattern_stays_within_the_allowance_for_each_character(patte
 
 
 def test_a_wildcard_does_not_backtrack():
-    assert steps("^" + safe_patterns.simple_wildcard("*a" * 20 + "*b") + "$", "a" * 60) < 200
+    assert steps("^" + safe_patterns.simple_wildcard_to_regex("*a" * 20 + "*b") + "$", "a" * 60) < 200
 
 
 @pytest.mark.parametrize(

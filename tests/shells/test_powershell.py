@@ -9,7 +9,7 @@ import pytest
 
 import failsim
 from failsim.shells.powershell.vm import interpreter
-from failsim.shells.protocol import End
+from failsim.shells.protocol import ScriptEnd
 from failsim.syntax.errors import ParseError
 from tests import sizes
 from tests.shells.alone import KEY, START, Alone, tree_of
@@ -22,27 +22,27 @@ SCRIPTS = [case["text"] for name in ("value-program", "value-script") for case i
 
 
 @pytest.mark.parametrize("kind", [kind for kind in RECORDED if kind.startswith("value")])
-def test_it_gives_the_values_that_powershell_gives(kind):
+def test_values_match_powershell(kind):
     for case in RECORDED[kind]:
         ran = Alone(case["text"])
         assert (ran.written(), ran.said) == (case["output"], case.get("said", [])), case["text"]
 
 
 @pytest.mark.parametrize("kind", [kind for kind in RECORDED if kind.startswith("write")])
-def test_it_leaves_the_registry_that_powershell_leaves(kind):
+def test_registry_state_matches_powershell(kind):
     for case in RECORDED[kind]:
         left = tree_of(case["left"]).at(KEY) if case["left"] else None
         assert Alone(case["text"], case["start"]).root.at(KEY) == left, case["text"]
 
 
-def test_a_copy_goes_on_as_the_script_does():
+def test_copied_script_continues_like_the_original():
     for text in random.Random(1).sample(SCRIPTS, 60):
         ran, again = Alone(text), Alone(text, START, copies=True)
         assert again.written() == ran.written(), text
         assert again.root == ran.root, text
 
 
-def test_two_scripts_are_equal_where_they_go_on_alike():
+def test_script_states_are_equal_if_they_continue_identically():
     def key(port, less):
         text = f"$x = Get-ItemPropertyValue HKLM:\\{KEY} Port; $x = $x - {less}; Start-Sleep 1; $x"
         return Alone(text, {"": {"Port": ["DWord", port]}}, only=2).shell.key()
@@ -93,13 +93,13 @@ PIECES = [
 def problem_of(text):
     """What is wrong with a script; None: it ran to its end."""
     try:
-        assert isinstance(Alone(text).end, End)
+        assert isinstance(Alone(text).end, ScriptEnd)
     except ParseError as problem:
         return problem
     return None
 
 
-def test_a_garbled_script_ends_or_is_refused_at_a_place_in_it():
+def test_garbled_script_terminates_or_is_rejected_with_a_location():
     rng = random.Random(2)
     for _ in range(sizes.GARBLED_TEXTS // 4):
         text = rng.choice(SCRIPTS)
@@ -119,7 +119,7 @@ def test_a_garbled_script_ends_or_is_refused_at_a_place_in_it():
         "$t = 'ab'; while (1) { $t += $t }",
     ],
 )
-def test_a_script_that_never_ends_is_one_line(text, monkeypatch):
+def test_infinite_loop_is_a_one_line_error(text, monkeypatch):
     monkeypatch.setattr(interpreter, "MOST_STEPS", 20_000)
     end = Alone(text).end
     assert "\n" not in end.why
@@ -147,7 +147,7 @@ Start-ClusterResource Spooler
 """
 
 
-def test_what_a_script_does_depends_on_the_cluster():
+def test_script_behavior_depends_on_the_cluster():
     cluster = failsim.loads(json.dumps(CLUSTER))
     run = failsim.run(failsim.runbook("change.ps1", cluster, text=DECIDES))
     assert run.writes["line 4"].fate == "lost"
@@ -155,7 +155,7 @@ def test_what_a_script_does_depends_on_the_cluster():
     assert kept.writes["line 4"].fate == "kept"
 
 
-def test_a_script_is_a_step_of_a_scenario():
+def test_script_runs_as_a_scenario_step():
     written = failsim.runbook("change.ps1", failsim.loads(json.dumps(CLUSTER)), text=DECIDES).text
     assert failsim.run(failsim.loads(written)).writes["line 4"].fate == "lost"
 
@@ -174,7 +174,7 @@ EDIT = "Set-ItemProperty HKLM:\\SOFTWARE\\Contoso\\S Port 8080"
     ],
 )
 @pytest.mark.parametrize("named", ["", "-ScriptBlock "])
-def test_a_block_is_the_block_wherever_it_stands(where, named):
+def test_script_block_is_recognized_in_any_argument_position(where, named):
     cluster = failsim.loads(json.dumps(CLUSTER))
     run = failsim.run(failsim.runbook("change.ps1", cluster, text=f"{where} {named}{{ {EDIT} }}"))
     assert [write.fate for write in run.writes] == ["lost"]
@@ -193,14 +193,14 @@ def test_a_block_is_the_block_wherever_it_stands(where, named):
 @pytest.mark.parametrize(
     "opened", ["OpenSubKey('SOFTWARE\\Contoso\\S', $true)", "CreateSubKey('SOFTWARE\\Contoso\\S')"]
 )
-def test_net_opens_a_key_here_or_on_another_node(root: str, fate: str, opened: str) -> None:
+def test_dotnet_opens_local_and_remote_keys(root: str, fate: str, opened: str) -> None:
     text = f"$key = {root}.{opened}\n$key.SetValue('Port', 8080, 'DWord')"
     run = failsim.run(failsim.runbook("change.ps1", failsim.loads(json.dumps(CLUSTER)), text=text))
     assert run.passed_over == ()
     assert run.writes["line 2"].fate == fate
 
 
-def test_net_reads_a_text_as_it_is_written_where_it_is_told_to() -> None:
+def test_dotnet_reads_an_unexpanded_string_on_request() -> None:
     start = {"": {"Path": ["ExpandString", "%SystemRoot%\\x"]}}
     text = (
         "$key = [Microsoft.Win32.Registry]::LocalMachine.OpenSubKey('SOFTWARE\\Contoso\\T')\n"
@@ -210,7 +210,7 @@ def test_net_reads_a_text_as_it_is_written_where_it_is_told_to() -> None:
     assert Alone(text, start).output == ["C:\\Windows\\x", "%SystemRoot%\\x", True]
 
 
-def test_all_that_a_regular_expression_finds() -> None:
+def test_regex_returns_all_matches() -> None:
     text = "[regex]::Matches('([A]) and ([B c])', '\\[([^\\]]+)\\]') | ForEach-Object { $_.Groups[1].Value }"
     assert Alone(text).output == ["A", "B c"]
 
@@ -241,7 +241,7 @@ def test_all_that_a_regular_expression_finds() -> None:
         "regedit /s C:\\port.reg",
     ],
 )
-def test_what_may_change_anything_and_is_not_followed_is_said(text):
+def test_unanalyzed_code_that_may_change_state_is_reported(text):
     run = failsim.run(failsim.runbook("change.ps1", failsim.loads(json.dumps(CLUSTER)), text=f"$x = 1\n{text}"))
     (passed,) = run.passed_over
     assert passed.line == 2
@@ -259,7 +259,7 @@ def test_what_may_change_anything_and_is_not_followed_is_said(text):
         ("function Set-It { param([Parameter(Mandatory)]$Port) $Port }\n$Port = Set-It 8080", None),
     ],
 )
-def test_what_only_whoever_runs_it_knows_is_said(begin, named):
+def test_missing_user_input_is_reported(begin, named):
     text = f"{begin}\n{EDIT.replace('8080', '$Port')}"
     run = failsim.run(failsim.runbook("change.ps1", failsim.loads(json.dumps(CLUSTER)), text=text))
     assert [(passed.line, passed.text) for passed in run.passed_over] == ([(1, named)] if named else [])
@@ -279,13 +279,13 @@ HEAD = (
         "$head | Set-Content $f; Add-Content $f '\"Port\"=dword:7'",
     ],
 )
-def test_a_reg_file_that_a_script_writes_is_what_it_imports(written):
+def test_script_imports_the_reg_file_that_it_wrote(written):
     text = f"{HEAD}\n{written}\nif (Test-Path $f) {{ reg import $f 2>&1 | Out-Null }}"
     run = failsim.run(failsim.runbook("change.ps1", failsim.loads(json.dumps(CLUSTER)), text=text))
     assert [(write.label, write.fate) for write in run.writes] == [("line 3", "kept")]
 
 
-def test_a_write_on_another_node_is_no_part_of_an_image():
+def test_remote_writes_to_both_nodes_are_kept_without_anomalies():
     text = """foreach ($n in 'NODE1', 'NODE2') {
   $r = [Microsoft.Win32.RegistryKey]::OpenRemoteBaseKey('LocalMachine', $n)
   $r.OpenSubKey('SOFTWARE\\Contoso\\S', $true).SetValue('Port', 8080, 'DWord')
@@ -296,7 +296,7 @@ def test_a_write_on_another_node_is_no_part_of_an_image():
 
 
 @pytest.mark.parametrize("of", ["Elapsed.TotalMinutes -gt 5", "ElapsedMilliseconds -gt 300000"])
-def test_a_loop_that_waits_with_a_stopwatch_ends_in_time(of):
+def test_stopwatch_wait_loop_ends_on_time(of):
     text = f"""$watch = [System.Diagnostics.Stopwatch]::StartNew()
 while ((Get-ClusterResource Spooler).State -ne 'Offline') {{
   if ($watch.{of}) {{ Set-ItemProperty HKLM:\\SOFTWARE\\Contoso\\S Waited 1; break }}
@@ -309,7 +309,7 @@ $watch.Stop(); "$($watch.Elapsed)"
     assert (write.value, 300_000_000 < write.at < 330_000_000, run.passed_over) == ("Waited", True, ())
 
 
-def test_a_text_that_is_run_stands_where_it_is_run():
+def test_invoke_expression_is_attributed_to_the_calling_line():
     text = """$name = 'Port'
 iex "`$x = 81; Set-ItemProperty HKLM:\\SOFTWARE\\Contoso\\S $name `$x"
 'Set-ItemProperty HKLM:\\SOFTWARE\\Contoso\\S Other $x' | Invoke-Expression
@@ -336,13 +336,13 @@ Invoke-Expression 'if ('"""
         ("EDIT\nthrow 'done'", []),
     ],
 )
-def test_what_a_script_does_not_come_to_is_said(text, lines):
+def test_unreached_commands_are_reported(text, lines):
     text = text.replace("EDIT", "Set-ItemProperty HKLM:\\SOFTWARE\\Contoso\\S Port 7")
     run = failsim.run(failsim.runbook("change.ps1", failsim.loads(json.dumps(CLUSTER)), text=text))
     assert [passed.line for passed in run.passed_over] == lines
 
 
-def test_what_reg_has_exported_can_be_changed_and_imported():
+def test_reg_export_can_be_edited_and_imported():
     text = """reg export HKLM\\SOFTWARE\\Contoso\\S C:\\s.reg /y
 (Get-Content C:\\s.reg) -replace 'dword:00000050', 'dword:00000051' | Set-Content C:\\s.reg
 reg import C:\\s.reg"""
@@ -392,7 +392,7 @@ def test_private_properties_are_set_by_a_table():
         ("if ((Get-Service W3SVC).Status -eq 'Stopped') { Start-Service W3SVC }\n" + EDIT, ["kept"]),
     ],
 )
-def test_what_is_ordinarily_typed_runs(text, fates):
+def test_common_commands_run(text, fates):
     run = failsim.run(failsim.runbook("change.ps1", failsim.loads(json.dumps(CLUSTER)), text=text))
     assert not run.passed_over
     assert [write.fate for write in run.writes] == fates
@@ -412,14 +412,14 @@ def test_what_is_ordinarily_typed_runs(text, fates):
         (f"Enter-PSSession NODE2\n{EDIT}\nExit-PSSession", 1, "still run on NODE1"),
     ],
 )
-def test_what_would_not_run_is_said(text, line, why):
+def test_code_that_would_not_run_is_reported(text, line, why):
     run = failsim.run(failsim.runbook("change.ps1", failsim.loads(json.dumps(CLUSTER)), text=text))
     assert run.passed_over[0].line == line
     assert why in run.passed_over[0].why
 
 
 @pytest.mark.parametrize("text", ["$x ?? 5", "Get-Date && Get-Date", "$x ? 1 : 2", "Get-Date\n | Out-Null"])
-def test_what_only_powershell_7_reads_is_said(text):
+def test_powershell_7_only_syntax_is_reported(text):
     """Windows PowerShell 5.1 runs nothing of such a script."""
     cluster = failsim.loads(json.dumps(CLUSTER))
     (passed,) = failsim.run(failsim.runbook("change.ps1", cluster, text=f"{text}\n{EDIT}")).passed_over
@@ -452,17 +452,17 @@ OTHER = "param($Port = 81)\nSet-ItemProperty HKLM:\\SOFTWARE\\Contoso\\S Port $P
         "(Start-Job -FilePath .\\other.ps1 | Wait-Job | Receive-Job)",
     ],
 )
-def test_a_script_beside_it_is_run(text, tmp_path):
+def test_sibling_script_is_run(text, tmp_path):
     text = text.replace("EDIT", f"{EDIT}; {EDIT}")
     assert fates(text, folder=tmp_path, other=OTHER) == (["kept"], [])
 
 
-def test_what_a_called_script_does_not_come_to_is_said(tmp_path):
+def test_unreached_commands_in_a_called_script_are_reported(tmp_path):
     assert fates(f".\\other.ps1\n{EDIT}", folder=tmp_path, other=f"exit 1\n{EDIT}") == (["kept"], [1])
     assert fates(f".\\other.ps1\n{EDIT}", folder=tmp_path, other=f"exit\n{EDIT}") == (["kept"], [])
 
 
-def test_functions_of_a_script_beside_it_are_known(tmp_path):
+def test_functions_of_a_sibling_script_are_available(tmp_path):
     common = "function Set-Port($Port) { Set-ItemProperty HKLM:\\SOFTWARE\\Contoso\\S Port $Port }"
     assert fates(". .\\common.ps1\nSet-Port 81", folder=tmp_path, common=common) == (["kept"], [])
     assert fates(". .\\common.ps1\nSet-Port 81", folder=tmp_path, common="if (") == ([], [1, 2])
@@ -486,7 +486,7 @@ ADD = "reg add HKLM\\SOFTWARE\\Contoso\\S /v Port /t REG_DWORD /d 81 /f"
         (f"wmic service where \"name='Spooler'\" call stopservice\n{ADD}", ["kept"]),
     ],
 )
-def test_other_programs_do_what_they_do_in_cmd(text, found):
+def test_native_programs_behave_as_in_cmd(text, found):
     assert fates(text)[0] == found
 
 
@@ -506,27 +506,27 @@ def test_other_programs_do_what_they_do_in_cmd(text, found):
         "Install-Module SqlServer -Force",
     ],
 )
-def test_what_has_nothing_to_do_with_a_key_of_a_service_is_passed_in_silence(text):
+def test_commands_unrelated_to_service_keys_are_silently_ignored(text):
     assert fates(f"{text}\n{EDIT}") == (["kept"], [])
 
 
-def test_a_script_knows_its_machine():
+def test_script_can_query_its_machine():
     text = "if ([Environment]::MachineName -eq 'NODE1' -and [Net.Dns]::GetHostName() -eq 'NODE1') { EDIT }"
     assert fates(text.replace("EDIT", EDIT)) == (["kept"], [])
     assert fates(f"if ([Environment]::ProcessorCount -gt 4) {{ {EDIT} }}") == ([], [1])
 
 
-def test_a_variable_that_is_empty_on_the_other_node_is_said():
+def test_variable_that_is_empty_on_the_remote_node_is_reported():
     text = "$port = 81\nInvoke-Command NODE1 { Set-ItemProperty HKLM:\\SOFTWARE\\Contoso\\S Port $port }"
     assert fates(text) == ([], [2])
     assert fates(text.replace("$port }", "$using:port }")) == (["kept"], [])
 
 
-def test_a_block_is_made_of_a_text():
+def test_script_block_can_be_created_from_a_string():
     text = f"$edit = '{EDIT}'; Invoke-Command NODE1 -ScriptBlock ([scriptblock]::Create($edit))"
     assert fates(text) == (["kept"], [])
 
 
-def test_the_lines_of_a_file_are_gone_through():
+def test_script_iterates_over_the_lines_of_a_file():
     text = "'NODE1', 'x' | Set-Content C:\\n.txt\nswitch -File C:\\n.txt { NODE1 { EDIT } }"
     assert fates(text.replace("EDIT", EDIT)) == (["kept"], [])

@@ -62,7 +62,7 @@ def fates(verdict: Run) -> list[str]:
         (r"Set-Item Env:PART Log; Set-ItemProperty APP\$env:PART A 1", "Log"),
     ],
 )
-def test_a_path_names_these_keys(text: str, keys: str) -> None:
+def test_path_resolves_to_the_expected_keys(text: str, keys: str) -> None:
     verdict = checked(text)
     assert sorted(write.key.rpartition("\\")[2] for write in verdict.writes) == keys.split()
     assert not verdict.unresolved
@@ -83,7 +83,7 @@ def test_a_path_names_these_keys(text: str, keys: str) -> None:
         r"Set-ItemProperty HKLM:\SYSTEM\CurrentControlSet\Services\App\Paramters Port 1",
     ],
 )
-def test_an_edit_of_what_is_missing_is_rejected(text: str) -> None:
+def test_edit_of_a_missing_item_is_rejected(text: str) -> None:
     assert fates(checked(text)) == ["rejected"]
 
 
@@ -95,7 +95,7 @@ def test_an_edit_of_what_is_missing_is_rejected(text: str) -> None:
         r"Set-ItemProperty HKCU:\Software\Mine A 1",
     ],
 )
-def test_what_changes_nothing_that_matters_passes(text: str) -> None:
+def test_irrelevant_changes_pass(text: str) -> None:
     verdict = checked(f"{text}\nSet-ItemProperty APP Port 1")
     assert (fates(verdict), verdict.passed) == (["kept"], True)
 
@@ -143,7 +143,7 @@ def test_a_write_to_a_key_of_windows_is_judged_on_an_assumption(text: str) -> No
         (r"if (Get-ChildItem .\patches) { Set-ItemProperty APP Port 1 }", "a.ps1"),
     ],
 )
-def test_what_is_not_described_or_modelled_is_unresolved(text: str, file: str) -> None:
+def test_undescribed_or_unmodeled_target_is_unresolved(text: str, file: str) -> None:
     verdict = checked(text, file)
     assert not verdict.writes
     assert not verdict.passed

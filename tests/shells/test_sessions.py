@@ -26,7 +26,7 @@ def rehearsed(text, **how):
         ("icm $s { param($n) } -ArgumentList 3; icm $s { param($n = 5) SET $n }", 5),
     ],
 )
-def test_what_a_block_finds(text, seats):
+def test_variables_visible_to_a_remote_block(text, seats):
     verdict = failsim.run(rehearsed(text))
     assert not verdict.passed_over
     assert verdict.to_json()["registry"]["LIC2"][r"HKLM\SOFTWARE\Kestrel\License"]["Seats"] == seats
@@ -45,6 +45,6 @@ Start-ClusterResource 'License Server'
 
 
 @pytest.mark.parametrize(("waits", "passed"), [("Wait-Job $job", True), ("Start-Sleep 1", None)])
-def test_a_check_proves_nothing_of_a_job_that_nobody_waits_for(waits, passed):
+def test_check_is_inconclusive_for_a_job_that_is_not_awaited(waits, passed):
     text = f"$job = icm $s {{ SET 7 }} -AsJob\n{waits}\nMove-ClusterGroup 'License Role' -Node LIC2"
     assert failsim.check(rehearsed(text, pace="1s-1min")).passed is passed

@@ -24,12 +24,12 @@ def judged(service: Service, text: str, folder: Path) -> subprocess.CompletedPro
 
 
 @pytest.mark.parametrize("service", SERVICES, ids=ids)
-def test_the_services_own_schema_takes_its_file(service: Service, tmp_path: Path) -> None:
+def test_ci_file_is_valid_against_the_service_schema(service: Service, tmp_path: Path) -> None:
     done = judged(service, service.text, tmp_path)
     assert done.returncode == 0, done.stdout + done.stderr
 
 
 @pytest.mark.parametrize("service", SERVICES, ids=ids)
-def test_the_schema_would_see_a_mistake(service: Service, tmp_path: Path) -> None:
+def test_schema_detects_a_planted_error(service: Service, tmp_path: Path) -> None:
     wrong = service.text.replace("steps:", "stepps:").replace("script:", "scripts:")
     assert judged(service, wrong, tmp_path).returncode == 1

@@ -103,14 +103,14 @@ def test_a_command_prints_what_the_page_shows(page: Path, number: int, tmp_path:
 
 
 @pytest.mark.parametrize(("page", "number"), of_language("yaml"))
-def test_a_scenario_comes_out_as_it_says(page: Path, number: int) -> None:
+def test_documented_scenario_meets_its_expectations(page: Path, number: int) -> None:
     block = list(blocks(page))[number]
     if block.text.startswith("scenario:"):
         assert failsim.run(failsim.loads(block.text)).failures == ()
 
 
 @pytest.mark.parametrize(("page", "number"), of_language("python"))
-def test_its_python_runs(page: Path, number: int, tmp_path: Path) -> None:
+def test_documented_python_runs(page: Path, number: int, tmp_path: Path) -> None:
     typed(page, number, tmp_path)
     done = run([sys.executable, "-c", list(blocks(page))[number].text], tmp_path)
     assert done.returncode == 0, done.stderr
@@ -128,7 +128,7 @@ def test_every_word_of_a_verdict_is_explained() -> None:
         assert f"`{word}`" in explained
 
 
-def test_the_page_of_causes_shows_them_in_the_order_in_which_the_judge_tries_them() -> None:
+def test_causes_page_lists_causes_in_the_order_of_the_judge() -> None:
     assert render_cause_table() in (DOCS / "reference" / "fates.md").read_text(encoding="utf-8")
 
 
@@ -164,7 +164,7 @@ def test_the_generated_pages_are_current() -> None:
 
 
 @pytest.mark.ci
-def test_the_site_builds_and_every_link_in_it_leads_somewhere(tmp_path: Path) -> None:
+def test_site_builds_without_broken_links(tmp_path: Path) -> None:
     """Sphinx in strict mode: a page in no table of contents, a link to no page or heading is an error."""
     pytest.importorskip("sphinx", reason="the site is built with the extra docs")
     done = run([sys.executable, "-m", "sphinx", "-q", "-W", "--keep-going", str(DOCS), str(tmp_path / "site")], ROOT)

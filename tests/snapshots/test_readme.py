@@ -51,7 +51,7 @@ def test_ci_calls_the_readmes_own_test_command() -> None:
     assert "python3 -m pytest" in ci
 
 
-def test_what_the_readme_links_to_is_there() -> None:
+def test_readme_link_targets_exist() -> None:
     links = re.findall(r"\]\(([^)#]+)", README)
     assert links
     assert [link for link in links if "://" not in link and not (ROOT / link).exists()] == []

@@ -36,14 +36,14 @@ def errors(verdict: Verdict) -> list[str]:
     return [event.error.name for event in verdict.history if isinstance(event, events.Command) and event.error]
 
 
-def test_a_node_without_which_there_is_no_quorum_is_not_stopped() -> None:
+def test_stopping_a_node_needed_for_quorum_is_refused() -> None:
     verdict = run("at: 10s, fault: crash, node: C", "at: 60s, on: A, do: Stop-ClusterNode B")
     assert errors(verdict) == ["ERROR_INVALID_STATE"]
     assert verdict.resources["SQL"] == {"state": "Online", "node": "A"}
     assert errors(run("at: 60s, on: A, do: Stop-ClusterNode B")) == []
 
 
-def test_a_node_that_runs_is_evicted_and_its_group_moves() -> None:
+def test_evicting_a_running_node_moves_its_group() -> None:
     verdict = run("at: 10s, on: B, do: Remove-ClusterNode A -Force", "at: 60s, on: B, do: Get-ClusterNode")
     assert errors(verdict) == []
     assert verdict.resources["SQL"]["state"] == "Online"
@@ -56,7 +56,7 @@ def test_server_2008_r2_drains_no_node() -> None:
     assert errors(run(drain, release="2025")) == []
 
 
-def test_a_dependent_may_bring_back_what_somebody_took_offline() -> None:
+def test_dependent_may_bring_an_offline_dependency_online() -> None:
     """Documents disagree (fact 158): an unseeded run takes the way that undoes more."""
     steps = ("at: 10s, do: Stop-ClusterResource SQL", "at: 60s, do: Move-ClusterGroup G -Node B")
     assert run(*steps).resources["SQL"]["state"] == "Online"
@@ -71,7 +71,7 @@ def test_a_disabled_service_does_not_start() -> None:
     assert verdict.resources["SQL"]["node"] != "A"
 
 
-def test_drained_groups_return_when_they_are_told_to() -> None:
+def test_drained_groups_fail_back_when_requested() -> None:
     """Policy: as AutoFailbackType says, which is off until somebody sets it."""
     drain = "at: 10s, on: A, do: Suspend-ClusterNode A -Drain"
     for told, node in (
@@ -84,7 +84,7 @@ def test_drained_groups_return_when_they_are_told_to() -> None:
         assert verdict.resources["SQL"] == {"state": "Online", "node": node}, told
 
 
-def test_on_nt_4_two_nodes_run_a_service_until_the_loser_withdraws() -> None:
+def test_nt4_runs_a_service_on_two_nodes_until_the_loser_withdraws() -> None:
     """And what is typed in these seconds counts on the node that has the quorum disk."""
     text = CLUSTER.replace("preferred_owners: [A]", "preferred_owners: [B]").replace(
         "nodes: [A, B, C]", "nodes: [A, B]"

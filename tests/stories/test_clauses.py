@@ -53,7 +53,7 @@ def at(verdict: Verdict, resource: str = "Spooler") -> tuple[str, str]:
     return verdict.resources[resource]["state"], verdict.resources[resource]["node"]
 
 
-def test_a_paused_node_keeps_what_it_has_and_takes_nothing_new() -> None:
+def test_paused_node_keeps_its_groups_and_accepts_no_new_ones() -> None:
     """Fact 60."""
     verdict = run("at: 1s, do: cluster node NODE2 /pause", "at: 10s, fault: fail, resource: Spooler")
     assert at(verdict) == ("Online", "NODE1")
@@ -62,7 +62,7 @@ def test_a_paused_node_keeps_what_it_has_and_takes_nothing_new() -> None:
     assert at(run("at: 1s, do: cluster node NODE1 /pause")) == ("Online", "NODE1")
 
 
-def test_a_paused_node_takes_what_nobody_else_can_and_keeps_it_offline() -> None:
+def test_paused_node_is_last_resort_host_and_keeps_group_offline() -> None:
     """MS-CMRP 3.1.4.1.70. That it comes online as soon as the node is resumed, or another one is there: assumed."""
     alone = "at: 1s, do: cluster node NODE2 /pause", "at: 10s, fault: crash, node: NODE1"
     assert at(run(*alone)) == ("Offline", "NODE2")
@@ -88,7 +88,7 @@ def test_a_paused_node_is_still_paused_after_a_restart() -> None:
     assert [event.state for event in found(verdict, events.NodeState)] == ["Paused", "Down", "Joining", "Paused"]
 
 
-def test_a_service_that_can_neither_join_nor_form_says_so_and_stops() -> None:
+def test_service_that_cannot_join_or_form_logs_1009_and_stops() -> None:
     """Fact 42, event 1009: the quorum disk is reserved by a member that it does not hear."""
     cut = "at: 90s, fault: partition, between: [[NODE1], [NODE2]]"
     verdict = run("at: 10s, fault: stop-service, node: NODE2", cut, "at: 2min, fault: start-service, node: NODE2")
@@ -115,7 +115,7 @@ def test_from_2008_on_the_second_failure_moves_the_group() -> None:
     assert at(run(failures[0], late, profile="wsfc")) == ("Online", "NODE1"), "the first failure counts no more"
 
 
-def test_a_group_that_fails_goes_from_node_to_node() -> None:
+def test_failing_group_moves_to_the_next_node_in_its_list() -> None:
     """KB 299631: to the next node of its list (the preferred owners, then the others), and round to the first."""
     three = "NODE1, NODE3, NODE2"  # the list is NODE1, NODE2, NODE3
     setup = "at: 1s, do: cluster res Spooler /prop RestartThreshold=0"
@@ -139,7 +139,7 @@ def test_a_group_beyond_its_threshold_is_left_failed() -> None:
     assert ("NODE2", 1254) in logged(verdict)
 
 
-def test_a_failure_is_told_in_the_words_of_its_generation() -> None:
+def test_failure_event_text_depends_on_the_generation() -> None:
     """WSFC events, 1069 and 1254; before Server 2008 there were groups, and no roles."""
     setup = (
         "at: 1s, do: cluster res Spooler /prop RestartThreshold=0",
@@ -159,7 +159,7 @@ def test_a_failure_is_told_in_the_words_of_its_generation() -> None:
         assert told[1].text.startswith(left)
 
 
-def test_dependents_are_taken_offline_with_a_failure_and_come_back_after_the_restart() -> None:
+def test_dependents_go_offline_on_failure_and_return_after_restart() -> None:
     """Fact 71."""
     verdict = run("at: 10s, fault: fail, resource: Disk")
     seen = [(event.resource, str(event.state)) for event in found(verdict, events.ResourceState)]
@@ -174,7 +174,7 @@ def test_nested_keys_have_an_image_each_restored_in_the_order_of_their_numbers()
     assert restored == ["Spooler", "Sub"]
 
 
-def test_what_is_on_its_way_refuses_the_way_back() -> None:
+def test_pending_state_rejects_the_opposite_transition() -> None:
     """Fact 125: 5023, 5908, 5084."""
     offline = "at: 10s, do: cluster res Spooler /offline"
     online = "at: 10500ms, do: cluster res Spooler /online"
@@ -184,7 +184,7 @@ def test_what_is_on_its_way_refuses_the_way_back() -> None:
     assert refusals(run(moving, "at: 10500ms, do: cluster res Spooler /offline")) == ["ERROR_CLUSTER_GROUP_MOVING"]
 
 
-def test_only_what_is_online_can_be_failed() -> None:
+def test_only_an_online_resource_can_be_failed() -> None:
     """MS-CMRP 3.1.4.1.17: 5084, whatever else it is."""
     offline = "at: 10s, do: cluster res Spooler /offline /wait"
     assert refusals(run(offline, "do: cluster res Spooler /fail")) == ["ERROR_RESMON_INVALID_STATE"]
@@ -202,7 +202,7 @@ def test_a_failed_resource_that_is_taken_offline_is_left_alone() -> None:
     assert at(run(*failed, offline, move)) == ("Offline", "NODE2")
 
 
-def test_a_group_whose_target_dies_meanwhile_comes_online_where_it_was() -> None:
+def test_group_returns_to_source_when_move_target_crashes() -> None:
     """Assumed: somebody has to host it."""
     moving = "at: 10s, do: 'cluster group \"Print Group\" /moveto:NODE2'"
     assert at(run(moving, "at: 10500ms, fault: crash, node: NODE2")) == ("Online", "NODE1")
@@ -215,7 +215,7 @@ def test_checkpoint_commands_need_the_node_that_owns_the_group() -> None:
     assert refusals(run("at: 9s, fault: crash, node: NODE1", f"at: 10s, {add}")) == ["ERROR_HOST_NODE_NOT_AVAILABLE"]
 
 
-def test_the_database_is_not_written_where_the_cluster_is_not_reached() -> None:
+def test_database_write_fails_when_the_cluster_is_unreachable() -> None:
     """Fact 87: a change is a global update."""
     edit = "at: 12s, on: NODE2, do: cluster res Spooler /priv Port=1, as: edit"
     assert run(edit).writes["edit"].fate is failsim.Fate.KEPT
@@ -235,14 +235,14 @@ def test_reg_exe_changes_the_copy_of_one_node_alone() -> None:
 BACK = ("at: 10s, fault: crash, node: NODE1", "at: 1min, fault: boot, node: NODE1")
 
 
-def test_a_group_fails_back_only_where_it_is_told_to() -> None:
+def test_failback_happens_only_when_enabled() -> None:
     """Fact 69: AutoFailbackType is 0 where nobody has set it."""
     assert at(run(*BACK)) == ("Online", "NODE2")
     told = "at: 1s, do: 'cluster group \"Print Group\" /prop AutoFailbackType=1'"
     assert at(run(told, *BACK)) == ("Online", "NODE1")
 
 
-def test_half_a_failback_window_is_none() -> None:
+def test_incomplete_failback_window_is_ignored() -> None:
     """Fact 69: both hours are needed. It is midnight when time starts, and half past when it ends."""
     told = "at: 1s, do: 'cluster group \"Print Group\" /prop AutoFailbackType=1 FailbackWindowStart=22'"
     assert at(run(told, *BACK)) == ("Online", "NODE1")
@@ -250,7 +250,7 @@ def test_half_a_failback_window_is_none() -> None:
     assert at(run(both, *BACK)) == ("Online", "NODE2")
 
 
-def test_a_node_that_is_resumed_brings_no_group_back() -> None:
+def test_resuming_a_node_does_not_trigger_failback() -> None:
     """Assumed."""
     told = "at: 1s, do: 'cluster group \"Print Group\" /prop AutoFailbackType=1'"
     away = "at: 10s, do: 'cluster group \"Print Group\" /moveto:NODE2 /wait'"
@@ -270,7 +270,7 @@ def test_a_restart_waits_for_its_delay() -> None:
     assert restarted(run("at: 1s, do: cluster res Spooler /prop RestartDelay=2500", failure)) == 67.5
 
 
-def test_a_resource_that_stays_failed_is_tried_again_where_that_is_set() -> None:
+def test_failed_resource_is_retried_when_configured() -> None:
     """Fact 66."""
     stays = ("at: 1s, do: cluster res Spooler /prop RestartAction=1 RestartThreshold=0",)
     failure = "at: 61s, fault: fail, resource: Spooler"
@@ -278,21 +278,21 @@ def test_a_resource_that_stays_failed_is_tried_again_where_that_is_set() -> None
     assert at(run(*stays, "do: cluster res Spooler /prop RetryPeriodOnFailure=600000", failure)) == ("Online", "NODE1")
 
 
-def test_a_disk_takes_no_checkpoint() -> None:
+def test_disk_resource_rejects_checkpoints() -> None:
     """The loader refuses a stated one; a command is answered with error 5068, and nothing is saved (fact 22)."""
     verdict = run(r"at: 10s, do: 'cluster resource Disk /addcheckpoints:SOFTWARE\Contoso\Spooler'")
     assert refusals(verdict) == ["ERROR_INVALID_OPERATION_ON_QUORUM"]
     assert found(verdict, events.CheckpointAdded) == []
 
 
-def test_a_damaged_image_needs_no_folder_where_one_resource_has_images() -> None:
+def test_image_damage_needs_no_folder_when_only_one_resource_has_images() -> None:
     """Only its files can be meant."""
     verdict = run("at: 10s, fault: quorum-damage, file: 00000002.CPT")
     damaged = [(event.resource, str(event.key)) for event in found(verdict, events.ImageDamaged)]
     assert damaged == [("Spooler", r"SOFTWARE\Contoso\Spooler\Sub")]
 
 
-def test_a_key_that_a_value_brings_back_is_missed_by_nobody() -> None:
+def test_deleted_key_recreated_by_a_value_is_not_a_loss() -> None:
     """Its deletion is the newest write of the key itself, and no longer what a process should find."""
     gone = rf"at: 10s, do: reg delete {KEY}\Sub /f"
     back = rf"at: 20s, do: reg add {KEY}\Sub\Deep /v Port /t REG_DWORD /d 2 /f"
@@ -300,7 +300,7 @@ def test_a_key_that_a_value_brings_back_is_missed_by_nobody() -> None:
     assert not run(gone, back, move).anomalies
 
 
-def test_a_new_key_is_a_write_only_where_nothing_is_set_in_it(tmp_path: Path) -> None:
+def test_key_creation_counts_as_a_write_only_without_values(tmp_path: Path) -> None:
     """Creating missing parent keys is no write, `reg add KEY` without a value is one."""
     root = r"HKEY_LOCAL_MACHINE\SOFTWARE\New"
     lines = f'[{root}]\n"A"=dword:1\n"B"=dword:2\n[{root}\\Bare]\n[HKEY_LOCAL_MACHINE\\Cluster\\New]\n"C"=dword:3\n'
@@ -319,7 +319,7 @@ def test_a_new_key_is_a_write_only_where_nothing_is_set_in_it(tmp_path: Path) ->
     assert not refusals(verdict)
 
 
-def test_an_arbitration_in_no_time_leaves_one_cluster() -> None:
+def test_instant_arbitration_leaves_one_cluster() -> None:
     """Facts 79, 80: whoever finds the quorum disk granted to somebody else stops, also in the middle of its regroup."""
     cluster = CLUSTER.replace("  groups:", "  timing: {arbitration_wait: 0s}\n  groups:", 1)
     cut = "  - {at: 5s, fault: partition, between: [[NODE1], [NODE2]]}\n"

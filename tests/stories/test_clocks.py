@@ -36,7 +36,7 @@ def entries(history: tuple[AnyEvent, ...]) -> list[tuple[str | None, float, floa
 FAIL_TWICE = "  - {at: 12s, fault: fail, resource: R}\n  - {at: 62s, fault: fail, resource: R}\n"
 
 
-def test_an_entry_bears_the_time_of_its_nodes_clock() -> None:
+def test_log_entry_uses_its_nodes_clock() -> None:
     history = run(plan("{N2: {behind: 3min}}", FAIL_TWICE))[0]
     (first, at, stamp), (second, later, behind) = entries(history)
     assert (first, second) == ("N1", "N2")
@@ -45,7 +45,7 @@ def test_an_entry_bears_the_time_of_its_nodes_clock() -> None:
     assert from_lines(to_lines(history)) == history
 
 
-def test_two_logs_in_order_of_their_stamps_tell_it_backwards() -> None:
+def test_clock_skew_reverses_the_order_of_merged_logs() -> None:
     read = "  - {at: 5min, on: N1, do: 'Get-EventLog System -ComputerName N1,N2 | Sort-Object TimeGenerated'}\n"
     history = run(plan("{N2: {behind: 3min}}", FAIL_TWICE + read))[0]
     output = next(each.output for each in history if isinstance(each, events.Command))
@@ -61,7 +61,7 @@ def test_two_logs_in_order_of_their_stamps_tell_it_backwards() -> None:
         ("Get-EventLog System -ComputerName N2,N1 -Newest 1", ["N2", "N1"]),
     ],
 )
-def test_a_log_is_read_on_its_node_or_from_elsewhere(typed: str, machines: list[str]) -> None:
+def test_log_can_be_read_locally_or_remotely(typed: str, machines: list[str]) -> None:
     history = run(plan("{}", FAIL_TWICE + f"  - {{at: 5min, on: N1, do: '{typed}'}}\n"))[0]
     output = next(each.output for each in history if isinstance(each, events.Command))
     assert [line.split()[1] for line in output.splitlines()[2:]] == machines
@@ -96,14 +96,14 @@ def test_a_failback_window_opens_by_the_owners_clock() -> None:
 
 
 @pytest.mark.parametrize("drift", [-1000, -37, 250])
-def test_a_drifting_clock_is_the_same_with_every_beat_simulated(drift: int) -> None:
+def test_skipping_heartbeats_preserves_history_with_clock_drift(drift: int) -> None:
     steps = FAIL_TWICE + "  - {at: 100s, fault: crash, node: N1}\n  - {at: 130s, fault: boot, node: N1}\n"
     drifting = plan(f"{{N1: {{drift: {drift}, ahead: 7s}}, N2: {{drift: {-drift}}}}}", steps)
     for seed in (None, 1):
         assert run(drifting, seed=seed)[0] == run(drifting, seed=seed, naive=True)[0]
 
 
-def test_the_edit_goes_to_the_wrong_node_because_of_the_clocks_alone() -> None:
+def test_clock_skew_alone_sends_the_edit_to_the_wrong_node() -> None:
     found = failsim.run(scenario("two-event-logs"))
     read = next(each for each in found.history if isinstance(each, events.Command))
     assert [line.split()[1] for line in read.output.splitlines()[2:]] == ["NODE1", "NODE2"]

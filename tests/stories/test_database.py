@@ -13,7 +13,7 @@ from tests.stories.databases import PORT, STORIES, fates, told
 
 
 @pytest.mark.parametrize("name", STORIES)
-def test_a_story_is_told_as_it_is_written(name: str) -> None:
+def test_database_story_produces_expected_events(name: str) -> None:
     story = STORIES[name]
     history = run(story.scenario())[0]
     assert fates(story.scenario()) == story.fates
@@ -22,7 +22,7 @@ def test_a_story_is_told_as_it_is_written(name: str) -> None:
     assert from_lines(to_lines(history)) == history
 
 
-def test_the_story_of_an_outdated_start_is_told() -> None:
+def test_start_from_outdated_database_is_explained() -> None:
     (write,) = failsim.run(STORIES["outdated start"].scenario()).writes
     assert write.why[1:] == (
         "The cluster updated its database on N1 and N2, but quorum logging was off.",
@@ -48,12 +48,12 @@ def test_the_story_of_an_outdated_start_is_told() -> None:
         "by reg.exe": "Editing the registry changed the cluster database only on N2, not on the other nodes.",
     }.items(),
 )
-def test_where_a_change_in_the_database_went_is_told(name: str, told_of_it: str) -> None:
+def test_explanation_traces_a_database_change(name: str, told_of_it: str) -> None:
     (write,) = failsim.run(STORIES[name].scenario()).writes
     assert told_of_it in write.why
 
 
-def test_a_property_acts_as_the_database_that_was_loaded_says() -> None:
+def test_property_takes_its_value_from_the_loaded_database() -> None:
     """RestartAction 0 is set, the old state comes back, and a failure is restarted (facts 65, 88)."""
     scenario = failsim.loads(
         "scenario: a property\ncluster:\n  nodes: [N1, N2]\n  groups: {G: {resources: {R: {}}}}\n"
@@ -65,7 +65,7 @@ def test_a_property_acts_as_the_database_that_was_loaded_says() -> None:
     assert states[-3:] == ["Failed", "OnlinePending", "Online"]
 
 
-def test_a_resource_of_an_old_database_is_there_again() -> None:
+def test_loading_an_old_database_restores_a_deleted_resource() -> None:
     """It is Offline, in its group, and takes what is written for it (fact 88)."""
     verdict = failsim.run(STORIES["resource comes back"].scenario())
     kinds = (events.ResourceDeleted, events.ResourceCreated)
@@ -73,7 +73,7 @@ def test_a_resource_of_an_old_database_is_there_again() -> None:
     assert verdict.resources["R"]["state"] == "Offline"
 
 
-def test_a_refused_update_is_the_answer_of_its_command() -> None:
+def test_rejected_update_fails_its_command() -> None:
     history = run(STORIES["not logged, not made"].scenario())[0]
     (ended,) = [each for each in history if isinstance(each, events.Completed)]
     assert ended.error is not None
@@ -81,7 +81,7 @@ def test_a_refused_update_is_the_answer_of_its_command() -> None:
     assert PORT in {each.text for each in history if isinstance(each, events.Command)}
 
 
-def test_what_reg_exe_set_in_one_copy_is_to_be_set_through_the_cluster() -> None:
+def test_advice_for_reg_exe_database_edit_uses_a_cluster_command() -> None:
     """The advice can be typed, and cures (KB 174070: cluster registry functions)."""
     guid = failsim.run(STORIES["everybody"].scenario()).begin.resources["R"].guid
     key = f"HKLM\\Cluster\\Resources\\{guid}\\Parameters"

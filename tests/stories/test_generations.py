@@ -53,14 +53,14 @@ def test_the_library_runs_under_both_generations(name: str, profile: Profile) ->
 @pytest.mark.parametrize(
     "name", sorted({*NAMES[::5], *(name for name in NAMES if scenario(name).cluster.profile == "wsfc")})
 )
-def test_quiet_time_is_free_where_votes_are_counted(name: str) -> None:
+def test_skipping_heartbeats_preserves_history_under_majority_quorum(name: str) -> None:
     found = scenario(name).under(Profile.WSFC)
     for seed in (None, 1):
         assert to_lines(run(found, seed=seed)[0]) == to_lines(run(found, seed=seed, naive=True)[0])
 
 
 @pytest.mark.parametrize("number", range(sizes.GENERATIONS))
-def test_random_timelines_are_the_same_with_every_beat_simulated(number: int) -> None:
+def test_skipping_heartbeats_preserves_random_histories(number: int) -> None:
     text = to_yaml((generate, with_policies)[number % 2](10_000 + number))
     found = failsim.loads(text).under(Profile.WSFC)
     for seed in (None, number):
@@ -71,7 +71,7 @@ def logged(verdict: failsim.Verdict) -> list[tuple[int, str]]:
     return [(event.event_id, event.source) for event in verdict.history if isinstance(event, events.EventLog)]
 
 
-def test_the_cluster_service_signs_its_entries_by_its_name_of_the_day() -> None:
+def test_event_source_name_depends_on_the_generation() -> None:
     """ClusSvc (KB 316772), Microsoft-Windows-FailoverClustering (TechNet cc773517)."""
     found = scenario("open-regedit")
     assert (1024, "ClusSvc") in logged(failsim.run(found))
@@ -82,7 +82,7 @@ def owners(verdict: failsim.Verdict) -> list[str | None]:
     return [event.owner for event in verdict.history if isinstance(event, events.QuorumOwner)]
 
 
-def test_with_fixed_votes_the_third_of_five_failures_is_the_last() -> None:
+def test_fixed_votes_lose_quorum_when_three_of_five_nodes_fail() -> None:
     """2008 R2: two of five votes are no majority; from 2012 on the cluster runs to its last node."""
     found = scenario("node-by-node")
     text = (found.text or "").replace("profile: wsfc", "profile: wsfc\n  release: 2008 R2")
@@ -179,7 +179,7 @@ def test_a_node_without_a_majority_waits_until_the_others_have_started() -> None
     assert [each for each in states if each[0] > 65] == [(120, "Joining"), (240, "Joining"), (245, "Up"), (245, "Up")]
 
 
-def test_with_a_disk_witness_a_node_that_was_away_forms_with_what_the_disk_knows() -> None:
+def test_returning_node_forms_cluster_from_disk_witness_database() -> None:
     """The disk has a copy of the cluster database (TechNet cc773560; fact 30), the share only a time stamp."""
     found = scenario("behind-the-share")
     text = (found.text or "").replace(
@@ -206,7 +206,7 @@ until: 3min
 """
 
 
-def test_where_the_disk_alone_decides_one_node_is_enough_and_no_disk_is_the_end() -> None:
+def test_disk_only_quorum_needs_one_node_and_the_disk() -> None:
     """ "Causes the cluster quorum to be set to disk only type ... a single point of failure" (Set-ClusterQuorum)."""
     before = failsim.run(failsim.loads(DISK_ONLY.replace("  - {at: 60s, fault: quorum-offline}\n", "")))
     assert before.resources["Service"] == {"state": "Online", "node": "NODE3"}
@@ -248,7 +248,7 @@ until: 30min
 """
 
 
-def test_a_witness_that_failed_votes_again_after_a_quarter_of_an_hour() -> None:
+def test_failed_witness_votes_again_after_15_minutes() -> None:
     """MSDN witnessrestartinterval: 15 minutes; until then the fourth node's vote goes (tie breaker)."""
     history = failsim.run(failsim.loads(WITNESS_BACK)).history
     votes = [

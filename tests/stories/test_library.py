@@ -44,7 +44,7 @@ def test_titles_are_one_sentence_each_and_none_twice() -> None:
     assert len(set(titles)) == len(FILES) > 30
 
 
-def test_the_history_says_what_its_engine_owes() -> None:
+def test_history_records_the_engine_settings() -> None:
     begin = failsim.run(scenario("merely-conforming")).begin
     assert begin.engine == {"saves_on_change": False, "saves_on_offline": False, "saves_on_failure": False}
     assert failsim.run(scenario("offline-edit")).begin.engine == {
@@ -54,7 +54,7 @@ def test_the_history_says_what_its_engine_owes() -> None:
     }
 
 
-def test_what_a_merely_conforming_engine_loses_mscs_keeps() -> None:
+def test_mscs_keeps_writes_that_a_minimal_engine_loses() -> None:
     """The same steps, the switches aside: the gap between MUST and SHOULD (fact 5) is a change that is lost."""
     conforming, mscs = scenario("merely-conforming"), scenario("saves-on-change")
     assert [(step.act, step.when) for step in conforming.steps] == [(step.act, step.when) for step in mscs.steps]

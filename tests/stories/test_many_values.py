@@ -41,7 +41,7 @@ def tidy(tmp_path: Path) -> failsim.Run:
     return imported(tmp_path, *TIDY)
 
 
-def test_the_import_itself_is_what_to_type_instead(tidy: failsim.Run) -> None:
+def test_advice_repeats_the_import_instead_of_each_value(tidy: failsim.Run) -> None:
     """Nobody types 300 lines. A .reg file is read where it lies, so that the node matters (fact 109)."""
     for write in tidy.writes["edit"]:
         assert write.fate is failsim.Fate.LOST
@@ -54,7 +54,7 @@ def test_the_import_itself_is_what_to_type_instead(tidy: failsim.Run) -> None:
         assert write.advised.fate is failsim.Fate.KEPT
 
 
-def test_on_the_wrong_node_it_is_typed_on_the_right_one(tmp_path: Path) -> None:
+def test_advice_moves_the_import_to_the_owner_node(tmp_path: Path) -> None:
     run = imported(
         tmp_path,
         "at: 10s, on: NODE2, do: reg import printers.reg, as: edit",
@@ -64,7 +64,7 @@ def test_on_the_wrong_node_it_is_typed_on_the_right_one(tmp_path: Path) -> None:
     assert (advised.commands, advised.node) == (("reg import printers.reg",), "NODE1")
 
 
-def test_what_fared_alike_is_told_once(tidy: failsim.Run) -> None:
+def test_writes_with_the_same_fate_are_reported_once(tidy: failsim.Run) -> None:
     out = io.StringIO()
     show_scenario(tidy, console(out, width=100))
     for text in (out.getvalue(), markdown(tidy)):
@@ -73,7 +73,7 @@ def test_what_fared_alike_is_told_once(tidy: failsim.Run) -> None:
         assert len(text.splitlines()) < 60
 
 
-def test_few_values_are_told_each(tmp_path: Path) -> None:
+def test_few_values_are_reported_individually(tmp_path: Path) -> None:
     edits = (
         f"at: {at}s, on: NODE2, do: 'reg add HKLM\\SOFTWARE\\Contoso\\Spooler /v V{at} /f'" for at in range(10, 30)
     )
@@ -83,7 +83,7 @@ def test_few_values_are_told_each(tmp_path: Path) -> None:
         assert [f"/v V{at} " in line for line in write.advice] == [True], "advised like the others, with its own value"
 
 
-def test_the_work_grows_with_the_file(tmp_path: Path) -> None:
+def test_work_is_linear_in_file_size(tmp_path: Path) -> None:
     """Counted in calls, the run, its verdict and its advice: twice the values, twice the work."""
     calls = []
     for many in (200, 400):

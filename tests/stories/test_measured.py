@@ -73,7 +73,7 @@ def test_a_value_set_while_the_resource_is_offline_is_lost_at_the_next_online() 
     assert (fate(verdict, "v6"), intent(verdict, "A")) == ("lost", "v5")
 
 
-def test_a_process_that_is_killed_is_restarted_and_then_fails_over_and_the_value_stays() -> None:
+def test_value_survives_process_kill_restart_and_failover() -> None:
     verdict = run(typed("v6"), "at: 30s, fault: fail, resource: App", "at: 60s, fault: fail, resource: App")
     states = [(event.at, event.state) for event in verdict.history if isinstance(event, events.ResourceState)]
     failed = next(at for at, state in states if state == "Failed")
@@ -84,7 +84,7 @@ def test_a_process_that_is_killed_is_restarted_and_then_fails_over_and_the_value
 
 
 @pytest.mark.parametrize("way", ANEW)
-def test_a_key_made_anew_is_captured_no_more_and_the_next_node_gets_the_old_value(way: str) -> None:
+def test_recreated_key_is_not_saved_and_next_node_gets_the_old_value(way: str) -> None:
     verdict = run(*ANEW[way], typed("v6"), MOVE)
     assert fate(verdict, "v6") in ("lost", "stranded")
     assert intent(verdict, "B") == "v5"
@@ -93,7 +93,7 @@ def test_a_key_made_anew_is_captured_no_more_and_the_next_node_gets_the_old_valu
     assert ended == [(10_000_000, "A")], "failsim says so as soon as it is typed"
 
 
-def test_so_does_one_that_an_imported_file_deletes_and_makes_again(tmp_path) -> None:
+def test_key_recreated_by_import_is_not_saved(tmp_path) -> None:
     content = f'Windows Registry Editor Version 5.00\n\n[-{KEY}]\n\n[{KEY}]\n"Intent"="v6"\n'
     (tmp_path / "anew.reg").write_text(content.replace("HKLM", "HKEY_LOCAL_MACHINE"), encoding="utf-16")
     step = "  - {at: 20s, on: A, do: 'reg import anew.reg', as: v6}\n"
@@ -109,7 +109,7 @@ def test_the_command_that_ends_the_watch_is_not_captured_itself(do: str) -> None
     assert {write.cause for write in verdict.writes["gone"]} == {failsim.Cause.WATCH_ENDED}
 
 
-def test_a_key_is_deleted_for_good_on_every_node_once_it_is_registered_no_more() -> None:
+def test_key_can_be_deleted_on_every_node_after_checkpoint_removal() -> None:
     """Not by a service that is taken offline and stays so, which would keep the old key away as well."""
     back = "at: 90s, do: 'cluster group Probe /moveto:A'"
     asked = f"at: 10s, on: A, do: 'reg delete {KEY} /f', as: gone", MOVE, back
@@ -121,13 +121,13 @@ def test_a_key_is_deleted_for_good_on_every_node_once_it_is_registered_no_more()
             assert {lines[1:] for lines in advised} == {(first,)}, "A alone has it: B gets it with the move"
 
 
-def test_it_is_captured_again_from_the_next_online_on() -> None:
+def test_recreated_key_is_saved_again_after_next_online() -> None:
     """Inferred: the cluster opens the key again when the resource comes online, having put the old value back."""
     verdict = run(*ANEW["New-Item -Force"], typed("v6"), *RESTART, typed("v7", at="50s"), MOVE)
     assert (fate(verdict, "v6"), fate(verdict, "v7")) == ("lost", "kept")
 
 
-def test_a_checkpoint_that_is_added_anew_captures_what_is_there() -> None:
+def test_readded_checkpoint_saves_current_values() -> None:
     verdict = run(
         *ANEW["New-Item -Force"],
         typed("v6"),
@@ -138,14 +138,14 @@ def test_a_checkpoint_that_is_added_anew_captures_what_is_there() -> None:
     assert (fate(verdict, "v6"), intent(verdict, "B")) == ("kept", "v6")
 
 
-def test_before_2008_the_save_at_offline_takes_it_along_and_a_crash_does_not() -> None:
+def test_before_2008_recreated_key_is_saved_at_offline_but_not_on_crash() -> None:
     """Assumed: its watch ends as well. That all is saved at offline is documented there (fact 1)."""
     steps = (*ANEW["New-Item -Force"], typed("v6"))
     assert fate(run(*steps, MOVE, profile="nt4"), "v6") == "kept"
     assert fate(run(*steps, "at: 60s, fault: crash, node: A", profile="nt4"), "v6") in ("lost", "stranded")
 
 
-def test_under_wsfc_nothing_is_kept_by_a_save_at_offline() -> None:
+def test_wsfc_does_not_save_at_offline() -> None:
     """It is documented of NT 4.0 to 2003 alone (fact 178)."""
     verdict = run(typed("v6"), MOVE)
     assert {event.trigger for event in verdict.history if isinstance(event, events.Saved)} == {"change"}

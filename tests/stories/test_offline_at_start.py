@@ -54,7 +54,9 @@ def test_an_edit_is_undone_by_the_next_online(profile: str) -> None:
 
 @profiles
 @pytest.mark.parametrize("lines", [(EDIT,), (EDIT, ONLINE), (EDIT, MOVE, ONLINE), (MOVE, EDIT)])
-def test_no_runbook_takes_such_an_edit_for_kept(profile: str, lines: tuple[str, ...], tmp_path: Path, capsys) -> None:
+def test_runbook_does_not_report_an_offline_edit_as_kept(
+    profile: str, lines: tuple[str, ...], tmp_path: Path, capsys
+) -> None:
     text, under = tmp_path / "change.txt", tmp_path / "my.yaml"
     text.write_text("\n".join(lines), encoding="utf-8")
     under.write_text(CLUSTER.replace("PROFILE", profile), encoding="utf-8")
@@ -66,7 +68,7 @@ def test_no_runbook_takes_such_an_edit_for_kept(profile: str, lines: tuple[str, 
 
 
 @profiles
-def test_it_stays_offline_across_moves_and_failovers(profile: str) -> None:
+def test_resource_stays_offline_across_moves_and_failovers(profile: str) -> None:
     moved = failsim.run(cluster(profile, f"{{at: 1min, do: '{MOVE}'}}"))
     crashed = failsim.run(cluster(profile, "{at: 1min, fault: crash, node: NODE1}"))
     for verdict in (moved, crashed):
@@ -77,7 +79,7 @@ def test_it_stays_offline_across_moves_and_failovers(profile: str) -> None:
 
 
 @profiles
-def test_every_beat_by_itself_gives_the_same_history(profile: str) -> None:
+def test_skipping_heartbeats_preserves_history(profile: str) -> None:
     edit = f"{{at: 1min, do: '{EDIT}'}}"
     scenario = cluster(
         profile, edit, "{at: 2min, fault: crash, node: NODE1}", f"{{at: 5min, do: '{ONLINE}', on: NODE2}}"
@@ -86,7 +88,7 @@ def test_every_beat_by_itself_gives_the_same_history(profile: str) -> None:
         assert to_lines(run_as(scenario, seed=seed)[0]) == to_lines(run_as(scenario, seed=seed, naive=True)[0])
 
 
-def test_its_process_may_need_what_its_registry_lacks() -> None:
+def test_unmet_registry_needs_are_allowed_only_while_offline() -> None:
     needs = r"state: Offline, needs: {'HKLM\SOFTWARE\Contoso\Spooler': {Port: 81}}, "
     text = CLUSTER.replace("PROFILE", "nt4").replace("state: Offline, ", needs)
     assert failsim.run(failsim.loads(text)).resources["Spooler"]["state"] == "Offline"
@@ -97,9 +99,7 @@ def test_its_process_may_need_what_its_registry_lacks() -> None:
 @profiles
 @pytest.mark.parametrize("node", ["NODE1", "NODE2"])
 @pytest.mark.parametrize("then", [(), (ONLINE,), (ONLINE, MOVE), (MOVE, ONLINE)])
-def test_an_edit_that_equals_an_image_that_nobody_has_read_is_not_known(
-    profile: str, node: str, then: tuple[str, ...]
-) -> None:
+def test_edit_equal_to_an_unread_image_has_unknown_fate(profile: str, node: str, then: tuple[str, ...]) -> None:
     """The scenario says what the nodes have, not what the checkpoint holds."""
     same = EDIT.replace("8080", "80")
     steps = (f"{{at: {number}min, do: '{line}'}}" for number, line in enumerate(then, 2))
@@ -111,7 +111,7 @@ def test_an_edit_that_equals_an_image_that_nobody_has_read_is_not_known(
 
 
 @profiles
-def test_what_is_set_while_it_is_online_is_known(profile: str) -> None:
+def test_value_set_while_online_has_a_known_fate(profile: str) -> None:
     same = EDIT.replace("8080", "80")
     verdict = failsim.run(cluster(profile, f"{{at: 1min, do: '{ONLINE}'}}", f"{{at: 2min, do: '{same}', as: edit}}"))
     assert verdict.writes["edit"].fate == "kept"
@@ -120,7 +120,7 @@ def test_what_is_set_while_it_is_online_is_known(profile: str) -> None:
 
 
 @profiles
-def test_what_repeats_an_image_that_nobody_has_read_is_saved_also_while_a_save_is_under_way(profile: str) -> None:
+def test_write_equal_to_an_unread_image_is_saved_during_another_save(profile: str) -> None:
     """It is a change if the image held something else: the save in flight has read the key before."""
     other = EDIT.replace("Port", "Max")
     same = EDIT.replace("8080", "80")

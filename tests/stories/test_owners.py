@@ -25,14 +25,14 @@ def owners(steps: str, preferred: str = "", seeds: int = 40) -> set[str]:
 
 
 @pytest.mark.parametrize("steps", [FAILS, MOVES], ids=["its node fails", "it is moved"])
-def test_without_preferred_owners_it_is_any_node_that_is_up(steps: str) -> None:
+def test_group_without_preferred_owners_moves_to_any_up_node(steps: str) -> None:
     assert owners(steps) == {"B", "C", "D"}
     quiet = failsim.run(failsim.loads(CLUSTER.replace("PREFERRED", "") + steps))
     assert quiet.resources["App"]["node"] == "B", "an unseeded run takes the first"
 
 
 @pytest.mark.parametrize("steps", [FAILS, MOVES], ids=["its node fails", "it is moved"])
-def test_with_preferred_owners_it_is_the_next_of_them(steps: str) -> None:
+def test_group_moves_to_the_next_preferred_owner(steps: str) -> None:
     assert owners(steps, "preferred_owners: [A, C],", 8) == {"C"}
 
 

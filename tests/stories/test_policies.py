@@ -18,13 +18,13 @@ def test_a_policy_acts_as_documented(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", STORIES)
-def test_it_does_so_whether_or_not_every_beat_is_simulated(name: str) -> None:
+def test_skipping_heartbeats_preserves_policy_histories(name: str) -> None:
     plan = STORIES[name].scenario()
     for seed in (None, 1):
         assert run(plan, seed=seed)[0] == run(plan, seed=seed, naive=True)[0]
 
 
-def test_a_wrong_port_kills_the_service_four_times_on_each_visit_to_a_node() -> None:
+def test_wrong_port_fails_the_service_four_times_per_failover() -> None:
     """Three restarts, then a failover, which is allowed ten times within six hours (facts 65, 67, 68)."""
     found = failsim.run(scenario("ping-pong"))
     deaths = [event for event in found.history if isinstance(event, events.ProcessEnded) and event.misfit is not None]
@@ -34,7 +34,7 @@ def test_a_wrong_port_kills_the_service_four_times_on_each_visit_to_a_node() -> 
     assert "Spooler failed 45 times on NODE1 and NODE2 because this value must be 1 to 65535" in story
 
 
-def test_the_way_out_is_advised_where_the_service_would_not_come_online() -> None:
+def test_advice_repairs_a_service_that_cannot_come_online() -> None:
     """KB 912397: remove the checkpoint, repair, add it again."""
     advice = failsim.run(scenario("ping-pong")).writes["repair"].advice
     assert [line.split(" ")[0] for line in advice] == ["cluster", "reg", "cluster"]

@@ -51,7 +51,7 @@ def kept_out(verdict: failsim.Verdict) -> set[str]:
 
 
 @pytest.mark.parametrize("fault", ["fault: crash", "fault: stop-service"])
-def test_the_third_time_within_an_hour_keeps_a_node_out_for_two(fault: str) -> None:
+def test_third_failure_in_an_hour_quarantines_a_node_for_two_hours(fault: str) -> None:
     verdict = run(failing("N1", 1, 10, 20, fault=fault))
     assert kept_out(verdict) == {"N1"}
     removed = next(each.at for each in verdict.history if isinstance(each, events.EventLog) and each.event_id == 1672)
@@ -68,13 +68,13 @@ def test_the_third_time_within_an_hour_keeps_a_node_out_for_two(fault: str) -> N
     ],
     ids=["twice", "in more than an hour", "before 2016", "long before"],
 )
-def test_else_it_joins_at_once(minutes: tuple[int, ...], profile: str, release: str) -> None:
+def test_node_below_the_threshold_rejoins_immediately(minutes: tuple[int, ...], profile: str, release: str) -> None:
     verdict = run(failing("N1", *minutes), profile=profile, release=release)
     assert not kept_out(verdict)
     assert joined(verdict) < (minutes[-1] + 4) * MINUTE
 
 
-def test_who_leaves_in_order_is_not_counted() -> None:
+def test_graceful_shutdown_does_not_count_toward_quarantine() -> None:
     steps = "".join(
         f"  - {{at: {at}min, on: N1, do: net stop clussvc}}\n  - {{at: {at + 2}min, on: N1, do: net start clussvc}}\n"
         for at in (1, 10, 20)
@@ -85,7 +85,7 @@ def test_who_leaves_in_order_is_not_counted() -> None:
 
 
 @pytest.mark.parametrize("waits", [True, False], ids=["its service waits", "its service is stopped"])
-def test_it_can_be_cleared(waits: bool) -> None:
+def test_quarantine_can_be_cleared(waits: bool) -> None:
     stopped = "" if waits else "  - {at: 25min, fault: stop-service, node: N1}\n"
     clear = "  - {at: 30min, on: N2, do: Start-ClusterNode N1 -ClearQuarantine}\n"
     verdict = run(failing("N1", 1, 10, 20) + stopped + clear)
@@ -93,27 +93,27 @@ def test_it_can_be_cleared(waits: bool) -> None:
     assert 30 * MINUTE <= joined(verdict) < 31 * MINUTE
 
 
-def test_to_start_it_is_not_to_clear_it() -> None:
+def test_starting_a_node_does_not_clear_quarantine() -> None:
     steps = failing("N1", 1, 10, 20) + "  - {at: 25min, fault: stop-service, node: N1}\n"
     verdict = run(steps + "  - {at: 30min, on: N2, do: Start-ClusterNode N1}\n")
     assert joined(verdict) > 2 * HOUR
     assert [each.status for each in verdict.history if isinstance(each, events.Completed)] == [1]
 
 
-def test_a_release_that_has_no_quarantine_has_no_such_parameter() -> None:
+def test_release_without_quarantine_rejects_the_parameter() -> None:
     verdict = run("  - {at: 1min, on: N2, do: Start-ClusterNode N1 -CQ}\n", release="2012 R2")
     assert [each.error.name for each in verdict.history if isinstance(each, events.Command)] == ["ERROR_NOT_SUPPORTED"]
 
 
 @pytest.mark.parametrize(("nodes", "most"), [(2, 1), (3, 1), (4, 1), (7, 1), (8, 2)])
-def test_a_quarter_of_the_nodes_at_most(nodes: int, most: int) -> None:
+def test_at_most_a_quarter_of_nodes_are_quarantined(nodes: int, most: int) -> None:
     """Of two or three nodes, one (page urtech.ca 2018-03)."""
     failing_ones = ["N1", "N3", "N4"][: nodes - 1]
     steps = "".join(failing(node, *(at + 3 * number for at in (1, 14, 27))) for number, node in enumerate(failing_ones))
     assert kept_out(run(steps, nodes=nodes)) == set(failing_ones[:most])
 
 
-def test_where_no_member_is_left_it_can_form_a_cluster_with_others() -> None:
+def test_quarantined_node_can_form_a_cluster_when_no_member_is_left() -> None:
     """Assumed: the members keep it out, and there are none."""
     down = "".join(f"  - {{at: 30min, fault: crash, node: N{number}}}\n" for number in (1, 2, 3, 4))
     up = "".join(f"  - {{at: 40min, fault: boot, node: N{number}}}\n" for number in (1, 2, 3, 4))

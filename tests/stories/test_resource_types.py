@@ -36,7 +36,7 @@ steps:
 
 
 @pytest.mark.parametrize("kind", ResourceType)
-def test_every_type_of_the_product_comes_and_goes(kind: ResourceType) -> None:
+def test_every_resource_type_moves_stops_and_starts(kind: ResourceType) -> None:
     scenario = failsim.loads(
         f"""scenario: One of a kind
 cluster: {{profile: wsfc, nodes: [A, B], groups: {{G: {{resources: {{R: {{type: {kind}}}}}}}}}}}
@@ -46,7 +46,7 @@ steps: [{{do: Move-ClusterGroup G -Node B}}, {{do: Stop-ClusterResource R}}, {{d
     assert failsim.run(scenario).resources["R"] == {"state": "Online", "node": "B"}
 
 
-def test_the_service_of_an_instance_is_stopped_behind_the_clusters_back() -> None:
+def test_externally_stopped_service_is_detected_and_restarted() -> None:
     """The cluster finds it gone at its next look, and starts it again."""
     run = failsim.run(failsim.loads(SQL + "  - {on: N1, do: 'net stop MSSQL$SALES'}\n"))
     states = [each.state for each in run.history if isinstance(each, ResourceState) and each.resource == SERVER]

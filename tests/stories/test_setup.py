@@ -64,21 +64,21 @@ def test_where_no_possible_owner_is_left_a_resource_stays_offline() -> None:
     assert (at(verdict, "Spooler"), at(verdict, "Disk")) == (("Offline", "NODE2"), ("Online", "NODE2"))
 
 
-def test_a_failing_resource_does_not_drive_its_group_to_a_node_that_may_not_host_it() -> None:
+def test_failover_skips_nodes_that_are_not_possible_owners() -> None:
     failing = ("cluster res Spooler /prop RestartThreshold=0", "fault fail Spooler")
     assert at(run(*failing), "Spooler") == ("Online", "NODE2")
     only_here = "Set-ClusterOwnerNode -Resource Spooler -Owners NODE1"
     assert at(run(only_here, *failing), "Spooler") == ("Failed", "NODE1")
 
 
-def test_preferred_owners_that_are_set_are_preferred() -> None:
+def test_changed_preferred_owners_take_effect() -> None:
     verdict = run(f'cluster group "{GROUP}" /setowners:NODE1,NODE3', "fault crash NODE1")
     assert at(verdict, "Spooler") == ("Online", "NODE3")
     moved = run(f"Set-ClusterOwnerNode -Group '{GROUP}' -Owners NODE3", f'cluster group "{GROUP}" /move')
     assert at(moved, "Disk") == ("Online", "NODE3")
 
 
-def test_a_dependency_orders_from_the_moment_it_is_added() -> None:
+def test_added_dependency_takes_effect_immediately() -> None:
     """Fact 71: what is depended on comes first, and goes last."""
     cut = (OFF, "cluster res Disk /off /wait", "cluster res Spooler /removedep:Disk")
     assert at(run(*cut, "cluster res Spooler /on /wait"), "Disk") == ("Offline", "NODE1")
@@ -87,7 +87,7 @@ def test_a_dependency_orders_from_the_moment_it_is_added() -> None:
     assert online == ["Disk", "Spooler"]
 
 
-def test_properties_that_are_set_while_it_runs_act() -> None:
+def test_property_changes_take_effect_at_run_time() -> None:
     """Facts 65, 67: no restart beyond RestartThreshold, no failover beyond the group's FailoverThreshold."""
     none = f'cluster group "{GROUP}" /prop FailoverThreshold=0'
     verdict = run("cluster res Spooler /prop RestartThreshold=0", none, "fault fail Spooler")
@@ -115,7 +115,7 @@ def test_deleting_a_resource_deletes_its_checkpoints_and_their_files(command: st
     assert happened(queried, events.Command)[-1].status == 1  # type: ignore[union-attr]
 
 
-def test_what_names_a_deleted_resource_fails_and_the_run_goes_on() -> None:
+def test_command_on_a_deleted_resource_fails_and_run_continues() -> None:
     deleted = (OFF, "cluster res Spooler /delete")
     verdict = run(
         *deleted, "fault fail Spooler", "cluster res Spooler /on /wait", "Set-ClusterParameter -Input Spooler A 1",
@@ -129,7 +129,7 @@ def test_what_names_a_deleted_resource_fails_and_the_run_goes_on() -> None:
     assert at(verdict, "Disk") == ("Online", "NODE2")
 
 
-def test_a_resource_that_is_made_while_it_runs_keeps_what_is_written() -> None:
+def test_resource_created_at_run_time_keeps_its_writes() -> None:
     """Its checkpoint follows a failover, as any other's."""
     made = ('cluster res Fax /create /group:"Web Group" /type:"Generic Service"', "cluster res Fax /on /wait")
     check = "cluster res Fax /addcheck:SOFTWARE\\Contoso\\Ports"
@@ -141,13 +141,13 @@ def test_a_resource_that_is_made_while_it_runs_keeps_what_is_written() -> None:
     assert at(again, "Fax") == ("Offline", "NODE1")
 
 
-def test_a_resource_follows_the_group_it_was_moved_to_with_its_whole_tree() -> None:
+def test_moving_a_resource_moves_its_dependency_tree() -> None:
     """MSDN clusresource-changeresourcegroup."""
     verdict = run('cluster res Disk /moveto:"Web Group"', 'cluster group "Web Group" /move:NODE3 /wait')
     assert at(verdict, "Spooler") == at(verdict, "Disk") == at(verdict, "Web") == ("Online", "NODE3")
 
 
-def test_a_group_that_is_made_takes_resources_and_fails_over() -> None:
+def test_new_group_accepts_resources_and_fails_over() -> None:
     verdict = run(
         "cluster group New /create", "cluster res Web /moveto:New", 'cluster group "Web Group" /delete',
         "fault crash NODE1",
@@ -164,7 +164,7 @@ def test_an_evicted_node_does_not_come_back() -> None:
     assert [each for each in happened(with_boot, events.NodeState) if each.node == "NODE2"][-1].state == "Down"  # type: ignore[union-attr]
 
 
-def test_the_database_says_what_the_setup_is() -> None:
+def test_database_matches_the_cluster_configuration() -> None:
     """At the start, after each change, and after all of them: what is described is what stands below HKLM\\Cluster."""
     steps = (
         "cluster res Spooler /removeowner:NODE2", f'cluster group "{GROUP}" /setowners:NODE3', OFF,
@@ -186,7 +186,7 @@ def test_the_database_says_what_the_setup_is() -> None:
     assert before.value("DependsOn") == Value.multi_sz([guid("resource", "Disk")])
 
 
-def test_a_group_has_moved_when_it_is_online_again() -> None:
+def test_group_move_completes_when_the_group_is_online() -> None:
     """Cmdlets complete with the transition; `/moveto` waits up to 20 s by itself (fact 119)."""
     for command in (f"Move-ClusterGroup '{GROUP}' NODE2", f'cluster group "{GROUP}" /moveto:NODE2'):
         verdict = run(command)
@@ -212,14 +212,14 @@ def test_a_hive_beside_the_scenario_is_restored(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("data", [b"", b"no hive", write_hive(HIVE)[:5000]])
-def test_a_file_that_is_no_hive_is_refused_with_its_place(tmp_path: Path, data: bytes) -> None:
+def test_invalid_hive_file_is_rejected_with_its_location(tmp_path: Path, data: bytes) -> None:
     (tmp_path / "saved.hiv").write_bytes(data)
     with pytest.raises(failsim.ScenarioError, match=r"cannot read .* as a hive") as caught:
         failsim.loads(text(RESTORE), folder=tmp_path)
     assert caught.value.line == BASE.count("\n") + 2
 
 
-def test_a_lasting_fault_says_how_long_and_a_slow_disk_by_how_much() -> None:
+def test_fault_records_its_duration_and_slow_disk_its_delay() -> None:
     slow = "  - fault: quorum-slow\n    by: {between: [1s, 2s]}\n    for: {between: [10s, 20s]}\n"
     for seed, by in ((None, "1s"), (3, None)):
         verdict = failsim.run(failsim.loads(f"{BASE}steps:\n{slow}"), seed=seed)

@@ -36,7 +36,7 @@ WITNESS = r"{model: NodeAndFileShareMajority, witness: '\\FILES\Witness'}"
 
 
 @pytest.mark.parametrize(("nodes", "witness"), TABLE, ids={True: "witness", False: "none"}.get)
-def test_a_cluster_survives_what_the_table_says(nodes: int, witness: bool) -> None:
+def test_failure_tolerance_matches_the_documented_table(nodes: int, witness: bool) -> None:
     names = [f"N{number}" for number in range(nodes)]
     cluster = CLUSTER.format(nodes=", ".join(names), quorum=WITNESS if witness else "{model: NodeMajority}")
 

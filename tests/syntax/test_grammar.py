@@ -26,7 +26,7 @@ def rows(name: str) -> list[Any]:
 
 
 @pytest.mark.parametrize("row", rows("grammar.jsonl"), ids=lambda row: row["text"][:40])
-def test_powershell_sees_the_same(row: Any) -> None:
+def test_parse_matches_powershell(row: Any) -> None:
     try:
         found = seen(row["text"])
     except ParseError:
@@ -68,7 +68,7 @@ def theirs(node: Any) -> Iterator[tuple[int, str]]:
         yield from theirs(child)
 
 
-def test_an_independent_grammar_sees_the_same_commands() -> None:
+def test_independent_grammar_finds_the_same_commands() -> None:
     """On every recorded text that it reads: it knows no statement behind `param(...)` or a clause of `switch`."""
     tree_sitter = pytest.importorskip("tree_sitter", reason="needs the extra test")
     grammar = pytest.importorskip("tree_sitter_pwsh", reason="needs the extra test")

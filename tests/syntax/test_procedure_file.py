@@ -44,13 +44,13 @@ def folder(tmp_path: Path) -> Path:
         "{NODE1: {file: [service.reg, {App.hiv: 'HKLM\\SOFTWARE\\Contoso\\App'}]}}",
     ],
 )
-def test_exports_and_hives_are_a_nodes_registry(folder: Path, registry: str) -> None:
+def test_exports_and_hives_load_as_a_node_registry(folder: Path, registry: str) -> None:
     found = loads(scenario(registry), folder=folder)
     assert found.registry["NODE1"].at(KEY) == APP
     assert found.remarks == ()
 
 
-def test_a_hive_without_a_key_is_taken_for_the_only_one_with_a_checkpoint_and_said(folder: Path) -> None:
+def test_hive_without_a_key_defaults_to_the_only_checkpoint_with_a_note(folder: Path) -> None:
     found = loads(scenario("{all: {file: app.hiv}}"), folder=folder)
     assert found.registry["NODE2"].at(KEY) == APP
     assert found.remarks[0].startswith(r"app.hiv: assumed to be HKLM\SOFTWARE\Contoso\App, the only checkpointed key")
@@ -68,18 +68,18 @@ def test_a_hive_without_a_key_is_taken_for_the_only_one_with_a_checkpoint_and_sa
         ("{all: {'HKLM\\SOFTWARE\\Contoso\\App': {Port: REG_DWORD 80}}}", "write {type: REG_DWORD, data: 80}"),
     ],
 )
-def test_what_cannot_be_taken_is_one_line(folder: Path, registry: str, told: str) -> None:
+def test_unusable_file_is_a_one_line_error(folder: Path, registry: str, told: str) -> None:
     with pytest.raises(ScenarioError, match=r"^<scenario>:\d+:\d+: ") as caught:
         loads(scenario(registry), folder=folder)
     assert told in str(caught.value)
 
 
-def test_a_key_with_slashes_is_told_with_backslashes() -> None:
+def test_key_with_slashes_gets_a_backslash_hint() -> None:
     with pytest.raises(ScenarioError, match=r"'SOFTWARE\\Contoso\\App'$"):
         loads(scenario("{}", key="SOFTWARE/Contoso/App"))
 
 
-def test_the_code_page_of_the_cluster_is_that_of_its_files(tmp_path: Path) -> None:
+def test_files_are_read_in_the_cluster_code_page(tmp_path: Path) -> None:
     text = 'REGEDIT4\n\n[HKEY_LOCAL_MACHINE\\SOFTWARE\\Contoso\\App]\n"Ort"="Łódź"\n'
     (tmp_path / "app.reg").write_bytes(text.encode("cp1250"))
     stated = scenario("{all: {file: app.reg}}").replace("cluster:", "cluster:\n  code_page: 1250")
@@ -96,7 +96,7 @@ def test_the_code_page_of_the_cluster_is_that_of_its_files(tmp_path: Path) -> No
         ("app.reg", r"SOFTWARE\Wow6432Node\Contoso\App", " /reg:32"),
     ],
 )
-def test_an_import_writes_where_the_key_really_is(folder: Path, file: str, key: str, switch: str) -> None:
+def test_import_writes_to_the_actual_key_location(folder: Path, file: str, key: str, switch: str) -> None:
     """As `reg add` does: `CurrentControlSet` is a link, and `/reg:32` redirects SOFTWARE."""
     steps = f"{{at: 10s, on: NODE1, do: reg import {file}{switch}, as: port}}"
     verdict = run(loads(scenario(f"{{all: {{'HKLM\\{key}': {{Port: 1}}}}}}", steps=steps, key=key), folder=folder))

@@ -21,7 +21,7 @@ documents = st.recursive(
 
 
 @given(st.dictionaries(st.sampled_from(["scenario", "cluster", "steps", "on", "x: y", "1"]), documents, min_size=1))
-def test_what_is_written_is_read_back_equal(document: dict[str, Any]) -> None:
+def test_written_yaml_round_trips(document: dict[str, Any]) -> None:
     document.pop("about", None)
     assert compose(write(document).encode("utf-8", "surrogatepass"), "written").data() == document
 
@@ -32,13 +32,13 @@ def told(document: dict[str, Any]) -> dict[str, Any]:
 
 
 @pytest.mark.parametrize("path", FILES, ids=NAMES)
-def test_every_scenario_of_the_library_is_read_back_equal(path: Any) -> None:
+def test_every_library_scenario_round_trips(path: Any) -> None:
     document = compose(path.read_bytes(), path.name).data()
     assert told(compose(write(document).encode(), "written").data()) == told(document)
 
 
 @pytest.mark.parametrize("name", ["wrong-side", "maintenance-window", "quorum-disk-recovers"])
-def test_it_is_laid_out_as_the_library_is(name: str) -> None:
+def test_layout_matches_the_library(name: str) -> None:
     text = (ROOT / "scenarios" / f"{name}.yaml").read_text(encoding="utf-8")
     written = write(compose(text.encode(), name).data())
     assert written.split("cluster:\n")[1] == text.split("cluster:\n")[1]

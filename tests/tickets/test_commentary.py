@@ -102,7 +102,7 @@ def test_a_check_reports_the_sentence_too():
 @pytest.mark.parametrize(
     "ticket", ["1. {}\n2. On LIC1, run: {}", "C:\\> {}\n\nC:\\> hostname\nLIC1\n{}", "Run `{}` and `{}`."]
 )
-def test_what_resembles_a_changing_command_is_not_ignored(command, ticket):
+def test_text_that_resembles_a_changing_command_is_not_ignored(command, ticket):
     assert found(ticket.format(EDIT, command)) != "kept"
 
 

@@ -8,7 +8,7 @@ from failsim.commands.arguments import ClusterNames
 from failsim.registry import KeyPath, KeyTree, Value
 from failsim.tickets import reader
 from failsim.tickets.entities import Entity
-from failsim.tickets.items import Instruction, Precondition, Unparsed
+from failsim.tickets.items import Instruction, Precondition, UnparsedInstruction
 from failsim.tickets.node_mentions import OWNER
 
 NAMES = ClusterNames(("SQLN1", "SQLN2"), ("Print Group",), ("Spooler",))
@@ -22,7 +22,9 @@ def read(*given):
 
 
 def typed(text):
-    return [(each.line, each.nodes, each.text) for each in read(text, NAMES) if not isinstance(each, Unparsed)]
+    return [
+        (each.line, each.nodes, each.text) for each in read(text, NAMES) if not isinstance(each, UnparsedInstruction)
+    ]
 
 
 TEXTS = {
@@ -128,7 +130,7 @@ TEXTS = {
 
 
 @pytest.mark.parametrize("case", TEXTS)
-def test_the_commands_are_found_where_they_are_typed(case):
+def test_commands_are_found_with_their_nodes(case):
     text, right = TEXTS[case]
     assert typed(text) == right
 
@@ -136,15 +138,15 @@ def test_the_commands_are_found_where_they_are_typed(case):
 @pytest.mark.parametrize(
     "text", [PORT, f"C:\\>{PORT}\nThe operation completed successfully.", f"@echo off\n{PORT}\nexit /b 0"]
 )
-def test_what_has_no_prose_is_typed_as_it_stands(text):
+def test_text_without_prose_is_run_verbatim(text):
     assert read(text, NAMES) is None
 
 
 @pytest.mark.parametrize(
     "step", ["Run setup.exe", "Edit the registry as agreed", "Restart the server", "Import the port"]
 )
-def test_an_instruction_that_is_not_understood_is_told(step):
-    (left,) = (each for each in read(f"1. {step}\n2. {PORT}", NAMES) if isinstance(each, Unparsed))
+def test_unrecognized_instruction_is_reported(step):
+    (left,) = (each for each in read(f"1. {step}\n2. {PORT}", NAMES) if isinstance(each, UnparsedInstruction))
     assert (left.line, left.text) == (1, step)
 
 
@@ -193,7 +195,7 @@ def test_a_plain_step_is_a_command(step, command):
         (r"In HKLM\SOFTWARE\Contoso\Spooler on both nodes, set `Port` to 8080.", NAMES.nodes, "'Port' -Value 8080"),
     ],
 )
-def test_the_key_the_value_and_the_node_are_told_apart_in_any_order(step, nodes, value):
+def test_key_value_and_node_are_recognized_in_any_order(step, nodes, value):
     command = rf"Set-ItemProperty -LiteralPath 'HKLM:\SOFTWARE\Contoso\Spooler' -Name {value}"
     assert read(f"1. {step}", NAMES) == [Instruction(1, command, nodes, True)]
 
@@ -226,13 +228,13 @@ SET = r"Set-ItemProperty -LiteralPath 'HKLM:\SOFTWARE\Contoso' -Name "
         ("Check that Port is 80.", ""),
     ],
 )
-def test_whoever_has_a_key_before_him_edits_it_or_it_is_told(step, command):
+def test_step_after_opening_a_key_edits_it_or_is_reported(step, command):
     """`None`: told, since it is not understood; empty: it changes nothing."""
     found = read(f"1. On SQLN1 open regedit and go to HKLM\\SOFTWARE\\Contoso.\n2. {step}", NAMES)
     assert [each.text for each in found] == ([step] if command is None else [command] if command else [])
 
 
-def test_what_is_typed_into_the_registry_editor_becomes_what_was_chosen_there():
+def test_registry_editor_input_gets_the_selected_type():
     there = "1. Start > Run > regedit, and go to HKLM\\SOFTWARE\\Contoso\n2. Double-click Port"
     command = r"Set-ItemProperty -LiteralPath 'HKLM:\SOFTWARE\Contoso' -Name 'Port' -Value 8080"
     at_once, apart = read(f"{there}, select Decimal and enter 8080.", NAMES), read(f"{there}.\n3. Enter 8080.", NAMES)
@@ -248,11 +250,11 @@ def test_what_is_typed_into_the_registry_editor_becomes_what_was_chosen_there():
         "Merge the registry file port.reg on each node.",
     ],
 )
-def test_a_reg_file_is_imported_in_any_words(step):
+def test_reg_file_import_is_recognized_in_any_wording(step):
     assert read(f"1. {step}", NAMES) == [Instruction(1, 'reg import "port.reg"', NAMES.nodes, True)]
 
 
-def test_a_node_that_is_back_is_no_plan_for_a_failure():
+def test_when_a_node_is_back_is_not_a_contingency_plan():
     text = f"1. On SQLN2 run `{PORT}`\n2. Reboot SQLN2.\n3. When SQLN2 is back, fail the Print Group over to it."
     found = [
         each.text for each in read(f"{text}\n4. Repeat steps 1 and 2 on SQLN1.", NAMES) if isinstance(each, Instruction)
@@ -261,9 +263,9 @@ def test_a_node_that_is_back_is_no_plan_for_a_failure():
     assert found == [PORT, "shutdown /r /m \\\\SQLN2", move, PORT, "shutdown /r /m \\\\SQLN1"]
 
 
-def test_what_stays_online_is_talk():
+def test_statement_that_something_stays_online_is_commentary():
     text = f"1. Look\n   PS C:\\> Get-ClusterGroup\n2. SQL stays ONLINE. Change the port\n   PS C:\\> {PORT}\n"
-    assert not any(isinstance(each, Unparsed) for each in read(text, NAMES))
+    assert not any(isinstance(each, UnparsedInstruction) for each in read(text, NAMES))
 
 
 @pytest.mark.parametrize(
@@ -276,10 +278,10 @@ def test_what_stays_online_is_talk():
 )
 def test_a_name_with_brackets_is_one_name(step, command):
     names = ClusterNames(("A", "B"), ("SQL Server (SALES)",), ("SQL IP", "SQL Server", "SQL Agent"))
-    assert [each.text for each in read(step, names) if not isinstance(each, Unparsed)] == [command]
+    assert [each.text for each in read(step, names) if not isinstance(each, UnparsedInstruction)] == [command]
 
 
-def test_both_nodes_beside_a_command_are_those_of_this_command():
+def test_both_nodes_applies_only_to_the_adjacent_command():
     found = read(f"1. On SQLN1: `{OFF}`\n2. On both nodes run `{PORT}`\n3. `{ON}`", NAMES)
     assert [each.nodes for each in found] == [("SQLN1",), NAMES.nodes, ("SQLN1",)]
 
@@ -293,23 +295,23 @@ def test_a_role_that_comes_online_elsewhere_is_moved_there():
 
 
 @pytest.mark.parametrize("place", ["SQLN2", "SQLN2.", "SQLN2, please:", "Where: SQLN2.", "SQLN2 it is.", "1. SQLN2."])
-def test_a_line_that_is_a_node_says_where_the_next_is_typed(place):
+def test_node_name_line_sets_the_node_of_the_next_command(place):
     assert read(f"{place}\n{PORT}", NAMES) == [Instruction(2, PORT, ("SQLN2",))]
 
 
 @pytest.mark.parametrize(("place", "denied"), [("On SQLN2, the active node:", False), ("SQLN2 (passive):", True)])
-def test_what_a_node_is_beside_its_name_is_held_against_the_cluster(place, denied):
+def test_role_stated_beside_a_node_name_is_checked_against_the_cluster(place, denied):
     claim, typed = read(f"{place}\n{PORT}", NAMES)
     assert (claim.node, claim.denied, typed.nodes) == ("SQLN2", denied, ("SQLN2",))
 
 
-def test_a_value_may_be_called_like_something_that_is_done():
+def test_value_name_may_look_like_an_action():
     tree = KeyTree().with_key(KeyPath.parse("SOFTWARE\\Badge"), KeyTree.built([("Copies", Value.dword(1))]))
     (edit,) = read("1. In regedit, go to HKLM\\SOFTWARE\\Badge.\n2. Change Copies from 1 to 2.", NAMES, tree)
     assert edit.text.endswith("-Name 'Copies' -Value 2")
 
 
-def test_two_things_in_a_sentence_are_two_commands():
+def test_two_actions_in_a_sentence_become_two_commands():
     text = f"1. Drain SQLN1 and reboot it.\n2. {PORT}"
     assert [each for _, _, each in typed(text)] == [
         "Suspend-ClusterNode -Name SQLN1 -Drain",
@@ -339,23 +341,23 @@ NODES = [Entity("Node", "SQLN1"), Entity("Node", "SQLN2")]
         ("Verify in Failover Cluster Manager that everything is back online", [(ROLE, "Online", "")]),
     ],
 )
-def test_what_is_said_of_the_cluster_is_held_against_it(step, claims):
+def test_claims_about_the_cluster_are_checked(step, claims):
     found = read(f"1. {step}\n2. {PORT}", NAMES)
     assert [(each.thing, each.state, each.node) for each in found if isinstance(each, Precondition)] == claims
     assert [each.text for each in found if not isinstance(each, Precondition)] == [PORT]
 
 
 @pytest.mark.parametrize("step", ["Port = 80", "Port: 80", "Port should be 80 again."])
-def test_a_word_on_a_value_that_was_set_is_told(step):
+def test_later_remark_about_a_set_value_is_reported(step):
     assert [each.text for each in read(f"1. On SQLN1: {PORT}\n2. {step}", NAMES)] == [PORT, step]
 
 
-def test_a_state_beside_a_command_is_to_be_so():
+def test_state_beside_a_command_becomes_a_precondition():
     for text in (f"| with the Spooler stopped | {PORT} |", f"1. Run `{PORT}` while the Spooler is offline."):
         assert [type(each) for each in read(text, NAMES)] == [Precondition, Instruction]
 
 
-def test_any_text_is_read():
+def test_arbitrary_text_is_read_without_crashing():
     source = random.Random(3)
     pieces = [
         *"`|#>-*1.{}\"'\n\t",
@@ -376,7 +378,7 @@ def test_any_text_is_read():
         assert all(1 <= each.line <= found.count("\n") + 1 for each in read(found, NAMES) or ())
 
 
-def test_a_sentence_may_end_too_early():
+def test_truncated_sentence_does_not_crash_the_reader():
     assert read("1. Set `Port` to 5 in `HKLM\\SOFTWARE\\Contoso\\Relay`=", NAMES)
 
 
@@ -402,7 +404,7 @@ def told(sentence, text="CHG-77 PACS timeout\n\n1. {}\n2. MED1: {}\n"):
         ("PACS timeout\n\n# {}\n# Log on to MED1\n\n{}\n", False),  # the steps of a list
     ],
 )
-def test_a_hash_makes_a_remark_where_it_is_neither_a_heading_nor_a_step(text, is_remark):
+def test_hash_starts_a_comment_unless_it_marks_a_heading_or_step(text, is_remark):
     assert bool(told("Kill PACS, then reinstall it", text)) is not is_remark
 
 
@@ -421,7 +423,7 @@ def test_a_hash_makes_a_remark_where_it_is_neither_a_heading_nor_a_step(text, is
         ("Move the PACS Role back.", []),
     ],
 )
-def test_plain_words_for_an_operation_are_run_where_it_is_sure_what_they_mean(step, commands):
+def test_operation_in_plain_words_is_run_if_unambiguous(step, commands):
     found = [each.text for each in told(step) if isinstance(each, Instruction)]
     assert len(found) == len(commands)
     assert all(map(str.startswith, found, commands))
@@ -436,7 +438,7 @@ def test_plain_words_for_an_operation_are_run_where_it_is_sure_what_they_mean(st
         ("Add the trace flag to the startup parameters as well", False),
     ],
 )
-def test_the_caption_of_a_command_is_no_step(sentence, is_remark):
+def test_command_caption_is_not_a_step(sentence, is_remark):
     typed = r"reg add HKLM\SOFTWARE\Contoso\Pacs\Parameters /v Args3 /t REG_SZ /d -T3226 /f"
     found = read(f"CHG-77 PACS timeout\n\n1. {sentence}\n   [MED1]: PS C:\\> {typed}\n", HOSPITAL)
     assert ([each.text for each in found] == [typed]) is is_remark

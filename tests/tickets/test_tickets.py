@@ -39,5 +39,5 @@ def found(text: str) -> str:
 
 
 @pytest.mark.parametrize(("head", "text"), TICKETS, ids=[head for head, _ in TICKETS])
-def test_a_ticket_is_judged_right(head, text):
+def test_ticket_gets_the_expected_verdict(head, text):
     assert found(text.replace("EDIT", EDIT)) == head.partition(" ")[0]

@@ -8,12 +8,12 @@ from pathlib import Path
 
 import pytest
 
-from failsim.live.wine import Agent, Prefix, missing_tools
+from failsim.live.wine import Agent, WinePrefix, describe_missing_tools
 
 
 def demanded() -> None:
     """Fail in CI, skip elsewhere, where Wine or its compiler is missing."""
-    absent = missing_tools()
+    absent = describe_missing_tools()
     if absent is not None and os.environ.get("FAILSIM_CI") == "1":
         pytest.fail(f"CI needs Wine: {absent}")
     if absent is not None:
@@ -24,18 +24,18 @@ def demanded() -> None:
 def template() -> Path:
     """A made prefix that nobody starts; all workers of all sessions share it."""
     demanded()
-    return Prefix.installed().folder
+    return WinePrefix.installed().folder
 
 
 @pytest.fixture(scope="session")
-def prefix(template: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Prefix]:
+def prefix(template: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[WinePrefix]:
     """This worker's machine."""
-    with Prefix(template).copy_to(tmp_path_factory.mktemp("wine") / "prefix") as made:
+    with WinePrefix(template).copy_to(tmp_path_factory.mktemp("wine") / "prefix") as made:
         yield made
 
 
 @pytest.fixture
-def agent(prefix: Prefix) -> Iterator[Agent]:
+def agent(prefix: WinePrefix) -> Iterator[Agent]:
     """An agent in this worker's machine."""
     with prefix.start_agent() as started:
         yield started

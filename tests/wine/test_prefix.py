@@ -7,18 +7,18 @@ from pathlib import Path
 import pytest
 
 from failsim.live import wine
-from failsim.live.wine import Prefix, WineError
+from failsim.live.wine import WineError, WinePrefix
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value, Win32, Win32Error
 
 KEY = KeyPath.parse(r"SOFTWARE\failsim-prefix")
 
 
 @pytest.fixture
-def machine(template: Path, tmp_path: Path) -> Prefix:
-    return Prefix(template).copy_to(tmp_path / "machine")
+def machine(template: Path, tmp_path: Path) -> WinePrefix:
+    return WinePrefix(template).copy_to(tmp_path / "machine")
 
 
-def test_a_power_loss_takes_what_was_not_written_to_the_prefix(machine: Prefix) -> None:
+def test_power_loss_discards_unwritten_changes(machine: WinePrefix) -> None:
     """Also what was flushed: the ledger's entry `flush`. It is found again after a shutdown only."""
     with machine:
         machine.start_agent().create_key(KEY / "kept")
@@ -36,7 +36,7 @@ def test_a_power_loss_takes_what_was_not_written_to_the_prefix(machine: Prefix) 
         assert machine.start_agent().enumerate_keys(KEY) == ("kept",)
 
 
-def test_a_shutdown_keeps_everything_and_leaves_nobody(machine: Prefix) -> None:
+def test_shutdown_keeps_all_data_and_leaves_no_process(machine: WinePrefix) -> None:
     tree = KeyTree.built([("\ud800", Value(0x77, b"\0")), ("", Value.none())], [("Größe", EMPTY)])
     with machine:
         agent = machine.start_agent()
@@ -47,7 +47,7 @@ def test_a_shutdown_keeps_everything_and_leaves_nobody(machine: Prefix) -> None:
         assert machine.start_agent().query_key(KEY) == tree
 
 
-def test_a_program_of_the_prefix_changes_what_the_agent_watches(machine: Prefix) -> None:
+def test_agent_sees_changes_by_other_programs_in_the_prefix(machine: WinePrefix) -> None:
     with machine:
         agent = machine.start_agent()
         agent.create_key(KEY)
@@ -64,18 +64,18 @@ def test_a_program_of_the_prefix_changes_what_the_agent_watches(machine: Prefix)
         assert failed.value.code is Win32.FILE_NOT_FOUND
 
 
-def test_a_running_prefix_is_not_copied(machine: Prefix, tmp_path: Path) -> None:
+def test_a_running_prefix_is_not_copied(machine: WinePrefix, tmp_path: Path) -> None:
     with machine:
         machine.start_agent()
         with pytest.raises(WineError, match="in use"):
             machine.copy_to(tmp_path / "other")
 
 
-def test_what_is_missing_is_one_line_that_helps(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_missing_dependency_gives_a_one_line_install_hint(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setenv("PATH", str(tmp_path))
-    told = wine.missing_tools()
+    told = wine.describe_missing_tools()
     assert told is not None
     assert "\n" not in told
     assert "apt-get install" in told
     with pytest.raises(WineError, match="not found"):
-        Prefix.make(tmp_path / "none")
+        WinePrefix.make(tmp_path / "none")

@@ -16,7 +16,7 @@ from typing import NamedTuple
 
 import failsim
 from failsim.history import events
-from failsim.live.wine import Agent, Prefix
+from failsim.live.wine import Agent, WinePrefix
 from failsim.registry import EMPTY, KeyTree, diff
 from tests import sizes
 from tests.wine.command_lines import CASES, FILES, HOME, START
@@ -177,20 +177,20 @@ def compare(agent: Agent, folder: Path, count: int) -> Comparison:
     return done
 
 
-def test_reg_lines_come_to_the_same_as_in_wine(agent: Agent, tmp_path: Path) -> None:
+def test_reg_commands_match_wine(agent: Agent, tmp_path: Path) -> None:
     done = compare(agent, tmp_path, sizes.WINE_COMMANDS)
     print(done.report())
     assert not done.surprises, "\n".join(done.surprises)
 
 
-def test_there_are_enough_lines() -> None:
+def test_corpus_has_enough_command_lines() -> None:
     assert sum(map(len, CASES)) >= 300
     assert KNOWN.keys() <= differences().keys()
 
 
 def main() -> int:
     """Compare every case, and print."""
-    with tempfile.TemporaryDirectory() as folder, Prefix.make(Path(folder) / "prefix") as prefix:
+    with tempfile.TemporaryDirectory() as folder, WinePrefix.make(Path(folder) / "prefix") as prefix:
         done = compare(prefix.start_agent(), Path(folder), len(CASES))
     print(done.report())
     print("\n".join(done.surprises))

@@ -14,7 +14,7 @@ from pathlib import Path
 
 import pytest
 
-from failsim.live.wine import Agent, Prefix
+from failsim.live.wine import Agent, WinePrefix
 from failsim.registry import Filter, KeyPath, KeyTree, Registry, Value, upcase
 from failsim.registry.registry import DATA_LIMIT, DEPTH_LIMIT, KEY_NAME_LIMIT, LEVELS_LIMIT, VALUE_NAME_LIMIT
 from tests import sizes
@@ -144,7 +144,7 @@ def test_random_operations_give_the_same_results_errors_and_signals(agent: Agent
     assert wanted <= both.errors.keys(), "the operations must reach every error that a registry has"
 
 
-def test_a_key_deeper_than_the_limit(agent: Agent) -> None:
+def test_key_beyond_depth_limit_is_a_known_difference(agent: Agent) -> None:
     both = Lockstep(agent)
     key = HOME
     while len(key) + LEVELS_LIMIT <= DEPTH_LIMIT:
@@ -159,7 +159,7 @@ def test_a_key_deeper_than_the_limit(agent: Agent) -> None:
     both.compare_trees()
 
 
-def test_which_names_are_the_same(agent: Agent) -> None:
+def test_name_case_folding_matches_wine(agent: Agent) -> None:
     """Each letter of the BMP that has another case names a value: what is one name to Wine is one to us, else not."""
     both = Lockstep(agent)
     letters = [chr(unit) for unit in range(0x10000) if chr(unit).lower() != chr(unit) or chr(unit).upper() != chr(unit)]
@@ -180,7 +180,7 @@ def test_a_broken_registry_is_noticed(agent: Agent, monkeypatch: pytest.MonkeyPa
 
 def main(count: int) -> int:
     """Compare and print."""
-    with tempfile.TemporaryDirectory() as folder, Prefix.make(Path(folder) / "prefix") as prefix:
+    with tempfile.TemporaryDirectory() as folder, WinePrefix.make(Path(folder) / "prefix") as prefix:
         print(report(compare(prefix.start_agent(), count)))
     return 0
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 
 from failsim.history import events
-from failsim.judge.cluster_commands import CommandWriter
+from failsim.judge.suggested_cluster_commands import CommandWriter
 from failsim.live.wine import Agent, ProgramResult
 from failsim.registry import KeyTree, Value
 from tests import sizes
@@ -60,7 +60,7 @@ def test_every_word_arrives_unchanged_and_nothing_else_runs(agent: Agent, batch:
     check(agent, lines, [ProgramResult(ran.status, ran.output.partition("begin")[2], ran.errors)])
 
 
-def test_other_scripts_and_typographic_quotes_arrive_unchanged(agent: Agent) -> None:
+def test_non_latin_text_and_typographic_quotes_arrive_unchanged(agent: Agent) -> None:
     lines = commands(
         CommandWriter("nt4"), ["\u201cŁ\u201d & \u2018漢\u2019 %ä% 😀"], sizes.QUOTED_IN_WINE // 40, cases.PRINTABLE
     )

@@ -123,7 +123,7 @@ def _suggestion(name: str) -> str:
     """Return a hint for an unknown command, starting with `; `; empty if nothing is close."""
     from difflib import get_close_matches  # noqa: PLC0415 - --help must start quickly
 
-    from failsim.scenario.misplaced import suggest_command  # noqa: PLC0415
+    from failsim.scenario.wrong_file_hints import suggest_command  # noqa: PLC0415
 
     is_file = os.path.isfile(name) or bool(os.path.splitext(name)[1])
     close = [] if is_file else get_close_matches(name.lower(), [*COMMANDS, "--help", "--version"], n=1)

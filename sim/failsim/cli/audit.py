@@ -15,9 +15,9 @@ from failsim.cli.output import print_json, write
 from failsim.inventory.audit import audit as run_audit
 from failsim.inventory.model import ClusterError
 from failsim.report.audit import show_audit
-from failsim.report.page.audit import audit_page
+from failsim.report.page.audit import render_audit_page
 from failsim.report.terminal import console
-from failsim.scenario.misplaced import quote_argument
+from failsim.scenario.wrong_file_hints import quote_argument
 from failsim.syntax.yaml_document import SCENARIO_SUFFIXES
 
 
@@ -53,7 +53,7 @@ def audit(cluster: str, page: str | None, as_json: bool) -> int:
     except ClusterError as error:
         fail(str(error))
     if page is not None:
-        write(page, audit_page(found).encode("ascii"))
+        write(page, render_audit_page(found).encode("ascii"))
     if as_json:
         print_json([found.to_json()])
     else:

@@ -10,7 +10,7 @@ import click
 
 from failsim.cli import options
 from failsim.cli.exit_codes import fail
-from failsim.report.terminal import console, printable, say
+from failsim.report.terminal import console, make_printable, print_paragraph
 from failsim.syntax.yaml_document import compose, did_you_mean, quoted
 
 _PACKAGE = Path(__file__).resolve().parent.parent
@@ -71,10 +71,10 @@ def _list(titles: dict[str, str]) -> None:
     out, width = console(), max(map(len, titles))
     for name, title in titles.items():
         if out.is_terminal:
-            say(out, name, style="bold")
-            say(out, title, indent=4)
+            print_paragraph(out, name, style="bold")
+            print_paragraph(out, title, indent=4)
         else:  # one line each, for findstr and grep
-            click.echo(printable(f"{name:{width}}  {title}", out))
+            click.echo(make_printable(f"{name:{width}}  {title}", out))
 
 
 def _with_needed(chosen: list[str], files: dict[str, bytes]) -> list[str]:
@@ -102,4 +102,4 @@ def _copy(files: dict[str, bytes], folder: Path) -> None:
     except OSError as error:
         fail(f"{error.filename or folder}: cannot copy the examples ({error.strerror}); choose another folder")
     same = f" ({len(files) - len(new)} already up to date)" if len(new) < len(files) else ""
-    say(console(), f"Copied {len(new)} file{'' if len(new) == 1 else 's'} to {folder}{same}")
+    print_paragraph(console(), f"Copied {len(new)} file{'' if len(new) == 1 else 's'} to {folder}{same}")

@@ -70,7 +70,7 @@ class ExitCodeGroup(click.Group):
 
     def invoke(self, ctx: click.Context) -> object:
         # Before click sees them: it would write an empty line for Ctrl-C, and exit with 1 for a closed pipe.
-        with on_interrupt(INTERRUPTED), _ending_at_closed_pipe():
+        with exit_on_interrupt(INTERRUPTED), _ending_at_closed_pipe():
             return super().invoke(ctx)
 
 
@@ -112,7 +112,7 @@ def _write_nowhere() -> None:
 
 
 @contextmanager
-def on_interrupt(line: str | Callable[[], str]) -> Iterator[None]:
+def exit_on_interrupt(line: str | Callable[[], str]) -> Iterator[None]:
     """On Ctrl-C in the block, print this message and exit with code 130."""
     try:
         yield
@@ -145,9 +145,9 @@ def exit_code_for_runs(verdicts: Sequence[Verdict]) -> int:
             print_stderr(f"{verdict.file or verdict.begin.scenario}: the replay diverged: {verdict.diverged}")
     if any(verdict.diverged is not None for verdict in verdicts):
         return 3
-    return status_of(*(verdict.passed for verdict in verdicts))
+    return compute_exit_code(*(verdict.passed for verdict in verdicts))
 
 
-def status_of(*passed: bool | None) -> int:
+def compute_exit_code(*passed: bool | None) -> int:
     """Return 1 if anything failed, else 3 if anything is inconclusive, else 0."""
     return exit_code(*passed)

@@ -12,7 +12,7 @@ import click
 from failsim import api
 from failsim.checkpoint.policy import Policy
 from failsim.cli import options
-from failsim.cli.exit_codes import fail, print_stderr, status_of
+from failsim.cli.exit_codes import compute_exit_code, fail, print_stderr
 from failsim.cli.options import exit_on_run_error, load
 from failsim.cli.output import print_json, write
 from failsim.explore.blame import SCHEDULES
@@ -25,9 +25,9 @@ from failsim.explore.runs.executors import dask_executor as on_dask
 from failsim.explore.sampling.journal import JournalError
 from failsim.explore.sweep import SweepError
 from failsim.judge.result import decide, exit_code
-from failsim.report.blame import masked_writes, show_blame
+from failsim.report.blame import find_masked_writes, show_blame
 from failsim.report.check import EVERY_TIMING, show_check
-from failsim.report.explored import show_conclusion
+from failsim.report.exploration_summary import show_conclusion
 from failsim.report.lossmap import fates_by_label, show_map
 from failsim.report.page import exploration
 from failsim.report.progress import progress_bar, search_progress
@@ -126,7 +126,7 @@ def sweep(
     else:
         tokens = [share.replay for share in result.failing.values()]
         show_sweep(document, tokens, found.expect, console(), verbose=verbose)
-    return status_of(result.passed)
+    return compute_exit_code(result.passed)
 
 
 @click.command(
@@ -169,7 +169,7 @@ def blame(
     else:
         show_blame(verdict, documents, console())
     uncured = [label for label, cure in found.items() if cure is None]
-    return exit_code(decide(failures=[*uncured, *masked_writes(verdict)], unresolved=verdict.unresolved))
+    return exit_code(decide(failures=[*uncured, *find_masked_writes(verdict)], unresolved=verdict.unresolved))
 
 
 @click.command(
@@ -250,7 +250,7 @@ def check(
     for each in (result, drawing):
         if each is not None and each.interrupted:
             return report_interrupted(scenario, each)
-    return status_of(*(each.passed for each in (result, drawing) if each is not None))
+    return compute_exit_code(*(each.passed for each in (result, drawing) if each is not None))
 
 
 def search_all(
@@ -321,7 +321,7 @@ def _show(scenario: Scenario, result: Check | None, drawing: LossMap | None, *, 
         document = result.to_json()
         if mapped is not None:
             out.print()
-            if status_of(result.passed, mapped["passed"]) != status_of(result.passed):
+            if compute_exit_code(result.passed, mapped["passed"]) != compute_exit_code(result.passed):
                 document |= {key: mapped[key] for key in ("passed", "failures", "left")}
         show_check(document, lambda token: api.replay(token, scenario), out, expect, verbose=verbose)
     elif mapped is not None:

@@ -13,23 +13,23 @@ import click
 
 from failsim import api
 from failsim.checkpoint.policy import Policy
-from failsim.cli.exit_codes import fail, print_stderr, status_of
-from failsim.cli.output import as_checked, write
+from failsim.cli.exit_codes import compute_exit_code, fail, print_stderr
+from failsim.cli.output import to_check_result_data, write
 from failsim.cli.procedure_input import read_procedure
 from failsim.explore.check import Check
-from failsim.explore.repair.autofix import Correction, find_correction, shell_of
+from failsim.explore.repair.autofix import Correction, find_correction, get_procedure_shell
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.verdict import Verdict
-from failsim.judge.warnings import wrong_cluster_warning
+from failsim.judge.warnings import warn_of_wrong_cluster
 from failsim.overwrite_guard import check_output
 from failsim.procedure.load import taken_for_talk
-from failsim.report.findings import NOT_REACHED, NOT_RUN, WARNING, as_lines, findings, notes
+from failsim.report.findings import NOT_REACHED, NOT_RUN, WARNING, findings, format_finding_lines, notes
 from failsim.report.ignored_sentences import drop_unresolved, ignored_as_lines
-from failsim.report.result_lines import check_summary, procedure_summary
+from failsim.report.result_lines import summarize_check, summarize_procedure
 from failsim.report.summary import RESULT_WORDS
 from failsim.scenario.model import Scenario
 from failsim.syntax.procedure_file import ProcedureFile, read_procedure_file
-from failsim.syntax.yaml_document import one_line
+from failsim.syntax.yaml_document import escape_to_one_line
 from failsim.text import WESTERN_CODE_PAGE
 
 _COMMENT_PREFIXES = {"cmd": "@rem", "powershell": "#", "prose": "//"}
@@ -75,31 +75,31 @@ def fix(
     made, verdict = result.text, result.verdict
     said, passed, told = _remaining_problem(verdict), verdict.passed, list[str]()
     conditions = owners(made) if passed else ()
-    summary = procedure_summary(verdict, conditions)
+    summary = summarize_procedure(verdict, conditions)
     if explored is not None and not said:
         checked = explored(made)
         told = [f"{file}: --check: {line}" for line in checked.failures or checked.left]
-        passed, summary = checked.passed, check_summary(as_checked(checked), {}, conditions)
+        passed, summary = checked.passed, summarize_check(to_check_result_data(checked), {}, conditions)
         said = "" if passed else "NOT VERIFIED: --check did not pass, so a change may still be lost"
     if said:
-        made = f"{_COMMENT_PREFIXES[shell_of(rehearse(made))]} {said}\n{made}"
+        made = f"{_COMMENT_PREFIXES[get_procedure_shell(rehearse(made))]} {said}\n{made}"
     # Findings name the input file and its line numbers, unless the fix has changed the text.
     cited, name = (saved.text, file) if result.text == given else (made, out or f"{file} (corrected)")
     if cited != result.text:
         verdict = api.run(rehearse(cited), policy=policy)
     _deliver(file, data, saved, made, out, diff=diff)
     for line in (*saved.remarks, *(f"{file}: {each}" for each in _summary(result, saved, made))):
-        print_stderr(one_line(line))
+        print_stderr(escape_to_one_line(line))
     talk = drop_unresolved(taken_for_talk(rehearse(cited)), verdict.unresolved)
     found = (*findings(verdict), *notes(verdict.assumptions))
-    for line in (*ignored_as_lines(talk, name), *as_lines(found, name), *told):
+    for line in (*ignored_as_lines(talk, name), *format_finding_lines(found, name), *told):
         print_stderr(line)
     keys = dict.fromkeys(event.key for _, event in verdict.reading.writes.values()) if result.text != given else ()
-    for other in dict.fromkeys(wrong_cluster_warning(verdict.begin, key) for key in keys):
+    for other in dict.fromkeys(warn_of_wrong_cluster(verdict.begin, key) for key in keys):
         if other is not None:  # making this change survive may be worse than losing it
             print_stderr(f"{file}: {other}")
     print_stderr(f"{RESULT_WORDS[passed]}: {'with the fix, ' * (result.text != given)}{summary}")
-    return status_of(passed)
+    return compute_exit_code(passed)
 
 
 def _deliver(file: str, data: bytes, saved: ProcedureFile, made: str, out: str | None, *, diff: bool) -> None:

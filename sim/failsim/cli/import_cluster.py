@@ -18,7 +18,7 @@ from failsim.inventory.reader import read_cluster
 from failsim.inventory.to_scenario import build_scenario
 from failsim.scenario.loader import load
 from failsim.scenario.model import Scenario
-from failsim.syntax.yaml_document import ScenarioError, one_line
+from failsim.syntax.yaml_document import ScenarioError, escape_to_one_line
 
 
 def load_cluster(name: str, profile: str | None = None) -> Scenario:
@@ -39,7 +39,7 @@ def load_cluster(name: str, profile: str | None = None) -> Scenario:
     except ScenarioError as error:
         fail(f"{name}: cannot convert the cluster to a scenario: {error.problem}")
     for line in found.notes:
-        print_stderr(one_line(line))
+        print_stderr(escape_to_one_line(line))
     return scenario if profile is None else scenario.under(Profile(profile))
 
 
@@ -78,5 +78,5 @@ def import_(cluster: str, out: str) -> None:
     except OSError as error:
         fail(f"{out}: cannot write the file: {error.strerror}; check that the folder exists and is writable")
     for line in found.notes:
-        print_stderr(one_line(line))
+        print_stderr(escape_to_one_line(line))
     report_written(out)

@@ -9,7 +9,7 @@ import click
 
 from failsim.checkpoint.policy import Policy
 from failsim.cli import options
-from failsim.cli.exit_codes import fail, on_interrupt, status_of
+from failsim.cli.exit_codes import compute_exit_code, exit_on_interrupt, fail
 from failsim.cli.options import exit_on_run_error, load
 from failsim.cli.output import print_json, print_verdict, write_history
 from failsim.judge.verdict import Verdict
@@ -63,13 +63,16 @@ def live(
     from failsim.live import wine  # noqa: PLC0415 - only Linux has what it imports
     from failsim.live.run import run as run_live  # noqa: PLC0415
 
-    absent = wine.missing_tools() if ground == "wine" else None
+    absent = wine.describe_missing_tools() if ground == "wine" else None
     if absent is not None:
         fail(f"failsim: --on wine: {absent}")
     loaded = load(scenario)
     try:
         so_far = f"delete the partial files in {folder} before you run it again"
-        with on_interrupt(f"{scenario}: interrupted: the run is not complete; {so_far}"), exit_on_run_error(loaded):
+        with (
+            exit_on_interrupt(f"{scenario}: interrupted: the run is not complete; {so_far}"),
+            exit_on_run_error(loaded),
+        ):
             done = run_live(loaded, Path(folder), ground=ground, speed=speed, policy=policy, until=until)
     except OSError as error:
         fail(f"{folder}: cannot write to the folder: {error.strerror}; choose another folder")
@@ -81,4 +84,4 @@ def live(
     else:
         print_verdict(verdict)
         print(f"Node and quorum disk files are in {folder}. Events ran up to {done.lag:.2f} s late.", file=sys.stderr)
-    return status_of(verdict.passed)
+    return compute_exit_code(verdict.passed)

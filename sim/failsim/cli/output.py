@@ -19,7 +19,7 @@ from failsim.history.jsonl import to_lines
 from failsim.judge.verdict import Verdict
 from failsim.overwrite_guard import check_output
 from failsim.report import exercise, folder
-from failsim.report.checked import CheckFailure, CheckResultData
+from failsim.report.check_result_data import CheckFailure, CheckResultData
 from failsim.report.scenario_result import show_scenario
 from failsim.report.terminal import console
 
@@ -36,7 +36,7 @@ def print_verdict(verdict: Verdict, *, verbose: bool = False) -> None:
     show_scenario(verdict, console(), verbose=verbose)
 
 
-def as_checked(check: Check) -> CheckResultData:
+def to_check_result_data(check: Check) -> CheckResultData:
     """The data that reports need of a check, with the shortest run to each failure."""
     tokens = dict.fromkeys(shown.replay for shown in check.failing.values() if shown.replay)
     runs = {token: api.replay(token, check.scenario) for token in tokens}

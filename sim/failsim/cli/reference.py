@@ -14,7 +14,7 @@ from failsim.report import fidelity as ledgers
 from failsim.report.profile import show_differences, show_profile
 from failsim.report.terminal import console
 from failsim.scenario.schema import schema as of_scenario
-from failsim.syntax.yaml_document import one_of
+from failsim.syntax.yaml_document import join_with_or
 
 
 @click.command(
@@ -63,7 +63,7 @@ def profile(name: str | None, release: str | None) -> None:
         return
     known = GENERATIONS[Profile(name)].releases
     if release is not None and release not in known:
-        fail(f"failsim: unknown release {release!r} for profile '{name}'; must be {one_of(known)}")
+        fail(f"failsim: unknown release {release!r} for profile '{name}'; must be {join_with_or(known)}")
     show_profile(Profile(name), release, console())
 
 

@@ -10,7 +10,7 @@ from failsim.cli.exit_codes import exit_code_for_runs, fail, print_stderr
 from failsim.cli.options import load
 from failsim.cli.output import print_json, print_verdict, write_history
 from failsim.cli.output import write as write_file
-from failsim.explore.runs.rerun import is_other_scenario, scenario_of
+from failsim.explore.runs.rerun import has_scenario_changed, load_recipe_scenario
 from failsim.explore.runs.token import TokenError, decode_token
 from failsim.explore.shrink import Shrunk
 from failsim.explore.shrinker.target import ShrinkError
@@ -60,12 +60,12 @@ def replay(
         raise click.UsageError("--write and --out require --shrink")
     try:
         recipe = decode_token(token)
-        found = scenario_of(recipe) if scenario is None else load(scenario)
+        found = load_recipe_scenario(recipe) if scenario is None else load(scenario)
     except TokenError as error:
         fail(f"failsim: {error}")
     except ScenarioError as error:
         fail(str(error))
-    if is_other_scenario(recipe, found):
+    if has_scenario_changed(recipe, found):
         print_stderr(f"{found.file}: warning: this scenario differs from the one that the token was created from")
     verdict: Verdict = api.replay(token, found)
     if shrink and verdict.diverged is None:

@@ -10,12 +10,12 @@ import click
 from failsim import api
 from failsim.checkpoint.policy import Policy
 from failsim.cli import options
-from failsim.cli.exit_codes import exit_code_for_runs, on_interrupt, print_stderr
+from failsim.cli.exit_codes import exit_code_for_runs, exit_on_interrupt, print_stderr
 from failsim.cli.options import POLICIES, PROFILES, exit_on_run_error, load
 from failsim.cli.output import FORMS, write, write_reports
 from failsim.report.failure_text import summarize_writes
 from failsim.report.page import comparison
-from failsim.report.terminal import console, say
+from failsim.report.terminal import console, print_paragraph
 
 INTERRUPTED = "failsim: interrupted: the reports are not complete; run the command again"
 
@@ -62,7 +62,7 @@ def report(
     Prints the path of each file that it writes.
     """
     verdicts = []
-    with on_interrupt(INTERRUPTED):
+    with exit_on_interrupt(INTERRUPTED):
         for scenario in [load(name, profile) for name in scenarios]:
             with exit_on_run_error(scenario):
                 verdicts.append(api.run(scenario, seed=seed, policy=policy, until=until))
@@ -106,7 +106,7 @@ def compare(
     if len(set(settings)) < 2:
         raise click.UsageError("need at least two runs; give two scenarios, --policy twice, or --profile twice")
     verdicts = {}
-    with on_interrupt(INTERRUPTED):
+    with exit_on_interrupt(INTERRUPTED):
         for name, policy, profile in settings:
             parts = (name if len(scenarios) > 1 else None, policy, profile)
             setting = ", ".join(part for part in parts if part is not None)
@@ -116,5 +116,5 @@ def compare(
         write(page, comparison(verdicts).encode("ascii"))
     out = console()
     for setting, verdict in verdicts.items():
-        say(out, f"{setting}: {summarize_writes(verdict)}", hang=2)
+        print_paragraph(out, f"{setting}: {summarize_writes(verdict)}", hang=2)
     return 0

@@ -11,13 +11,13 @@ import click
 from failsim import api
 from failsim.checkpoint.policy import Policy
 from failsim.cli import options
-from failsim.cli.exit_codes import exit_code_for_runs, fail, on_interrupt
+from failsim.cli.exit_codes import exit_code_for_runs, exit_on_interrupt, fail
 from failsim.cli.options import exit_on_run_error, load
 from failsim.cli.output import atomic_writer, print_json, prompt_for_guess, report_written, write_history, write_reports
-from failsim.explore.runs import open_bounds
+from failsim.explore.runs import open_choices
 from failsim.history.jsonl import to_lines
 from failsim.judge.verdict import Verdict
-from failsim.report.scenario_result import show_briefly, show_scenario, show_total
+from failsim.report.scenario_result import show_scenario, show_scenario_summary, show_total
 from failsim.report.terminal import console
 from failsim.scenario.model import Scenario
 
@@ -92,12 +92,12 @@ def run(
         next_one = loaded[min(len(verdicts), len(loaded) - 1)].file
         return f"failsim: interrupted: {len(verdicts)} of {len(loaded)} scenarios finished; continue with {next_one}"
 
-    with on_interrupt(interrupted):
+    with exit_on_interrupt(interrupted):
         for scenario in loaded:
             with exit_on_run_error(scenario):
                 verdicts.append(api.run(scenario, seed=seed, policy=policy, until=until, naive=naive))
             if not alone and not as_json:
-                show_briefly(verdicts[-1], console())
+                show_scenario_summary(verdicts[-1], console())
     if history is not None:
         write_history(history, verdicts[0])
     if images is not None:
@@ -123,7 +123,7 @@ def run(
 
 def _other_timings(scenarios: Sequence[Scenario]) -> list[str]:
     """A note if the scenarios allow more timings than the one that was run."""
-    found = [scenario.file for scenario in scenarios if open_bounds.open_choice_names(scenario)]
+    found = [scenario.file for scenario in scenarios if open_choices.open_choice_names(scenario)]
     if not found:
         return []
     if len(scenarios) == 1:
@@ -143,7 +143,7 @@ def _stream(
     count, digest = 0, sha256()
     with exit_on_run_error(scenario):
         events = api.stream(scenario, seed=seed, policy=policy, until=until, naive=naive)
-    with on_interrupt(f"{scenario.file}: interrupted: {INCOMPLETE_RUN}"), atomic_writer(name) as file:
+    with exit_on_interrupt(f"{scenario.file}: interrupted: {INCOMPLETE_RUN}"), atomic_writer(name) as file:
         for count, event in enumerate(events, 1):  # noqa: B007 - count is used after the loop
             line = to_lines((event,))
             digest.update(line)

@@ -21,9 +21,9 @@ from failsim.cli.explore import report_interrupted, search_all
 from failsim.cli.fix import fix, fix_options
 from failsim.cli.import_cluster import load_cluster
 from failsim.cli.options import exit_on_run_error
-from failsim.cli.output import as_checked, print_json, write
+from failsim.cli.output import print_json, to_check_result_data, write
 from failsim.cli.procedure_input import read_procedure
-from failsim.commands.transcript import text_of
+from failsim.commands.transcript import decode_transcript
 from failsim.explore.check import Check
 from failsim.explore.checker.search import AT_MOST
 from failsim.explore.disturbances import disturbed_scenarios as disturbances
@@ -31,14 +31,14 @@ from failsim.explore.owners import OwnerResults, check_other_owners
 from failsim.explore.repair.autofix import Correction, Rehearse, find_correction
 from failsim.json_types import JsonObject
 from failsim.judge.conditions import OwnerCondition
-from failsim.judge.result import combined, exit_code
+from failsim.judge.result import combine_results, exit_code
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import describe_disturbance
 from failsim.procedure.load import is_script, taken_for_talk
-from failsim.report.findings import Finding, as_lines, as_sarif, findings, merge_findings, notes
+from failsim.report.findings import LineFinding, findings, format_finding_lines, merge_findings, notes, render_sarif
 from failsim.report.ignored_sentences import IgnoredText, drop_unresolved, ignored_as_json, ignored_as_lines
-from failsim.report.page.procedure import procedure_page
-from failsim.report.runbook import RunbookContext, show_checked, show_runbook
+from failsim.report.page.procedure import render_procedure_page
+from failsim.report.runbook import RunbookContext, show_runbook, show_runbook_check
 from failsim.report.terminal import console
 from failsim.scenario.model import Fault, Scenario, Script
 from failsim.shells.input_validation import InputError
@@ -240,14 +240,14 @@ def runbook(
     for what, other in disturbances(found, policy) if disturbed else ():
         if not any(each is not None and each.interrupted for each in (result, *meanwhile.values())):
             meanwhile[what] = search_all(other, *how, since=begun)
-    given, fixed, recommended = text_of(text, file, under.code_page), None, ""
+    given, fixed, recommended = decode_transcript(text, file, under.code_page), None, ""
     shown_to_people = page is not None or (form is None and not as_json)
     outcome = result or verdict
     # With conditions on the owner, a correction for one owner would break the procedure for the other.
     if shown_to_people and not conditions and outcome is not None and outcome.passed is False:
         with exit_on_run_error(under):
             fixed = (find_correction if every or page is not None else _quick_correction)(given, single_run, policy)
-        recommended = SEARCH_FURTHER if fixed is None else recommendation(fixed)
+        recommended = SEARCH_FURTHER if fixed is None else describe_fix(fixed)
     last = found.steps[-1].act
     context = RunbookContext(
         file=file,
@@ -320,13 +320,13 @@ def _write_page(
     result: Check | None,
     meanwhile: dict[str, Check],
 ) -> None:
-    shown = procedure_page(
+    shown = render_procedure_page(
         verdict,
         text,
         fixed.text if fixed is not None and fixed.summary and fixed.verdict.passed else None,
         _assumption_lines(cluster, context.pace, result, meanwhile),
         drop_unresolved(context.talk, verdict.unresolved),
-        proved=True if result is None else combined(*(each.passed for each in (result, *meanwhile.values()))),
+        proved=True if result is None else combine_results(*(each.passed for each in (result, *meanwhile.values()))),
         conditions=context.conditions,
         recommended=context.recommended,
     )
@@ -365,7 +365,7 @@ def _quick_correction(text: str, rehearse: Rehearse, policy: Policy | None) -> C
         return None
 
 
-def recommendation(fixed: Correction) -> str:
+def describe_fix(fixed: Correction) -> str:
     """The change that `--fix` makes, or the reason why it cannot; empty if it finds nothing to fix."""
     if fixed.refusal:
         return f"No safe fix: {fixed.refusal}."
@@ -388,10 +388,16 @@ def _conditions_as_json(conditions: Sequence[OwnerCondition]) -> JsonObject:
     return {"owner_conditions": [each.to_json() for each in conditions]} if conditions else {}
 
 
-def _print_findings(found: list[Finding], noted: list[Finding], file: str, talk: IgnoredText, form: str) -> None:
-    for line in (*ignored_as_lines(talk, file), *as_lines(noted if form == "lines" else (), file)):
+def _print_findings(
+    found: list[LineFinding], noted: list[LineFinding], file: str, talk: IgnoredText, form: str
+) -> None:
+    for line in (*ignored_as_lines(talk, file), *format_finding_lines(noted if form == "lines" else (), file)):
         print_stderr(line)  # to standard error: these are not findings, and CI may fail on any finding
-    for line in as_lines(found, file) if form == "lines" else [json.dumps(as_sarif(found, file, noted), indent=2)]:
+    for line in (
+        format_finding_lines(found, file)
+        if form == "lines"
+        else [json.dumps(render_sarif(found, file, noted), indent=2)]
+    ):
         click.echo(line)
 
 
@@ -449,8 +455,10 @@ def _print_check(
     elif as_json:
         print_json([document])
     else:
-        disturbed = {what: as_checked(other) for what, other in meanwhile.items()}
-        show_checked(as_checked(result), disturbed, default_run(), replace(context, talk=talk), console())
+        disturbed = {what: to_check_result_data(other) for what, other in meanwhile.items()}
+        show_runbook_check(
+            to_check_result_data(result), disturbed, default_run(), replace(context, talk=talk), console()
+        )
     if results[-1].interrupted:
         return report_interrupted(name, results[-1])
     return exit_code(*(each.passed for each in results))

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import msgspec
 
-from failsim.cluster.network import Link, Missed
-from failsim.cluster.reservation import Reservation
-from failsim.cluster.state import PENDING, Cluster, NodeState, Stage, State
+from failsim.cluster.network import Missed, NetworkLink
+from failsim.cluster.reservation import DiskReservation
+from failsim.cluster.state import PENDING, ClusterState, NodeStatus, Stage, State
 
 MEMBERSHIP = ""
 """In `Condition.reads`, the pseudo-resource for nodes, views, connectivity and ownership of the quorum disk."""
@@ -23,14 +23,14 @@ class Condition(msgspec.Struct, frozen=True):
         """The only resources (or `MEMBERSHIP`) that the condition depends on; None if it may depend on anything."""
         return None
 
-    def holds(self, cluster: Cluster) -> bool:
+    def holds(self, cluster: ClusterState) -> bool:
         raise NotImplementedError
 
-    def counts(self, cluster: Cluster) -> object:
+    def counts(self, cluster: ClusterState) -> object:
         """Return the thing that each timer tick counts while the cluster stays in this state."""
         return None
 
-    def only_count(self, cluster: Cluster) -> int:
+    def only_count(self, cluster: ClusterState) -> int:
         """Return how many upcoming ticks only update counters and are followed by another such tick.
 
         Assumes that the cluster does not change. A lower result is also correct.
@@ -47,7 +47,7 @@ class Settled(Condition, frozen=True):
     def reads(self) -> tuple[str, ...]:
         return self.resources
 
-    def holds(self, cluster: Cluster) -> bool:
+    def holds(self, cluster: ClusterState) -> bool:
         return PENDING.isdisjoint(map(cluster.state_of, self.resources))
 
 
@@ -60,7 +60,7 @@ class Stopped(Condition, frozen=True):
     def reads(self) -> tuple[str, ...]:
         return self.resources
 
-    def holds(self, cluster: Cluster) -> bool:
+    def holds(self, cluster: ClusterState) -> bool:
         return all(cluster.state_of(name) in (State.OFFLINE, State.FAILED) for name in self.resources)
 
 
@@ -69,7 +69,7 @@ class Hosted(Condition, frozen=True):
 
     group: str
 
-    def holds(self, cluster: Cluster) -> bool:
+    def holds(self, cluster: ClusterState) -> bool:
         group = cluster.groups.get(self.group)
         if group is None:
             return True  # it was deleted
@@ -81,7 +81,7 @@ class AllHosted(Condition, frozen=True):
 
     groups: tuple[str, ...]
 
-    def holds(self, cluster: Cluster) -> bool:
+    def holds(self, cluster: ClusterState) -> bool:
         return all(Hosted(group).holds(cluster) for group in self.groups)
 
 
@@ -98,7 +98,7 @@ class MayJoin(Condition, frozen=True):
     def reads(self) -> tuple[str, ...]:
         return (MEMBERSHIP,)
 
-    def holds(self, cluster: Cluster) -> bool:
+    def holds(self, cluster: ClusterState) -> bool:
         if not cluster.hears_a_member(self.node):
             return not any(cluster.connected(self.node, other) for other in cluster.forming)
         settled = all(cluster.nodes[member].stage is Stage.STABILIZED for member in cluster.active())
@@ -113,7 +113,7 @@ class GroupLeft(Condition, frozen=True):
     node: str
     group: str
 
-    def holds(self, cluster: Cluster) -> bool:
+    def holds(self, cluster: ClusterState) -> bool:
         group = cluster.groups.get(self.group)
         if group is None:
             return True  # it was deleted
@@ -125,13 +125,13 @@ class NodeIs(Condition, frozen=True):
     """The node's cluster service is in one of the states."""
 
     node: str
-    states: tuple[NodeState, ...]
+    states: tuple[NodeStatus, ...]
 
     @property
     def reads(self) -> tuple[str, ...]:
         return (MEMBERSHIP,)
 
-    def holds(self, cluster: Cluster) -> bool:
+    def holds(self, cluster: ClusterState) -> bool:
         return cluster.nodes[self.node].state in self.states
 
 
@@ -145,10 +145,10 @@ class NodeStarted(Condition, frozen=True):
     def reads(self) -> tuple[str, ...]:
         return (MEMBERSHIP,)
 
-    def holds(self, cluster: Cluster) -> bool:
+    def holds(self, cluster: ClusterState) -> bool:
         seen = cluster.nodes[self.node]
         kept_out = seen.waits and bool(seen.quarantine) and cluster.hears_a_member(self.node)
-        return cluster.is_up(self.node) or kept_out or (self.or_down and seen.state is NodeState.DOWN)
+        return cluster.is_up(self.node) or kept_out or (self.or_down and seen.state is NodeStatus.DOWN)
 
 
 class HeartbeatMatters(Condition, frozen=True):
@@ -165,7 +165,7 @@ class HeartbeatMatters(Condition, frozen=True):
     def reads(self) -> tuple[str, ...]:
         return (MEMBERSHIP,)
 
-    def holds(self, cluster: Cluster) -> bool:
+    def holds(self, cluster: ClusterState) -> bool:
         silent = cluster.silent(self.node)
         if not silent and not self.missed and not cluster.losses:
             return bool(cluster.outcasts(self.node))
@@ -176,10 +176,10 @@ class HeartbeatMatters(Condition, frozen=True):
             return True
         return any(may_regroup(cluster, link.listener, self.node, self.missed) for link in silent)
 
-    def counts(self, cluster: Cluster) -> tuple[Link, ...]:
+    def counts(self, cluster: ClusterState) -> tuple[NetworkLink, ...]:
         return cluster.silent(self.node)
 
-    def only_count(self, cluster: Cluster) -> int:
+    def only_count(self, cluster: ClusterState) -> int:
         silent = cluster.silent(self.node)
         if not silent or cluster.plan.reports_networks or cluster.losses or cluster.outcasts(self.node):
             return 0
@@ -189,15 +189,15 @@ class HeartbeatMatters(Condition, frozen=True):
         return self.most - 2 - max(missed.get(link, 0) for link in silent)
 
 
-def lossy_links(cluster: Cluster, node: str) -> tuple[Link, ...]:
+def lossy_links(cluster: ClusterState, node: str) -> tuple[NetworkLink, ...]:
     """Return the links on which a heartbeat of the node may be lost."""
     if not cluster.losses or not cluster.is_active(node):
         return ()
-    links = (Link(node, other, name) for other in cluster.listeners(node) for name in cluster.losses)
+    links = (NetworkLink(node, other, name) for other in cluster.listeners(node) for name in cluster.losses)
     return tuple(link for link in links if cluster.carries(link))
 
 
-def may_regroup(cluster: Cluster, listener: str, node: str, missed: Missed) -> bool:
+def may_regroup(cluster: ClusterState, listener: str, node: str, missed: Missed) -> bool:
     """Return whether `listener` can start a regroup, having missed enough heartbeats on every internal network.
 
     "Six consecutive heartbeats over all network interfaces that are enabled for internal cluster communications" (KB
@@ -207,7 +207,9 @@ def may_regroup(cluster: Cluster, listener: str, node: str, missed: Missed) -> b
     if not (stable and cluster.is_active(listener) and cluster.expects(listener, node)):
         return False
     counts, enough = dict(missed), cluster.plan.timing.counts["heartbeats_missed"]
-    return all(counts.get(Link(node, listener, network), 0) >= enough for network in cluster.plan.internal_networks)
+    return all(
+        counts.get(NetworkLink(node, listener, network), 0) >= enough for network in cluster.plan.internal_networks
+    )
 
 
 class NodeGone(Condition, frozen=True):
@@ -223,7 +225,7 @@ class NodeGone(Condition, frozen=True):
     def reads(self) -> tuple[str, ...]:
         return (MEMBERSHIP,)
 
-    def holds(self, cluster: Cluster) -> bool:
+    def holds(self, cluster: ClusterState) -> bool:
         back = self.node in cluster.view.members
         waits = cluster.counts_votes or cluster.plan.since("2000")
         return back or not waits or not cluster.is_active(self.node) or cluster.goes_on_apart(self.node)
@@ -238,7 +240,7 @@ class HasHeir(Condition, frozen=True):
     group: str
     node: str
 
-    def holds(self, cluster: Cluster) -> bool:
+    def holds(self, cluster: ClusterState) -> bool:
         if self.group not in cluster.groups or cluster.groups[self.group].owner != self.node:
             return True
         return cluster.answers(self.node) or (cluster.heir(self.group) or cluster.keeper()) is not None
@@ -250,7 +252,7 @@ class HasHost(Condition, frozen=True):
     group: str
     node: str
 
-    def holds(self, cluster: Cluster) -> bool:
+    def holds(self, cluster: ClusterState) -> bool:
         if self.group not in cluster.groups or cluster.groups[self.group].owner != self.node:
             return True
         return not cluster.is_paused(self.node) or cluster.best_owner(self.group) is not None
@@ -265,7 +267,7 @@ class ProcessGone(Condition, frozen=True):
     def reads(self) -> tuple[str, ...]:
         return (self.resource,)
 
-    def holds(self, cluster: Cluster) -> bool:
+    def holds(self, cluster: ClusterState) -> bool:
         seen = cluster.resources.get(self.resource)
         return seen is not None and seen.state is State.ONLINE and not seen.process
 
@@ -279,7 +281,7 @@ class ProcessUnhealthy(Condition, frozen=True):
     def reads(self) -> tuple[str, ...]:
         return (self.resource,)
 
-    def holds(self, cluster: Cluster) -> bool:
+    def holds(self, cluster: ClusterState) -> bool:
         seen = cluster.resources.get(self.resource)
         return seen is not None and seen.state is State.ONLINE and (seen.hung or not seen.process)
 
@@ -296,12 +298,12 @@ class ReservationAtRisk(Condition, frozen=True):
     def reads(self) -> tuple[str, ...]:
         return (MEMBERSHIP,)
 
-    def holds(self, cluster: Cluster) -> bool:
+    def holds(self, cluster: ClusterState) -> bool:
         if not cluster.owns_quorum(self.node) or cluster.nodes[self.node].frozen:
             return False
         if cluster.counts_votes:
             held = cluster.reservation
-            return cluster.witness_there and held != Reservation(frozenset({self.node}), self.node)
+            return cluster.witness_there and held != DiskReservation(frozenset({self.node}), self.node)
         return cluster.disk_gone or (cluster.reserved_by != self.node and not cluster.ignores)
 
 
@@ -314,7 +316,7 @@ class WitnessLost(Condition, frozen=True):
     def reads(self) -> tuple[str, ...]:
         return (MEMBERSHIP,)
 
-    def holds(self, cluster: Cluster) -> bool:
+    def holds(self, cluster: ClusterState) -> bool:
         if not cluster.owns_quorum(self.node):
             return False
         lost = cluster.plan.quorum.has_witness and cluster.witness_online and not cluster.witness_there

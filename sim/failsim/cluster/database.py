@@ -69,7 +69,7 @@ def initial_database(plan: ClusterPlan) -> KeyTree:
     for name, resource in plan.resources.items():
         key = ("Resources", resource.guid, "RegSync")
         for checkpoint in stated_checkpoints(plan, name):
-            tree = tree.with_value(key, file_number(checkpoint), Value.sz(str(checkpoint.key)))
+            tree = tree.with_value(key, format_file_number(checkpoint), Value.sz(str(checkpoint.key)))
     return tree
 
 
@@ -210,7 +210,7 @@ def resource_key(plan: ClusterPlan, resource: str) -> KeyPath:
     return _below_resources(plan.resources[resource].guid)
 
 
-def list_key(plan: ClusterPlan, resource: str) -> KeyPath:
+def checkpoint_list_key(plan: ClusterPlan, resource: str) -> KeyPath:
     """Return the key that lists the resource's checkpoints."""
     return _below_resources(plan.resources[resource].guid, "RegSync")
 
@@ -225,14 +225,14 @@ def parameter_key(plan: ClusterPlan, resource: str, *, common: bool) -> KeyPath:
     return resource_key(plan, resource) if common else resource_key(plan, resource) / "Parameters"
 
 
-def file_number(checkpoint: Checkpoint) -> str:
+def format_file_number(checkpoint: Checkpoint) -> str:
     """Return the number as the list and the file name have it, such as `00000001` (fact 27)."""
     return f"{checkpoint.number:08d}"
 
 
 def listed_checkpoints(plan: ClusterPlan, root: KeyTree, resource: str) -> tuple[Checkpoint, ...]:
     """Return the resource's checkpoints from the database in `root` (HKEY_LOCAL_MACHINE), by file number."""
-    tree = root.at(list_key(plan, resource))
+    tree = root.at(checkpoint_list_key(plan, resource))
     return () if tree is None else _numbered(tree.values, resource)
 
 

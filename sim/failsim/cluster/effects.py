@@ -6,8 +6,8 @@ import msgspec
 
 from failsim.checkpoint.effects import Op
 from failsim.cluster.conditions import Condition
-from failsim.cluster.network import Link
-from failsim.cluster.state import Cluster, NodeState, Process, Stage, State
+from failsim.cluster.network import NetworkLink
+from failsim.cluster.state import ClusterState, NodeStatus, Process, Stage, State
 
 
 class Operation(msgspec.Struct, frozen=True):
@@ -51,7 +51,7 @@ class ElapsedBeats(msgspec.Struct, frozen=True):
     `due`: the last tick is now; otherwise the cluster changed after it.
     """
 
-    cluster: Cluster
+    cluster: ClusterState
     beats: int
     due: bool
 
@@ -171,7 +171,7 @@ class SetNode(msgspec.Struct, frozen=True):
     """Set the state of the node's Cluster service."""
 
     node: str
-    state: NodeState
+    state: NodeStatus
 
 
 class Listen(msgspec.Struct, frozen=True):
@@ -338,16 +338,16 @@ class HandOver(msgspec.Struct, frozen=True):
 LOOK = Look()
 
 
-def look() -> Op[Cluster]:
+def look() -> Op[ClusterState]:
     cluster = yield LOOK
-    assert isinstance(cluster, Cluster), f"Look answered with {cluster!r}"
+    assert isinstance(cluster, ClusterState), f"Look answered with {cluster!r}"
     return cluster
 
 
-def wait_for(condition: Condition) -> Op[Cluster]:
+def wait_for(condition: Condition) -> Op[ClusterState]:
     while True:
         cluster = yield Await(condition)
-        assert isinstance(cluster, Cluster), f"{condition} answered with {cluster!r}"
+        assert isinstance(cluster, ClusterState), f"{condition} answered with {cluster!r}"
         # Another operation, woken by the same change, may have run first and made the condition false again.
         if condition.holds(cluster):
             return cluster
@@ -357,7 +357,7 @@ def sleep(timer: str, subject: str) -> Op[None]:
     yield Sleep(timer, subject)
 
 
-def await_beat(timer: str, subject: str, condition: Condition) -> Op[Cluster]:
+def await_beat(timer: str, subject: str, condition: Condition) -> Op[ClusterState]:
     passed = yield from await_beats(timer, subject, condition)
     return passed.cluster
 
@@ -376,15 +376,15 @@ def set_state(resource: str, state: State) -> Op[None]:
     yield SetState(resource, state)
 
 
-def count_failure(resource: str) -> Op[Cluster]:
+def count_failure(resource: str) -> Op[ClusterState]:
     cluster = yield CountFailure(resource)
-    assert isinstance(cluster, Cluster), f"CountFailure answered with {cluster!r}"
+    assert isinstance(cluster, ClusterState), f"CountFailure answered with {cluster!r}"
     return cluster
 
 
-def count_failover(group: str) -> Op[Cluster]:
+def count_failover(group: str) -> Op[ClusterState]:
     cluster = yield CountFailover(group)
-    assert isinstance(cluster, Cluster), f"CountFailover answered with {cluster!r}"
+    assert isinstance(cluster, ClusterState), f"CountFailover answered with {cluster!r}"
     return cluster
 
 
@@ -396,9 +396,9 @@ def forget_failover(group: str, failover: int) -> Op[None]:
     yield ForgetFailover(group, failover)
 
 
-def count_departure(node: str) -> Op[Cluster]:
+def count_departure(node: str) -> Op[ClusterState]:
     cluster = yield CountDeparture(node)
-    assert isinstance(cluster, Cluster), f"CountDeparture answered with {cluster!r}"
+    assert isinstance(cluster, ClusterState), f"CountDeparture answered with {cluster!r}"
     return cluster
 
 
@@ -438,11 +438,11 @@ def set_moving(group: str, moving: bool) -> Op[None]:
     yield SetMoving(group, moving)
 
 
-def set_node(node: str, state: NodeState) -> Op[None]:
+def set_node(node: str, state: NodeStatus) -> Op[None]:
     yield SetNode(node, state)
 
 
-def listen(node: str) -> Op[tuple[Link, ...]]:
+def listen(node: str) -> Op[tuple[NetworkLink, ...]]:
     silent = yield Listen(node)
     assert isinstance(silent, tuple), f"Listen answered with {silent!r}"
     return silent

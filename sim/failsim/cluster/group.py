@@ -7,7 +7,7 @@ from failsim.cluster.conditions import HasHost, Hosted, Stopped
 from failsim.cluster.effects import Operation, await_hour, look, set_moving, set_owner, spawn, wait_for
 from failsim.cluster.properties import failback_window, group_property
 from failsim.cluster.resource import BringOnline, TakeOffline
-from failsim.cluster.state import Cluster, NodeState, State
+from failsim.cluster.state import ClusterState, NodeStatus, State
 
 
 class OnlineGroup(Operation, frozen=True):
@@ -60,7 +60,7 @@ class MoveGroup(Operation, frozen=True):
         cluster = yield from wait_for(Stopped(names))
         # The target may have gone down, been paused or cut off, while the resources went offline.
         assert self.host is not None
-        up = cluster.nodes[self.target].state is NodeState.UP and not cluster.nodes[self.target].frozen
+        up = cluster.nodes[self.target].state is NodeStatus.UP and not cluster.nodes[self.target].frozen
         reached = up and cluster.connected(self.host, self.target)
         owner = self.target if reached else self.host
         yield from set_owner(self.group, owner)
@@ -97,12 +97,12 @@ class FailBack(Operation, frozen=True):
                 return
             cluster = yield from wait_for(Hosted(self.group))
 
-    def is_due(self, cluster: Cluster) -> bool:
+    def is_due(self, cluster: ClusterState) -> bool:
         """Return whether failback is enabled and possible, and the group prefers the node to its current owner."""
         if self.group not in cluster.groups or group_property(cluster.plan, self.group, "AutoFailbackType") != 1:
             return False
         owner, preferred = cluster.groups[self.group].owner, cluster.plan.groups[self.group].preferred_owners
         if self.node not in preferred or owner in preferred[: preferred.index(self.node) + 1]:
             return False
-        up = cluster.nodes[self.node].state is NodeState.UP and cluster.is_up(owner)
+        up = cluster.nodes[self.node].state is NodeStatus.UP and cluster.is_up(owner)
         return up and cluster.connected(owner, self.node) and cluster.may_own(self.node, self.group)

@@ -1,6 +1,6 @@
 """Membership protocol: heartbeat failure detection, regroup, and takeover of the lost nodes' groups.
 
-Each node has its own view of the members (`failsim.cluster.state.View`), and each side of a network partition regroups
+Each node has its own view of the members (`MembershipView`), and each side of a network partition regroups
 independently. `failsim.cluster.quorum` decides which side survives.
 
 Stages:   see `failsim.cluster.regroup`. Each has a timer (`regroup_activate` and so on), 0 by default (assumed: the
@@ -42,10 +42,10 @@ from failsim.cluster.effects import (
     wait_for,
 )
 from failsim.cluster.group import OnlineGroup
-from failsim.cluster.network import Link, Missed, count_missed
-from failsim.cluster.quarantine import count_removed
-from failsim.cluster.quorum import Quorum, acquire_quorum, quorum_status
-from failsim.cluster.state import Cluster, NodeState, Stage, View
+from failsim.cluster.network import Missed, NetworkLink, count_missed
+from failsim.cluster.quarantine import count_departures
+from failsim.cluster.quorum import QuorumStatus, acquire_quorum, quorum_status
+from failsim.cluster.state import ClusterState, MembershipView, NodeStatus, Stage
 
 RESERVATION_LOST = 1038
 COMMUNICATION_BACK = 1122
@@ -111,7 +111,7 @@ class HearNode(Operation, frozen=True):
             return
         for listener in cluster.listeners(self.node):
             for network in cluster.plan.networks:
-                link = Link(self.node, listener, network)
+                link = NetworkLink(self.node, listener, network)
                 if before.get(link, 0) < MISSES_TO_REPORT == now.get(link):
                     yield from log_node_event(
                         listener, COMMUNICATION_LOST, f"The node lost communication with {_far(link)}."
@@ -121,7 +121,7 @@ class HearNode(Operation, frozen=True):
                     yield from log_node_event(listener, COMMUNICATION_BACK, text)
 
 
-def _far(link: Link) -> str:
+def _far(link: NetworkLink) -> str:
     return f"cluster node '{link.speaker}' on network '{link.network}'"
 
 
@@ -136,7 +136,7 @@ class Regroup(Operation, frozen=True):
 
     def run(self) -> Op[None]:
         cluster = yield from look()
-        nodes = regroup.participants(cluster, self.starter)
+        nodes = regroup.find_participants(cluster, self.starter)
         view = cluster.nodes[self.starter].view
         yield from set_stage(nodes, Stage.ACTIVATE)
         yield from sleep("regroup_activate", self.starter)
@@ -144,7 +144,7 @@ class Regroup(Operation, frozen=True):
         yield from sleep("regroup_closing", self.starter)
         cluster = yield from look()
         yield from drop_frozen_nodes(nodes)
-        nodes = at_stage(cluster, nodes, Stage.CLOSING)
+        nodes = filter_by_stage(cluster, nodes, Stage.CLOSING)
         for side in regroup.sides(nodes, regroup.hearing(cluster, nodes), view.owner):
             for node in side.pruned:
                 yield from stop_service(node, known=not cluster.counts_votes)
@@ -162,7 +162,7 @@ class GoOn(Operation, frozen=True):
     """
 
     nodes: tuple[str, ...]
-    view: View
+    view: MembershipView
 
     @property
     def subject(self) -> str:
@@ -182,7 +182,7 @@ class GoOn(Operation, frozen=True):
                 return
             cluster = yield from look()
             left = self.still_at(cluster, Stage.PRUNING)
-            if quorum_status(cluster, left) is Quorum.HELD:  # else the one that was granted it is gone again
+            if quorum_status(cluster, left) is QuorumStatus.HELD:  # else the one that was granted it is gone again
                 yield from self.clean_up(left)
                 return
 
@@ -211,9 +211,11 @@ class GoOn(Operation, frozen=True):
                 yield from log_node_event(node, QUORUM_LOST, QUORUM_LOST_TEXT)
             yield from stop_service(node, known=not cluster.counts_votes)
 
-    def still_at(self, cluster: Cluster, stage: Stage) -> tuple[str, ...]:
+    def still_at(self, cluster: ClusterState, stage: Stage) -> tuple[str, ...]:
         """Return the nodes at `stage` of this regroup, excluding any that restarted meanwhile."""
-        return tuple(node for node in at_stage(cluster, self.nodes, stage) if cluster.nodes[node].view == self.view)
+        return tuple(
+            node for node in filter_by_stage(cluster, self.nodes, stage) if cluster.nodes[node].view == self.view
+        )
 
 
 def drop_frozen_nodes(nodes: tuple[str, ...]) -> Op[None]:
@@ -223,7 +225,7 @@ def drop_frozen_nodes(nodes: tuple[str, ...]) -> Op[None]:
     yield from set_stage(still, Stage.STABILIZED)
 
 
-def at_stage(cluster: Cluster, nodes: tuple[str, ...], stage: Stage) -> tuple[str, ...]:
+def filter_by_stage(cluster: ClusterState, nodes: tuple[str, ...], stage: Stage) -> tuple[str, ...]:
     """Return the active nodes that are at `stage`."""
     return tuple(node for node in nodes if cluster.is_active(node) and cluster.nodes[node].stage is stage)
 
@@ -235,7 +237,7 @@ def install_view(nodes: tuple[str, ...]) -> Op[None]:
     if cluster.counts_votes and cluster.quorum_owner not in nodes:
         yield from take_quorum(nodes[0])
     yield from set_view(nodes)
-    yield from count_removed(lost)
+    yield from count_departures(lost)
     for node in nodes if cluster.plan.reports_networks else ():
         for other in lost:
             text = f"Cluster node {other} was removed from the active cluster membership."
@@ -323,7 +325,7 @@ def renew(node: str) -> Op[None]:
         yield from defend(node)
     elif cluster.disk_gone:
         for each in cluster.plan.nodes:
-            if cluster.nodes[each].state is not NodeState.DOWN:
+            if cluster.nodes[each].state is not NodeStatus.DOWN:
                 yield from stop_service(each, known=True)
     elif not (yield from reserve(node)):
         text = "Ownership of the quorum disk has been unexpectedly lost by this node."
@@ -354,7 +356,7 @@ class WatchWitness(Operation, frozen=True):
             text = f"Cluster resource '{cluster.plan.quorum.witness}' in clustered role 'Cluster Group' failed."
             yield from log_node_event(self.node, RESOURCE_FAILED, text)
             yield from set_witness(online=False)
-            if not (yield from still_quorate()):
+            if not (yield from enforce_quorum()):
                 return
             yield from agree_on_votes(None)
             while not cluster.witness_there:
@@ -369,11 +371,11 @@ class WatchWitness(Operation, frozen=True):
 RESOURCE_FAILED = 1069
 
 
-def still_quorate() -> Op[bool]:
+def enforce_quorum() -> Op[bool]:
     """Return whether the members still have a majority of the votes; if not, stop them all."""
     cluster = yield from look()
     members = cluster.in_touch(cluster.active())
-    if quorum_status(cluster, members) is Quorum.HELD:
+    if quorum_status(cluster, members) is QuorumStatus.HELD:
         return True
     for node in members:
         yield from log_node_event(node, QUORUM_LOST, QUORUM_LOST_TEXT)

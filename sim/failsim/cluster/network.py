@@ -1,7 +1,7 @@
 """Cluster networks, their roles, and counts of missed heartbeats.
 
 A heartbeat goes "from each network interface for each node to each network interface for every other node" (KB 892422;
-fact 74). A `Link` is one direction between two nodes on one network.
+fact 74). A `NetworkLink` is one direction between two nodes on one network.
 Roles (KB 892422): `internal` (internal cluster communications only, a private network), `mixed` (all communications),
 `client` (client access only: monitored, but never used between nodes).
 Units: outages of a link are counted in heartbeats.
@@ -33,7 +33,7 @@ DEFAULT: dict[str, Role] = {UNNAMED: Role.MIXED}
 """The networks of a scenario that lists none: one mixed network (assumed)."""
 
 
-class Link(msgspec.Struct, frozen=True, order=True):
+class NetworkLink(msgspec.Struct, frozen=True, order=True):
     """A directed link from `speaker` to `listener` on `network`."""
 
     speaker: str
@@ -48,11 +48,11 @@ class Loss(msgspec.Struct, frozen=True):
     of: int
 
 
-Missed = tuple[tuple[Link, int], ...]
+Missed = tuple[tuple[NetworkLink, int], ...]
 """Consecutive missed heartbeats per link, in link order. Links with none are omitted."""
 
 
-def count_missed(missed: Missed, silent: tuple[Link, ...], most: int, beats: int = 1) -> Missed:
+def count_missed(missed: Missed, silent: tuple[NetworkLink, ...], most: int, beats: int = 1) -> Missed:
     """Return the counts after `beats` more heartbeats were missed on the `silent` links, capped at `most`."""
     before = dict(missed)
     return tuple((link, min(before.get(link, 0) + beats, most)) for link in silent)

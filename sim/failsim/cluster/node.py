@@ -27,10 +27,10 @@ from failsim.cluster.effects import (
 )
 from failsim.cluster.group import FailBack, MoveGroup, OnlineGroup
 from failsim.cluster.membership import TakeGroup, install_view
-from failsim.cluster.quarantine import count_removed
-from failsim.cluster.quorum import MayStart, Quorum, acquire_quorum, quorum_status
+from failsim.cluster.quarantine import count_departures
+from failsim.cluster.quorum import MayStart, QuorumStatus, acquire_quorum, quorum_status
 from failsim.cluster.resource import TakeOffline
-from failsim.cluster.state import Cluster, NodeState, State
+from failsim.cluster.state import ClusterState, NodeStatus, State
 
 NEITHER_JOINED_NOR_FORMED = 1009
 NOT_THE_LATEST = 1561
@@ -70,7 +70,7 @@ class StartService(Operation, frozen=True):
         cluster = yield from look()
         if cluster.nodes[self.node].evicted:
             return  # it must be reinstalled (MSDN clusnode-evict)
-        yield from set_node(self.node, NodeState.JOINING)
+        yield from set_node(self.node, NodeStatus.JOINING)
         yield from sleep("service_start", self.node)
         yield from set_waiting(self.node)
         # One that returns before the others have removed it joins only after they have.
@@ -84,7 +84,7 @@ class StartService(Operation, frozen=True):
             members = cluster.members()
             yield from set_view((*members, self.node))
             # A node that just went down, and has not been detected yet, is removed too.
-            yield from count_removed([node for node in cluster.view.members if node not in members])
+            yield from count_departures([node for node in cluster.view.members if node not in members])
         cluster = yield from look()
         for group, seen in cluster.groups.items():
             if seen.owner == self.node:  # nobody was left to take it
@@ -101,7 +101,7 @@ class StartService(Operation, frozen=True):
         yield from set_forming(self.node, forming=False)
         cluster = yield from look()
         left = tuple(node for node in nodes if node in cluster.gathered(self.node))
-        if not granted or quorum_status(cluster, left) is not Quorum.HELD:
+        if not granted or quorum_status(cluster, left) is not QuorumStatus.HELD:
             yield from self.give_up(cluster, answer)
             return
         yield from form_database(left)
@@ -115,11 +115,11 @@ class StartService(Operation, frozen=True):
             else:
                 yield from spawn(TakeGroup(None, group, state.owner))
 
-    def give_up(self, cluster: Cluster, answer: Quorum) -> Op[None]:
+    def give_up(self, cluster: ClusterState, answer: QuorumStatus) -> Op[None]:
         if not cluster.counts_votes:
             text = "The Cluster service could neither join an existing cluster nor form a new one."
             yield from log_event(SOURCE, NEITHER_JOINED_NOR_FORMED, text)
-        elif answer is Quorum.STALE:
+        elif answer is QuorumStatus.STALE:
             yield from log_event(SOURCE, NOT_THE_LATEST, NOT_THE_LATEST_TEXT)
         else:
             text = f"Node '{self.node}' failed to form a cluster. This was because the witness was not accessible."

@@ -16,7 +16,7 @@ from failsim.checkpoint.policy import Policy
 from failsim.cluster.application import Need, Reads
 from failsim.cluster.clocks import EXACT_CLOCK, NodeClock
 from failsim.cluster.network import DEFAULT, UNNAMED, Role
-from failsim.cluster.profile import GENERATIONS, Profile, Timing, release_of, timing
+from failsim.cluster.profile import GENERATIONS, Profile, Timing, resolve_release, timing
 from failsim.cluster.votes import DISK, Model, QuorumConfiguration
 from failsim.history.resource_types import ResourceType, service_of
 from failsim.registry import KeyPath, Value
@@ -181,7 +181,7 @@ class ClusterPlan(msgspec.Struct, frozen=True, kw_only=True):
 
 def under(plan: ClusterPlan, profile: Profile) -> ClusterPlan:
     """Return the plan for another generation: explicit settings are kept, and defaults are replaced."""
-    release = release_of(profile, plan.release)
+    release = resolve_release(profile, plan.release)
     times = timing(profile, release, plan.timing.stated)
     return msgspec.structs.replace(plan, profile=profile, release=release, timing=times)
 

@@ -71,7 +71,7 @@ class Timing(msgspec.Struct, frozen=True):
         return self.spans[name]
 
 
-def release_of(profile: Profile, named: str | None = None) -> str:
+def resolve_release(profile: Profile, named: str | None = None) -> str:
     """Return `named` if this generation has that release, else the generation's default release."""
     generation = GENERATIONS[profile]
     return named if named in generation.releases else generation.release
@@ -81,7 +81,7 @@ def timing(
     profile: Profile = Profile.NT4, release: str | None = None, stated: Mapping[str, Span] | None = None
 ) -> Timing:
     """Return the release's timing with the overrides in `stated`. Raise KeyError for an unknown name."""
-    generation, named = GENERATIONS[profile], release_of(profile, release)
+    generation, named = GENERATIONS[profile], resolve_release(profile, release)
     spans: dict[str, Span] = {name: generation.at(each, named).value for name, each in generation.timers.items()}
     counts = {name: generation.at(each, named).value for name, each in generation.counts.items()}
     for name, span in (stated or {}).items():

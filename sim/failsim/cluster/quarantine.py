@@ -20,7 +20,7 @@ from failsim.cluster.effects import (
     sleep,
     spawn,
 )
-from failsim.cluster.state import Cluster
+from failsim.cluster.state import ClusterState
 
 SINCE = "2016"
 QUARANTINED = 1672
@@ -61,7 +61,7 @@ class EndQuarantine(Operation, frozen=True):
             yield from set_quarantine(self.node, 0)
 
 
-def count_removed(lost: Sequence[str]) -> Op[None]:
+def count_departures(lost: Sequence[str]) -> Op[None]:
     """Count the unannounced departure of each lost node, and quarantine those that reach the threshold."""
     cluster = yield from look()
     if not cluster.plan.since(SINCE):
@@ -71,7 +71,7 @@ def count_removed(lost: Sequence[str]) -> Op[None]:
         seen = cluster.nodes[node]
         yield from spawn(LetDepartureLapse(None, node, seen.departed))
         enough = len(seen.departures) >= cluster.plan.timing.counts["quarantine_threshold"]
-        if enough and not seen.quarantine and has_room(cluster):
+        if enough and not seen.quarantine and can_quarantine_more(cluster):
             yield from set_quarantine(node, seen.departed)
             yield from spawn(EndQuarantine(None, node, seen.departed))
             for member in cluster.view.members:
@@ -79,7 +79,7 @@ def count_removed(lost: Sequence[str]) -> Op[None]:
                 yield from log_node_event(member, QUARANTINED, text)
 
 
-def has_room(cluster: Cluster) -> bool:
+def can_quarantine_more(cluster: ClusterState) -> bool:
     """Return whether one more node may be in quarantine."""
     nodes = cluster.belonging()
     return sum(bool(cluster.nodes[node].quarantine) for node in nodes) < max(1, len(nodes) // SHARE)

@@ -16,11 +16,11 @@ from enum import StrEnum
 from failsim.checkpoint.effects import Op
 from failsim.cluster.conditions import MEMBERSHIP, Condition, MayJoin
 from failsim.cluster.effects import look, preempt, register, reserve, reset_bus, sleep, take_quorum
-from failsim.cluster.state import Cluster
+from failsim.cluster.state import ClusterState
 from failsim.cluster.votes import Model, newest_votes
 
 
-class Quorum(StrEnum):
+class QuorumStatus(StrEnum):
     """The quorum status of a set of connected nodes."""
 
     HELD = "held"
@@ -33,16 +33,16 @@ class Quorum(StrEnum):
     """Their file share witness has seen later changes than any of them, but cannot supply them (fact 44: 1561)."""
 
 
-def quorum_status(cluster: Cluster, nodes: tuple[str, ...]) -> Quorum:
+def quorum_status(cluster: ClusterState, nodes: tuple[str, ...]) -> QuorumStatus:
     """Return the quorum status of these nodes, which are all active and connected.
 
     "The survivors must contain the quorum owner" (fact 76): it is one of them, or one of them becomes it.
     """
     if not nodes:
-        return Quorum.LACKING
+        return QuorumStatus.LACKING
     if cluster.counts_votes:
         return quorum_by_votes(cluster, nodes)
-    return Quorum.HELD if any(cluster.owns_quorum(node) for node in nodes) else Quorum.CONTESTED
+    return QuorumStatus.HELD if any(cluster.owns_quorum(node) for node in nodes) else QuorumStatus.CONTESTED
 
 
 class MayStart(Condition, frozen=True):
@@ -58,17 +58,17 @@ class MayStart(Condition, frozen=True):
     def reads(self) -> tuple[str, ...]:
         return (MEMBERSHIP,)
 
-    def holds(self, cluster: Cluster) -> bool:
+    def holds(self, cluster: ClusterState) -> bool:
         if self.node in cluster.view.members and cluster.is_up(self.node):
             return True  # those with whom it waited have formed a cluster, with it
         if not MayJoin(self.node).holds(cluster):
             return False
         if cluster.hears_a_member(self.node) or not cluster.counts_votes:
             return True
-        return quorum_status(cluster, cluster.gathered(self.node)) is not Quorum.LACKING
+        return quorum_status(cluster, cluster.gathered(self.node)) is not QuorumStatus.LACKING
 
 
-def quorum_by_votes(cluster: Cluster, nodes: tuple[str, ...]) -> Quorum:
+def quorum_by_votes(cluster: ClusterState, nodes: tuple[str, ...]) -> QuorumStatus:
     """Return the quorum status by the newest vote assignment that any of the nodes knows.
 
     A disk witness supplies a newer assignment, as it has a copy of the cluster database. A share reveals only that one
@@ -77,33 +77,33 @@ def quorum_by_votes(cluster: Cluster, nodes: tuple[str, ...]) -> Quorum:
     votes = newest_votes(cluster.nodes[node].view.votes for node in nodes)
     if cluster.witness_there:
         if cluster.plan.quorum.model is Model.NODE_AND_SHARE and cluster.is_behind_share(nodes):
-            return Quorum.STALE
+            return QuorumStatus.STALE
         votes = newest_votes((votes, cluster.witness))
     if votes.suffice(nodes, witness=False):
-        return Quorum.HELD
+        return QuorumStatus.HELD
     if not cluster.witness_there or not votes.suffice(nodes, witness=True):
-        return Quorum.LACKING
-    return Quorum.HELD if cluster.holds_witness(nodes) else Quorum.CONTESTED
+        return QuorumStatus.LACKING
+    return QuorumStatus.HELD if cluster.holds_witness(nodes) else QuorumStatus.CONTESTED
 
 
-def in_majority(cluster: Cluster, node: str) -> bool:
+def in_majority(cluster: ClusterState, node: str) -> bool:
     """Return whether the members that the node can reach have a majority, which every change requires.
 
     A minority still runs between a partition and the regroup, but must neither save nor update (assumed: in Windows no
     majority accepts such an update, and its sender stops before it gets a reply).
     """
-    return quorum_status(cluster, cluster.touched(node)) is Quorum.HELD
+    return quorum_status(cluster, cluster.touched(node)) is QuorumStatus.HELD
 
 
 def acquire_quorum(nodes: tuple[str, ...]) -> Op[bool]:
     """Return whether these nodes continue as the cluster, after an arbitration if one is needed."""
     cluster = yield from look()
     match quorum_status(cluster, nodes):
-        case Quorum.HELD:
+        case QuorumStatus.HELD:
             return True
-        case Quorum.CONTESTED:
+        case QuorumStatus.CONTESTED:
             return (yield from challenge(nodes))
-        case Quorum.LACKING | Quorum.STALE:
+        case QuorumStatus.LACKING | QuorumStatus.STALE:
             return False
 
 

@@ -35,7 +35,7 @@ LOG = "quolog.log"
 _CHECKPOINT = re.compile(r"Chk(\d+)\.tmp")
 
 
-class Unusable(StrEnum):
+class RecoveryFailure(StrEnum):
     """The reason that recovery failed."""
 
     MISSING = "missing"
@@ -43,28 +43,28 @@ class Unusable(StrEnum):
     CHECKPOINT = "checkpoint"
 
 
-class Recovered(msgspec.Struct, frozen=True):
+class RecoveredDatabase(msgspec.Struct, frozen=True):
     """The result of recovery: the database and the number of replayed updates, or the reason for failure."""
 
     copy: DatabaseCopy | None
     replayed: int = 0
-    unusable: Unusable | None = None
+    unusable: RecoveryFailure | None = None
 
 
-def recover() -> Op[Recovered]:
+def recover() -> Op[RecoveredDatabase]:
     """Rebuild the database from the checkpoint and the log."""
     log = yield from read_file(LOG)
     if log is None:
-        return Recovered(None, unusable=Unusable.MISSING)
+        return RecoveredDatabase(None, unusable=RecoveryFailure.MISSING)
     if not isinstance(log, LogFile):
-        return Recovered(None, unusable=Unusable.LOG)
+        return RecoveredDatabase(None, unusable=RecoveryFailure.LOG)
     checkpoint = yield from read_file(log.checkpoint)
     if not isinstance(checkpoint, DatabaseFile) or digest(checkpoint) != log.digest:
-        return Recovered(None, unusable=Unusable.CHECKPOINT)
+        return RecoveredDatabase(None, unusable=RecoveryFailure.CHECKPOINT)
     return replay_log(checkpoint, log.records)
 
 
-def replay_log(checkpoint: DatabaseFile, records: tuple[LogRecord, ...]) -> Recovered:
+def replay_log(checkpoint: DatabaseFile, records: tuple[LogRecord, ...]) -> RecoveredDatabase:
     """Apply the records that are newer than the checkpoint, in order."""
     copy = DatabaseCopy(checkpoint.sequence, EMPTY.with_key(ROOT, checkpoint.tree))
     count = 0
@@ -73,9 +73,9 @@ def replay_log(checkpoint: DatabaseFile, records: tuple[LogRecord, ...]) -> Reco
             continue
         after = apply_update(copy, record)
         if isinstance(after, Win32):
-            return Recovered(None, unusable=Unusable.LOG)
+            return RecoveredDatabase(None, unusable=RecoveryFailure.LOG)
         copy, count = after, count + 1
-    return Recovered(copy, count)
+    return RecoveredDatabase(copy, count)
 
 
 def digest(checkpoint: DatabaseFile) -> str:
@@ -91,7 +91,7 @@ def take_checkpoint(tenure: Tenure, copy: DatabaseCopy) -> Op[LogFile | Conteste
     names = yield from list_folder(FOLDER)
     older = [found for found in map(_CHECKPOINT.fullmatch, names) if found is not None]
     name = f"Chk{1 + max((int(found[1]) for found in older), default=0):03d}.tmp"
-    checkpoint = DatabaseFile(sequence=copy.sequence, tree=tree_of(copy).without_volatile())
+    checkpoint = DatabaseFile(sequence=copy.sequence, tree=get_database_tree(copy).without_volatile())
     log = LogFile(checkpoint=name, digest=digest(checkpoint))
     error = yield from put(FOLDER, name, checkpoint, aside_name(tenure, name))
     error = error or (yield from put(FOLDER, LOG, log, aside_name(tenure, LOG)))
@@ -121,6 +121,6 @@ def size(log: LogFile) -> int:
     return sum(map(record_size, log.records))
 
 
-def tree_of(copy: DatabaseCopy) -> KeyTree:
+def get_database_tree(copy: DatabaseCopy) -> KeyTree:
     """Return the database itself, without the root above it."""
     return copy.root.at(ROOT) or EMPTY

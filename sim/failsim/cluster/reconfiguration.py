@@ -15,67 +15,67 @@ from msgspec.structs import replace
 
 from failsim.cluster.plan import ClusterPlan, GroupPlan, ResourcePlan, ResourceType
 from failsim.cluster.profile import Profile
-from failsim.cluster.state import OFFLINE, PENDING, Cluster, Group, NodeState, State, with_node, with_votes
+from failsim.cluster.state import OFFLINE, PENDING, ClusterState, Group, NodeStatus, State, with_node, with_votes
 from failsim.cluster.votes import Model
 from failsim.registry import Value, Win32
 
 T = TypeVar("T")
 
 
-class Change(msgspec.Struct, frozen=True, tag=True):
+class ConfigChange(msgspec.Struct, frozen=True, tag=True):
     """A configuration change. `here` is the node on which the command ran."""
 
-    def refusal(self, cluster: Cluster) -> Win32 | None:
+    def refusal(self, cluster: ClusterState) -> Win32 | None:
         raise NotImplementedError
 
-    def applied(self, cluster: Cluster, here: str) -> Cluster:
+    def applied(self, cluster: ClusterState, here: str) -> ClusterState:
         raise NotImplementedError
 
 
 # --- owners -------------------------------------------------------------------------------------------------
 
 
-class AddOwner(Change, frozen=True, tag=True):
+class AddOwner(ConfigChange, frozen=True, tag=True):
     """`/addowner`: add a possible owner of the resource (3.1.4.1.24)."""
 
     resource: str
     node: str
 
-    def refusal(self, cluster: Cluster) -> Win32 | None:
+    def refusal(self, cluster: ClusterState) -> Win32 | None:
         if self.resource not in cluster.plan.resources:
             return Win32.RESOURCE_NOT_FOUND
         if cluster.nodes[self.node].evicted:
             return Win32.CLUSTER_NODE_NOT_FOUND
         return Win32.OBJECT_ALREADY_EXISTS if cluster.may_host(self.node, self.resource) else None
 
-    def applied(self, cluster: Cluster, here: str) -> Cluster:
+    def applied(self, cluster: ClusterState, here: str) -> ClusterState:
         return _with_owners(cluster, self.resource, {*possible_owners(cluster, self.resource), self.node})
 
 
-class RemoveOwner(Change, frozen=True, tag=True):
+class RemoveOwner(ConfigChange, frozen=True, tag=True):
     """`/removeowner`: remove a possible owner of the resource (3.1.4.1.25)."""
 
     resource: str
     node: str
 
-    def refusal(self, cluster: Cluster) -> Win32 | None:
+    def refusal(self, cluster: ClusterState) -> Win32 | None:
         if self.resource not in cluster.plan.resources:
             return Win32.RESOURCE_NOT_FOUND
         if not cluster.may_host(self.node, self.resource):
             return Win32.CLUSTER_NODE_NOT_FOUND
         return Win32.INVALID_STATE if _in_use(cluster, self.resource, self.node) else None
 
-    def applied(self, cluster: Cluster, here: str) -> Cluster:
+    def applied(self, cluster: ClusterState, here: str) -> ClusterState:
         return _with_owners(cluster, self.resource, {*possible_owners(cluster, self.resource)} - {self.node})
 
 
-class SetPossibleOwners(Change, frozen=True, tag=True):
+class SetPossibleOwners(ConfigChange, frozen=True, tag=True):
     """`Set-ClusterOwnerNode -Resource`: replace the resource's possible owners."""
 
     resource: str
     nodes: tuple[str, ...]
 
-    def refusal(self, cluster: Cluster) -> Win32 | None:
+    def refusal(self, cluster: ClusterState) -> Win32 | None:
         if self.resource not in cluster.plan.resources:
             return Win32.RESOURCE_NOT_FOUND
         if any(cluster.nodes[node].evicted for node in self.nodes):
@@ -84,44 +84,44 @@ class SetPossibleOwners(Change, frozen=True, tag=True):
         leaves = owner not in self.nodes and _in_use(cluster, self.resource, owner)
         return Win32.INVALID_STATE if leaves else None
 
-    def applied(self, cluster: Cluster, here: str) -> Cluster:
+    def applied(self, cluster: ClusterState, here: str) -> ClusterState:
         return _with_owners(cluster, self.resource, set(self.nodes))
 
 
-class SetPreferredOwners(Change, frozen=True, tag=True):
+class SetPreferredOwners(ConfigChange, frozen=True, tag=True):
     """`/setowners`, `Set-ClusterOwnerNode -Group`: replace the ordered list of preferred owners."""
 
     group: str
     nodes: tuple[str, ...]
 
-    def refusal(self, cluster: Cluster) -> Win32 | None:
+    def refusal(self, cluster: ClusterState) -> Win32 | None:
         if self.group not in cluster.plan.groups:
             return Win32.GROUP_NOT_FOUND
         return Win32.CLUSTER_NODE_NOT_FOUND if any(cluster.nodes[node].evicted for node in self.nodes) else None
 
-    def applied(self, cluster: Cluster, here: str) -> Cluster:
+    def applied(self, cluster: ClusterState, here: str) -> ClusterState:
         return with_group_plan(cluster, self.group, preferred_owners=self.nodes)
 
 
-def possible_owners(cluster: Cluster, resource: str) -> tuple[str, ...]:
+def possible_owners(cluster: ClusterState, resource: str) -> tuple[str, ...]:
     """Return the nodes that may host the resource, in plan order; none where there is no such resource."""
     if resource not in cluster.plan.resources:
         return ()
-    return tuple(node for node in members_of(cluster) if cluster.may_host(node, resource))
+    return tuple(node for node in list_unevicted_nodes(cluster) if cluster.may_host(node, resource))
 
 
-def members_of(cluster: Cluster) -> tuple[str, ...]:
+def list_unevicted_nodes(cluster: ClusterState) -> tuple[str, ...]:
     """Return the nodes that are not evicted, in plan order."""
     return tuple(node for node in cluster.plan.nodes if not cluster.nodes[node].evicted)
 
 
-def _with_owners(cluster: Cluster, resource: str, owners: set[str]) -> Cluster:
+def _with_owners(cluster: ClusterState, resource: str, owners: set[str]) -> ClusterState:
     return with_resource_plan(
         cluster, resource, possible_owners=tuple(node for node in cluster.plan.nodes if node in owners)
     )
 
 
-def _in_use(cluster: Cluster, resource: str, node: str) -> bool:
+def _in_use(cluster: ClusterState, resource: str, node: str) -> bool:
     """Return whether the resource is online or on its way on its owner, or its group is not wholly offline there."""
     if cluster.owner(resource) != node:
         return False
@@ -132,7 +132,7 @@ def _in_use(cluster: Cluster, resource: str, node: str) -> bool:
 # --- dependencies -------------------------------------------------------------------------------------------
 
 
-class AddDependency(Change, frozen=True, tag=True):
+class AddDependency(ConfigChange, frozen=True, tag=True):
     """`/adddependency`: the resource needs another one of its group.
 
     By 3.1.4.1.20 and .22 and MSDN addclusterresourcedependency: refused while it is online or coming online, which
@@ -142,7 +142,7 @@ class AddDependency(Change, frozen=True, tag=True):
     resource: str
     on: str
 
-    def refusal(self, cluster: Cluster) -> Win32 | None:
+    def refusal(self, cluster: ClusterState) -> Win32 | None:
         plan = cluster.plan
         if self.resource not in plan.resources or self.on not in plan.resources:
             return Win32.RESOURCE_NOT_FOUND
@@ -150,20 +150,20 @@ class AddDependency(Change, frozen=True, tag=True):
             return Win32.DEPENDENCY_ALREADY_EXISTS
         return _dependency_refusal(cluster, self.resource, self.on) or _while_online(cluster, self.resource)
 
-    def applied(self, cluster: Cluster, here: str) -> Cluster:
+    def applied(self, cluster: ClusterState, here: str) -> ClusterState:
         needs = _needs(cluster, self.resource)
         return with_resource_plan(
             cluster, self.resource, depends_on=(*(each for each in needs if each != self.on), self.on)
         )
 
 
-class RemoveDependency(Change, frozen=True, tag=True):
+class RemoveDependency(ConfigChange, frozen=True, tag=True):
     """`/removedependency`: remove a dependency (3.1.4.1.21: both resources must be Offline or Failed)."""
 
     resource: str
     on: str
 
-    def refusal(self, cluster: Cluster) -> Win32 | None:
+    def refusal(self, cluster: ClusterState) -> Win32 | None:
         if self.resource not in cluster.plan.resources:
             return Win32.RESOURCE_NOT_FOUND
         if self.on not in _needs(cluster, self.resource):
@@ -172,41 +172,41 @@ class RemoveDependency(Change, frozen=True, tag=True):
         both = all(cluster.state_of(name) in stopped for name in (self.resource, self.on))
         return None if both else Win32.INVALID_STATE
 
-    def applied(self, cluster: Cluster, here: str) -> Cluster:
+    def applied(self, cluster: ClusterState, here: str) -> ClusterState:
         left = tuple(each for each in _needs(cluster, self.resource) if each != self.on)
         return with_resource_plan(cluster, self.resource, depends_on=left)
 
 
-class SetDependencies(Change, frozen=True, tag=True):
+class SetDependencies(ConfigChange, frozen=True, tag=True):
     """`Set-ClusterResourceDependency`: replace the resource's dependencies."""
 
     resource: str
     on: tuple[str, ...]
 
-    def refusal(self, cluster: Cluster) -> Win32 | None:
+    def refusal(self, cluster: ClusterState) -> Win32 | None:
         plan = cluster.plan
         if any(name not in plan.resources for name in (self.resource, *self.on)):
             return Win32.RESOURCE_NOT_FOUND
         refused = (_dependency_refusal(cluster, self.resource, each) for each in self.on)
         return next((each for each in refused if each is not None), None) or _while_online(cluster, self.resource)
 
-    def applied(self, cluster: Cluster, here: str) -> Cluster:
+    def applied(self, cluster: ClusterState, here: str) -> ClusterState:
         return with_resource_plan(cluster, self.resource, depends_on=self.on)
 
 
-def _needs(cluster: Cluster, resource: str) -> tuple[str, ...]:
+def _needs(cluster: ClusterState, resource: str) -> tuple[str, ...]:
     planned = cluster.plan.resources.get(resource)
     return () if planned is None else planned.depends_on
 
 
-def _dependency_refusal(cluster: Cluster, resource: str, on: str) -> Win32 | None:
+def _dependency_refusal(cluster: ClusterState, resource: str, on: str) -> Win32 | None:
     plan = cluster.plan
     if resource == on or plan.resources[resource].group != plan.resources[on].group:
         return Win32.INVALID_PARAMETER
     return Win32.CIRCULAR_DEPENDENCY if on in cluster.all_dependents(resource) else None
 
 
-def _while_online(cluster: Cluster, resource: str) -> Win32 | None:
+def _while_online(cluster: ClusterState, resource: str) -> Win32 | None:
     online = cluster.state_of(resource) in (State.ONLINE, *PENDING)
     return Win32.RESOURCE_ONLINE if online else None
 
@@ -214,19 +214,19 @@ def _while_online(cluster: Cluster, resource: str) -> Win32 | None:
 # --- resources, groups and nodes ----------------------------------------------------------------------------
 
 
-class CreateResource(Change, frozen=True, tag=True):
+class CreateResource(ConfigChange, frozen=True, tag=True):
     """`/create /group: /type:`: create a resource, which stays Offline until it is brought online."""
 
     resource: str
     group: str
     kind: ResourceType
 
-    def refusal(self, cluster: Cluster) -> Win32 | None:
+    def refusal(self, cluster: ClusterState) -> Win32 | None:
         if self.resource in cluster.plan.resources:
             return Win32.OBJECT_ALREADY_EXISTS
         return None if self.group in cluster.plan.groups else Win32.GROUP_NOT_FOUND
 
-    def applied(self, cluster: Cluster, here: str) -> Cluster:
+    def applied(self, cluster: ClusterState, here: str) -> ClusterState:
         plan = cluster.plan
         if self.resource in plan.resources or self.group not in plan.groups:
             return cluster
@@ -239,7 +239,7 @@ class CreateResource(Change, frozen=True, tag=True):
         return with_group_plan(cluster, self.group, resources=members)
 
 
-class DeleteResource(Change, frozen=True, tag=True):
+class DeleteResource(ConfigChange, frozen=True, tag=True):
     """`/delete`: delete the resource and its checkpoints (fact 8; 3.1.4.2.11).
 
     An online resource is refused with ERROR_IO_PENDING (KB 258629; fact 72).
@@ -247,7 +247,7 @@ class DeleteResource(Change, frozen=True, tag=True):
 
     resource: str
 
-    def refusal(self, cluster: Cluster) -> Win32 | None:
+    def refusal(self, cluster: ClusterState) -> Win32 | None:
         if self.resource not in cluster.plan.resources:
             return Win32.RESOURCE_NOT_FOUND
         if cluster.dependents(self.resource):
@@ -256,7 +256,7 @@ class DeleteResource(Change, frozen=True, tag=True):
             return Win32.CLUSTER_GROUP_MOVING
         return None if cluster.state_of(self.resource) in (State.OFFLINE, State.FAILED) else Win32.IO_PENDING
 
-    def applied(self, cluster: Cluster, here: str) -> Cluster:
+    def applied(self, cluster: ClusterState, here: str) -> ClusterState:
         planned = cluster.plan.resources.get(self.resource)
         if planned is None:
             return cluster
@@ -270,7 +270,7 @@ class DeleteResource(Change, frozen=True, tag=True):
         )
 
 
-class ChangeGroup(Change, frozen=True, tag=True):
+class ChangeGroup(ConfigChange, frozen=True, tag=True):
     """`resource /moveto:GROUP`: move the resource and its whole dependency tree to another group.
 
     Both groups must be hosted by the same node (MSDN clusresource-changeresourcegroup; the error number is assumed).
@@ -279,7 +279,7 @@ class ChangeGroup(Change, frozen=True, tag=True):
     resource: str
     group: str
 
-    def refusal(self, cluster: Cluster) -> Win32 | None:
+    def refusal(self, cluster: ClusterState) -> Win32 | None:
         plan = cluster.plan
         if self.resource not in plan.resources:
             return Win32.RESOURCE_NOT_FOUND
@@ -293,7 +293,7 @@ class ChangeGroup(Change, frozen=True, tag=True):
         pending = any(cluster.state_of(name) in PENDING for name in self._tree(cluster))
         return Win32.INVALID_STATE if pending else None
 
-    def _tree(self, cluster: Cluster) -> tuple[str, ...]:
+    def _tree(self, cluster: ClusterState) -> tuple[str, ...]:
         """Return the resource and all that are tied to it by dependencies, in plan order."""
         found = {self.resource}
         while True:
@@ -302,7 +302,7 @@ class ChangeGroup(Change, frozen=True, tag=True):
                 return tuple(name for name in cluster.plan.resources if name in found)
             found |= more
 
-    def applied(self, cluster: Cluster, here: str) -> Cluster:
+    def applied(self, cluster: ClusterState, here: str) -> ClusterState:
         plan = cluster.plan
         if self.resource not in plan.resources or self.group not in plan.groups:
             return cluster
@@ -319,15 +319,15 @@ class ChangeGroup(Change, frozen=True, tag=True):
         return cluster
 
 
-class CreateGroup(Change, frozen=True, tag=True):
+class CreateGroup(ConfigChange, frozen=True, tag=True):
     """`group /create`: a new group without resources, owned by the node where the command was typed (assumed)."""
 
     group: str
 
-    def refusal(self, cluster: Cluster) -> Win32 | None:
+    def refusal(self, cluster: ClusterState) -> Win32 | None:
         return Win32.OBJECT_ALREADY_EXISTS if self.group in cluster.plan.groups else None
 
-    def applied(self, cluster: Cluster, here: str) -> Cluster:
+    def applied(self, cluster: ClusterState, here: str) -> ClusterState:
         if self.group in cluster.plan.groups:
             return cluster
         groups = {**cluster.plan.groups, self.group: GroupPlan(name=self.group)}
@@ -336,42 +336,42 @@ class CreateGroup(Change, frozen=True, tag=True):
         )
 
 
-class DeleteGroup(Change, frozen=True, tag=True):
+class DeleteGroup(ConfigChange, frozen=True, tag=True):
     """`group /delete`: refused as long as it has resources (3.1.4.1.44)."""
 
     group: str
 
-    def refusal(self, cluster: Cluster) -> Win32 | None:
+    def refusal(self, cluster: ClusterState) -> Win32 | None:
         if self.group not in cluster.plan.groups:
             return Win32.GROUP_NOT_FOUND
         if cluster.groups[self.group].moving:
             return Win32.CLUSTER_GROUP_MOVING
         return Win32.DIR_NOT_EMPTY if cluster.plan.groups[self.group].resources else None
 
-    def applied(self, cluster: Cluster, here: str) -> Cluster:
+    def applied(self, cluster: ClusterState, here: str) -> ClusterState:
         if self.group not in cluster.plan.groups or cluster.plan.groups[self.group].resources:
             return cluster
         plan = replace(cluster.plan, groups=_without(cluster.plan.groups, self.group))
         return replace(cluster, plan=plan, groups=_without(cluster.groups, self.group))
 
 
-class SetGroupProperties(Change, frozen=True, tag=True):
+class SetGroupProperties(ConfigChange, frozen=True, tag=True):
     """`group /prop NAME=VALUE`: common properties of a group."""
 
     group: str
     values: tuple[tuple[str, Value], ...]
 
-    def refusal(self, cluster: Cluster) -> Win32 | None:
+    def refusal(self, cluster: ClusterState) -> Win32 | None:
         return None if self.group in cluster.plan.groups else Win32.GROUP_NOT_FOUND
 
-    def applied(self, cluster: Cluster, here: str) -> Cluster:
+    def applied(self, cluster: ClusterState, here: str) -> ClusterState:
         if self.group not in cluster.plan.groups:
             return cluster
         properties = {**cluster.plan.groups[self.group].properties, **dict(self.values)}
         return with_group_plan(cluster, self.group, properties=properties)
 
 
-class EvictNode(Change, frozen=True, tag=True):
+class EvictNode(ConfigChange, frozen=True, tag=True):
     """`node /evict`: remove the node from the configuration and from every owner list (3.1.4.1.72).
 
     A running node leaves gracefully (fact 165). Before Server 2008, the members must know that it is down (per the text
@@ -380,14 +380,14 @@ class EvictNode(Change, frozen=True, tag=True):
 
     node: str
 
-    def refusal(self, cluster: Cluster) -> Win32 | None:
+    def refusal(self, cluster: ClusterState) -> Win32 | None:
         seen = cluster.nodes[self.node]
         if seen.evicted:
             return Win32.CLUSTER_NODE_NOT_FOUND
-        down = seen.state is NodeState.DOWN and self.node not in cluster.view.members
+        down = seen.state is NodeStatus.DOWN and self.node not in cluster.view.members
         return None if down or cluster.counts_votes else Win32.CANT_EVICT_ACTIVE_NODE
 
-    def applied(self, cluster: Cluster, here: str) -> Cluster:
+    def applied(self, cluster: ClusterState, here: str) -> ClusterState:
         cluster = with_node(cluster, self.node, evicted=True)
         for name, group in cluster.plan.groups.items():
             left = tuple(node for node in group.preferred_owners if node != self.node)
@@ -404,7 +404,7 @@ class EvictNode(Change, frozen=True, tag=True):
 # --- quorum -------------------------------------------------------------------------------------------------
 
 
-class SetQuorum(Change, frozen=True, tag=True):
+class SetQuorum(ConfigChange, frozen=True, tag=True):
     """`Set-ClusterQuorum`: set the quorum model. `witness` None means a disk with the default name.
 
     `nt4` supports only the shared disk (the error number is assumed).
@@ -413,16 +413,16 @@ class SetQuorum(Change, frozen=True, tag=True):
     model: Model
     witness: str | None = None
 
-    def refusal(self, cluster: Cluster) -> Win32 | None:
+    def refusal(self, cluster: ClusterState) -> Win32 | None:
         if cluster.plan.profile is Profile.NT4:
             return None if self.model is Model.DISK_ONLY else Win32.NOT_SUPPORTED
         return _costs_quorum(cluster, self)
 
-    def applied(self, cluster: Cluster, here: str) -> Cluster:
+    def applied(self, cluster: ClusterState, here: str) -> ClusterState:
         return _with_quorum(cluster, model=self.model, witness=self.witness)
 
 
-class SetNodeWeight(Change, frozen=True, tag=True):
+class SetNodeWeight(ConfigChange, frozen=True, tag=True):
     """`(Get-ClusterNode N).NodeWeight = 0`: whether the node has a vote (MSDN nodes-nodeweight).
 
     Refused where it is the last that has one (assumed, with its number).
@@ -431,48 +431,48 @@ class SetNodeWeight(Change, frozen=True, tag=True):
     node: str
     votes: bool
 
-    def refusal(self, cluster: Cluster) -> Win32 | None:
+    def refusal(self, cluster: ClusterState) -> Win32 | None:
         if cluster.plan.profile is Profile.NT4:
             return Win32.NOT_SUPPORTED
         if cluster.nodes[self.node].evicted:
             return Win32.CLUSTER_NODE_NOT_FOUND
-        if not self.votes and not {*members_of(cluster)} - {*self._without(cluster)}:
+        if not self.votes and not {*list_unevicted_nodes(cluster)} - {*self._without(cluster)}:
             return Win32.INVALID_PARAMETER
         return _costs_quorum(cluster, self)
 
-    def applied(self, cluster: Cluster, here: str) -> Cluster:
+    def applied(self, cluster: ClusterState, here: str) -> ClusterState:
         return _with_quorum(cluster, without_vote=self._without(cluster))
 
-    def _without(self, cluster: Cluster) -> tuple[str, ...]:
+    def _without(self, cluster: ClusterState) -> tuple[str, ...]:
         without = {*cluster.plan.stated_quorum.without_vote} - {self.node} | (set() if self.votes else {self.node})
         return tuple(node for node in cluster.plan.nodes if node in without)
 
 
-class SetDynamicQuorum(Change, frozen=True, tag=True):
+class SetDynamicQuorum(ConfigChange, frozen=True, tag=True):
     """`(Get-Cluster).DynamicQuorum = 0`: whether votes follow the members (MSDN clusters-dynamicquorum)."""
 
     dynamic: bool
 
-    def refusal(self, cluster: Cluster) -> Win32 | None:
+    def refusal(self, cluster: ClusterState) -> Win32 | None:
         return _costs_quorum(cluster, self) if cluster.plan.knows("dynamic") else Win32.NOT_SUPPORTED
 
-    def applied(self, cluster: Cluster, here: str) -> Cluster:
+    def applied(self, cluster: ClusterState, here: str) -> ClusterState:
         return _with_quorum(cluster, dynamic=self.dynamic)
 
 
-class SetLowerPriority(Change, frozen=True, tag=True):
+class SetLowerPriority(ConfigChange, frozen=True, tag=True):
     """`(Get-Cluster).LowerQuorumPriorityNodeID = 1`: the node that loses its vote first; None (0): unset."""
 
     node: str | None
 
-    def refusal(self, cluster: Cluster) -> Win32 | None:
+    def refusal(self, cluster: ClusterState) -> Win32 | None:
         return None if cluster.plan.knows("tie_breaker") else Win32.NOT_SUPPORTED
 
-    def applied(self, cluster: Cluster, here: str) -> Cluster:
+    def applied(self, cluster: ClusterState, here: str) -> ClusterState:
         return _with_quorum(cluster, lower_priority=self.node)
 
 
-def _with_quorum(cluster: Cluster, **changed: object) -> Cluster:
+def _with_quorum(cluster: ClusterState, **changed: object) -> ClusterState:
     """Return the cluster with changed quorum settings. The members reassign the votes at once."""
     stated = replace(cluster.plan.stated_quorum, **changed)
     set_otherwise = replace(cluster, plan=replace(cluster.plan, stated_quorum=stated))
@@ -482,7 +482,7 @@ def _with_quorum(cluster: Cluster, **changed: object) -> Cluster:
     return with_votes(told, told.view.members, agreeing=agreeing, before=cluster)
 
 
-def _costs_quorum(cluster: Cluster, change: Change) -> Win32 | None:
+def _costs_quorum(cluster: ClusterState, change: ConfigChange) -> Win32 | None:
     """Refuse a change that would leave the members without a majority (assumed, as is the error number)."""
     after = change.applied(cluster, "")
     members = after.in_touch(after.view.members)
@@ -514,14 +514,14 @@ AnyChange = (
 # --- transitions --------------------------------------------------------------------------------------------
 
 
-def with_properties(cluster: Cluster, resource: str, values: tuple[tuple[str, Value | None], ...]) -> Cluster:
+def with_properties(cluster: ClusterState, resource: str, values: tuple[tuple[str, Value | None], ...]) -> ClusterState:
     """Return the cluster with a resource's properties set. None resets a property to its default."""
     changed = {**cluster.plan.resources[resource].properties, **dict(values)}
     properties = {name: value for name, value in changed.items() if value is not None}
     return with_resource_plan(cluster, resource, properties=properties)
 
 
-def with_resource_plan(cluster: Cluster, name: str, **changed: object) -> Cluster:
+def with_resource_plan(cluster: ClusterState, name: str, **changed: object) -> ClusterState:
     """Return the cluster with the plan of one resource changed; unchanged where there is no such resource."""
     plan = cluster.plan
     if name not in plan.resources:
@@ -530,7 +530,7 @@ def with_resource_plan(cluster: Cluster, name: str, **changed: object) -> Cluste
     return replace(cluster, plan=replace(plan, resources=resources))
 
 
-def with_group_plan(cluster: Cluster, name: str, **changed: object) -> Cluster:
+def with_group_plan(cluster: ClusterState, name: str, **changed: object) -> ClusterState:
     """Return the cluster with the plan of one group changed; unchanged where there is no such group."""
     plan: ClusterPlan = cluster.plan
     if name not in plan.groups:

@@ -16,7 +16,7 @@ from collections.abc import Iterator
 
 import msgspec
 
-from failsim.cluster.state import Cluster, Stage
+from failsim.cluster.state import ClusterState, Stage
 
 Hearing = frozenset[tuple[str, str]]
 """Pairs (listener, speaker): the first one hears the second."""
@@ -29,7 +29,7 @@ class Side(msgspec.Struct, frozen=True):
     pruned: tuple[str, ...]
 
 
-def hearing(cluster: Cluster, nodes: tuple[str, ...]) -> Hearing:
+def hearing(cluster: ClusterState, nodes: tuple[str, ...]) -> Hearing:
     """Return the connectivity graph of the nodes."""
     return frozenset(
         (listener, speaker)
@@ -39,7 +39,7 @@ def hearing(cluster: Cluster, nodes: tuple[str, ...]) -> Hearing:
     )
 
 
-def participants(cluster: Cluster, starter: str) -> tuple[str, ...]:
+def find_participants(cluster: ClusterState, starter: str) -> tuple[str, ...]:
     """Return the nodes that join `starter`'s regroup: those that share its view and hear a participant."""
     view = cluster.nodes[starter].view
     free = [
@@ -65,13 +65,13 @@ def sides(nodes: tuple[str, ...], heard: Hearing, owner: str | None) -> tuple[Si
     while left:
         side = [node for node in left if node in known[left[0]] and left[0] in known[node]]
         left = [node for node in left if node not in side]
-        chosen = best_clique(tuple(node for node in nodes if node in known[side[0]]), heard, owner)
+        chosen = find_best_clique(tuple(node for node in nodes if node in known[side[0]]), heard, owner)
         survivors = tuple(node for node in side if node in chosen)
         found.append(Side(survivors, tuple(node for node in side if node not in chosen)))
     return tuple(found)
 
 
-def best_clique(nodes: tuple[str, ...], heard: Hearing, owner: str | None) -> tuple[str, ...]:
+def find_best_clique(nodes: tuple[str, ...], heard: Hearing, owner: str | None) -> tuple[str, ...]:
     """Return the largest fully connected set, preferring one that contains `owner`."""
 
     def rank(chosen: tuple[str, ...]) -> tuple[bool, int, list[int]]:

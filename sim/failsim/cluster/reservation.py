@@ -15,39 +15,39 @@ from __future__ import annotations
 import msgspec
 
 
-class Reservation(msgspec.Struct, frozen=True):
+class DiskReservation(msgspec.Struct, frozen=True):
     """Who has registered a key with the disk, and who holds it (None: nobody yet)."""
 
     registered: frozenset[str] = frozenset()
     holder: str | None = None
 
 
-def register(disk: Reservation, node: str) -> Reservation:
+def register(disk: DiskReservation, node: str) -> DiskReservation:
     """Register the node's key. This alone does not allow it to write."""
-    return Reservation(disk.registered | {node}, disk.holder)
+    return DiskReservation(disk.registered | {node}, disk.holder)
 
 
-def reserve(disk: Reservation, node: str) -> Reservation | None:
+def reserve(disk: DiskReservation, node: str) -> DiskReservation | None:
     """Reserve the disk. Return None (a conflict) if another node holds it or the node is not registered."""
     if node not in disk.registered or disk.holder not in (None, node):
         return None
-    return Reservation(disk.registered, node)
+    return DiskReservation(disk.registered, node)
 
 
-def preempt(disk: Reservation, node: str) -> Reservation | None:
+def preempt(disk: DiskReservation, node: str) -> DiskReservation | None:
     """Take the disk and remove the old holder's registration. Return None (a conflict) if not registered."""
     if node not in disk.registered:
         return None
     left = disk.registered - ({disk.holder} if disk.holder is not None and disk.holder != node else set())
-    return Reservation(left, node)
+    return DiskReservation(left, node)
 
 
-def defend(disk: Reservation) -> Reservation:
+def defend(disk: DiskReservation) -> DiskReservation:
     """Remove every registration except the holder's."""
     assert disk.holder in disk.registered, f"{disk.holder} defends what it does not hold: {disk}"
-    return Reservation(frozenset({disk.holder}), disk.holder)
+    return DiskReservation(frozenset({disk.holder}), disk.holder)
 
 
-def release(disk: Reservation, node: str) -> Reservation:
+def release(disk: DiskReservation, node: str) -> DiskReservation:
     """Remove the node's registration, and its reservation if it holds one."""
-    return Reservation(disk.registered - {node}, None if disk.holder == node else disk.holder)
+    return DiskReservation(disk.registered - {node}, None if disk.holder == node else disk.holder)

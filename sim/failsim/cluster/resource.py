@@ -30,7 +30,7 @@ from failsim.cluster.effects import (
     wait_for,
 )
 from failsim.cluster.properties import NEVER, failover_threshold, group_property, resource_property
-from failsim.cluster.state import Cluster, Process, State
+from failsim.cluster.state import ClusterState, Process, State
 
 RESOURCE_FAILED = 1069
 THRESHOLD_EXCEEDED = 1254
@@ -202,7 +202,7 @@ class Recover(Operation, frozen=True):
         elif action != RESTART_THEN_FAIL_OVER or not (yield from self.fail_over()):
             yield from self.retry(dependents)
 
-    def is_due(self, cluster: Cluster) -> bool:
+    def is_due(self, cluster: ClusterState) -> bool:
         """Return whether the resource is still Failed from this failure and should be online."""
         seen = cluster.resources.get(self.resource)
         if seen is None or seen.state is not State.FAILED or seen.failed != self.failure or not seen.wanted:
@@ -246,13 +246,13 @@ class Recover(Operation, frozen=True):
         return True
 
 
-def resource_failed_text(cluster: Cluster, resource: str) -> str:
+def resource_failed_text(cluster: ClusterState, resource: str) -> str:
     """Return the generation's text for event 1069 (WSFC events)."""
     role = f" in clustered role '{cluster.plan.resources[resource].group}'" if cluster.counts_votes else ""
     return f"Cluster resource '{resource}'{role} failed."
 
 
-def threshold_exceeded_text(cluster: Cluster, group: str) -> str:
+def threshold_exceeded_text(cluster: ClusterState, group: str) -> str:
     """Return the text of event 1254 (WSFC events). The wording before Server 2008 is assumed."""
     if not cluster.counts_votes:
         return f"Cluster group '{group}' has exceeded its failover threshold and is left in a failed state."

@@ -1,7 +1,7 @@
 """Immutable cluster state, with queries and transitions.
 
 There is one copy of the state that membership and global update keep equal on all members (fact 87). Each node has its
-own view of the membership; `Cluster.view` is the surviving side's, and at most one is active (see `active_views`).
+own view of the membership; `ClusterState.view` is the surviving side's, and at most one is active (see `active_views`).
 Units: none; this module has no notion of time.
 """
 
@@ -14,14 +14,14 @@ from itertools import filterfalse
 
 import msgspec
 
-from failsim.cluster.network import Link, Loss
+from failsim.cluster.network import Loss, NetworkLink
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import Profile
-from failsim.cluster.reservation import Reservation
-from failsim.cluster.votes import Model, Votes, adjust_votes, configured_votes, newest_votes
+from failsim.cluster.reservation import DiskReservation
+from failsim.cluster.votes import Model, VoteAssignment, adjust_votes, configured_votes, newest_votes
 
 
-class NodeState(StrEnum):
+class NodeStatus(StrEnum):
     """The documented node states (MSDN clusnode-state; fact 60)."""
 
     UP = "Up"
@@ -30,7 +30,7 @@ class NodeState(StrEnum):
     JOINING = "Joining"
 
 
-_UP = (NodeState.UP, NodeState.PAUSED)
+_UP = (NodeStatus.UP, NodeStatus.PAUSED)
 
 
 class State(StrEnum):
@@ -65,7 +65,7 @@ class Stage(StrEnum):
     STABILIZED = "stabilized"
 
 
-class View(msgspec.Struct, frozen=True):
+class MembershipView(msgspec.Struct, frozen=True):
     """A node's view of the membership. `epoch` counts regroups, joins and departures; `owner` has the quorum disk.
 
     `votes`: the vote assignment of these members (`failsim.cluster.votes`). A node remembers it after leaving.
@@ -74,10 +74,10 @@ class View(msgspec.Struct, frozen=True):
     epoch: int = 0
     members: tuple[str, ...] = ()
     owner: str | None = None
-    votes: Votes = Votes(frozenset())
+    votes: VoteAssignment = VoteAssignment(frozenset())
 
 
-class Node(msgspec.Struct, frozen=True):
+class NodeRecord(msgspec.Struct, frozen=True):
     """The state of a node. `system`: the operating system is running, even if the Cluster service is not.
 
     `paused`: it rejoins as Paused until it is resumed (MSDN clusnode-pause). `drained`: groups moved by the pause.
@@ -90,12 +90,12 @@ class Node(msgspec.Struct, frozen=True):
     which it is quarantined (`failsim.cluster.quarantine`), or 0.
     """
 
-    state: NodeState = NodeState.UP
+    state: NodeStatus = NodeStatus.UP
     system: bool = True
     paused: bool = False
     frozen: bool = False
     evicted: bool = False
-    view: View = View()
+    view: MembershipView = MembershipView()
     stage: Stage = Stage.STABILIZED
     clings: tuple[str, ...] = ()
     waits: bool = False
@@ -106,9 +106,9 @@ class Node(msgspec.Struct, frozen=True):
     quarantine: int = 0
 
     @property
-    def as_member(self) -> NodeState:
+    def as_member(self) -> NodeStatus:
         """The node's state after it joins or forms a cluster."""
-        return NodeState.PAUSED if self.paused else NodeState.UP
+        return NodeStatus.PAUSED if self.paused else NodeStatus.UP
 
 
 class Resource(msgspec.Struct, frozen=True):
@@ -144,7 +144,7 @@ class Group(msgspec.Struct, frozen=True):
     failovers: tuple[int, ...] = ()
 
 
-class Cluster(msgspec.Struct, frozen=True):
+class ClusterState(msgspec.Struct, frozen=True):
     """The state that the members of `view` agree on, plus the state of each node, network and witness.
 
     `quorum_owner`: the node last granted the quorum disk, if it is up. `reserved_by`: the reservation's holder.
@@ -158,23 +158,23 @@ class Cluster(msgspec.Struct, frozen=True):
     """
 
     plan: ClusterPlan
-    nodes: dict[str, Node]
+    nodes: dict[str, NodeRecord]
     groups: dict[str, Group]
     resources: dict[str, Resource]
     quorum_owner: str | None
-    view: View
+    view: MembershipView
     reserved_by: str | None
     resets: int = 0
     ignores: bool = False
     disk_gone: bool = False
-    cuts: frozenset[Link] = frozenset()
+    cuts: frozenset[NetworkLink] = frozenset()
     delayed: frozenset[str] = frozenset()
     losses: dict[str, Loss] = {}
     forming: tuple[str, ...] = ()
-    reservation: Reservation = Reservation()
+    reservation: DiskReservation = DiskReservation()
     share_gone: bool = False
     witness_online: bool = True
-    witness: Votes = Votes(frozenset())
+    witness: VoteAssignment = VoteAssignment(frozenset())
     witness_revision: int = 0
 
     def owner(self, resource: str) -> str:
@@ -183,7 +183,7 @@ class Cluster(msgspec.Struct, frozen=True):
 
     # --- connectivity ---
 
-    def carries(self, link: Link) -> bool:
+    def carries(self, link: NetworkLink) -> bool:
         """Return whether the link delivers messages, ignoring random loss."""
         return link not in self.cuts and link.network not in self.delayed
 
@@ -192,7 +192,7 @@ class Cluster(msgspec.Struct, frozen=True):
         if listener == speaker or not (self.cuts or self.delayed):
             return True
         between = self.plan.internal_networks
-        return any(self.carries(Link(speaker, listener, network)) for network in between)
+        return any(self.carries(NetworkLink(speaker, listener, network)) for network in between)
 
     def connected(self, one: str, other: str) -> bool:
         """Return whether the two nodes hear each other, assuming both run."""
@@ -210,7 +210,7 @@ class Cluster(msgspec.Struct, frozen=True):
         """Return whether `node` is in `listener`'s view."""
         return node in self.nodes[listener].view.members
 
-    def silent(self, node: str) -> tuple[Link, ...]:
+    def silent(self, node: str) -> tuple[NetworkLink, ...]:
         """Return the links on which the node's heartbeats are expected but cannot arrive."""
         active = self.is_active(node)
         if active and not (self.cuts or self.delayed):
@@ -236,7 +236,7 @@ class Cluster(msgspec.Struct, frozen=True):
 
     def is_paused(self, node: str | None) -> bool:
         """Return whether the node is a member that takes no groups, and brings nothing online (CMRP 3.1.4.1.70)."""
-        return node is not None and self.nodes[node].state is NodeState.PAUSED
+        return node is not None and self.nodes[node].state is NodeStatus.PAUSED
 
     def is_active(self, node: str) -> bool:
         """Return whether the node is up and not frozen."""
@@ -245,7 +245,7 @@ class Cluster(msgspec.Struct, frozen=True):
 
     def runs(self, node: str) -> bool:
         """Return whether the node's service is up or joining, and not frozen."""
-        return self.nodes[node].state is not NodeState.DOWN and not self.nodes[node].frozen
+        return self.nodes[node].state is not NodeStatus.DOWN and not self.nodes[node].frozen
 
     def arbitrates(self, node: str) -> bool:
         """Return whether the node's side challenges for the quorum disk, or the node does to form a cluster."""
@@ -263,7 +263,7 @@ class Cluster(msgspec.Struct, frozen=True):
         """Return whether the node is connected to an active member, which can sponsor it (KB 217147)."""
         return any(self.connected(node, member) for member in self.active())
 
-    def active_views(self) -> frozenset[View]:
+    def active_views(self) -> frozenset[MembershipView]:
         """Return the views that can act: shared by all their active members, who include the quorum owner and are not
         all in a regroup.
 
@@ -272,7 +272,7 @@ class Cluster(msgspec.Struct, frozen=True):
         views = {seen.view for node, seen in self.nodes.items() if self.is_active(node)}
         return frozenset(view for view in views if self._acts_by(view))
 
-    def _acts_by(self, view: View) -> bool:
+    def _acts_by(self, view: MembershipView) -> bool:
         if view.owner is None or not self.is_active(view.owner):
             return False
         acting = [self.nodes[node] for node in view.members if self.is_active(node)]
@@ -283,7 +283,7 @@ class Cluster(msgspec.Struct, frozen=True):
     def owns_quorum(self, node: str) -> bool:
         """Return whether the node believes that it owns the quorum disk."""
         seen = self.nodes[node]
-        return seen.state is not NodeState.DOWN and node in (self.quorum_owner, seen.view.owner)
+        return seen.state is not NodeStatus.DOWN and node in (self.quorum_owner, seen.view.owner)
 
     def goes_on_apart(self, node: str) -> bool:
         """Return whether the node is in a split brain: it follows a stale owner of the quorum disk."""
@@ -305,7 +305,7 @@ class Cluster(msgspec.Struct, frozen=True):
     # --- votes ---
 
     @property
-    def votes(self) -> Votes:
+    def votes(self) -> VoteAssignment:
         """The current vote assignment."""
         return self.view.votes
 
@@ -413,7 +413,7 @@ class Cluster(msgspec.Struct, frozen=True):
         start = 0 if after is None else listed.index(after) + 1
         for node in (*listed[start:], *listed[:start]):
             seen = self.nodes[node]
-            if node != besides and seen.state is NodeState.UP and not seen.evicted and self.answers(node):
+            if node != besides and seen.state is NodeStatus.UP and not seen.evicted and self.answers(node):
                 yield node
 
     def dependents(self, resource: str) -> tuple[str, ...]:
@@ -439,19 +439,19 @@ class Cluster(msgspec.Struct, frozen=True):
 
 
 @lru_cache(maxsize=1024)
-def _links(speaker: str, listeners: tuple[str, ...], *networks: str) -> tuple[Link, ...]:
-    return tuple(Link(speaker, listener, network) for listener in listeners for network in networks)
+def _links(speaker: str, listeners: tuple[str, ...], *networks: str) -> tuple[NetworkLink, ...]:
+    return tuple(NetworkLink(speaker, listener, network) for listener in listeners for network in networks)
 
 
-def initial_cluster(plan: ClusterPlan) -> Cluster:
+def initial_cluster(plan: ClusterPlan) -> ClusterState:
     """Return the initial state: a formed cluster whose first node owns the quorum disk."""
     votes = adjust_votes(
         plan.quorum, plan.nodes, configured_votes(plan.quorum, plan.nodes), plan.nodes, plan.quorum.has_witness
     )
-    view = View(1, plan.nodes, plan.nodes[0], votes)
-    return Cluster(
+    view = MembershipView(1, plan.nodes, plan.nodes[0], votes)
+    return ClusterState(
         plan=plan,
-        nodes={node: Node(view=view) for node in plan.nodes},
+        nodes={node: NodeRecord(view=view) for node in plan.nodes},
         groups={name: Group(plan.first_owner(name)) for name in plan.groups},
         resources={
             name: Resource() if each.online else FAILED if each.failed else OFFLINE
@@ -460,7 +460,7 @@ def initial_cluster(plan: ClusterPlan) -> Cluster:
         quorum_owner=plan.nodes[0],
         view=view,
         reserved_by=plan.nodes[0],
-        reservation=Reservation(frozenset({plan.nodes[0]}), plan.nodes[0]),
+        reservation=DiskReservation(frozenset({plan.nodes[0]}), plan.nodes[0]),
         witness=votes,
     )
 
@@ -468,12 +468,12 @@ def initial_cluster(plan: ClusterPlan) -> Cluster:
 # --- transitions --------------------------------------------------------------------------------------------
 
 
-def with_node(cluster: Cluster, name: str, **changed: object) -> Cluster:
+def with_node(cluster: ClusterState, name: str, **changed: object) -> ClusterState:
     node = msgspec.structs.replace(cluster.nodes[name], **changed)
     return msgspec.structs.replace(cluster, nodes={**cluster.nodes, name: node})
 
 
-def with_view(cluster: Cluster, members: tuple[str, ...]) -> Cluster:
+def with_view(cluster: ClusterState, members: tuple[str, ...]) -> ClusterState:
     """Install a new view on each member that is up, which ends its regroup.
 
     If the members have quorum, they also reassign the votes.
@@ -481,7 +481,7 @@ def with_view(cluster: Cluster, members: tuple[str, ...]) -> Cluster:
     owner = cluster.quorum_owner if cluster.quorum_owner in members else None
     epoch = 1 + max(cluster.view.epoch, *(cluster.nodes[node].view.epoch for node in cluster.plan.nodes))
     cluster = with_votes(cluster, members, agreeing=cluster.in_touch(members))
-    view = View(epoch, tuple(node for node in cluster.plan.nodes if node in members), owner, cluster.votes)
+    view = MembershipView(epoch, tuple(node for node in cluster.plan.nodes if node in members), owner, cluster.votes)
     latest = max((cluster.nodes[node].revision for node in view.members), default=0)
     nodes = {
         name: msgspec.structs.replace(node, view=view, stage=Stage.STABILIZED, revision=latest)
@@ -492,33 +492,33 @@ def with_view(cluster: Cluster, members: tuple[str, ...]) -> Cluster:
     return msgspec.structs.replace(cluster, view=view, nodes=nodes)
 
 
-def with_departure(cluster: Cluster, node: str) -> Cluster:
+def with_departure(cluster: ClusterState, node: str) -> ClusterState:
     """Return the cluster after a graceful departure: members that are notified get a view without the node.
 
     Members that are in a regroup, or not connected to the node, must detect it themselves.
     """
-    told = tuple(other for other in cluster.active() if other != node and hears_of(cluster, other, node))
+    told = tuple(other for other in cluster.active() if other != node and can_receive_from(cluster, other, node))
     if not told:
         return cluster
     owner = cluster.quorum_owner if cluster.quorum_owner in told else None
     members = tuple(member for member in cluster.view.members if member != node)
     cluster = with_votes(cluster, members, agreeing=told)
-    view = View(cluster.view.epoch + 1, members, owner, cluster.votes)
+    view = MembershipView(cluster.view.epoch + 1, members, owner, cluster.votes)
     nodes = {
         name: msgspec.structs.replace(seen, view=view) if name in told else seen for name, seen in cluster.nodes.items()
     }
     return msgspec.structs.replace(cluster, view=view, nodes=nodes)
 
 
-def hears_of(cluster: Cluster, other: str, node: str) -> bool:
+def can_receive_from(cluster: ClusterState, other: str, node: str) -> bool:
     """Return whether `other` receives the messages that `node` sends to the current view."""
     seen = cluster.nodes[other]
     return seen.stage is Stage.STABILIZED and seen.view == cluster.view and cluster.connected(other, node)
 
 
 def with_votes(
-    cluster: Cluster, members: tuple[str, ...], *, agreeing: tuple[str, ...], before: Cluster | None = None
-) -> Cluster:
+    cluster: ClusterState, members: tuple[str, ...], *, agreeing: tuple[str, ...], before: ClusterState | None = None
+) -> ClusterState:
     """Reassign the votes to `members`, provided that the `agreeing` nodes have quorum.
 
     The agreeing nodes learn the result, as does the witness if it is available. If the quorum settings are changing,
@@ -540,7 +540,7 @@ def with_votes(
     return with_new_revision(changed, agreeing) if votes.held != cluster.votes.held else changed
 
 
-def without_vote(cluster: Cluster, node: str) -> Cluster:
+def without_vote(cluster: ClusterState, node: str) -> ClusterState:
     """Return the cluster in which `node` lost the random tie-break for votes, in every copy of that assignment."""
     votes = cluster.votes
     drawn = votes.without(node)
@@ -553,7 +553,7 @@ def without_vote(cluster: Cluster, node: str) -> Cluster:
     return msgspec.structs.replace(cluster, nodes=nodes, view=view, witness=witness)
 
 
-def with_new_revision(cluster: Cluster, nodes: tuple[str, ...]) -> Cluster:
+def with_new_revision(cluster: ClusterState, nodes: tuple[str, ...]) -> ClusterState:
     """Record a new database revision on `nodes`, and on the witness if one of them holds it."""
     revision = 1 + max(node.revision for node in cluster.nodes.values())
     told = cluster.witness_online and cluster.holds_witness(nodes)
@@ -567,11 +567,11 @@ def with_new_revision(cluster: Cluster, nodes: tuple[str, ...]) -> Cluster:
     )
 
 
-def with_group(cluster: Cluster, name: str, **changed: object) -> Cluster:
+def with_group(cluster: ClusterState, name: str, **changed: object) -> ClusterState:
     group = msgspec.structs.replace(cluster.groups[name], **changed)
     return msgspec.structs.replace(cluster, groups={**cluster.groups, name: group})
 
 
-def with_resource(cluster: Cluster, name: str, **changed: object) -> Cluster:
+def with_resource(cluster: ClusterState, name: str, **changed: object) -> ClusterState:
     resource = msgspec.structs.replace(cluster.resources[name], **changed)
     return msgspec.structs.replace(cluster, resources={**cluster.resources, name: resource})

@@ -11,7 +11,7 @@ Sources:  Set-ClusterQuorum's page (the models); MSDN clusters-dynamicquorum, no
           askcore 2016-03-21 (never below three votes where there is a witness).
 Random:   which node loses its vote when the total is even, unless LowerQuorumPriorityNodeID names one ("randomly",
           dizdarevic.ba 2013-10). The default is the lowest node number, as technet440.rssing.com article3122 observed.
-          `Votes.lots` lists the candidates, and `without` selects another.
+          `VoteAssignment.lots` lists the candidates, and `without` selects another.
 Assumed:  the choice is not repeated while the candidates stay the same.
 """
 
@@ -60,7 +60,7 @@ class QuorumConfiguration(msgspec.Struct, frozen=True, kw_only=True):
         return self.model in WITNESSED
 
 
-class Votes(msgspec.Struct, frozen=True):
+class VoteAssignment(msgspec.Struct, frozen=True):
     """A vote assignment; `agreed` is its version number.
 
     `lots`: the candidates, in order, of which one lost its vote at random; empty if there was no such choice.
@@ -84,7 +84,7 @@ class Votes(msgspec.Struct, frozen=True):
         """Count the votes of these nodes, plus the witness's if it votes for them."""
         return len(self.nodes & set(nodes)) + (self.witness and witness)
 
-    def without(self, node: str) -> Votes:
+    def without(self, node: str) -> VoteAssignment:
         """Return this assignment with `node` as the candidate that loses its vote."""
         return msgspec.structs.replace(self, nodes=frozenset(self.lots) - {node})
 
@@ -93,21 +93,21 @@ class Votes(msgspec.Struct, frozen=True):
         return 2 * self.held_by(nodes, witness) > self.total
 
 
-def configured_votes(quorum: QuorumConfiguration, nodes: Iterable[str]) -> Votes:
+def configured_votes(quorum: QuorumConfiguration, nodes: Iterable[str]) -> VoteAssignment:
     """Return the static assignment: one vote for each node with a weight, and one for the witness."""
     if quorum.model is Model.DISK_ONLY:
-        return Votes(frozenset(), witness=True)
-    return Votes(frozenset(nodes) - set(quorum.without_vote), quorum.has_witness)
+        return VoteAssignment(frozenset(), witness=True)
+    return VoteAssignment(frozenset(nodes) - set(quorum.without_vote), quorum.has_witness)
 
 
-def newest_votes(known: Iterable[Votes]) -> Votes:
+def newest_votes(known: Iterable[VoteAssignment]) -> VoteAssignment:
     """Return the latest assignment; nodes bring each other up to date before they count."""
     return max(known, key=lambda votes: votes.agreed)
 
 
 def adjust_votes(
-    quorum: QuorumConfiguration, nodes: Collection[str], votes: Votes, members: Collection[str], witness: bool
-) -> Votes:
+    quorum: QuorumConfiguration, nodes: Collection[str], votes: VoteAssignment, members: Collection[str], witness: bool
+) -> VoteAssignment:
     """Return the assignment for the new `members`. `nodes` lists all nodes by number.
 
     Only members that have quorum under `votes`, including one that is about to leave, may reassign them.
@@ -119,24 +119,24 @@ def adjust_votes(
 
 
 def _agreed(
-    quorum: QuorumConfiguration, nodes: Collection[str], votes: Votes, members: Collection[str], witness: bool
-) -> Votes:
+    quorum: QuorumConfiguration, nodes: Collection[str], votes: VoteAssignment, members: Collection[str], witness: bool
+) -> VoteAssignment:
     if not quorum.dynamic or quorum.model is Model.DISK_ONLY:
         return configured_votes(quorum, nodes)
     voting = [node for node in nodes if node in members and node not in quorum.without_vote]
     counts = quorum.has_witness and (not quorum.dynamic_witness or (witness and len(voting) % 2 == 0))
-    found = Votes(frozenset(voting), counts)
+    found = VoteAssignment(frozenset(voting), counts)
     if voting and _is_even(quorum, found.total):
         if quorum.lower_priority in voting:
-            found = Votes(found.nodes - {quorum.lower_priority}, counts)
+            found = VoteAssignment(found.nodes - {quorum.lower_priority}, counts)
         else:
-            found = _drawn(Votes(found.nodes, counts, lots=tuple(voting)), votes)
+            found = _drawn(VoteAssignment(found.nodes, counts, lots=tuple(voting)), votes)
     # "We will not dynamically adjust the votes below three in a multi-node cluster with a witness" (askcore 2016-03-21)
     below = quorum.has_witness and found.total < FEWEST_WITH_WITNESS
     return votes if below or not found.total else found
 
 
-def _drawn(found: Votes, before: Votes) -> Votes:
+def _drawn(found: VoteAssignment, before: VoteAssignment) -> VoteAssignment:
     """Remove the first candidate's vote, or keep the earlier choice if the candidates are unchanged."""
     if found.lots == before.lots:
         return msgspec.structs.replace(found, nodes=before.nodes)

@@ -50,7 +50,7 @@ class Argument(Struct, frozen=True):
     block: bool = False
 
 
-class Bound(Struct):
+class BoundArguments(Struct):
     """Arguments by parameter name. `unmodelled`: the given parameters that the cmdlet's entry does not model."""
 
     given: dict[str, Argument] = {}
@@ -66,9 +66,9 @@ class BindingError(CommandError):
         self.parameters = parameters
 
 
-def bind(cmdlet: Cmdlet, arguments: Iterable[Argument]) -> Bound:
+def bind(cmdlet: Cmdlet, arguments: Iterable[Argument]) -> BoundArguments:
     """Assign each argument to its parameter. Raises BindingError."""
-    bound, positional, rest = Bound(), list[Argument](), list(arguments)
+    bound, positional, rest = BoundArguments(), list[Argument](), list(arguments)
     while rest:
         argument = rest.pop(0)
         if not argument.name:
@@ -156,7 +156,7 @@ def _with_value(cmdlet: Cmdlet, parameter: str, argument: Argument, rest: list[A
     return replace(rest.pop(0), name=argument.name, offset=argument.offset)
 
 
-def _put(bound: Bound, cmdlet: Cmdlet, parameter: str, argument: Argument) -> None:
+def _put(bound: BoundArguments, cmdlet: Cmdlet, parameter: str, argument: Argument) -> None:
     if parameter in bound.given:
         problem = f"-{parameter} is specified more than once; remove the duplicate"
         raise BindingError(CommandErrorCode.DUPLICATE_PARAMETER, problem, argument, parameter)

@@ -159,7 +159,7 @@ MOVE_WAIT = 20 * SECOND
 """How long `/moveto` waits without `/wait` (TechNet cc783967; fact 119)."""
 
 
-class Switch:
+class ParsedSwitch:
     """A parsed switch: its documented name, the value after its colon, and its offset."""
 
     __slots__ = ("name", "offset", "value")
@@ -170,14 +170,14 @@ class Switch:
         self.offset = offset
 
 
-Switches = dict[str, Switch]
+Switches = dict[str, ParsedSwitch]
 
 
 def parse(words: Sequence[Word], names: ClusterNames) -> Request:
     """Parse the arguments of `cluster`. Raises CommandError."""
     if not words or words[-1].text.lower() in ("/?", "/help"):
         return Nothing("CLUSTER [/CLUSTER:]cluster-name RESOURCE | GROUP | NODE | /option")
-    rest = list(words if cluster_of(words) is None else words[1:])
+    rest = list(words if parse_cluster_name(words) is None else words[1:])
     if rest and rest[0].text.startswith("/"):
         switches, arguments = _switches(rest, "cluster")
         if arguments:
@@ -214,7 +214,7 @@ def parse(words: Sequence[Word], names: ClusterNames) -> Request:
     return _node(name, switches, arguments, wait, names)
 
 
-def cluster_of(words: Sequence[Word]) -> str | None:
+def parse_cluster_name(words: Sequence[Word]) -> str | None:
     """Return the name in `cluster [/cluster:]NAME ...`, or None."""
     if len(words) > 1 and not _is_object(words[0]) and (_is_object(words[1]) or _is_switch(words[1], "cluster")):
         return words[0].text.rpartition(":")[2]
@@ -266,7 +266,7 @@ def _switches(words: Sequence[Word], kind: str) -> tuple[Switches, list[Word]]:
             raise CommandError(f"{name} requires {_wanted(name)}", word.offset)
         if name in found:
             raise CommandError(f"{show(typed)} is specified more than once; remove the duplicate", word.offset)
-        found[name] = Switch(name, value, word.offset)
+        found[name] = ParsedSwitch(name, value, word.offset)
     return found, arguments
 
 
@@ -305,17 +305,17 @@ def _too_many(word: Word) -> CommandError:
     )
 
 
-def _only(switches: Switches) -> Switch:
+def _only(switches: Switches) -> ParsedSwitch:
     """Return a line's only switch, by default `/status`. Raises CommandError if there are several."""
     if len(switches) > 1:
         second = list(switches.values())[1]
         raise CommandError(
             f"unexpected second action {show(second.name)}; use a separate command for it", second.offset
         )
-    return next(iter(switches.values()), Switch("/status", None, 0))
+    return next(iter(switches.values()), ParsedSwitch("/status", None, 0))
 
 
-def _wait_time(wait: Switch | None) -> int:
+def _wait_time(wait: ParsedSwitch | None) -> int:
     if wait is None:
         return STATE_WAIT
     return FOREVER if wait.value is None else parse_number(wait.value, 0, 10**6, "the wait time in seconds") * SECOND
@@ -332,7 +332,7 @@ def _nodes(word: Word, names: ClusterNames) -> tuple[str, ...]:
     return tuple(found)
 
 
-def _waits(wait: Switch | None, switch: Switch, waiting: tuple[str, ...]) -> int:
+def _waits(wait: ParsedSwitch | None, switch: ParsedSwitch, waiting: tuple[str, ...]) -> int:
     """Return the wait time. Raises CommandError if the switch does not accept `/wait`."""
     if wait is not None and switch.name not in waiting:
         raise CommandError(f"/wait cannot be used with {switch.name}; remove /wait", wait.offset)
@@ -346,7 +346,7 @@ _ASSIGNMENT = re.compile(r"(?P<name>[^=:]+)=(?P<value>.*)\Z", re.DOTALL)
 
 
 def _assignments(
-    switch: Switch, arguments: Sequence[Word], known: dict[str, str], kind: str, *, others: bool
+    switch: ParsedSwitch, arguments: Sequence[Word], known: dict[str, str], kind: str, *, others: bool
 ) -> tuple[tuple[tuple[str, Value], ...], str | None]:
     """Return the values that `/prop NAME=VALUE ...` sets, and the name that `/prop[:NAME]` lists.
 
@@ -383,7 +383,7 @@ def _assignment(word: Word, known: dict[str, str], kind: str, *, others: bool) -
     plain, _, kind = text.rpartition(":")
     made = FORMATS.get(kind.lower())
     if made is None:
-        return name or typed, property_value(name or typed, value, known)
+        return name or typed, parse_property_value(name or typed, value, known)
     return name or typed, made(msgspec.structs.replace(value, text=plain))
 
 
@@ -402,7 +402,7 @@ FORMATS: dict[str, Callable[[Word], Value]] = {
 """`Name=Value[,Value]:Format` (TechNet cc776201, with the abbreviations of its examples; `str` is assumed)."""
 
 
-def property_value(name: str, word: Word, known: Mapping[str, str]) -> Value:
+def parse_property_value(name: str, word: Word, known: Mapping[str, str]) -> Value:
     """Convert a property's text to a value. Raises CommandError for an invalid or too large number."""
     kind = known.get(name)
     if kind == "number":
@@ -416,7 +416,7 @@ def property_value(name: str, word: Word, known: Mapping[str, str]) -> Value:
 
 
 def _resource(
-    name: Word | None, switches: Switches, arguments: list[Word], wait: Switch | None, names: ClusterNames
+    name: Word | None, switches: Switches, arguments: list[Word], wait: ParsedSwitch | None, names: ClusterNames
 ) -> Request:
     if "/create" in switches:
         return _create(name, switches, wait, names)
@@ -455,7 +455,7 @@ LISTS = {
 """The verb for each resource switch that takes no value."""
 
 
-def _resource_with(resource: str, switch: Switch, value: Word, names: ClusterNames) -> Request:
+def _resource_with(resource: str, switch: ParsedSwitch, value: Word, names: ClusterNames) -> Request:
     """Parse a resource switch that has a value, such as `/addowner:NODE`."""
     changes: dict[str, Callable[[], Request]] = {
         "/addcheckpoints": lambda: AddCheckpoints(resource, _keys(value)),
@@ -473,7 +473,7 @@ def _resource_with(resource: str, switch: Switch, value: Word, names: ClusterNam
     return changes[switch.name]()
 
 
-def _create(name: Word | None, switches: Switches, wait: Switch | None, names: ClusterNames) -> Request:
+def _create(name: Word | None, switches: Switches, wait: ParsedSwitch | None, names: ClusterNames) -> Request:
     """Parse `/create /group:G /type:T [/separate]`. A separate Resource Monitor has no effect here."""
     if name is None:
         raise CommandError("missing resource name before /create", switches["/create"].offset)
@@ -487,23 +487,27 @@ def _create(name: Word | None, switches: Switches, wait: Switch | None, names: C
     assert group is not None
     assert kind is not None
     return Reconfigure(
-        CreateResource(new_name(name, names.resources), resolve_name(group, names.groups, "group"), resource_type(kind))
+        CreateResource(
+            parse_new_name(name, names.resources),
+            resolve_name(group, names.groups, "group"),
+            resolve_resource_type(kind),
+        )
     )
 
 
-def new_name(word: Word, known: Sequence[str]) -> str:
+def parse_new_name(word: Word, known: Sequence[str]) -> str:
     """Return a new object's name, in its existing spelling if it has one. Raises CommandError if empty."""
     if not word.text.strip():
         raise CommandError("the name must not be empty", word.offset)
     return find_name(word.text, known) or word.text
 
 
-def resource_type(word: Word) -> ResourceType:
+def resolve_resource_type(word: Word) -> ResourceType:
     """Return the resource type with this name. Raises CommandError, suggesting the closest name."""
     return ResourceType(resolve_name(word, [each.value for each in ResourceType], "resource type"))
 
 
-def _properties(name: Word | None, switch: Switch, arguments: list[Word], names: ClusterNames) -> Request:
+def _properties(name: Word | None, switch: ParsedSwitch, arguments: list[Word], names: ClusterNames) -> Request:
     """`/prop` and `/priv`: "If you do not provide a resource name, properties for all resources are displayed"."""
     common = switch.name == "/properties"
     known, kind = ({**COMMON, **IGNORED_PROPERTIES}, "common property") if common else (PRIVATE, "private property")
@@ -520,7 +524,7 @@ IGNORED_PROPERTIES = {"SeparateMonitor": "number", "DebugPrefix": "text"}
 """Common properties that are stored but have no effect: each resource already has its own process."""
 
 
-def _default(name: Word | None, switches: Switches, default: Switch, names: ClusterNames) -> Request:
+def _default(name: Word | None, switches: Switches, default: ParsedSwitch, names: ClusterNames) -> Request:
     """Parse `/prop:NAME[,NAME] /usedefault`, which resets a common property or deletes a private one."""
     switch = next(iter(switches.values()), None)
     if name is None or switch is None or switch.value is None or not switch.name.endswith("properties"):
@@ -546,7 +550,7 @@ def _keys(value: Word) -> tuple[str, ...]:
 
 
 def _group(
-    name: Word | None, switches: Switches, arguments: list[Word], wait: Switch | None, names: ClusterNames
+    name: Word | None, switches: Switches, arguments: list[Word], wait: ParsedSwitch | None, names: ClusterNames
 ) -> Request:
     switch = _only(switches)
     patience = _waits(wait, switch, ("/online", "/offline", "/moveto"))
@@ -559,7 +563,7 @@ def _group(
             return OnGroup(GroupVerb.COMMON, None, name=listed)
         raise CommandError(f"missing group name{hint('', names.groups)}")
     if switch.name == "/create":
-        return Reconfigure(CreateGroup(new_name(name, names.groups)))
+        return Reconfigure(CreateGroup(parse_new_name(name, names.groups)))
     group = resolve_name(name, names.groups, "group")
     match switch.name:
         case "/delete":
@@ -584,7 +588,7 @@ def _group(
 
 
 def _node(
-    name: Word | None, switches: Switches, arguments: list[Word], wait: Switch | None, names: ClusterNames
+    name: Word | None, switches: Switches, arguments: list[Word], wait: ParsedSwitch | None, names: ClusterNames
 ) -> Request:
     switch = _only(switches)
     patience = _waits(wait, switch, ("/start", "/stop"))

@@ -52,9 +52,9 @@ from failsim.commands.arguments import (
     show,
 )
 from failsim.commands.binding import Argument, bind
-from failsim.commands.cluster_exe import new_name, property_value, resource_type
+from failsim.commands.cluster_exe import parse_new_name, parse_property_value, resolve_resource_type
 from failsim.commands.cmdlet_specs import PLAIN_ALIASES, SUPPORTED_CMDLETS
-from failsim.commands.net_exe import on_service
+from failsim.commands.net_exe import build_service_request
 from failsim.commands.requests import (
     FOREVER,
     AddCheckpoints,
@@ -213,7 +213,7 @@ def parse(line: str, names: ClusterNames, view: int, *, answered: bool = True) -
     return build_request(name, given, names)
 
 
-def cluster_of(line: str) -> str:
+def parse_cluster_parameter(line: str) -> str:
     """Return the cluster named in a line that `parse` accepted, or "". Raises NeedsShellError for several."""
     if "cluster" not in line.lower() or not re.search(r"\W-c|quorum", line, re.IGNORECASE):
         return ""
@@ -255,7 +255,7 @@ def build_request(name: str, given: Given, names: ClusterNames) -> Request:
         case "ClusterParameter":
             return _parameter(name, verb, given, names)
         case "Service":
-            return on_service(ServiceVerb(verb.lower()), _required(name, given, "Name"), names)
+            return build_service_request(ServiceVerb(verb.lower()), _required(name, given, "Name"), names)
         case "EventLog":
             return _event_log(given, names)
     raise CommandError(f"{name} is not supported")
@@ -297,7 +297,7 @@ def _pipeline(line: str) -> list[_Call]:
     ]
 
 
-def program_words(line: str) -> list[Word]:
+def split_program_arguments(line: str) -> list[Word]:
     """Return the words that PowerShell passes to a program in `& reg add 'KEY'`. Raises CommandError."""
     call, *others = _pipeline(line)
     if others or any(each.name for each in call.arguments):
@@ -434,8 +434,10 @@ def _resource(name: str, verb: str, given: Given, names: ClusterNames) -> Reques
     if verb == "Add":
         kind = given.get("Type") or _required(name, given, "ResourceType")
         group = _required(name, given, "Group")
-        made = new_name(typed, names.resources)
-        return Reconfigure(CreateResource(made, resolve_name(group, names.groups, "group"), resource_type(kind)))
+        made = parse_new_name(typed, names.resources)
+        return Reconfigure(
+            CreateResource(made, resolve_name(group, names.groups, "group"), resolve_resource_type(kind))
+        )
     resource = resolve_name(typed, names.resources, "resource")
     if verb == "Move":
         return Reconfigure(ChangeGroup(resource, resolve_name(_required(name, given, "Group"), names.groups, "group")))
@@ -456,7 +458,7 @@ def _group(name: str, verb: str, given: Given, names: ClusterNames) -> Request:
         return OnGroup(GroupVerb.STATUS, None)
     typed = _required(name, given, "Name")
     if verb == "Add":
-        return Reconfigure(CreateGroup(new_name(typed, names.groups)))
+        return Reconfigure(CreateGroup(parse_new_name(typed, names.groups)))
     group = resolve_name(typed, names.groups, "group")
     if verb == "Remove":
         return Reconfigure(DeleteGroup(group))
@@ -638,7 +640,7 @@ def _parameter(name: str, verb: str, given: Given, names: ClusterNames) -> Reque
     if "Delete" in given:
         return SetParameters(resource, ((prop, None),))
     value = _required(name, given, "Value")
-    data = property_value(prop, value, PRIVATE) if value.bare or prop in PRIVATE else Value.sz(value.text)
+    data = parse_property_value(prop, value, PRIVATE) if value.bare or prop in PRIVATE else Value.sz(value.text)
     return SetParameters(resource, ((prop, data),))
 
 
@@ -755,7 +757,7 @@ _CONVERTED = re.compile(
 )
 
 
-def is_converted(text: str) -> bool:
+def is_coerced_literal(text: str) -> bool:
     """Return whether PowerShell converts a value itself, such as `0x10`, `1kb` or an empty string."""
     plain = text.isdecimal() and text == str(int(text)) and int(text) < 2**32
     return not plain and _CONVERTED.fullmatch(text) is not None
@@ -764,7 +766,7 @@ def is_converted(text: str) -> bool:
 def _data(given: Given) -> Value:
     """Build the value from `-Value` and `-Type`. Without `-Type`, a bare number is a DWord; others are Strings."""
     word = given.get("Value", Word("", 0))
-    if "Value" in given and is_converted(word.text):
+    if "Value" in given and is_coerced_literal(word.text):
         raise NeedsShellError(f"converting the value {show(word.text)} {_NEEDS_SCRIPT}", word.offset)
     kind_word = given.get("Type") or given.get("PropertyType")
     if kind_word is None:

@@ -94,12 +94,12 @@ def _short(kind: str) -> str:
     return kind.lower().removeprefix("system.")
 
 
-def type_named(kind: str) -> str | None:
+def find_listed_type(kind: str) -> str | None:
     """Return the key of `OBJECTS` for a type as a script names it; None if it is not listed."""
     return _BY_NAME.get(_short(kind))
 
 
-def is_static(kind: str, method: str) -> bool:
+def is_harmless_static(kind: str, method: str) -> bool:
     """Return whether `[kind]::method()` changes nothing. `kind` is the full name, with or without `System`."""
     name, low = _short(kind), method.lower()
     return name in _STATIC or low.startswith(_SOME_STATIC.get(name, ())) or (low == "new" and name in _BY_NAME)

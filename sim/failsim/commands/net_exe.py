@@ -9,7 +9,7 @@ from collections.abc import Sequence
 
 from failsim.commands.arguments import ClusterNames, CommandError, CommandErrorCode, Word, hint, show
 from failsim.commands.requests import NodeVerb, Nothing, OnNode, OnService, Request, ServiceVerb
-from failsim.commands.services import CLUSTER_SERVICE, find_clustered_service, unknown_service
+from failsim.commands.services import CLUSTER_SERVICE, find_clustered_service, unknown_service_error
 
 YES_SWITCHES = ("/y", "/yes")
 """`net stop SERVICE /y` has no effect here, because there is no prompt."""
@@ -47,10 +47,10 @@ def parse(words: Sequence[Word], names: ClusterNames) -> Request:
             problem = f"{extra} is not supported; to make checkpoint saves fail, use 'fault: quorum-write-error'"
             code = CommandErrorCode.NOT_MODELLED
         raise CommandError(problem, named[1].offset, code)
-    return on_service(verb, named[0], names)
+    return build_service_request(verb, named[0], names)
 
 
-def on_service(verb: ServiceVerb, service: Word, names: ClusterNames) -> Request:
+def build_service_request(verb: ServiceVerb, service: Word, names: ClusterNames) -> Request:
     """Build the request for a named service. Raises CommandError, suggesting the closest name."""
     if service.text.lower() in CLUSTER_SERVICE:
         if verb is ServiceVerb.RESTART:
@@ -61,5 +61,5 @@ def on_service(verb: ServiceVerb, service: Word, names: ClusterNames) -> Request
         return OnNode(NodeVerb(verb.value), None)
     found = find_clustered_service(service.text, names)
     if found is None:
-        raise unknown_service(service, names)
+        raise unknown_service_error(service, names)
     return OnService(names.services[found], verb)

@@ -64,7 +64,7 @@ def parse_command(
     if begins is None:
         raise CommandError("the command is empty; write a command or remove the step")
     first = Word(begins[1] or begins[2], begins.end() - len(begins[1] or begins[2]))
-    tool = tool_of(first)
+    tool = normalize_program_name(first)
     if tool in PROGRAMS:
         words = _words(text)
         try:
@@ -79,7 +79,7 @@ def parse_command(
             nearest = _instead(tool, [*PROGRAMS, *SUPPORTED_CMDLETS])
             raise NeedsShellError(f"unknown command {show(first.text)}{nearest}")
     request = _with_nodes(text, cmdlets.parse(text, names, view, answered=answered), names)
-    return Command(text, Shell.POWERSHELL, request, cmdlets.cluster_of(text))
+    return Command(text, Shell.POWERSHELL, request, cmdlets.parse_cluster_parameter(text))
 
 
 _BEGINS = re.compile(r'\s*(?:&\s+)?(?:"([^"]+)"|(\S+))')
@@ -104,7 +104,7 @@ def parse_program(
 
     `answered`: confirmation prompts are answered with yes.
     """
-    tool, rest = tool_of(words[0]), words[1:]
+    tool, rest = normalize_program_name(words[0]), words[1:]
     if "\\syswow64\\" in words[0].text.lower():
         view = 32  # a 32-bit program sees the 32-bit registry view
     match tool:
@@ -118,7 +118,7 @@ def parse_program(
             request = sc_exe.parse(rest, names)
         case _:
             request = regedit_exe.parse(rest, files, view)
-    cluster = cluster_exe.cluster_of(rest) if tool == "cluster" else None
+    cluster = cluster_exe.parse_cluster_name(rest) if tool == "cluster" else None
     return Command(text, PROGRAMS[tool], _with_nodes(text, request, names), cluster or "")
 
 
@@ -139,7 +139,7 @@ def _without_output(words: Sequence[Word]) -> list[Word]:
     return kept
 
 
-def tool_of(word: Word) -> str:
+def normalize_program_name(word: Word) -> str:
     r"""Return the program's name in lowercase: `reg` for `C:\Windows\System32\REG.EXE`."""
     return word.text.lower().replace("/", "\\").rpartition("\\")[2].removesuffix(".exe")
 
@@ -165,7 +165,7 @@ def _with_nodes(text: str, request: Request, names: ClusterNames) -> Request:
 def _words(text: str) -> list[Word]:
     """Split a program's command line. Raises CommandError if it contains several commands."""
     if text.lstrip().startswith("&") and "'" in text:  # only PowerShell has the call operator and single quotes
-        return cmdlets.program_words(text)
+        return cmdlets.split_program_arguments(text)
     words = split_arguments(text, carets=True)
     for word in words:
         if word.bare and (word.text in ("&&", "||") or word.text.startswith("|") or (word.text == "&" and word.offset)):

@@ -22,7 +22,7 @@ from failsim.commands.arguments import (
     resolve_name,
     show,
 )
-from failsim.commands.net_exe import on_service
+from failsim.commands.net_exe import build_service_request
 from failsim.commands.requests import Nothing, OnNode, Request, ServiceVerb, SetValue, Target
 from failsim.registry import KeyPath, Value, physical
 
@@ -59,7 +59,7 @@ def parse(words: Sequence[Word], names: ClusterNames) -> Request:
     if verb.text.lower() in UNMODELLED:
         right = "use start, stop, query or config"
         raise CommandError(f"'sc {verb.text}' is not supported; {right}", verb.offset, CommandErrorCode.NOT_MODELLED)
-    request = on_service(VERBS[verb.text.lower()], rest[0], names)
+    request = build_service_request(VERBS[verb.text.lower()], rest[0], names)
     return replace(request, node=node, wait=None) if isinstance(request, OnNode) else replace(request, node=node)
 
 

@@ -55,7 +55,7 @@ _WITHOUT_SERVICE = WITHOUT_SETTINGS | {
 }
 
 
-def service_name(name: str) -> str:
+def normalize_service_name(name: str) -> str:
     """Return the lowercase service name for a name or display name: `mssql$crm` for `SQL Server (CRM)`."""
     folded = name.lower()
     sql = _OF_SQL.fullmatch(folded)
@@ -69,7 +69,7 @@ def service_name(name: str) -> str:
 
 def _is_well_known(name: str) -> bool:
     """Return whether both names of this service are known."""
-    plain = service_name(name)
+    plain = normalize_service_name(name)
     return (
         plain in OFTEN_CLUSTERED.values()
         or plain in LOCAL_SERVICES.values()
@@ -77,7 +77,7 @@ def _is_well_known(name: str) -> bool:
     )
 
 
-def running_services(plan: ClusterPlan) -> dict[str, bool]:
+def list_service_resources(plan: ClusterPlan) -> dict[str, bool]:
     """Return the resources that run a service, each with whether the name of that service is known."""
     return {
         name: plan.service_name(name) != name or "ServiceName" in each.properties or _is_well_known(name)
@@ -88,9 +88,9 @@ def running_services(plan: ClusterPlan) -> dict[str, bool]:
 
 def find_clustered_service(name: str, names: ClusterNames) -> str | None:
     """Return the service of a resource that has this name or display name, as `names.services` spells it."""
-    plain = service_name(name)
+    plain = normalize_service_name(name)
     return find_name(name, names.services) or next(
-        (each for each in names.services if service_name(each) == plain), None
+        (each for each in names.services if normalize_service_name(each) == plain), None
     )
 
 
@@ -98,13 +98,15 @@ def match_services(matches: Callable[[str], object], names: ClusterNames, *, dis
     """Return the cluster service and the services of resources whose name, or `display` name, is known to match."""
     found = [CLUSTER_SERVICE[0]] if matches(CLUSTER_SERVICE[display]) else []
     for service, resource in names.services.items():
-        if resource in names.running and matches(_display_name(service) if display else service_name(service)):
+        if resource in names.running and matches(
+            _display_name(service) if display else normalize_service_name(service)
+        ):
             found.append(service)
     return found
 
 
 def _display_name(service: str) -> str:
-    plain = service_name(service)
+    plain = normalize_service_name(service)
     if _SQL_SERVICE.fullmatch(plain):
         agent = "" if plain.startswith("mssql") else " agent"
         return f"sql server{agent} ({plain.partition('$')[2] or 'mssqlserver'})"
@@ -115,7 +117,7 @@ def explain_uncertainty(name: str, matches: Callable[[str], object], names: Clus
     """Return why a name or pattern may match a service that matters to the cluster, or "" if it cannot."""
     if any(map(matches, _NEEDED_BY_CLUSTER)):
         return "the Cluster service may depend on this service"
-    plain = service_name(name)
+    plain = normalize_service_name(name)
     if plain in LOCAL_SERVICES.values():
         return ""
     for resource in (each for each, known in names.running.items() if not known):
@@ -129,7 +131,7 @@ def explain_uncertainty(name: str, matches: Callable[[str], object], names: Clus
     return ""
 
 
-def unknown_service(word: Word, names: ClusterNames) -> CommandError:
+def unknown_service_error(word: Word, names: ClusterNames) -> CommandError:
     """Return the error for an unresolved service name. Its code tells whether the service may be clustered."""
     problem = f"unknown service {show(word.text)}{hint(word.text, (CLUSTER_SERVICE[0], *names.services))}"
     doubt = explain_uncertainty(word.text, word.text.lower().__eq__, names, display=False)

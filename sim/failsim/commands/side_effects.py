@@ -46,32 +46,32 @@ def is_harmless(name: str, arguments: Arguments, *, piped: bool = False, declare
     """
     rule = _BY_NAME.get(command_name(name))
     allowed = rule is not None and not (piped and rule.runs_input) and rule.allows(arguments)
-    return allowed or is_declared(name, declared)
+    return allowed or is_declared_harmless(name, declared)
 
 
-def is_declared(name: str, declared: Collection[str]) -> bool:
+def is_declared_harmless(name: str, declared: Collection[str]) -> bool:
     """Return whether the user has declared this command harmless, with or without the extension of a script."""
     plain, *others = (re.sub(r"\.(?:cmd|bat|ps1)\Z", "", command_name(each)) for each in (name, *declared))
     return plain in others
 
 
-def how_to_declare(name: str) -> str:
+def suggest_harmless_remedy(name: str) -> str:
     """Return the remedy for a command that is not in the allow-list."""
     return f"if it does not change the registry, a service or the cluster, pass --harmless {name}"
 
 
-def condition_of(name: str) -> str:
+def describe_harmless_args(name: str) -> str:
     """Describe the arguments with which a command is harmless; "" if that does not depend on them."""
     rule = _BY_NAME.get(command_name(name), ALWAYS)
     return "" if rule is ALWAYS else rule.when.replace("`", "'") + " (and without piped input)" * rule.runs_input
 
 
-def may_change(name: str) -> bool:
+def can_change_state(name: str) -> bool:
     """Return whether some arguments make this command itself change something. See `runs_code` for the exceptions."""
-    return _BY_NAME.get(command_name(name)) is not ALWAYS and not runs_code(name)
+    return _BY_NAME.get(command_name(name)) is not ALWAYS and not is_code_runner(name)
 
 
-def runs_code(name: str) -> bool:
+def is_code_runner(name: str) -> bool:
     """Return whether this is a modelled cmdlet that only runs other code, such as `Invoke-Command`."""
     return command_name(name) in _RUN_CODE
 
@@ -98,7 +98,7 @@ _CHANGES = ("online", "offline", "fail", "move", "pause", "drain", "resume", "st
 # --- rules for arguments --------------------------------------------------------------------------------------
 
 
-class Rule(NamedTuple):
+class HarmlessRule(NamedTuple):
     """When a command is harmless. `when` is for the manual. `runs_input`: it executes what it reads from a pipe."""
 
     when: str
@@ -106,7 +106,7 @@ class Rule(NamedTuple):
     runs_input: bool = False
 
 
-ALWAYS = Rule("with any arguments", lambda _: True)
+ALWAYS = HarmlessRule("with any arguments", lambda _: True)
 
 _SWITCH = re.compile(r"[-/\u2013\u2014]+([^:=]*)[:=]?(.*)", re.DOTALL)
 
@@ -128,33 +128,33 @@ def _listed(words: str, prefix: str = "") -> str:
     return ", ".join(f"`{prefix}{word}`" for word in words.split())
 
 
-def _subcommands(allowed: str) -> Rule:
+def _subcommands(allowed: str) -> HarmlessRule:
     """Return the first argument selects what the program does. Without arguments it prints its state or its help."""
 
     def allows(arguments: Arguments) -> bool:
         words = _known(arguments[:1])
         return words is not None and all(word.lstrip("-/").partition(":")[0] in allowed.split() for word in words)
 
-    return Rule(f"with the subcommand {_listed(allowed)}", allows)
+    return HarmlessRule(f"with the subcommand {_listed(allowed)}", allows)
 
 
-def _only(allowed: str) -> Rule:
+def _only(allowed: str) -> HarmlessRule:
     def allows(arguments: Arguments) -> bool:
         words = _known(arguments)
         return words is not None and _switches(words) <= {"?", *allowed.split()}
 
-    return Rule(f"with no switches other than {_listed(allowed)}", allows)
+    return HarmlessRule(f"with no switches other than {_listed(allowed)}", allows)
 
 
-def _without(refused: str) -> Rule:
+def _without(refused: str) -> HarmlessRule:
     def allows(arguments: Arguments) -> bool:
         words = _known(arguments)
         return words is not None and _switches(words).isdisjoint(refused.split())
 
-    return Rule(f"without the switches {_listed(refused)}", allows)
+    return HarmlessRule(f"without the switches {_listed(refused)}", allows)
 
 
-def _matching(when: str, pattern: str) -> Rule:
+def _matching(when: str, pattern: str) -> HarmlessRule:
     """Return the whole command line matches. Spaces within an argument become `_`, so that it stays one word."""
 
     def allows(arguments: Arguments) -> bool:
@@ -162,7 +162,7 @@ def _matching(when: str, pattern: str) -> Rule:
         line = "".join(re.sub(r"\s", "_", word) + " " for word in words or ())
         return words is not None and re.fullmatch(pattern, line) is not None
 
-    return Rule(when, allows, runs_input=True)
+    return HarmlessRule(when, allows, runs_input=True)
 
 
 _COMMON_SWITCHES = ("verbose", "debug", "confirm", "whatif", "wait", "force")
@@ -190,12 +190,12 @@ def _is_one_of(typed: str, names: str) -> bool:
     return bool(typed) and any(name.startswith(typed) for name in names.lower().split())
 
 
-def _without_parameters(refused: str) -> Rule:
+def _without_parameters(refused: str) -> HarmlessRule:
     def allows(arguments: Arguments) -> bool:
         given = _parameters(arguments)
         return ("", None) not in given and not any(_is_one_of(name, refused) for name, _ in given)
 
-    return Rule(f"without {_listed(refused, '-')}", allows)
+    return HarmlessRule(f"without {_listed(refused, '-')}", allows)
 
 
 def _loads_assembly(arguments: Arguments) -> bool:
@@ -269,7 +269,7 @@ PROGRAMS = {
     "powercfg": _subcommands("list l query q getactivescheme availablesleepstates a"),
     "route": _subcommands("print"),
     "schtasks": _only("query change enable disable delete end tn s u p f fo v nh xml"),
-    **dict.fromkeys(("sqlcmd", "osql", "isql"), Rule(_QUERY, _sqlcmd, runs_input=True)),
+    **dict.fromkeys(("sqlcmd", "osql", "isql"), HarmlessRule(_QUERY, _sqlcmd, runs_input=True)),
     "tar": _without("to-command use-compress-program checkpoint-action"),
     "tzutil": _subcommands("g l"),
     "vssadmin": _subcommands("list create delete"),
@@ -283,9 +283,9 @@ PROGRAMS = {
 CMDLETS = {
     **dict.fromkeys((*cmdlets.QUIET, *cmdlets.UNSIMULATED_READS, *cmdlets.MODELLED, *cmdlets.UNRELATED), ALWAYS),
     **{name: ALWAYS for names in cmdlets.READ_ONLY.values() for name in names},
-    "Add-Type": Rule("to load an assembly, not to compile code", _loads_assembly),
+    "Add-Type": HarmlessRule("to load an assembly, not to compile code", _loads_assembly),
     "Import-PSSession": _without_parameters("AllowClobber"),
-    "Invoke-Sqlcmd": Rule(_QUERY, _invoke_sqlcmd, runs_input=True),
+    "Invoke-Sqlcmd": HarmlessRule(_QUERY, _invoke_sqlcmd, runs_input=True),
     "Out-GridView": _without_parameters("PassThru OutputMode"),
     "Test-Cluster": _without_parameters("Disk Pool Force"),
     "Test-ComputerSecureChannel": _without_parameters("Repair"),

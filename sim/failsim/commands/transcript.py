@@ -68,12 +68,12 @@ class SourceLine(YamlNode):
         return SourceLine(text.strip(), [(0, *self.place(start)), *later])
 
 
-def text_of(data: bytes | str, file: str, code_page: int = WESTERN_CODE_PAGE) -> str:
+def decode_transcript(data: bytes | str, file: str, code_page: int = WESTERN_CODE_PAGE) -> str:
     """Decode a file that an editor, shell or mail program saved, with LF endings. Raises ScenarioError."""
     return read_procedure_file(data, file, code_page).text
 
 
-def logical_lines(text: str) -> Iterator[SourceLine]:
+def join_continued_lines(text: str) -> Iterator[SourceLine]:
     """Yield the non-blank lines, each joined with its continuation lines."""
     whole, parts = "", list[tuple[int, int, int]]()
     every = re.split(r"\r\n|\r|\n", text)
@@ -107,7 +107,7 @@ def strip_prompts(text: str) -> str:
     for line in text.split("\n"):
         prompt, more = PROMPT.match(line), _ASKS_FOR_MORE.match(line)
         if prompt is None:
-            kept = begins_a_command(SourceLine(line.strip() or " ", [(0, 1, 1)]))
+            kept = is_command_line(SourceLine(line.strip() or " ", [(0, 1, 1)]))
             found.append(" " * more.end() + line[more.end() :] if more else line if kept else "")
             continue
         typed, there = line[prompt.end() :], prompt["node"]
@@ -150,16 +150,16 @@ def to_batch_syntax(text: str) -> str:
     return "\n".join(_LETTER.sub("%%", line) if _LOOP.search(line) else line for line in text.split("\n"))
 
 
-def tool_of(line: SourceLine) -> str:
+def parse_command_name(line: SourceLine) -> str:
     """Return the command's name in lowercase: `echo` for `echo.`, `reg` for `REG.EXE add`."""
     return re.split(r"[\s.:,;(]", line.value.lower(), maxsplit=1)[0]
 
 
-def begins_a_command(line: SourceLine) -> bool:
+def is_command_line(line: SourceLine) -> bool:
     """Return whether a line is a command rather than output, judging by its first word."""
     if re.fullmatch(r"[A-Z][a-z]+|\w+-click\b.*", line.value):
         return False  # `Timeout` above a column, `Right-click ...`
-    return tool_of(line) in (*PROGRAMS, *_STARTS, *CONSOLE_COMMANDS) or _CMDLET.match(line.value) is not None
+    return parse_command_name(line) in (*PROGRAMS, *_STARTS, *CONSOLE_COMMANDS) or _CMDLET.match(line.value) is not None
 
 
 def _open(text: str) -> int:

@@ -6,7 +6,7 @@ from difflib import get_close_matches
 
 from failsim.commands.cmdlet_specs import SUPPORTED_CMDLETS
 from failsim.commands.parse import PROGRAMS
-from failsim.commands.side_effects import command_name, condition_of, how_to_declare
+from failsim.commands.side_effects import command_name, describe_harmless_args, suggest_harmless_remedy
 
 _SIMULATED = {
     name.lower(): name
@@ -34,8 +34,8 @@ def explain_unsupported(command: str, why: str) -> tuple[str, str]:
 
     `--harmless` covers every call, so it is not offered for a typo or for a command that depends on its arguments.
     """
-    if condition := condition_of(command):
+    if condition := describe_harmless_args(command):
         return f"this call may change the registry or a service; {command} is harmless only {condition}", ""
     if intended := _intended(command):
         return why, f"did you mean {intended}?"
-    return why, how_to_declare(command)
+    return why, suggest_harmless_remedy(command)

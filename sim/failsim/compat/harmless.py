@@ -5,8 +5,8 @@ from failsim.commands.side_effects import QUERY_PROGRAMS, is_read_only
 
 __all__ = ["CMDLETS", "PROGRAMS", "QUERY_PROGRAMS", "VERBS", "asks_for_more", "is_read_only"]
 
-PROGRAMS = tuple(name for name in side_effects.PROGRAMS if not side_effects.may_change(name))
-CMDLETS = frozenset(name.lower() for name in side_effects.CMDLETS if not side_effects.may_change(name))
+PROGRAMS = tuple(name for name in side_effects.PROGRAMS if not side_effects.can_change_state(name))
+CMDLETS = frozenset(name.lower() for name in side_effects.CMDLETS if not side_effects.can_change_state(name))
 VERBS: tuple[str, ...] = ()
 """No verb makes a cmdlet harmless."""
 

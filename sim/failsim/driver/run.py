@@ -43,13 +43,13 @@ class RunError(ValueError):
     """The scenario needs something that this version cannot run. The message is one line for the user."""
 
 
-def choice_source(scenario: Scenario, seed: int | None) -> ChoiceSource:
+def make_choice_source(scenario: Scenario, seed: int | None) -> ChoiceSource:
     """Return a source that uses the scenario's pinned choices, then the seed if given, else the defaults."""
     others = default_choice if seed is None else SeededSource(seed)
     return PinnedSource(scenario.choices, others) if scenario.choices else others
 
 
-class Run:
+class ActiveRun:
     """A run in progress: a world and its end time. Call `step` until it returns False, then `finish`.
 
     `source` decides all choices (default: the seed, which the history records). The model checker passes a `Choices`.
@@ -72,12 +72,12 @@ class Run:
     ) -> None:
         self.scenario = scenario
         self.until = until if until is not None else scenario.until
-        drawn = source if isinstance(source, Choices) else Choices(source or choice_source(scenario, seed))
+        drawn = source if isinstance(source, Choices) else Choices(source or make_choice_source(scenario, seed))
         struck = _optional_faults(scenario, drawn, END_OF_TIME if self.until is None else self.until, drawn_until)
         steps = (*scenario.steps, *struck.values())
         self._struck = tuple(struck)
         plan = scenario.cluster if policy is None else replace(scenario.cluster, policy=policy)
-        first = begin_event(scenario, plan, seed)
+        first = make_begin_event(scenario, plan, seed)
         stood = ground(plan, _with_bases(plan, first.registry))
         self.world = World(plan, first, steps, drawn, stood, INTERPRETER, naive=naive, ledger=ledger)
         _form(self.world)
@@ -92,8 +92,8 @@ class Run:
                 self.world.start(RunStep(None, index), ())
         self.world.clock.drain()
 
-    def copy(self) -> Run:
-        other = Run.__new__(Run)
+    def copy(self) -> ActiveRun:
+        other = ActiveRun.__new__(ActiveRun)
         other.scenario, other.until, other._own, other._ends = self.scenario, self.until, self._own, self._ends
         other._latest, other._next = self._latest, self._next
         other.overtime, other._struck, other._postponed = self.overtime, self._struck, self._postponed
@@ -214,7 +214,7 @@ def _with_bases(plan: ClusterPlan, registries: dict[str, KeyTree]) -> dict[str, 
     return found
 
 
-def begin_event(scenario: Scenario, plan: ClusterPlan, seed: int | None) -> events.Begin:
+def make_begin_event(scenario: Scenario, plan: ClusterPlan, seed: int | None) -> events.Begin:
     """Return the first event, which describes the initial cluster."""
     cluster = state.initial_cluster(plan)
     timing: dict[str, float | tuple[float, float]] = {}

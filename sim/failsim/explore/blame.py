@@ -21,7 +21,7 @@ from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
 from failsim.explore.repair.counterfactual import LossCase, RepeatableRun, ScenarioChange, Verification
-from failsim.explore.repair.scenario_candidates import bisect_time, candidate_changes, describe_change
+from failsim.explore.repair.scenario_candidates import bisect_time, describe_change, propose_changes
 from failsim.explore.repair.trial import run_baseline
 from failsim.history.fates import Fate
 from failsim.json_types import JsonObject
@@ -128,7 +128,7 @@ def _smallest(case: LossCase, schedules: int) -> Cure | None:
         return None  # to keep these writes would make a delete permanent that nobody asked for
     here: list[Cure] = []
     dear: tuple[ScenarioChange, tuple[str, ...]] | None = None
-    for change in islice(candidate_changes(case), MAX_TRIALS):
+    for change in islice(propose_changes(case), MAX_TRIALS):
         came = case.came(change)
         if came is None or came.fate is not Fate.KEPT:
             continue

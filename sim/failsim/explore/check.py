@@ -37,13 +37,13 @@ from failsim.explore.checker.strategy import (
     count_only_run,
     explore,
     explore_in_parallel,
-    search_bounds,
+    get_search_bounds,
 )
 from failsim.explore.checker.tally import OutcomeCount, Tally
-from failsim.explore.runs import open_bounds
+from failsim.explore.runs import open_choices
 from failsim.explore.runs.accounts import describe_unresolved, distinct_entries, entries_to_json
 from failsim.explore.runs.deviations import describe_deviations
-from failsim.explore.runs.open_bounds import is_open
+from failsim.explore.runs.open_choices import is_open_choice
 from failsim.explore.runs.outcome import Outcome
 from failsim.explore.runs.rerun import make_token
 from failsim.history.account import Entry
@@ -277,7 +277,7 @@ def _checked(
         schedules=part.tally.schedules,
         left=left,
         interrupted=interrupted,
-        bounds=search_bounds(work, at_most),
+        bounds=get_search_bounds(work, at_most),
         writes={label: _writes(counted, label, complete=not left) for label in labels},
         anomalies=counted.shown(lambda outcome: outcome.anomalies),
         failing=counted.shown(lambda outcome: outcome.failures),
@@ -341,7 +341,7 @@ def validate_pins(work: CheckJob) -> None:
     scenario = work.scenario
     for name in scenario.choices:
         if name.startswith(STATED_PREFIXES) and not (
-            is_open(scenario, name) or name in open_bounds.fault_choices(scenario)
+            is_open_choice(scenario, name) or name in open_choices.fault_choices(scenario)
         ):
             raise RunError(f"choices: '{name}' does not vary in this scenario; remove it")
     late: set[str] = set()

@@ -1,6 +1,6 @@
 """Loss maps: the exact times, along one or two windows, at which a write is kept or lost.
 
-Each schedule's region is projected onto the windows as a `Piece`, with bounds on each time and on their difference.
+Each schedule's region is projected onto the windows as a `ConvexArea`, with bounds on each time and their difference.
 Pieces with the same fates are merged if their union is a piece.
 
 Holds:    every run that draws the windows lies in a piece with its fates. Where pieces with different fates overlap,
@@ -18,12 +18,20 @@ from msgspec import Struct
 
 from failsim.checkpoint.policy import Policy
 from failsim.explore.checker.region import SymbolicDuration
-from failsim.explore.checker.search import AT_MOST, INTERRUPTED, Leaf, Progress, Search, gc_disabled, incomplete_reasons
+from failsim.explore.checker.search import (
+    AT_MOST,
+    INTERRUPTED,
+    Leaf,
+    PathSearch,
+    Progress,
+    gc_disabled,
+    incomplete_reasons,
+)
 from failsim.explore.checker.zone import UNBOUNDED, Zone
-from failsim.explore.runs import open_bounds
-from failsim.explore.runs.accounts import Accounts, describe_unresolved, distinct_entries, entries_to_json
+from failsim.explore.runs import open_choices
+from failsim.explore.runs.accounts import MergedAccounts, describe_unresolved, distinct_entries, entries_to_json
 from failsim.explore.runs.deviations import describe_axis
-from failsim.explore.runs.outcome import Outcome, outcome_of
+from failsim.explore.runs.outcome import Outcome, summarize_outcome
 from failsim.history.account import Entry
 from failsim.json_types import JsonObject
 from failsim.judge.result import decide
@@ -39,7 +47,7 @@ class MapError(ValueError):
     """The map cannot be drawn. The message is one line for the user."""
 
 
-class Piece(Struct, frozen=True):
+class ConvexArea(Struct, frozen=True):
     """A convex area of the map: bounds on the first time, the second, and the second minus the first.
 
     With only one window, the second time is always 0.
@@ -80,16 +88,18 @@ class Piece(Struct, frozen=True):
         span = self.at(first)
         return span is not None and span[0] <= second <= span[1]
 
-    def within(self, other: Piece) -> Piece:
+    def within(self, other: ConvexArea) -> ConvexArea:
         """Return the intersection, which has size 0 if it is empty."""
-        return Piece(_both(self.first, other.first), _both(self.second, other.second), _both(self.apart, other.apart))
+        return ConvexArea(
+            _both(self.first, other.first), _both(self.second, other.second), _both(self.apart, other.apart)
+        )
 
-    def joined(self, other: Piece) -> Piece | None:
+    def joined(self, other: ConvexArea) -> ConvexArea | None:
         """Return the union if it is a single piece, else None."""
         sides = zip((self.first, self.second, self.apart), (other.first, other.second, other.apart), strict=True)
         if any(max(one[0], two[0]) > min(one[1], two[1]) + 1 for one, two in sides):
             return None  # there is a gap between them
-        hull = Piece(
+        hull = ConvexArea(
             _around(self.first, other.first), _around(self.second, other.second), _around(self.apart, other.apart)
         )
         return hull if hull.size == self.size + other.size - self.within(other).size else None
@@ -107,7 +117,7 @@ class FateRegion(Struct, frozen=True):
     """A piece of the map, with the fates of its runs."""
 
     fates: Fates
-    piece: Piece
+    piece: ConvexArea
 
 
 class LossMap(Struct, frozen=True, kw_only=True):
@@ -155,7 +165,7 @@ class LossMap(Struct, frozen=True, kw_only=True):
 
     def fates_in(self, first: Bounds, second: Bounds = (0, 0)) -> set[Fates]:
         """All fates that occur in a rectangle."""
-        cell = Piece((-first[1], -first[0]) if self.summed else first, second)
+        cell = ConvexArea((-first[1], -first[0]) if self.summed else first, second)
         return {part.fates for part in self.parts if part.piece.within(cell).size}
 
     def cells(self, columns: int, rows: int) -> list[list[set[Fates]]]:
@@ -213,13 +223,13 @@ def loss_map(
 
     No reduction is used, so the map has no gaps. After Ctrl-C, the partial map is returned.
     """
-    names = [open_bounds.resolve_choice(scenario, window) for window in windows]
+    names = [open_choices.resolve_choice(scenario, window) for window in windows]
     if not 1 <= len(set(names)) == len(names) <= 2:
         raise MapError(f"a map needs one time range or two different ones, found {' and '.join(windows) or 'none'}")
     for name, window in zip(names, windows, strict=True):
-        if not open_bounds.is_open(scenario, name):
-            raise MapError(_not_open(scenario, name, window, Search(scenario, policy=policy, until=until)))
-    search = Search(scenario, policy=policy, until=until, reductions=frozenset())
+        if not open_choices.is_open_choice(scenario, name):
+            raise MapError(_not_open(scenario, name, window, PathSearch(scenario, policy=policy, until=until)))
+    search = PathSearch(scenario, policy=policy, until=until, reductions=frozenset())
     drawing = _Drawing(names)
     try:
         _draw(drawing, search, at_most, progress)
@@ -245,10 +255,10 @@ def loss_map(
 
 
 @gc_disabled()
-def _draw(drawing: _Drawing, search: Search, at_most: int, progress: Progress | None) -> None:
+def _draw(drawing: _Drawing, search: PathSearch, at_most: int, progress: Progress | None) -> None:
     """Add up to `at_most` schedules to the drawing."""
     for leaf in search:
-        come_to = Outcome(failures=(leaf.broken,)) if leaf.broken else outcome_of(Verdict(leaf.history()))
+        come_to = Outcome(failures=(leaf.broken,)) if leaf.broken else summarize_outcome(Verdict(leaf.history()))
         drawing.failing |= dict.fromkeys(come_to.failures)
         drawing.accounts.add(leaf.monitor)
         drawing.add(leaf, tuple((label, "+".join(fates)) for label, fates, _ in come_to.writes))
@@ -258,9 +268,9 @@ def _draw(drawing: _Drawing, search: Search, at_most: int, progress: Progress | 
             break
 
 
-def _not_open(scenario: Scenario, name: str, window: str, search: Search) -> str:
+def _not_open(scenario: Scenario, name: str, window: str, search: PathSearch) -> str:
     """Explain why the named window cannot be mapped."""
-    if window in open_bounds.open_choice_names(scenario):
+    if window in open_choices.open_choice_names(scenario):
         drawn = (each.name for each in next(iter(search)).region.drawn.values())
         mine = [each for each in drawn if each.startswith(f"{window}/")]
         meant = f"specify one occurrence, such as '{mine[0]}'" if mine else "the default run has no occurrence to map"
@@ -268,7 +278,7 @@ def _not_open(scenario: Scenario, name: str, window: str, search: Search) -> str
     number = name.split("/")[1] if name.startswith("step/") else ""
     if number.isdecimal() and 1 <= int(number) <= len(scenario.steps):
         return f"'{window}' has a fixed time; a map needs a time range, such as at: {{between: [10s, 40s]}}"
-    return f"unknown time range '{window}'; {_those(open_bounds.open_choice_names(scenario), window)}"
+    return f"unknown time range '{window}'; {_those(open_choices.open_choice_names(scenario), window)}"
 
 
 def _those(known: Iterable[str], meant: str = "") -> str:
@@ -286,12 +296,12 @@ class _Drawing:
     def __init__(self, names: Sequence[str]) -> None:
         self.names = names
         self.bounds: list[Bounds] = []
-        self.pieces: dict[Fates, list[Piece]] = {}
+        self.pieces: dict[Fates, list[ConvexArea]] = {}
         self.summed = False
         self.schedules = 0
         self.drawn: dict[str, None] = {}
         self.failing: dict[str, None] = {}
-        self.accounts = Accounts()
+        self.accounts = MergedAccounts()
         self._latest: dict[str, int] = {}
 
     def end_with_runs(self) -> None:
@@ -302,7 +312,7 @@ class _Drawing:
         if ends == [high for _, high in self.bounds]:
             return
         self.bounds = [(low, end) for (low, _), end in zip(self.bounds, ends, strict=True)]
-        seen = Piece(*self.bounds)
+        seen = ConvexArea(*self.bounds)
         for fates, pieces in self.pieces.items():
             self.pieces[fates] = [part for piece in pieces if (part := piece.within(seen)).size]
 
@@ -324,24 +334,24 @@ class _Drawing:
         for zone in region.placings():
             _join(pieces, self._seen(zone, chosen))
 
-    def _seen(self, zone: Zone, chosen: Sequence[SymbolicDuration]) -> Piece:
+    def _seen(self, zone: Zone, chosen: Sequence[SymbolicDuration]) -> ConvexArea:
         """Project a zone onto the windows."""
         starts = [each.since[0] for each in chosen]
         first = _apart(zone, chosen[0].variable, 0, chosen[0].since[1])
         if len(chosen) == 1:
             if starts[0]:
                 first = _apart(zone, chosen[0].variable, starts[0], chosen[0].since[1])
-            return Piece(first)
+            return ConvexArea(first)
         one, other = chosen
         if starts == [0, 0]:
             later = other.since[1] - one.since[1]
             second = _apart(zone, other.variable, 0, other.since[1])
-            return Piece(first, second, _apart(zone, other.variable, one.variable, later))
+            return ConvexArea(first, second, _apart(zone, other.variable, one.variable, later))
         if starts == [0, one.variable]:
             self.summed = True
             second = _apart(zone, other.variable, one.variable, other.since[1])
             together = _apart(zone, other.variable, 0, other.since[1] + one.since[1])
-            return Piece((-first[1], -first[0]), second, together)
+            return ConvexArea((-first[1], -first[0]), second, together)
         raise MapError(
             f"cannot map {one.name} against {other.name}, because other timings affect them; map each separately"
         )
@@ -351,7 +361,7 @@ def _apart(zone: Zone, i: int, j: int, less: int) -> Bounds:
     return -zone.bound(j, i) - less, zone.bound(i, j) - less
 
 
-def _join(pieces: list[Piece], piece: Piece) -> None:
+def _join(pieces: list[ConvexArea], piece: ConvexArea) -> None:
     """Add a piece to those with the same fates, merging wherever the union is a single piece."""
     while True:
         for number, other in enumerate(pieces):

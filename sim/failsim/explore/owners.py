@@ -20,10 +20,10 @@ from failsim.explore.check import Check
 from failsim.explore.runs.rerun import run_scenario
 from failsim.history import events
 from failsim.history.account import STOPPED
-from failsim.judge.command_line import LineWriter, Quoted, expanded_in
+from failsim.judge.command_line import LineWriter, QuotedArgument, find_batch_expansions
 from failsim.judge.conditions import OtherOwner, OwnerCondition
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.judge.wording import join_with_and, line_ranges
+from failsim.judge.wording import format_line_ranges, join_with_and
 from failsim.registry import physical
 from failsim.scenario.model import Scenario, Script
 from failsim.syntax.quoting import TargetShell, quote_powershell
@@ -160,7 +160,7 @@ def _losses(verdict: Verdict) -> str:
     parts = []
     for outcome, writes in outcomes.items():
         lines = {write.location.main_line for write in writes if write.location is not None}
-        where = f" on {line_ranges(lines)}" if lines else ""
+        where = f" on {format_line_ranges(lines)}" if lines else ""
         parts.append(f"the changes{where} are {outcome}" if len(writes) > 1 else f"the change{where} is {outcome}")
     return join_with_and(parts)
 
@@ -187,7 +187,7 @@ def _condition(
         local = script.node == owner and all(write.node == owner for write in verdict.writes)
         fixed = not local or owner.lower() in " ".join((script.text, *script.inputs.arguments)).lower()
         shell = TargetShell.POWERSHELL if script.shell == "powershell" else TargetShell.BATCH
-        writer = LineWriter(shell, expanded_in(script.text) if shell is TargetShell.BATCH else ())
+        writer = LineWriter(shell, find_batch_expansions(script.text) if shell is TargetShell.BATCH else ())
         guard = _guard(writer, scenario.cluster.profile, role, owner if fixed else None)
     return OwnerCondition(
         role=role, owner=owner, others=others, untried=untried, guard=guard, is_script=script is not None, shell=shell
@@ -202,8 +202,8 @@ def _guard(writer: LineWriter, profile: Profile, role: str, node: str | None) ->
         message = quote_powershell(f"{role} is not on {node or 'this node'}.")
         return f"if ({elsewhere}) {{ throw {message} }}"
     if profile is Profile.NT4:  # these versions have no cluster cmdlets, and later ones no cluster.exe by default
-        owner = '" %COMPUTERNAME% "' if node is None else Quoted(f" {node} ")
-        line = writer.program("cluster group", Quoted(role), "/status | find /i", owner, ">nul || exit /b 1")
+        owner = '" %COMPUTERNAME% "' if node is None else QuotedArgument(f" {node} ")
+        line = writer.program("cluster group", QuotedArgument(role), "/status | find /i", owner, ">nul || exit /b 1")
         if line is not None and not set(role) & set('%"'):  # a second cmd.exe reads each side of a pipe again
             return line
     return writer.powershell(f"if ({elsewhere}) {{ exit 1 }}", "powershell -NoProfile") + " || exit /b 1"

@@ -17,10 +17,10 @@ import msgspec
 
 from failsim.driver.run import RunError
 from failsim.explore.repair.adviser import Adviser
-from failsim.explore.runs.pinned_scenario import Document, choices_section, inline_choices
+from failsim.explore.runs.pinned_scenario import Document, build_choices_section, inline_choices
 from failsim.explore.runs.rerun import RunResult, make_token, run_scenario
 from failsim.explore.runs.token import ReplayRecipe
-from failsim.explore.shrinker.passes import PASSES, ShrinkPass, inversions
+from failsim.explore.shrinker.passes import PASSES, ShrinkPass, count_inversions
 from failsim.explore.shrinker.target import FailureTarget, ShrinkError, ShrinkTarget, choose_target
 from failsim.history import events
 from failsim.judge.verdict import Verdict
@@ -90,7 +90,7 @@ def size_key(document: Document) -> Measure:
         sum(len(each.get("checkpoints", [])) for each in resources),
         len(document.get("choices", {})),
         _entries(document),
-        inversions(document),
+        count_inversions(document),
         len(text),
         sum(times),
         text,
@@ -112,7 +112,7 @@ class _Search:
         labelled = document if step is None else _labelled(document, step, self.target)
         bare = {key: each for key, each in labelled.items() if key != "choices"}
         written = inline_choices(bare, told.taken, told.history[-1].at)
-        for candidate in (written, {**bare, "steps": bare.get("steps", []), **choices_section(told.taken)}):
+        for candidate in (written, {**bare, "steps": bare.get("steps", []), **build_choices_section(told.taken)}):
             found = self.shows(candidate)
             if found is not None:
                 return found
@@ -158,7 +158,9 @@ class _Search:
         if unfinished > self.unfinished or not self.target.shown_by(Verdict(told.history, monitor=told.monitor)):
             return None
         bare = {key: each for key, each in document.items() if key != "choices"}
-        return bare | choices_section({name: each for name, each in told.taken.items() if name in scenario.choices})
+        return bare | build_choices_section(
+            {name: each for name, each in told.taken.items() if name in scenario.choices}
+        )
 
     def verdict(self, document: Document) -> Verdict:
         told = run_scenario(of_document(to_yaml_node(document), self.folder))

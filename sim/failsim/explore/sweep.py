@@ -21,7 +21,7 @@ from failsim.checkpoint.policy import Policy
 from failsim.explore.checker.vote_reduction import may_be_drawn
 from failsim.explore.runs.accounts import describe_unresolved, distinct_entries, entries_to_json
 from failsim.explore.runs.executors import cpu_count, process_pool
-from failsim.explore.runs.outcome import BUG, FORMER_BUG, Batch, Outcome, SweepJob, run_batch
+from failsim.explore.runs.outcome import BUG, FORMER_BUG, Outcome, SeedBatch, SweepJob, run_batch
 from failsim.explore.sampling.confidence import confidence_interval
 from failsim.explore.sampling.journal import JournalHeader, SweepJournal
 from failsim.history.account import Entry
@@ -29,7 +29,7 @@ from failsim.history.events import AnyEvent
 from failsim.history.facts import facts_digest
 from failsim.history.jsonl import digest
 from failsim.json_types import JsonObject
-from failsim.judge.expectations import without_detail
+from failsim.judge.expectations import format_failure_briefly
 from failsim.judge.result import decide
 from failsim.scenario.model import Scenario
 from failsim.simulated.run import default_end_time
@@ -216,7 +216,7 @@ def _chosen(executor: Executor | None, jobs: int, events: int) -> AbstractContex
 
 def _run(
     work: SweepJob, spans: list[tuple[int, int]], executor: Executor | None, jobs: int, *, lent: bool
-) -> Iterator[Batch]:
+) -> Iterator[SeedBatch]:
     """Yield batches as they finish. Only a few are submitted ahead, which bounds memory use.
 
     `lent`: the executor belongs to the caller, so batches that it has not started are cancelled on exit.
@@ -226,7 +226,7 @@ def _run(
             yield run_batch(work, begin, end)
         return
     left = iter(spans)
-    waiting: set[Future[Batch]] = set()
+    waiting: set[Future[SeedBatch]] = set()
     try:
         while True:
             for begin, end in left:
@@ -245,7 +245,7 @@ def _run(
             each.cancel()
 
 
-def _summarize(work: SweepJob, seeds: int, batches: list[Batch]) -> Sweep:
+def _summarize(work: SweepJob, seeds: int, batches: list[SeedBatch]) -> Sweep:
     """Count the outcomes, and rerun the first seed of each."""
     counts: dict[Outcome, int] = {}
     firsts: dict[Outcome, int] = {}
@@ -280,11 +280,11 @@ def _summarize(work: SweepJob, seeds: int, batches: list[Batch]) -> Sweep:
 
 def _comparable(outcome: Outcome) -> Outcome:
     """The outcome without the description of an unexpected anomaly, which a stored sweep may word differently."""
-    failures = (without_detail(line, outcome.anomalies) for line in outcome.failures)
+    failures = (format_failure_briefly(line, outcome.anomalies) for line in outcome.failures)
     return msgspec.structs.replace(outcome, failures=tuple(line.replace(FORMER_BUG, BUG) for line in failures))
 
 
-def _unresolved(work: SweepJob, batches: list[Batch], seeds: int) -> dict[Entry, int]:
+def _unresolved(work: SweepJob, batches: list[SeedBatch], seeds: int) -> dict[Entry, int]:
     """The unresolved commands, each with the first seed that has it, in that order and in today's wording."""
     first: dict[Entry, int] = {}
     for batch in sorted(batches, key=lambda each: each.first):

@@ -31,8 +31,8 @@ from failsim.inventory.model import (
 )
 from failsim.inventory.reader import read_cluster
 from failsim.json_types import JsonObject
-from failsim.judge.cluster_commands import CommandWriter
-from failsim.judge.command_line import Quoted
+from failsim.judge.command_line import QuotedArgument
+from failsim.judge.suggested_cluster_commands import CommandWriter
 from failsim.registry import EMPTY, ChangeKind, KeyPath, KeyTree, Value, as_typed, diff
 from failsim.registry.placeholders import MASKED as MASKED  # noqa: PLC0414 - released under this name
 from failsim.syntax.quoting import TargetShell
@@ -193,7 +193,7 @@ def audited(cluster: Cluster) -> Audit:
         for key in resource.checkpoints:
             found += _checkpointed(cluster, resource, key)
     found += _shared(cluster)
-    bare = outside_checkpoints(cluster)
+    bare = strip_checkpointed_keys(cluster)
     for top, owner in uncheckpointed_keys(cluster):
         found += _unprotected(cluster, bare, top, owner)
     shell = _tool(cluster).shell
@@ -428,7 +428,7 @@ def _shared(cluster: Cluster) -> Iterator[Finding]:
                 )
 
 
-def outside_checkpoints(cluster: Cluster) -> dict[str, KeyTree]:
+def strip_checkpointed_keys(cluster: Cluster) -> dict[str, KeyTree]:
     """Return each node's collected registry without the checkpointed keys."""
     covered = {key for resource in cluster.resources for key in resource.checkpoints}
     return {node: _without(local.tree, covered) for node, local in cluster.registry.items()}
@@ -507,7 +507,7 @@ def _tool(cluster: Cluster) -> CommandWriter:
 
 
 def _export(tool: CommandWriter, key: str, file: str) -> str | None:
-    return tool.writer.program("reg export", Quoted(key), Quoted(file, optional=True))
+    return tool.writer.program("reg export", QuotedArgument(key), QuotedArgument(file, optional=True))
 
 
 def _fix_commands(

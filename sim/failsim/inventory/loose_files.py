@@ -307,7 +307,7 @@ def read_loose_files(path: str, files: Files, unread: list[Unread]) -> tuple[Jso
         except ClusterError:
             raise  # the whole archive is unusable
         except READ_ERRORS as error:
-            others.append(Unread(name, error_line(error)))
+            others.append(Unread(name, format_error_line(error)))
     if len(files) == 1 and others:
         raise ClusterError(f"{path}: not a collected cluster ({others[0].why}); {COLLECT_HINT}")
     document = told.document()
@@ -367,7 +367,7 @@ def _take(told: ClusterBuilder, name: str, read: Callable[[], bytes]) -> Callabl
     return None if hive or len(tree.keys) == 1 else read
 
 
-def node_of_file(file: str, nodes: list[str]) -> tuple[str, str]:
+def find_file_node(file: str, nodes: list[str]) -> tuple[str, str]:
     """Return the node that a file belongs to, by its name prefix or folder, and the rest of its name."""
     *folders, name = file.split("/")
     stem = PurePosixPath(name).stem
@@ -385,7 +385,7 @@ def node_of_file(file: str, nodes: list[str]) -> tuple[str, str]:
     )
 
 
-def key_by_name(name: str, checkpoints: list[KeyPath]) -> str:
+def guess_key_from_filename(name: str, checkpoints: list[KeyPath]) -> str:
     """Return the checkpointed key or ancestor that a file is named after, or "" unless exactly one matches."""
     told = _letters(name)
     above = {key.names[:depth] for key in checkpoints for depth in range(2, len(key) + 1)}
@@ -399,7 +399,7 @@ def _letters(text: str) -> str:
     return "".join(char for char in text.lower() if char.isalnum())
 
 
-def error_line(error: Exception) -> str:
+def format_error_line(error: Exception) -> str:
     return " ".join(str(error).split()) or type(error).__name__
 
 

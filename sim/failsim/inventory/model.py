@@ -166,11 +166,11 @@ def values_differ(one: Value | None, other: Value | None, *, same_node: bool = F
         return True
     if with_end(one) == with_end(other):
         return False
-    masks = [each for each in map(mask_of, (one, other)) if each is not None]
+    masks = [each for each in map(get_secret_mask, (one, other)) if each is not None]
     return MASKED + ")" not in masks and not (same_node and len(masks) == 1)
 
 
-def mask_of(value: Value) -> str | None:
+def get_secret_mask(value: Value) -> str | None:
     """Return the collector's replacement text for a secret, or None if the value is not masked."""
     plain = value.plain() if value.type == Type.SZ else None
     return plain if isinstance(plain, str) and plain.startswith(MASKED) else None

@@ -15,7 +15,13 @@ from msgspec.structs import replace
 
 from failsim.inventory import json_values
 from failsim.inventory.archive import COLLECT_HINT, MANIFEST, list_files
-from failsim.inventory.loose_files import READ_ERRORS, error_line, key_by_name, node_of_file, read_loose_files
+from failsim.inventory.loose_files import (
+    READ_ERRORS,
+    find_file_node,
+    format_error_line,
+    guess_key_from_filename,
+    read_loose_files,
+)
 from failsim.inventory.model import (
     Cluster,
     ClusterError,
@@ -90,8 +96,8 @@ def read_cluster(path: str | Path) -> Cluster:
     for name, read in files.items():
         try:
             if about is None:
-                node, rest = node_of_file(name, names)
-                key = key_by_name(rest, checkpoints)
+                node, rest = find_file_node(name, names)
+                key = guess_key_from_filename(rest, checkpoints)
             else:
                 node, key = canonical_name(name.partition("/")[0], names), hives.get(name.lower(), "")
             if node not in registry or (about is not None and "/" not in name):
@@ -100,7 +106,7 @@ def read_cluster(path: str | Path) -> Cluster:
         except ClusterError:
             raise  # the whole archive is unusable
         except READ_ERRORS as error:
-            unread.append(Unread(name, error_line(error)))
+            unread.append(Unread(name, format_error_line(error)))
     _times_and_gaps(given, registry)
     owned = tuple(_owned(group, names) for group in groups)
     hosts = {upcase(group.name): registry.get(group.owner, CollectedRegistry()) for group in owned}
@@ -131,7 +137,7 @@ def _read_manifest(name: str, read: Callable[[], bytes]) -> JsonObject:
     except ClusterError:
         raise
     except READ_ERRORS as error:
-        raise ClusterError(f"{name}: cannot be read ({error_line(error)}); collect the cluster again") from None
+        raise ClusterError(f"{name}: cannot be read ({format_error_line(error)}); collect the cluster again") from None
     if not isinstance(given, dict):
         raise ClusterError(f"{name}: expected a JSON object with 'nodes', 'groups' and 'resources'; {COLLECT_HINT}")
     return given

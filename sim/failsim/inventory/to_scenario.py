@@ -18,7 +18,7 @@ from collections.abc import Iterable
 import msgspec
 
 from failsim.history.resource_types import ResourceType, service_of
-from failsim.inventory.audit import outside_checkpoints, uncheckpointed_keys
+from failsim.inventory.audit import strip_checkpointed_keys, uncheckpointed_keys
 from failsim.inventory.cmdlet_output import is_truncated
 from failsim.inventory.model import Cluster, ClusterError, Group, Resource, canonical_name, is_same_name
 from failsim.json_types import JsonObject
@@ -161,7 +161,7 @@ def _collected(cluster: Cluster) -> dict[str, list[str]]:
 def _files(cluster: Cluster, folder: str, notes: list[str]) -> dict[str, bytes]:
     """Return a `.reg` file for each node."""
     files = {}
-    bare = outside_checkpoints(cluster).values()
+    bare = strip_checkpointed_keys(cluster).values()
     loose = {top: _merge_trees(tree.at(top) for tree in bare) for top, _ in uncheckpointed_keys(cluster)}
     unasked: dict[str, None] = {}
     for node, local in cluster.registry.items():

@@ -26,16 +26,16 @@ from failsim.history.fates import Cause, Fate
 from failsim.history.ledger import Ledger
 from failsim.history.resource_types import WITHOUT_SETTINGS
 from failsim.json_types import JsonObject
-from failsim.judge.cluster_commands import COMMAND_WRITERS, CommandWriter
 from failsim.judge.fate import judge
 from failsim.judge.fate_database import is_local
 from failsim.judge.history_index import ONLINE_OR_STARTING, HistoryIndex
 from failsim.judge.implicit_deletes import ImplicitDeletes
 from failsim.judge.judgment import Judgment
 from failsim.judge.machine_keys import is_machine_wide
-from failsim.judge.registry_commands import is_masked, top_level_writes
-from failsim.judge.uniform_values import SERVICES, is_root_of_service, nodes_lacking, service_of
-from failsim.judge.warnings import guess_intended_key, unknown_vendor_key
+from failsim.judge.suggested_cluster_commands import COMMAND_WRITERS, CommandWriter
+from failsim.judge.suggested_writes import is_masked, select_top_level_writes
+from failsim.judge.uniform_values import SERVICES, find_nodes_lacking_write, find_service_resource, is_root_of_service
+from failsim.judge.warnings import find_unknown_vendor_key, guess_intended_key
 from failsim.judge.what_if import EDIT_DURATION, WhatIfEdit, postpone_events, would_survive
 from failsim.judge.wording import MAX_LISTED
 from failsim.judge.write_record import ONLINE, PENDING
@@ -174,7 +174,7 @@ class _FixCase(msgspec.Struct, frozen=True):
     def again(self) -> str | None:
         """The original command, if it made too many changes to list one by one; otherwise None."""
         command = self.reading.commands[self.first.command]
-        many = len(top_level_writes([self.reading.writes[write][1] for write in self.writes])) > MAX_LISTED
+        many = len(select_top_level_writes([self.reading.writes[write][1] for write in self.writes])) > MAX_LISTED
         return self.tool.repeat(command.text) if many and command.by == events.OPERATOR else None
 
     @property
@@ -261,7 +261,9 @@ class FixRules:
         return Advice(commands=(*before, *edits, *after)) if edits else None
 
     def _edits(self, write: int, resource: str, node: str) -> tuple[str, ...]:
-        made = top_level_writes([self._reading.writes[each][1] for each in _together(self._reading, write, resource)])
+        made = select_top_level_writes(
+            [self._reading.writes[each][1] for each in _together(self._reading, write, resource)]
+        )
         lines = [self._tool.edit(event, node) for event in made]
         return () if None in lines or len(lines) > MAX_LISTED else tuple(line for line in lines if line is not None)
 
@@ -404,7 +406,7 @@ def _on_each_node(case: _FixCase, keys: Sequence[KeyPath]) -> tuple[str, ...]:
     Of a service's root key, the `Parameters` subkey keeps a checkpoint (fact 48).
     """
     begin = case.reading.begin
-    made = top_level_writes([case.reading.writes[write][1] for write in case.writes])
+    made = select_top_level_writes([case.reading.writes[write][1] for write in case.writes])
     edits = [case.tool.edit(event, node) for node in begin.nodes for event in made]
     if None in edits or len(made) > MAX_LISTED or len(case.sharing) > 1:
         return ()
@@ -418,7 +420,7 @@ def _on_each_node(case: _FixCase, keys: Sequence[KeyPath]) -> tuple[str, ...]:
 def _retire(case: _FixCase) -> tuple[str, ...]:
     """Unregister a checkpointed key that was deleted on purpose, and delete it on every node that has it."""
     reading = case.reading
-    gone = top_level_writes([reading.writes[write][1] for write in case.writes])
+    gone = select_top_level_writes([reading.writes[write][1] for write in case.writes])
     keys = [key for key in _keys(case) if any(event.key.covers(physical(key)) for event in gone)]
     if not keys or len(gone) > 1 or gone[0].change is not Change.DELETE or not case.up or case.state in PENDING:
         return ()
@@ -433,7 +435,9 @@ def _retire(case: _FixCase) -> tuple[str, ...]:
 def _commands(case: _FixCase, instead: WhatIfEdit) -> tuple[str, ...]:
     """Return the edits as commands; empty if one cannot be expressed, or if they would not survive."""
     made = [case.reading.writes[write][1] for write in instead.writes]
-    edits = [case.again] if case.again else [case.tool.edit(event, instead.node) for event in top_level_writes(made)]
+    edits = (
+        [case.again] if case.again else [case.tool.edit(event, instead.node) for event in select_top_level_writes(made)]
+    )
     if None in edits or not would_survive(case.reading, instead):
         return ()
     return tuple(edit for edit in edits if edit is not None)
@@ -568,11 +572,11 @@ def _fix_unprotected(reading: HistoryIndex, event: events.Write, tool: CommandWr
     if any(guess_intended_key(tree, event.key) is not None for tree in begin.registry.values()):
         return Advice()  # a misspelled key should not be copied anywhere
     local = _belongs_to_the_node(reading, event)
-    nobodys = local or event.change is Change.DELETE or unknown_vendor_key(begin, event.key) is not None
+    nobodys = local or event.change is Change.DELETE or find_unknown_vendor_key(begin, event.key) is not None
     resource = None if nobodys else _nearest(reading, event.key)
     if resource is not None:
         return Advice(commands=(tool.add(resource, event.key),))
-    same = [tool.edit(event, node) for node in nodes_lacking(reading.ledger, event)]
+    same = [tool.edit(event, node) for node in find_nodes_lacking_write(reading.ledger, event)]
     fix = f"make this change on each node, because {as_typed(event.key)} is specific to the node" if local else ""
     return Advice(commands=() if None in same else tuple(line for line in same if line is not None), fix=fix)
 
@@ -583,7 +587,7 @@ def _belongs_to_the_node(reading: HistoryIndex, event: events.Write) -> bool:
     It would for a machine-wide key, for a service that is not clustered, and where another value differs by node.
     """
     key = event.key
-    if is_machine_wide(key) or (SERVICES.covers(key) and service_of(reading.ledger, key) is None):
+    if is_machine_wide(key) or (SERVICES.covers(key) and find_service_resource(reading.ledger, key) is None):
         return True
     seen: dict[tuple[KeyPath, str], object] = {}
     for tree in (registry.at(key) for registry in reading.begin.registry.values()):
@@ -597,7 +601,7 @@ def _belongs_to_the_node(reading: HistoryIndex, event: events.Write) -> bool:
 
 def _nearest(reading: HistoryIndex, key: KeyPath) -> str | None:
     """Return the resource that owns a key: that of its service, or the only one with useful checkpoints."""
-    service = service_of(reading.ledger, key)
+    service = find_service_resource(reading.ledger, key)
     if service is not None:
         return service
     there = {name: each for name, each in reading.resources.items() if name not in reading.deleted}

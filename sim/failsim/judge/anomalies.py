@@ -132,10 +132,10 @@ def _finds(monitor: Monitor, node: str, made: events.Write) -> bool:
 
 def anomalies(monitor: Monitor, ended_at: int) -> tuple[Anomaly, ...]:
     """Return every anomaly of a run that ended at `ended_at`, in time order."""
-    return tuple(sorted(unsorted_anomalies(monitor, ended_at), key=lambda each: (each.at, each.kind, each.detail)))
+    return tuple(sorted(find_unsorted_anomalies(monitor, ended_at), key=lambda each: (each.at, each.kind, each.detail)))
 
 
-def unsorted_anomalies(monitor: Monitor, ended_at: int) -> list[Anomaly]:
+def find_unsorted_anomalies(monitor: Monitor, ended_at: int) -> list[Anomaly]:
     """Return the anomalies without comparing their times, which may be symbolic."""
     return [*monitor.amiss.found, *_torn(monitor, ended_at), *_diverged(monitor, ended_at)]
 

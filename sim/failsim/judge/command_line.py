@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 import msgspec
 
-from failsim.syntax.quoting import CMD_LINE_LIMIT, TargetShell, quote_cmd, quote_powershell, reaches_program
+from failsim.syntax.quoting import CMD_LINE_LIMIT, TargetShell, is_safe_native_argument, quote_cmd, quote_powershell
 
 PLAIN = re.compile(r"\w[\w.-]*", re.ASCII)
 """Names that need no quotes."""
@@ -18,7 +18,7 @@ _NUMBER = re.compile(
 """Text that PowerShell parses as a number and prints differently, such as `7d` or `010` (about_Numeric_Literals)."""
 
 
-class Quoted(NamedTuple):
+class QuotedArgument(NamedTuple):
     """An argument that is quoted for the shell, after a `switch` such as `/moveto:`. `optional`: unless it is plain."""
 
     text: str
@@ -32,14 +32,14 @@ class LineWriter(msgspec.Struct, frozen=True):
     shell: TargetShell
     expanded: tuple[str, ...] = ()
 
-    def program(self, *words: str | Quoted) -> str | None:
+    def program(self, *words: str | QuotedArgument) -> str | None:
         """A line that passes these words to a program; None if this shell cannot. A `str` is written as it is."""
         written = [word if isinstance(word, str) else self._argument(word) for word in words]
         line = " ".join(filter(None, written))
         if None in written or len(line) > CMD_LINE_LIMIT:
             return None
         # The call operator marks a line that is for PowerShell only: cmd.exe rejects it instead of storing the quotes.
-        literals = (each for word, each in zip(words, written, strict=True) if isinstance(word, Quoted))
+        literals = (each for word, each in zip(words, written, strict=True) if isinstance(word, QuotedArgument))
         return f"& {line}" if any(str(each).endswith("'") for each in literals) else line
 
     def literal(self, text: str, *, double: bool = True) -> str:
@@ -53,20 +53,20 @@ class LineWriter(msgspec.Struct, frozen=True):
             return code
         return f"{start} -Command {quote_cmd(code, batch=self.shell is TargetShell.BATCH)}"
 
-    def _argument(self, word: Quoted) -> str | None:
+    def _argument(self, word: QuotedArgument) -> str | None:
         text = word.text
         is_number = self.shell is TargetShell.POWERSHELL and _NUMBER.fullmatch(text)
         if word.optional and PLAIN.fullmatch(text) and not is_number:
             return word.switch + text
         if self.shell is TargetShell.POWERSHELL:
             same_in_cmd = text.count("%") < 2 and not text.endswith("\\")
-            return word.switch + quote_powershell(text, double=same_in_cmd) if reaches_program(text) else None
+            return word.switch + quote_powershell(text, double=same_in_cmd) if is_safe_native_argument(text) else None
         if not text.isprintable() or any(each in text for each in self.expanded):
             return None
         return word.switch + quote_cmd(text, batch=self.shell is TargetShell.BATCH)
 
 
-def expanded_in(batch_file: str) -> tuple[str, ...]:
+def find_batch_expansions(batch_file: str) -> tuple[str, ...]:
     """Return the text that a batch file may expand in an added line: delayed variables and loop variables."""
     letters = re.findall(r"%(%\S)\s+in\s*\(", batch_file, re.IGNORECASE)
     if letters and re.search(r"tokens=", batch_file, re.IGNORECASE):

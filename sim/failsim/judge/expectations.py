@@ -211,7 +211,7 @@ def _anomalies(monitor: Monitor, found: tuple[Anomaly, ...]) -> Iterator[str]:
         yield f"unexpected {kind}: {detail}"
 
 
-def without_detail(failure: str, anomalies: Iterable[str]) -> str:
+def format_failure_briefly(failure: str, anomalies: Iterable[str]) -> str:
     """A failure's line without the detail of an unexpected anomaly, which names a checkpoint's version.
 
     It works on the line because sweep folders store failures as lines.

@@ -14,14 +14,14 @@ from failsim.judge import explain_database
 from failsim.judge.history_index import HistoryIndex
 from failsim.judge.judgment import Judgment
 from failsim.judge.monitor import Monitor
-from failsim.judge.uniform_values import nodes_lacking, possible_owners, service_of
-from failsim.judge.warnings import wrong_cluster_warning
+from failsim.judge.uniform_values import find_nodes_lacking_write, find_service_resource, possible_owners
+from failsim.judge.warnings import warn_of_wrong_cluster
 from failsim.judge.wording import format_clock, format_target
 from failsim.judge.write_record import ONLINE, PENDING, WriteRecord
 from failsim.registry import as_typed, physical
 
 
-def describe_misfit(found: events.Misfit) -> str:
+def describe_bad_value(found: events.Misfit) -> str:
     """Describe the registry value that crashed a process."""
     name = found.value or "(default)"
     there = f"{name} is missing" if found.found is None else f"{name} = {found.found.show()}"
@@ -44,7 +44,7 @@ def explain_write(reading: HistoryIndex, write: int, judged: Judgment) -> tuple[
             error = monitor.refused[event.command]
             story.append(f"The command failed with {error.name} ({error.number}), so nothing changed.")
         case Fate.UNPROTECTED:
-            asked = wrong_cluster_warning(monitor.begin, event.key)
+            asked = warn_of_wrong_cluster(monitor.begin, event.key)
             story += [] if asked is None else [asked]
             story.append(_unprotected(monitor, event))
         case Fate.KEPT:
@@ -94,7 +94,7 @@ def _made(monitor: Monitor, event: events.Write) -> str:
 
 def _unprotected(monitor: Monitor, event: events.Write) -> str:
     others = [node for node in possible_owners(monitor, event) if node != event.node]
-    without = nodes_lacking(monitor, event)
+    without = find_nodes_lacking_write(monitor, event)
     if 0 < len(without) < len(others) and event.node not in without:
         return f"No checkpoint covers {as_typed(event.key)}, and the change is not made on {' and '.join(without)}."
     alone = f"the change exists only on {event.node} and does not follow a failover"
@@ -118,7 +118,7 @@ def _kept(monitor: Monitor, course: WriteRecord) -> str:
 
 
 def _everywhere(monitor: Monitor, event: events.Write) -> str:
-    service, nodes = service_of(monitor, event.key), possible_owners(monitor, event)
+    service, nodes = find_service_resource(monitor, event.key), possible_owners(monitor, event)
     where = "every node" if service is None else f"every possible owner of {service} ({', '.join(nodes)})"
     return f"No checkpoint covers {as_typed(event.key)}, but the change is on {where}, so it survives a failover."
 

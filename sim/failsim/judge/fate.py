@@ -16,8 +16,16 @@ from failsim.history.ledger import Ledger, cell
 from failsim.judge.fate_database import judge_database_write
 from failsim.judge.judgment import Judgment
 from failsim.judge.monitor import Checkpoint, Monitor
-from failsim.judge.uniform_values import is_everywhere, nodes_lacking
-from failsim.judge.write_record import ONLINE, PENDING, WriteContent, WriteRecord, content_of, data_of, has_data
+from failsim.judge.uniform_values import find_nodes_lacking_write, is_on_all_owners
+from failsim.judge.write_record import (
+    ONLINE,
+    PENDING,
+    WriteContent,
+    WriteRecord,
+    get_write_identity,
+    get_written_data,
+    has_written_data,
+)
 
 
 def judge(monitor: Monitor, write: int) -> Judgment:
@@ -31,10 +39,10 @@ def judge(monitor: Monitor, write: int) -> Judgment:
         return judge_database_write(monitor, course)
     covering = monitor.covering(event)
     if not covering:
-        return Judgment(Fate.KEPT if is_everywhere(monitor, event) else Fate.UNPROTECTED)
-    resource = deciding_resource(course, covering)
+        return Judgment(Fate.KEPT if is_on_all_owners(monitor, event) else Fate.UNPROTECTED)
+    resource = find_deciding_resource(course, covering)
     listed = [place for place in covering if monitor.listed[place].left is None]
-    holder, others = find_holder(monitor, monitor, event, listed)
+    holder, others = find_holding_checkpoint(monitor, monitor, event, listed)
     if holder is not None and not others:
         return Judgment(Fate.KEPT, resource=resource)
     if course.replaced is not None:
@@ -43,31 +51,31 @@ def judge(monitor: Monitor, write: int) -> Judgment:
     if holder is not None:
         return _partly_held(monitor, course, holder, others)
     if course.undone is not None:
-        return Judgment(Fate.LOST, cause_of(monitor, course, resource), resource)
+        return Judgment(Fate.LOST, determine_cause(monitor, course, resource), resource)
     if event.write in monitor.doubted:
-        return Judgment(Fate.UNKNOWN, cause_of(monitor, course, resource), resource)
+        return Judgment(Fate.UNKNOWN, determine_cause(monitor, course, resource), resource)
     if not listed:
-        return Judgment(Fate.KEPT if is_everywhere(monitor, event) else Fate.UNPROTECTED, resource=resource)
+        return Judgment(Fate.KEPT if is_on_all_owners(monitor, event) else Fate.UNPROTECTED, resource=resource)
     if any(_hosts(monitor, name, event.node) for name, _ in listed):
         return Judgment(Fate.PENDING, resource=resource)
     if any(_may_hold(monitor, event, place) for place in listed):
-        return Judgment(Fate.UNKNOWN, cause_of(monitor, course, resource), resource)
-    return Judgment(Fate.STRANDED, cause_of(monitor, course, resource), resource)
+        return Judgment(Fate.UNKNOWN, determine_cause(monitor, course, resource), resource)
+    return Judgment(Fate.STRANDED, determine_cause(monitor, course, resource), resource)
 
 
 def _would_be_kept(monitor: Monitor, course: WriteRecord, listed: list[Checkpoint]) -> bool:
     """Whether a superseded write would have been kept otherwise: by itself, or by the same edit on other nodes."""
     event = course.event
     if not listed:
-        content = content_of(event)
+        content = get_write_identity(event)
         made = {each.event.node for each in monitor.courses.values() if _makes(each.event, content)}
-        return made.issuperset(nodes_lacking(monitor, event))
-    elsewhere = {name for name, node in monitor.secured.get(content_of(event), ()) if node != event.node}
+        return made.issuperset(find_nodes_lacking_write(monitor, event))
+    elsewhere = {name for name, node in monitor.secured.get(get_write_identity(event), ()) if node != event.node}
     return all(name in course.secured or name in elsewhere for name, _ in listed)
 
 
 def _makes(event: events.Write, content: WriteContent) -> bool:
-    return not event.rejected and content_of(event) == content
+    return not event.rejected and get_write_identity(event) == content
 
 
 def _partly_held(monitor: Monitor, course: WriteRecord, holder: str, others: list[Checkpoint]) -> Judgment:
@@ -84,7 +92,7 @@ def _partly_held(monitor: Monitor, course: WriteRecord, holder: str, others: lis
     return Judgment(fate, Cause.SHARED_KEY, certain[0][0], held_by=holder)
 
 
-def deciding_resource(course: WriteRecord, covering: list[Checkpoint]) -> str:
+def find_deciding_resource(course: WriteRecord, covering: list[Checkpoint]) -> str:
     """Return the resource that decides a write's fate when several cover it.
 
     Prefer one that was Online on the write's node, then one in transition there, then the first.
@@ -92,7 +100,7 @@ def deciding_resource(course: WriteRecord, covering: list[Checkpoint]) -> str:
     return min(dict.fromkeys(name for name, _ in covering), key=course.distance)
 
 
-def find_holder(
+def find_holding_checkpoint(
     monitor: Monitor, ledger: Ledger, event: events.Write, listed: list[Checkpoint]
 ) -> tuple[str | None, list[Checkpoint]]:
     """A resource whose checkpoint holds the write, if any, and then the checkpoints that would restore other data."""
@@ -105,10 +113,14 @@ def find_holder(
 def _agrees(monitor: Monitor, ledger: Ledger, event: events.Write, place: Checkpoint) -> bool:
     """Whether the checkpoint is known to have equal data, and so has its resource's host if the resource is online."""
     image = ledger.newest.get(place)
-    if image is None or not image.is_known(cell(event.key, event.value)) or not has_data(image, place[1], event):
+    if (
+        image is None
+        or not image.is_known(cell(event.key, event.value))
+        or not has_written_data(image, place[1], event)
+    ):
         return False
     state, host = monitor.around[place[0]]
-    return state != ONLINE or ledger.nodes[host].value_at(event.key, event.value) == data_of(event)
+    return state != ONLINE or ledger.nodes[host].value_at(event.key, event.value) == get_written_data(event)
 
 
 def has_write(monitor: Monitor, ledger: Ledger, event: events.Write, place: Checkpoint) -> bool:
@@ -122,21 +134,25 @@ def has_write(monitor: Monitor, ledger: Ledger, event: events.Write, place: Chec
     assert event.node is not None
     at = cell(event.key, event.value)
     stands_where_made = event.write in ledger.place_of(event.node, event.key).standing.get(at, ())
-    equals = stands_where_made and image.is_known(at) and has_data(image, place[1], event)
+    equals = stands_where_made and image.is_known(at) and has_written_data(image, place[1], event)
     if not (equals or event.write in image.standing.get(at, ())):
         return False
     state, host = monitor.around[place[0]]
     if state != ONLINE:
         return True
     here = ledger.nodes[host]
-    equal = here.value_at(event.key, event.value) == data_of(event)
+    equal = here.value_at(event.key, event.value) == get_written_data(event)
     return event.write in here.standing.get(at, ()) or (stands_where_made and equal)
 
 
 def _may_hold(monitor: Monitor, event: events.Write, place: Checkpoint) -> bool:
     """Return whether the checkpoint's assumed (not collected) contents have the same data."""
     image = monitor.newest.get(place)
-    return image is not None and not image.is_known(cell(event.key, event.value)) and has_data(image, place[1], event)
+    return (
+        image is not None
+        and not image.is_known(cell(event.key, event.value))
+        and has_written_data(image, place[1], event)
+    )
 
 
 def _hosts(monitor: Monitor, resource: str, node: str) -> bool:
@@ -261,7 +277,7 @@ CAUSE_RULES = (
 """The causes of a lost or stranded write. The first rule that matches applies."""
 
 
-def cause_of(monitor: Monitor, course: WriteRecord, resource: str) -> Cause:
+def determine_cause(monitor: Monitor, course: WriteRecord, resource: str) -> Cause:
     """Why a write is lost or stranded."""
     case = CauseContext(monitor, course, resource)
     return next(reason.cause for reason in CAUSE_RULES if reason.fits(case))

@@ -18,7 +18,7 @@ from failsim.history import events
 from failsim.history.fates import Cause, Fate
 from failsim.history.ledger import Place, cell
 from failsim.judge.judgment import Judgment
-from failsim.judge.write_record import QUORUM, WriteRecord, data_of
+from failsim.judge.write_record import QUORUM, WriteRecord, get_written_data
 
 if TYPE_CHECKING:
     from failsim.judge.monitor import Monitor
@@ -64,7 +64,7 @@ def _has(monitor: Monitor, event: events.Write, place: Place) -> bool:
     if event.write in place.standing.get(at, ()):
         return True
     made = event.write in monitor.copies[event.node].standing.get(at, ())
-    return made and place.value_at(event.key, event.value) == data_of(event)
+    return made and place.value_at(event.key, event.value) == get_written_data(event)
 
 
 def is_local(monitor: Monitor, event: events.Write) -> bool:

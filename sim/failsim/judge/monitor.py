@@ -35,8 +35,8 @@ from failsim.judge.write_record import (
     StateAndOwner,
     WriteContent,
     WriteRecord,
-    content_of,
-    has_data,
+    get_write_identity,
+    has_written_data,
 )
 from failsim.registry import KeyPath, Win32, physical
 
@@ -205,12 +205,12 @@ class Monitor(Ledger):
         for earlier in (self.courses[write].event for write in event.replaced):
             for resource, key in self.covering(earlier):
                 image = self.newest.get((resource, key))
-                if image and image.is_known(cell(earlier.key, earlier.value)) and has_data(image, key, earlier):
+                if image and image.is_known(cell(earlier.key, earlier.value)) and has_written_data(image, key, earlier):
                     self._secure(earlier, resource)
 
     def _secure(self, event: events.Write, resource: str) -> None:
         self._note(event.write, secured=self.courses[event.write].secured | {resource})
-        content = content_of(event)
+        content = get_write_identity(event)
         self.secured[content] = self.secured.get(content, frozenset()) | {(resource, event.node)}
 
     def _secure_saved(self, writes: Iterable[int], resource: str) -> None:

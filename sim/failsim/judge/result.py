@@ -17,11 +17,11 @@ def decide(*, failures: Sized, unresolved: Sized, incomplete: bool = False) -> R
     return None if len(unresolved) or incomplete else True
 
 
-def combined(*results: Result) -> Result:
+def combine_results(*results: Result) -> Result:
     """The result of several runs or checks together: the worst of them."""
     return decide(failures=[each for each in results if each is False], unresolved=(), incomplete=None in results)
 
 
 def exit_code(*results: Result) -> int:
     """0 for a pass, 1 for a failure, 3 if the results together are inconclusive."""
-    return {True: 0, False: 1, None: 3}[combined(*results)]
+    return {True: 0, False: 1, None: 3}[combine_results(*results)]

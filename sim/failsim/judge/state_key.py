@@ -20,7 +20,7 @@ from failsim.history.account import Status
 from failsim.history.expect import Invariant
 from failsim.history.ledger import Image, Place, cell
 from failsim.judge.anomalies import find_torn_steps, write_group_key
-from failsim.judge.fate import cause_of, deciding_resource
+from failsim.judge.fate import determine_cause, find_deciding_resource
 from failsim.judge.fate_database import is_local
 from failsim.judge.monitor import Monitor
 from failsim.judge.write_record import ONLINE, PENDING, WriteRecord
@@ -105,9 +105,9 @@ def _fate_state(monitor: Monitor, course: WriteRecord, ahead: FutureEvents) -> o
     elif not covering:
         return places
     elif course.explained and course.unrestored is None:
-        return places, cause_of(monitor, course, deciding_resource(course, covering))
+        return places, determine_cause(monitor, course, find_deciding_resource(course, covering))
     else:
-        resource = deciding_resource(course, covering)
+        resource = find_deciding_resource(course, covering)
         around = resource, _near(course, resource)
     held = frozenset(place for place, writes in monitor.held.items() if event.write in writes)
     unrestored = None if course.unrestored is None else (course.unrestored.resource, course.unrestored.key)

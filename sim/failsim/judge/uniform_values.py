@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING
 from failsim.history import events, resource_types
 from failsim.history.ledger import cell
 from failsim.judge.fate_database import effective_copies
-from failsim.judge.write_record import data_of
+from failsim.judge.write_record import get_written_data
 from failsim.registry import KeyPath, KeyTree, physical, upcase
 
 if TYPE_CHECKING:
@@ -24,16 +24,16 @@ if TYPE_CHECKING:
 SERVICES = physical(KeyPath.parse(r"SYSTEM\CurrentControlSet\Services"))
 
 
-def is_everywhere(monitor: Monitor, event: events.Write) -> bool:
+def is_on_all_owners(monitor: Monitor, event: events.Write) -> bool:
     """Return whether the write is still in effect on its node, and every possible owner has the same data."""
     assert event.node is not None
     stands = event.write in monitor.nodes[event.node].standing.get(cell(event.key, event.value), ())
-    return stands and not nodes_lacking(monitor, event)
+    return stands and not find_nodes_lacking_write(monitor, event)
 
 
-def nodes_lacking(monitor: Monitor, event: events.Write) -> list[str]:
+def find_nodes_lacking_write(monitor: Monitor, event: events.Write) -> list[str]:
     """The nodes that can own the service of a write's key, and do not have its data."""
-    data = data_of(event)
+    data = get_written_data(event)
     return [
         node for node in possible_owners(monitor, event) if monitor.nodes[node].value_at(event.key, event.value) != data
     ]
@@ -42,7 +42,7 @@ def nodes_lacking(monitor: Monitor, event: events.Write) -> list[str]:
 def possible_owners(monitor: Monitor, event: events.Write) -> tuple[str, ...]:
     """Return the possible owners of the service that the key belongs to; all nodes if that is unknown."""
     nodes = monitor.begin.nodes
-    resource = service_of(monitor, event.key)
+    resource = find_service_resource(monitor, event.key)
     if resource is None:
         return nodes
     database = effective_copies(monitor)[0].tree
@@ -54,7 +54,7 @@ def possible_owners(monitor: Monitor, event: events.Write) -> tuple[str, ...]:
     return tuple(node for node in nodes if upcase(node) in found) or nodes
 
 
-def service_of(monitor: Monitor, key: KeyPath) -> str | None:
+def find_service_resource(monitor: Monitor, key: KeyPath) -> str | None:
     """Return the resource that runs the service that the key belongs to, if any."""
     if len(key) <= len(SERVICES) or not SERVICES.covers(key):
         return None

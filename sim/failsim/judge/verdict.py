@@ -20,7 +20,6 @@ from failsim.history.jsonl import digest
 from failsim.json_types import JsonObject
 from failsim.judge.advice import Advice, FixRules, describe_next_step
 from failsim.judge.anomalies import Anomaly, anomalies
-from failsim.judge.cluster_commands import CommandWriter
 from failsim.judge.expectations import Failure, failures
 from failsim.judge.explain import explain_write
 from failsim.judge.fate import judge
@@ -28,6 +27,7 @@ from failsim.judge.history_index import HistoryIndex
 from failsim.judge.judgment import Judgment
 from failsim.judge.monitor import Monitor, monitor_history
 from failsim.judge.result import decide
+from failsim.judge.suggested_cluster_commands import CommandWriter
 from failsim.judge.warnings import find_removal_warnings, find_write_warnings
 from failsim.judge.wording import MAX_LISTED
 from failsim.registry import KeyPath, KeyTree, as_typed

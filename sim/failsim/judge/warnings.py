@@ -94,16 +94,16 @@ def guess_intended_key(tree: KeyTree, key: KeyPath) -> KeyPath | None:
     return None
 
 
-def unknown_vendor_key(begin: Begin, key: KeyPath) -> KeyPath | None:
+def find_unknown_vendor_key(begin: Begin, key: KeyPath) -> KeyPath | None:
     """Return the key's vendor or product key, if no node has it at the start."""
     top = KeyPath(key.names[: 3 if key.folded[1:2] == ("WOW6432NODE",) else 2])
     known = len(key) == len(top) or any(tree.at(top) is not None for tree in begin.registry.values())
     return None if known else top
 
 
-def wrong_cluster_warning(begin: Begin, key: KeyPath) -> str | None:
+def warn_of_wrong_cluster(begin: Begin, key: KeyPath) -> str | None:
     """Return a warning if the key's vendor or product exists on no node."""
-    top = unknown_vendor_key(begin, key)
+    top = find_unknown_vendor_key(begin, key)
     return None if top is None else f"{as_typed(top)} does not exist on any node. Is this the right cluster?"
 
 

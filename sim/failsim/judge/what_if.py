@@ -15,9 +15,9 @@ import msgspec
 from failsim.history import events
 from failsim.history.events import AnyEvent, Change, Trigger
 from failsim.history.ledger import Ledger
-from failsim.judge.fate import find_holder
+from failsim.judge.fate import find_holding_checkpoint
 from failsim.judge.history_index import ONLINE_OR_STARTING, HistoryIndex
-from failsim.judge.registry_commands import top_level_writes
+from failsim.judge.suggested_writes import select_top_level_writes
 from failsim.registry import EMPTY, KeyPath, Win32, physical
 
 EDIT_DURATION = 60_000_000
@@ -113,7 +113,7 @@ class _WhatIfReplay:
                 if span.resource == resource:
                     self._restore(node, (resource, span.key))
         self.before = place.tree
-        deleted = [event for event in top_level_writes(self.writes) if event.change is Change.DELETE]
+        deleted = [event for event in select_top_level_writes(self.writes) if event.change is Change.DELETE]
         if not all(place.value_at(event.key, event.value) for event in deleted):
             return False
         for event in self.writes:
@@ -256,6 +256,6 @@ class _WhatIfReplay:
         made = msgspec.structs.replace(event, node=self.instead.node)
         spans = [span for span in self.reading.covering(event.key) if span.reaches(self.instead.index)]
         listed = [(span.resource, span.key) for span in spans if span.last is None]
-        holder, others = find_holder(self.reading.ledger, self.ledger, made, listed)
+        holder, others = find_holding_checkpoint(self.reading.ledger, self.ledger, made, listed)
         kept = holder is not None and not others
         return kept or not spans or event.write in self.superseded

@@ -59,7 +59,7 @@ def join_with_and(names: Sequence[str]) -> str:
     return " and ".join(filter(None, (", ".join(names[:-1]), *names[-1:])))
 
 
-def line_ranges(numbers: Iterable[int]) -> str:
+def format_line_ranges(numbers: Iterable[int]) -> str:
     """`line 3` or `lines 3-5, 8`. Of many ranges, only the first are listed."""
     known = set(numbers)
     firsts, lasts = ([each for each in sorted(known) if each + side not in known] for side in (-1, 1))

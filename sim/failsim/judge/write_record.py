@@ -32,21 +32,21 @@ WriteContent = tuple[Cell, object]
 """A value or key, and the data that a write leaves there."""
 
 
-def data_of(event: events.Write) -> object:
+def get_written_data(event: events.Write) -> object:
     """Return the data after the write: the value (None if absent), or for a key whether it exists."""
     return event.change is not events.Change.DELETE if event.value is None else event.data
 
 
-def has_data(image: Image, key: KeyPath, event: events.Write) -> bool:
+def has_written_data(image: Image, key: KeyPath, event: events.Write) -> bool:
     """Whether this image of the checkpointed key has the data that the write left."""
     tree = image.tree.at(event.key.below(physical(key)))
     held = (tree is not None) if event.value is None else None if tree is None else tree.value(event.value)
-    return held == data_of(event)
+    return held == get_written_data(event)
 
 
-def content_of(event: events.Write) -> WriteContent:
+def get_write_identity(event: events.Write) -> WriteContent:
     """The target and new data of a write; equal for the same edit on two nodes."""
-    return cell(event.key, event.value), data_of(event)
+    return cell(event.key, event.value), get_written_data(event)
 
 
 class WriteRecord(msgspec.Struct, frozen=True, kw_only=True):

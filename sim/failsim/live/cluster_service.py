@@ -13,12 +13,12 @@ from typing import Any
 from failsim.checkpoint import store
 from failsim.checkpoint.effects import Op
 from failsim.cluster.effects import Operation
-from failsim.live.files import RealFiles, Reservation
+from failsim.live.files import DiskLock, RealFiles
 from failsim.live.processes import ask, serve_request
 from failsim.live.registry_service import connect
 
 
-class Ended:
+class OperationEndedReply:
     """The reply that signals that an operation has finished."""
 
 
@@ -28,7 +28,7 @@ class ClusterService:
     def __init__(self, address: str, disk: str) -> None:
         self.registry = connect(address) if address else None
         self.files = RealFiles(Path(disk))
-        self.reservation = Reservation(Path(disk))
+        self.reservation = DiskLock(Path(disk))
         self.operations: dict[int, Op[None]] = {}
 
     def perform(self, what: str, *arguments: Any) -> object:
@@ -42,7 +42,7 @@ class ClusterService:
                     return self.operations[number].send(told)
                 except StopIteration:
                     del self.operations[number]
-                    return Ended()
+                    return OperationEndedReply()
             case "close", (int(number),):
                 self.operations.pop(number).close()
                 return None

@@ -87,7 +87,7 @@ class RealFiles:
         return None
 
 
-class Reservation:
+class DiskLock:
     """The lock that the owner of the disk holds. It ends with the process that took it, however that ends."""
 
     def __init__(self, disk: Path) -> None:

@@ -22,10 +22,10 @@ from failsim.driver.core.backend import UnreachableError
 from failsim.driver.run import RunError
 from failsim.history.events import OPERATOR
 from failsim.live import application, cluster_service, registry_service
-from failsim.live.cluster_service import Ended
+from failsim.live.cluster_service import OperationEndedReply
 from failsim.live.hive_file import HiveFile
 from failsim.live.processes import ForkServer, Worker, WorkerGoneError
-from failsim.live.wine import Prefix
+from failsim.live.wine import WinePrefix
 from failsim.registry import KeyPath, KeyTree, Value
 
 BOOT_TIMEOUT = 600.0
@@ -120,8 +120,8 @@ class LiveMachine:
         self.service: Worker | None = None
         self.applications: dict[str, Worker] = {}
         self._address = address
-        registry_service.set_up(folder, setup)
-        self._prefix = Prefix(folder) if ground == "wine" else None
+        registry_service.create_node_folder(folder, setup)
+        self._prefix = WinePrefix(folder) if ground == "wine" else None
         self._system: Worker | None = None
         self.switch_on(setup)
 
@@ -206,7 +206,7 @@ class LiveMachine:
             self._prefix.shut_down()
 
     def lose_disk(self) -> None:
-        registry_service.set_up(self.folder, self.setup)
+        registry_service.create_node_folder(self.folder, self.setup)
 
     @property
     def processes(self) -> list[int]:
@@ -270,7 +270,7 @@ class RemoteOperation:
 
     def send(self, answer: object) -> object:
         told = self._machine.ask_service("send", self._number, answer)
-        if isinstance(told, Ended):
+        if isinstance(told, OperationEndedReply):
             raise StopIteration
         return told
 

@@ -17,7 +17,7 @@ from typing import Any
 from failsim.driver.core.backend import NodeRegistry
 from failsim.live.hive_file import HiveFile
 from failsim.live.processes import WorkerGoneError, serve_request
-from failsim.live.wine import Prefix, WineError
+from failsim.live.wine import WineError, WinePrefix
 from failsim.live.wine_registry import WineRegistry, power_up
 from failsim.registry import KeyTree, Registry, Win32Error
 
@@ -68,7 +68,7 @@ class RegistryService:
         try:
             return WineRegistry(power_up(self.folder), tree)
         except WineError:
-            Prefix(self.folder).lose_power()
+            WinePrefix(self.folder).lose_power()
             return WineRegistry(power_up(self.folder), tree)
 
     def flush(self) -> None:
@@ -139,7 +139,7 @@ def connect(address: str) -> Connection:
     return Connection(client.detach())
 
 
-def set_up(folder: Path, registry: KeyTree) -> None:
+def create_node_folder(folder: Path, registry: KeyTree) -> None:
     """Create a node's folder with its initial hive file."""
     folder.mkdir(parents=True, exist_ok=True)
     HiveFile(folder).write(registry)

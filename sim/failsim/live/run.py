@@ -10,7 +10,7 @@ import msgspec
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import Profile
-from failsim.driver.run import Run, RunError
+from failsim.driver.run import ActiveRun, RunError
 from failsim.history.events import AnyEvent
 from failsim.live import wine
 from failsim.live.backend import LiveBackend
@@ -64,7 +64,7 @@ def run(
 
     `watch` is a test hook, called with the backend once its processes are running.
     """
-    reason = unsupported_reason(scenario) or (wine.missing_tools() if ground == "wine" else None)
+    reason = unsupported_reason(scenario) or (wine.describe_missing_tools() if ground == "wine" else None)
     if reason is not None:
         raise RunError(reason)
     if folder.exists() and (not folder.is_dir() or any(folder.iterdir())):
@@ -77,7 +77,7 @@ def run(
         return begun[0]
 
     try:
-        running = Run(scenario, policy=policy, until=until, ground=put_up)
+        running = ActiveRun(scenario, policy=policy, until=until, ground=put_up)
         if watch is not None:
             watch(begun[0])
         history = running.finish()

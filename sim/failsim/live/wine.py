@@ -71,7 +71,7 @@ class WineError(Exception):
     """Wine or the agent is missing or has failed. The message is one line."""
 
 
-def missing_tools() -> str | None:
+def describe_missing_tools() -> str | None:
     """Return one line that names the missing programs, or None."""
     absent = [program for program in PACKAGES if shutil.which(program) is None]
     if not absent:
@@ -81,7 +81,7 @@ def missing_tools() -> str | None:
 
 
 def _require_tools() -> None:
-    absent = missing_tools()
+    absent = describe_missing_tools()
     if absent is not None:
         raise WineError(absent)
 
@@ -130,7 +130,7 @@ class Agent:
     code or a dead agent raises `WineError`.
     """
 
-    def __init__(self, prefix: Prefix, program: Path) -> None:
+    def __init__(self, prefix: WinePrefix, program: Path) -> None:
         self.prefix = prefix
         self._process = subprocess.Popen(
             [sys.executable, "-ISc", _DYING, str(os.getpid()), "wine", str(program)],
@@ -415,7 +415,7 @@ def _read_tree(words: Sequence[str]) -> KeyTree:
 # --- the prefix -----------------------------------------------------------------------------------------------
 
 
-class Prefix:
+class WinePrefix:
     """An existing Wine prefix (see `make`, `copy_to`): one machine with its registry."""
 
     def __init__(self, folder: Path) -> None:
@@ -424,10 +424,10 @@ class Prefix:
         _open.add(self)
 
     @staticmethod
-    def make(folder: Path) -> Prefix:
+    def make(folder: Path) -> WinePrefix:
         """Make a prefix in a folder that is not there yet, and wait until its registry is on the disk."""
         _require_tools()
-        prefix = Prefix(folder)
+        prefix = WinePrefix(folder)
         prefix.folder.mkdir(parents=True)
         prefix._boot()
         prefix.shut_down()
@@ -436,7 +436,7 @@ class Prefix:
         return prefix
 
     @staticmethod
-    def installed() -> Prefix:
+    def installed() -> WinePrefix:
         r"""Return the template prefix that nodes copy. It is created once per Wine version and is not run afterwards.
 
         It has 0.7 GB of Wine programs, which copies on the same file system share. `SYSTEM\ControlSet001` links to
@@ -451,12 +451,12 @@ class Prefix:
             if not folder.exists():
                 making = folder.with_suffix(".making")
                 shutil.rmtree(making, ignore_errors=True)  # left by a process that was killed
-                with Prefix.make(making) as prefix, prefix.start_agent() as agent:
+                with WinePrefix.make(making) as prefix, prefix.start_agent() as agent:
                     agent.link_key(KeyPath.parse(r"SYSTEM\ControlSet001"), KeyPath.parse(r"SYSTEM\CurrentControlSet"))
                 making.rename(folder)
-        return Prefix(folder)
+        return WinePrefix(folder)
 
-    def copy_to(self, folder: Path) -> Prefix:
+    def copy_to(self, folder: Path) -> WinePrefix:
         """A copy of a prefix that does not run. The programs of its `windows` folder are shared (hard links)."""
         if self.server() is not None:
             raise WineError(f"{self.folder} is in use; shut it down before you copy it")
@@ -471,7 +471,7 @@ class Prefix:
 
         ignored = shutil.ignore_patterns("wineserver")  # it names the original's server
         shutil.copytree(self.folder, folder, True, ignored, copied, dirs_exist_ok=True)
-        return Prefix(folder)
+        return WinePrefix(folder)
 
     @property
     def environment(self) -> dict[str, str]:
@@ -601,7 +601,7 @@ def _end(process: int, by: signal.Signals) -> None:
 
 _ALWAYS = r"SOFTWARE\Microsoft\Windows NT\CurrentVersion"
 
-_open: WeakSet[Prefix] = WeakSet()
+_open: WeakSet[WinePrefix] = WeakSet()
 
 
 def _leave_nothing() -> None:

@@ -22,7 +22,7 @@ import shutil
 from collections.abc import Iterator
 from pathlib import Path
 
-from failsim.live.wine import Agent, Prefix
+from failsim.live.wine import Agent, WinePrefix
 from failsim.registry import EMPTY, KeyPath, KeyTree, NameMap, Value, Win32, Win32Error, upcase
 
 TOP = KeyPath(())
@@ -256,7 +256,7 @@ def power_up(folder: Path) -> Agent:
     Wine writes its registry every 30 real seconds and on exit, regardless of RegFlushKey and of scenario time. So that
     file is ignored, and flushed data is kept in the node's hive file, as on the "files" backend. Raises WineError.
     """
-    installed = Prefix.installed()
-    prefix = Prefix(folder) if (folder / REGISTRY).exists() else installed.copy_to(folder)
+    installed = WinePrefix.installed()
+    prefix = WinePrefix(folder) if (folder / REGISTRY).exists() else installed.copy_to(folder)
     shutil.copyfile(installed.folder / REGISTRY, folder / REGISTRY)
     return prefix.start_agent()

@@ -24,23 +24,23 @@ from failsim.commands.transcript import (
     EXIT_COMMANDS,
     SESSION,
     SourceLine,
-    begins_a_command,
-    logical_lines,
-    text_of,
+    decode_transcript,
+    is_command_line,
+    join_continued_lines,
+    parse_command_name,
     to_batch_syntax,
-    tool_of,
 )
 from failsim.commands.unsupported import explain_unsupported
 from failsim.history.fates import Fate
 from failsim.json_types import JsonObject
 from failsim.procedure.scenario_builder import as_text, build_scenario, written_span
-from failsim.scenario.loading.source import Beside
-from failsim.scenario.loading.steps import Steps
+from failsim.scenario.loading.source import RunbookSource
+from failsim.scenario.loading.steps import StepLoader
 from failsim.scenario.model import Scenario, Script
 from failsim.scenario.times import MAX_TIME, format_time, parse_time
 from failsim.shells.detect import shell_for_line
-from failsim.shells.environment import names_of
-from failsim.shells.input_validation import as_keys, is_modelled_change
+from failsim.shells.environment import collect_cluster_names
+from failsim.shells.input_validation import inputs_to_step_keys, is_modelled_change
 from failsim.shells.inputs import Inputs
 from failsim.shells.lowering import LoweredCommand, lower_line
 from failsim.shells.reasons import MARK_HARMLESS
@@ -94,14 +94,14 @@ class Runbook:
         """`file`: the name for errors; referenced files are looked up in its folder. Raises ScenarioError."""
         self.cluster = cluster
         self.lines: list[RunbookLine] = []
-        self._source = Beside(file, Path(file).parent)
+        self._source = RunbookSource(file, Path(file).parent)
         self._source.code_page = cluster.code_page
         self._pace = (pace.low, pace.high) if isinstance(pace, Window) else (pace, pace)
         self._passed = (0, 0)
         self._inputs = inputs
         self._marked = 0  # the last line that is a `failsim: harmless` comment
         self._nodes: list[tuple[str | None, ...]] = [(on,)]
-        typed = list(logical_lines(text_of(data, file, cluster.code_page)))
+        typed = list(join_continued_lines(decode_transcript(data, file, cluster.code_page)))
         pasted = any(PROMPT.match(line.value) for line in typed)
         for line in typed:
             prompt = PROMPT.match(line.value)
@@ -109,7 +109,7 @@ class Runbook:
                 nodes = self._named(line, *prompt.span("node")) if prompt["node"] else self._nodes[-1]
                 shown = prompt[0].partition(">")[0]
                 self._read(line.cut(prompt.end()), nodes, powershell="PS" in shown.upper().split())
-            elif not pasted or begins_a_command(line):
+            elif not pasted or is_command_line(line):
                 self._read(line, self._nodes[-1])
         if not self.lines:
             raise ScenarioError(
@@ -120,7 +120,7 @@ class Runbook:
         """Build the scenario. `failing`: the node that loses power afterward."""
         items = [_step(line, first=not number) for number, line in enumerate(self.lines)]
         try:
-            steps = Steps(self._source, self.cluster.cluster).steps(YamlNode(items, 1, 1), None)
+            steps = StepLoader(self._source, self.cluster.cluster).steps(YamlNode(items, 1, 1), None)
         except ScenarioError as error:
             raise ScenarioError(error.file, error.line, error.column, error.problem + self._option(error)) from None
         written = [
@@ -155,7 +155,7 @@ class Runbook:
         if not line.value or COMMENT.match(line.value) or line.value.startswith(":"):
             self._marked = line.line if _MARKED.search(line.value) else self._marked
             return
-        if tool_of(line) in EXIT_COMMANDS:
+        if parse_command_name(line) in EXIT_COMMANDS:
             self._nodes = self._nodes[:-1] or self._nodes
             return
         opened = SESSION.fullmatch(line.value)
@@ -171,7 +171,7 @@ class Runbook:
                 self.lines.append(RunbookLine(line, self._passed, node, f"line {line.line}", script))
                 self._passed = (0, 0)
             return
-        names = names_of(self.cluster.cluster)
+        names = collect_cluster_names(self.cluster.cluster)
         try:
             found = lower_line(line.value, shell, names, nodes[0] or names.nodes[0])
         except CommandError as error:
@@ -196,7 +196,12 @@ class Runbook:
         if re.search(r"\$env:", line.value, re.IGNORECASE) and not re.search(r"%\w+%", line.value):
             shell, above = "powershell", above and _COMMENT["powershell"]
         text = to_batch_syntax(line.value) if shell == "cmd" else line.value
-        return {"shell": shell, "script": above + text, "line": line.line - bool(above), **as_keys(self._inputs)}
+        return {
+            "shell": shell,
+            "script": above + text,
+            "line": line.line - bool(above),
+            **inputs_to_step_keys(self._inputs),
+        }
 
     def _take(
         self, line: SourceLine, piece: LoweredCommand, found: Sequence[LoweredCommand], nodes: tuple[str | None, ...]
@@ -209,7 +214,7 @@ class Runbook:
         number = next(at for at, each in enumerate(beside, 1) if each is piece)
         of_several = f", command {number}" if len(beside) > 1 else ""
         on = (piece.node,) if piece.node is not None else nodes
-        if tool_of(command) == "net" and on == (None,):
+        if parse_command_name(command) == "net" and on == (None,):
             # `net` runs on the first node, not on any node that is up, so a stop and a start hit the same one.
             on = self.cluster.cluster.nodes[:1]
         apart = len({each.node for each in found}) > 1

@@ -11,14 +11,14 @@ from pathlib import Path, PureWindowsPath
 
 from failsim.cluster.profile import Span
 from failsim.commands.arguments import find_name
-from failsim.commands.transcript import text_of
+from failsim.commands.transcript import decode_transcript
 from failsim.procedure.line_by_line import NO_INPUTS, Runbook
 from failsim.procedure.scenario_builder import build_scenario, written_span
-from failsim.scenario.loading.source import Beside
+from failsim.scenario.loading.source import RunbookSource
 from failsim.scenario.model import Scenario, Script, Step
-from failsim.shells.detect import ProcedureForm, as_script, detect, is_script, is_transcript
-from failsim.shells.environment import ScriptEnvironment, names_of
-from failsim.shells.input_validation import as_keys, check_inputs_for_shell, with_inputs
+from failsim.shells.detect import ProcedureForm, detect, is_script, is_transcript, typed_lines_to_script
+from failsim.shells.environment import ScriptEnvironment, collect_cluster_names
+from failsim.shells.input_validation import check_inputs_for_shell, inputs_to_step_keys, join_text_and_inputs
 from failsim.shells.inputs import Inputs
 from failsim.shells.launch import start_script
 from failsim.syntax.errors import ParseError
@@ -49,12 +49,14 @@ def load_procedure(
     data: bytes | str, file: str, cluster: Scenario, *, on: str | None, pace: Span | None, inputs: Inputs = NO_INPUTS
 ) -> Runbook | ScriptProcedure:
     """Load a procedure. Raises ScenarioError, or InputError for inputs that this kind of text cannot take."""
-    text, first = text_of(data, file, cluster.code_page), cluster.cluster.nodes[0]
+    text, first = decode_transcript(data, file, cluster.code_page), cluster.cluster.nodes[0]
     if not text.strip():
         raise ScenarioError(
             file, 1, 1, "the file is empty; check that it was saved and not overwritten by a '>' redirect"
         )
-    around = ScriptEnvironment(names_of(cluster.cluster), on or first, {}, cluster.machines[first], inputs=inputs)
+    around = ScriptEnvironment(
+        collect_cluster_names(cluster.cluster), on or first, {}, cluster.machines[first], inputs=inputs
+    )
     detected = detect(text, file, around)
     if detected.is_file:
         return ScriptProcedure(text, file, cluster, detected.form, on=on, pace=pace, inputs=inputs)
@@ -73,7 +75,9 @@ def load_procedure(
             detected = detect(text, file, around, line_by_line=False)
             if detected.form is ProcedureForm.COMMANDS:
                 raise
-    return ScriptProcedure(as_script(detected), file, cluster, detected.form, on=on, pace=typed, inputs=inputs)
+    return ScriptProcedure(
+        typed_lines_to_script(detected), file, cluster, detected.form, on=on, pace=typed, inputs=inputs
+    )
 
 
 def taken_for_talk(scenario: Scenario) -> dict[int, str]:
@@ -83,7 +87,7 @@ def taken_for_talk(scenario: Scenario) -> dict[int, str]:
         return {}
     from failsim.tickets.reader import find_commentary  # noqa: PLC0415 - only where a text is read
 
-    return find_commentary(script.text, names_of(scenario.cluster), scenario.machines[script.node])
+    return find_commentary(script.text, collect_cluster_names(scenario.cluster), scenario.machines[script.node])
 
 
 class ScriptProcedure:
@@ -103,15 +107,17 @@ class ScriptProcedure:
         """`file`: the name for errors; referenced files are looked up in its folder. Raises ScenarioError."""
         self.cluster = cluster
         self._pace = pace
-        self._source = Beside(file, Path(file).parent)
+        self._source = RunbookSource(file, Path(file).parent)
         self._source.code_page = cluster.code_page
-        text = text_of(data, file, cluster.code_page)
+        text = decode_transcript(data, file, cluster.code_page)
         node = on or _default_node(text, cluster.cluster.nodes)
-        files = self._source.named_in(with_inputs(text, inputs))
+        files = self._source.named_in(join_text_and_inputs(text, inputs))
         for name, found in files.items():
             with suppress(ScenarioError):  # the run reports the error if it imports the file
                 self._source.parsed(name, found)
-        around = ScriptEnvironment(names_of(cluster.cluster), node, files, cluster.machines[node], inputs=inputs)
+        around = ScriptEnvironment(
+            collect_cluster_names(cluster.cluster), node, files, cluster.machines[node], inputs=inputs
+        )
         check_inputs_for_shell(inputs, shell, around)
         try:
             start_script(shell, text, around)
@@ -126,6 +132,12 @@ class ScriptProcedure:
         """Build the scenario. `failing`: the node that loses power afterward."""
         script = self._script
         pace = {} if self._pace is None else {"pace": written_span(self._pace)}
-        keys = {"on": script.node, "shell": script.shell, "script": script.text, **pace, **as_keys(script.inputs)}
+        keys = {
+            "on": script.node,
+            "shell": script.shell,
+            "script": script.text,
+            **pace,
+            **inputs_to_step_keys(script.inputs),
+        }
         after = DEFAULT_DELAY if self._pace is None else self._pace
         return build_scenario(self.cluster, self._source, [(Step(act=script), keys)], failing=failing, after=after)

@@ -37,12 +37,12 @@ def _one_of(nodes: Sequence[str]) -> str:
     return rf"(?:{'|'.join(map(re.escape, sorted(nodes, key=len, reverse=True)))})"
 
 
-def first_named_node(line: str, nodes: Sequence[str]) -> str | None:
+def find_first_named_node(line: str, nodes: Sequence[str]) -> str | None:
     found = re.search(rf"(?<![\w-]){_one_of(nodes)}(?![\w-])", line, re.IGNORECASE)
     return None if found is None else found[0]
 
 
-def session_lines(lines: Sequence[str], number: int) -> list[int]:
+def find_session_lines(lines: Sequence[str], number: int) -> list[int]:
     """Return the indexes of the lines in the same remote session as this one, including the line that opens it."""
     prompt = PROMPT.match(lines[number])
     node = None if prompt is None else prompt["node"]
@@ -53,13 +53,13 @@ def session_lines(lines: Sequence[str], number: int) -> list[int]:
     return [at for at, found in prompts if (found is not None and found["node"] == node) or opens.search(lines[at])]
 
 
-def instructed_node(line: str, nodes: Sequence[str]) -> str | None:
+def find_instructed_node(line: str, nodes: Sequence[str]) -> str | None:
     """Return the node that a sentence selects for the following steps: `On NODE1:`, `Log on to NODE1`."""
     found = re.match(rf"\W*(?:(?:log\s?on|connect|rdp|ssh|go)\s+to|on)\s+({_one_of(nodes)})\b", line, re.IGNORECASE)
     return None if found is None else found[1]
 
 
-def is_done(line: str) -> bool:
+def is_past_action(line: str) -> bool:
     """Return whether a line describes a past action, which a fix cannot change."""
     return _DONE.search(line) is not None
 

@@ -12,8 +12,8 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from failsim.commands.hints import PROMPT
-from failsim.procedure.retarget import REMOTING_COMMAND, first_named_node, instructed_node
-from failsim.tickets.layout import layout_of
+from failsim.procedure.retarget import REMOTING_COMMAND, find_first_named_node, find_instructed_node
+from failsim.tickets.layout import get_ticket_layout
 from failsim.tickets.markup import STEP_MARKER
 from failsim.tickets.outline import (
     NUMBER,
@@ -24,7 +24,7 @@ from failsim.tickets.outline import (
     OutlineItem,
     enclosing_block,
     enclosing_items,
-    is_marked,
+    has_step_marker,
     outline,
 )
 
@@ -79,7 +79,7 @@ class ProcedureEditor:
         self.shell = shell
         self.prose = shell == "prose"
         self.root = (
-            layout_of(text).outline
+            get_ticket_layout(text).outline
             if self.prose
             else outline([_as_statement(line) for line in self.lines], prose=False)
         )
@@ -141,8 +141,8 @@ class ProcedureEditor:
         block, parts, there = found
         own = [line for part in parts for line in self._of(block[part])]
         passed = [line for place in range(there, parts[0]) for line in self._of(block[place])]
-        said = [node for line in passed if (node := instructed_node(line[_mark_end(line) :], nodes)) is not None]
-        return said[-1] if said and not any(first_named_node(line, nodes) for line in own) else None
+        said = [node for line in passed if (node := find_instructed_node(line[_mark_end(line) :], nodes)) is not None]
+        return said[-1] if said and not any(find_first_named_node(line, nodes) for line in own) else None
 
     def within_line(self, line: int) -> str | None:
         """Move a line's registry edits before its other commands; return None if nothing changes."""
@@ -280,9 +280,9 @@ class ProcedureEditor:
         prompt = PROMPT.match(line)
         if prompt is not None:
             return prompt[0] + command
-        if self.prose and (_is_row(line) or (is_marked(line) and line.count("|") > 1)):
+        if self.prose and (_is_row(line) or (has_step_marker(line) and line.count("|") > 1)):
             return re.sub(r"`[^`]* [^`]*`", lambda _: f"`{command}`", line) if _HAS_COMMAND.fullmatch(line) else None
-        if not self.prose or not is_marked(line):
+        if not self.prose or not has_step_marker(line):
             return _indent(line) + command
         return line[: _mark_end(line)] + command
 

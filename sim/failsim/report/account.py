@@ -17,7 +17,7 @@ def format_source(label: str, location: Location | None) -> str:
     return label if location is None or not location.file else f"{location} (called from {label})"
 
 
-def warnings(verdict: Verdict) -> Iterator[tuple[str | None, Location | None, str]]:
+def format_warnings(verdict: Verdict) -> Iterator[tuple[str | None, Location | None, str]]:
     """`Verdict.warnings` with the location of each command."""
     monitor = verdict.monitor
     found = [(write.label, write.location, write.doubt) for write in verdict.told if write.doubt is not None]
@@ -31,12 +31,12 @@ def describe_entry(entry: Entry) -> str:
     return f"{entry.text} ({entry.why})" + (f"; {entry.remedy}" if entry.remedy else "")
 
 
-def not_reached_lines(entries: Iterable[Entry]) -> list[str]:
+def format_not_reached(entries: Iterable[Entry]) -> list[str]:
     """A warning for each command that did not run for a known reason."""
     return list(dict.fromkeys(f"Warning: {each.location} was not reached: {describe_entry(each)}" for each in entries))
 
 
-def assumption_lines(entries: Iterable[Entry]) -> list[str]:
+def format_assumptions(entries: Iterable[Entry]) -> list[str]:
     """A line for each assumption. A `--harmless` option is listed once, not again for each command that it covers."""
     entries = list(entries)
     if any(each.why == DECLARED and not each.location.line for each in entries):
@@ -47,10 +47,10 @@ def assumption_lines(entries: Iterable[Entry]) -> list[str]:
 
 def notes(verdict: Verdict) -> list[str]:
     """The part of the account that does not change the result: warnings, then assumptions."""
-    return [*not_reached_lines(verdict.not_reached), *assumption_lines(verdict.assumptions)]
+    return [*format_not_reached(verdict.not_reached), *format_assumptions(verdict.assumptions)]
 
 
-def no_writes_summary(verdict: Verdict) -> str:
+def summarize_no_writes(verdict: Verdict) -> str:
     """The summary of a procedure that passes and writes nothing."""
     if verdict.not_reached:
         changed = any(command.is_change for command in verdict.monitor.commands.values())
@@ -83,6 +83,6 @@ def describe_condition(condition: OwnerCondition, *, passed: bool = True) -> str
     return " ".join((f"{start} {condition.owner} owns {role}.", *others, fix))
 
 
-def condition_with_guard(condition: OwnerCondition) -> str:
+def format_guarded_condition(condition: OwnerCondition) -> str:
     """An owner condition with its guard."""
     return f"{describe_condition(condition)} {condition.guard}" if condition.others else describe_condition(condition)

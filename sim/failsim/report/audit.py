@@ -8,7 +8,7 @@ from failsim.inventory.audit import FAILING, Audit, Coverage, Finding, Kind
 from failsim.registry import Value, as_typed
 from failsim.report.summary import format_count as counted
 from failsim.report.summary import show_last_line
-from failsim.report.terminal import say, show_command, symbols_for
+from failsim.report.terminal import choose_symbols, print_paragraph, show_command
 
 KIND_DESCRIPTIONS = {
     Kind.EDITED: "changed on a passive node; reverted when the resource comes online there",
@@ -41,7 +41,7 @@ def headline(audit: Audit) -> str:
     return f"Registry checkpoint audit of {audit.cluster or 'the cluster'}"
 
 
-def audit_result(audit: Audit) -> tuple[bool | None, str]:
+def decide_audit_result(audit: Audit) -> tuple[bool | None, str]:
     """Pass (True), fail (False) or inconclusive (None), as in the exit code, and a summary with counts."""
     failing = sum(finding.kind in FAILING for finding in audit.findings)
     others = len(audit.findings) - failing
@@ -52,49 +52,50 @@ def audit_result(audit: Audit) -> tuple[bool | None, str]:
         parts = [*(parts or ["no findings"]), "the collected data is incomplete or conflicting"]
     elif not parts:
         parts = [
-            "the next failover reverts nothing" + (" in the keys that were checked" if unchecked_items(audit) else "")
+            "the next failover reverts nothing"
+            + (" in the keys that were checked" if list_unchecked_items(audit) else "")
         ]
     return {0: True, 1: False, 3: None}[audit.exit_code], "; ".join(parts) + "."
 
 
-def unchecked_items(audit: Audit) -> list[str]:
+def list_unchecked_items(audit: Audit) -> list[str]:
     """Return the items that were not checked."""
     return [*(f"{each.file}: {each.why}" for each in audit.unread), *audit.missed, *audit.inconclusive]
 
 
 def show_audit(audit: Audit, out: Console) -> None:
     """Print the findings by kind, the checkpoint coverage, anything that was not checked, and the verdict."""
-    sign = symbols_for(out)
-    say(out, headline(audit), style="bold")
+    sign = choose_symbols(out)
+    print_paragraph(out, headline(audit), style="bold")
     for kind, meaning in KIND_DESCRIPTIONS.items():
         found = [finding for finding in audit.findings if finding.kind is kind]
         if found:
-            say(out, "")
-            say(out, f"{sign['dot']} {str(kind).upper()}: {meaning}", style="bold yellow")
+            print_paragraph(out, "")
+            print_paragraph(out, f"{sign['dot']} {str(kind).upper()}: {meaning}", style="bold yellow")
         for finding in found[:MAX_FINDINGS]:
             _show(finding, out)
         if len(found) > MAX_FINDINGS:
-            say(
+            print_paragraph(
                 out,
                 f"... and {len(found) - MAX_FINDINGS:,} more. Use --page FILE or --json to see all of them.",
                 indent=2,
             )
     _show_coverage(audit, out)
-    if unchecked_items(audit):
-        say(out, "")
-        say(out, "Not checked:", style="bold")
-        for gap in unchecked_items(audit):
-            say(out, f"{sign['bullet']} {gap}", indent=2, hang=2)
-    say(out, "")
-    show_last_line(out, *audit_result(audit))
+    if list_unchecked_items(audit):
+        print_paragraph(out, "")
+        print_paragraph(out, "Not checked:", style="bold")
+        for gap in list_unchecked_items(audit):
+            print_paragraph(out, f"{sign['bullet']} {gap}", indent=2, hang=2)
+    print_paragraph(out, "")
+    show_last_line(out, *decide_audit_result(audit))
 
 
 def _show_coverage(audit: Audit, out: Console) -> None:
     """Print each resource's checkpointed and other keys. Summarize many fully covered resources."""
     if not audit.coverage:
         return
-    say(out, "")
-    say(out, "Checkpointed keys by resource:", style="bold")
+    print_paragraph(out, "")
+    print_paragraph(out, "Checkpointed keys by resource:", style="bold")
     found: dict[str | None, list[Coverage]] = {}
     for each in audit.coverage:
         found.setdefault(each.resource, []).append(each)
@@ -103,13 +104,13 @@ def _show_coverage(audit: Audit, out: Console) -> None:
     for name in told:
         bare = [as_typed(each.key) for each in found[name] if not each.held]
         loose = f"; not checkpointed: {', '.join(bare)}" if bare else ""
-        line = f"{symbols_for(out)['bullet']} {name or '(no resource)'}: {_held(found[name])}{loose}"
-        say(out, line, indent=2, hang=2)
+        line = f"{choose_symbols(out)['bullet']} {name or '(no resource)'}: {_held(found[name])}{loose}"
+        print_paragraph(out, line, indent=2, hang=2)
     if len(told) < len(found):
         others = [each for name in whole for each in found[name]]
-        say(
+        print_paragraph(
             out,
-            f"{symbols_for(out)['bullet']} {len(whole):,} {'other resources' if told else 'resources'}: "
+            f"{choose_symbols(out)['bullet']} {len(whole):,} {'other resources' if told else 'resources'}: "
             f"{_held(others)}",
             indent=2,
             hang=2,
@@ -122,16 +123,16 @@ def _held(keys: list[Coverage]) -> str:
 
 
 def _show(finding: Finding, out: Console) -> None:
-    say(out, f"{symbols_for(out)['bullet']} {finding.why}", indent=2, hang=2)
+    print_paragraph(out, f"{choose_symbols(out)['bullet']} {finding.why}", indent=2, hang=2)
     if finding.value is not None:
-        say(out, describe_values(finding), indent=4)
+        print_paragraph(out, describe_values(finding), indent=4)
     if finding.advice:
-        say(out, fix_heading(finding), indent=4)
+        print_paragraph(out, format_fix_heading(finding), indent=4)
         for line in finding.advice:
             show_command(out, line)
 
 
-def fix_heading(finding: Finding) -> str:
+def format_fix_heading(finding: Finding) -> str:
     """Return the line above a finding's commands."""
     verb = (
         f"To keep the version on {finding.node}, run this"

@@ -13,40 +13,42 @@ from failsim.judge.expectations import MASKED
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import DEFAULT_TIMING
 from failsim.report.summary import format_count
-from failsim.report.terminal import STYLES, printable, say, show_command, symbols_for
+from failsim.report.terminal import STYLES, choose_symbols, make_printable, print_paragraph, show_command
 
 
 def show_blame(verdict: Verdict, found: Mapping[str, JsonObject | None], out: Console) -> None:
     """Print each loss by label, with its fix. The values of `found` come from `Cure.to_json`."""
-    sign = symbols_for(out)
-    for write in masked_writes(verdict):
-        say(out, f"{sign['bad']} {write.label}: {MASKED}; no fix was searched for", style="bold red", hang=2)
+    sign = choose_symbols(out)
+    for write in find_masked_writes(verdict):
+        print_paragraph(
+            out, f"{sign['bad']} {write.label}: {MASKED}; no fix was searched for", style="bold red", hang=2
+        )
     for line in verdict.undecided:
-        say(out, f"Inconclusive: {line}", style="yellow", hang=2)
-    if not (found or masked_writes(verdict) or verdict.unresolved):
-        say(out, f"{sign['ok']} No labeled write is lost or stranded.", style="green")
+        print_paragraph(out, f"Inconclusive: {line}", style="yellow", hang=2)
+    if not (found or find_masked_writes(verdict) or verdict.unresolved):
+        print_paragraph(out, f"{sign['ok']} No labeled write is lost or stranded.", style="green")
     for label, cure in found.items():
         lost = next(write for write in verdict.writes[label] if write.fate in LOSS_FATES)
         cause = f" ({lost.cause})" if lost.cause else ""
         head = Text.assemble(
             (f"{sign['dot']} ", STYLES[lost.fate]),
-            (printable(label, out), "bold"),
+            (make_printable(label, out), "bold"),
             (f" {lost.fate}{cause}", STYLES[lost.fate]),
         )
         out.print(head, soft_wrap=True)
         show_command(out, lost.command, indent=2)
         if cure is None:
             fix = verdict.rules.implicit_deletes.fix(lost.id)
-            say(out, f"Fix: {fix}." if fix else "No fix was found.", indent=2)
+            print_paragraph(out, f"Fix: {fix}." if fix else "No fix was found.", indent=2)
         else:
-            say(out, f"The change would have been kept {cure['change']}.", indent=2, hang=2)
-            say(out, describe_fix_scope(cure["verified"]), indent=2, hang=2, style="dim")
+            print_paragraph(out, f"The change would have been kept {cure['change']}.", indent=2, hang=2)
+            print_paragraph(out, describe_fix_scope(cure["verified"]), indent=2, hang=2, style="dim")
             if cure["smaller"]:
                 smaller = f"It would also have been kept {cure['smaller']}, but that is not verified for every timing."
-                say(out, smaller, indent=2, hang=2, style="dim")
+                print_paragraph(out, smaller, indent=2, hang=2, style="dim")
 
 
-def masked_writes(verdict: Verdict) -> list[WriteVerdict]:
+def find_masked_writes(verdict: Verdict) -> list[WriteVerdict]:
     """The superseded writes that would have been lost otherwise."""
     return [write for write in verdict.told if verdict.judged(write.id).masked]
 

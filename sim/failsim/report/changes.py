@@ -9,10 +9,10 @@ from failsim.history import events
 from failsim.history.account import Location
 from failsim.history.fates import Fate
 from failsim.history.ledger import Ledger, cell
-from failsim.judge.uniform_values import nodes_lacking
+from failsim.judge.uniform_values import find_nodes_lacking_write
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import summarize_names
-from failsim.judge.write_record import data_of
+from failsim.judge.write_record import get_written_data
 from failsim.registry import Value, as_typed, physical
 
 _UNKNOWN = object()
@@ -63,11 +63,11 @@ def _ending(verdict: Verdict, write: WriteVerdict, restored: dict[int, object]) 
             return f" {_reverts(event, restored.get(write.id, _UNKNOWN))}"
         case Fate.STRANDED:
             data = _checkpoint_data(verdict, write)
-            if data is _UNKNOWN or data == data_of(event):
+            if data is _UNKNOWN or data == get_written_data(event):
                 return " is not applied on the new owner node after a failover"
             return f" {_reverts(event, data, future=True)}"
         case Fate.UNPROTECTED:
-            nodes = summarize_names(nodes_lacking(verdict.monitor, event))
+            nodes = summarize_names(find_nodes_lacking_write(verdict.monitor, event))
             if not nodes:
                 return " is not in a checkpoint"
             return f" still exists on {nodes}" if deletes else f": this change is not made on {nodes}"
@@ -87,7 +87,7 @@ def _reverts(event: events.Write, data: object, *, future: bool = False) -> str:
     comes, is_, reverts = ("will come", "will be", "will revert") if future else ("comes", "is", "reverts")
     if event.change is events.Change.DELETE:
         return f"{comes} back as {data.show()}" if isinstance(data, Value) else f"{comes} back"
-    if data is _UNKNOWN or data == data_of(event):
+    if data is _UNKNOWN or data == get_written_data(event):
         return f"{is_} overwritten"
     return f"{reverts} to {data.show()}" if isinstance(data, Value) else f"{is_} deleted"
 

@@ -11,9 +11,9 @@ from failsim.history.expect import Expect
 from failsim.json_types import JsonObject
 from failsim.judge.verdict import Verdict, WriteGroup
 from failsim.judge.wording import DEFAULT_TIMING, describe_choice, format_seconds
-from failsim.report.explored import fate_style, is_expected_loss, show_conclusion, show_incomplete
+from failsim.report.exploration_summary import fate_style, is_expected_loss, show_conclusion, show_incomplete
 from failsim.report.summary import ReplayPrinter, format_count
-from failsim.report.terminal import say, show_command, symbols_for
+from failsim.report.terminal import choose_symbols, print_paragraph, show_command
 
 Document = JsonObject
 ReplayFunction = Callable[[str], Verdict]
@@ -26,11 +26,11 @@ def show_check(
     document: Document, told: ReplayFunction, out: Console, expect: Expect, *, verbose: bool = False
 ) -> None:
     """Print the result from its JSON document. `told` replays a schedule to explain it."""
-    say(out, document["scenario"], style="bold")
+    print_paragraph(out, document["scenario"], style="bold")
     file = f"{document['file']}: " if document["file"] else ""
-    say(out, f"{file}{format_count(document['schedules'], 'timing')} checked", style="dim")
+    print_paragraph(out, f"{file}{format_count(document['schedules'], 'timing')} checked", style="dim")
     for line in describe_bounds(document["bounds"]):
-        say(out, line, indent=2, hang=2, style="dim")
+        print_paragraph(out, line, indent=2, hang=2, style="dim")
     tokens = ReplayPrinter(out, verbose=verbose)
     for label in document["writes"]:
         out.print()
@@ -38,7 +38,7 @@ def show_check(
     if not document["writes"]:
         out.print()
         unlabeled = "No step has a label. Add one, such as 'as: edit', to see what happens to that step's changes."
-        say(out, "No registry change was made." if document.get("changes") else unlabeled, style="yellow")
+        print_paragraph(out, "No registry change was made." if document.get("changes") else unlabeled, style="yellow")
     out.print()
     _outcome(document, tokens, out)
     fates = {label: writes["fates"] for label, writes in document["writes"].items()}
@@ -72,7 +72,7 @@ def _span(low: float, high: float) -> str:
     return f"{format_seconds(low)} to {format_seconds(high)}"
 
 
-def finishing_hints(within: Document) -> Iterator[str]:
+def suggest_smaller_search(within: Document) -> Iterator[str]:
     """Yield suggestions that reduce the number of schedules."""
     strikes = sum(may["at_most"] for may in within["may"])
     if strikes > 1:
@@ -93,20 +93,24 @@ def _label(
     marks = {fate: ", as expected" * is_expected_loss(expect, label, fate, writes["causes"]) for fate in fates}
     head = f"{label} {summarize_fates(writes, complete=document['complete'])}"
     only = next(iter(fates)) if len(fates) == 1 and not writes["without"] else ""
-    say(out, f"{symbols_for(out)['dot']} {head}{marks.get(only, '')}", style=fate_style(writes["always"] or ""))
+    print_paragraph(
+        out, f"{choose_symbols(out)['dot']} {head}{marks.get(only, '')}", style=fate_style(writes["always"] or "")
+    )
     for fate, shown in fates.items():
         if not only:
             share = f"{fate}{marks[fate]}{',' * bool(marks[fate])} in {shown['schedules']:,} of {total}"
-            say(out, f"{share}, for example:", indent=2, hang=2, style=fate_style(fate))
+            print_paragraph(out, f"{share}, for example:", indent=2, hang=2, style=fate_style(fate))
         for line in shown["departures"] or ([] if only else [DEFAULT_TIMING]):
-            say(out, f"{symbols_for(out)['arrow']} {line}", indent=4, hang=len(symbols_for(out)["arrow"]) + 1)
+            print_paragraph(
+                out, f"{choose_symbols(out)['arrow']} {line}", indent=4, hang=len(choose_symbols(out)["arrow"]) + 1
+            )
         if shown["replay"]:
             verdict = told(shown["replay"])
             _explain(verdict, label, out)
             if verdict.failures:
                 tokens.show(shown["replay"], indent=4)
     if fates and writes["without"]:
-        say(out, f"makes no change in {writes['without']:,} of {total}", indent=2, hang=2)
+        print_paragraph(out, f"makes no change in {writes['without']:,} of {total}", indent=2, hang=2)
 
 
 def summarize_fates(writes: Document, *, complete: bool) -> str:
@@ -128,27 +132,29 @@ def _explain(verdict: Verdict, label: str, out: Console) -> None:
     if all(write.survives for write in group):
         return
     for sentence in group.why:
-        say(out, f"{symbols_for(out)['bullet']} {sentence}", indent=4, hang=2)
+        print_paragraph(out, f"{choose_symbols(out)['bullet']} {sentence}", indent=4, hang=2)
     if group.advice:
-        say(out, group.advised.heading(group.fate), indent=4, style="bold")
+        print_paragraph(out, group.advised.heading(group.fate), indent=4, style="bold")
         for line in group.advice:
             show_command(out, line, indent=6)
 
 
 def _outcome(document: Document, tokens: ReplayPrinter, out: Console) -> None:
     for failure in document["failures"]:
-        say(out, f"{symbols_for(out)['bad']} {failure}", style="bold red", hang=2)
+        print_paragraph(out, f"{choose_symbols(out)['bad']} {failure}", style="bold red", hang=2)
     tokens.show(document["counterexample"] or "", indent=2)
     show_incomplete(document, out)
     unfinished = len(document["left"]) > len(document.get("passed_over", ()))  # no search resolves a command
-    if unfinished and (ways := list(finishing_hints(document["bounds"]))):
-        say(out, f"To make the check finish, {', or '.join(ways)}.", style="yellow", hang=2)
+    if unfinished and (ways := list(suggest_smaller_search(document["bounds"]))):
+        print_paragraph(out, f"To make the check finish, {', or '.join(ways)}.", style="yellow", hang=2)
     for title, key in (("Never reached", "not_reached"), ("Assumed", "assumptions")):
         for entry in document.get(key, ()):
             where = f"{_where(entry)}: " if entry["line"] else ""
-            say(out, f"{title}: {where}{entry['text']} ({entry['why']})", style="yellow", hang=2)
+            print_paragraph(out, f"{title}: {where}{entry['text']} ({entry['why']})", style="yellow", hang=2)
     if document["passed"] and document["expected"] and not document["bounds"]["may"]:
-        say(out, "Only faults listed in the steps were simulated. Use 'may:' to add faults at any moment.", hang=2)
+        print_paragraph(
+            out, "Only faults listed in the steps were simulated. Use 'may:' to add faults at any moment.", hang=2
+        )
 
 
 def _where(entry: Document) -> str:

@@ -14,7 +14,7 @@ from failsim.history.fates import Fate
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.report.moment import Moment
 from failsim.report.scenario_result import show_outcome
-from failsim.report.terminal import STYLES, say
+from failsim.report.terminal import STYLES, print_paragraph
 
 RunFunction = Callable[[str], Verdict]
 
@@ -38,9 +38,9 @@ def run_demo(
     verdict = run(text)
     lost = next(write for write in verdict.writes if write.fate is Fate.LOST)
     resource = verdict.begin.checkpoints[0].resource
-    say(out, "failsim demo: how a failover cluster silently reverts a registry change", style="bold")
+    print_paragraph(out, "failsim demo: how a failover cluster silently reverts a registry change", style="bold")
     out.print()
-    say(
+    print_paragraph(
         out,
         f"{resource} is a clustered service on {lost.node}. The cluster saves a copy of its registry key (a "
         f"checkpoint) and restores that copy whenever {resource} comes online. An administrator takes {resource} "
@@ -49,15 +49,15 @@ def run_demo(
     _show(verdict, lost, out)
     if pause is not None:
         pause()
-    fixed = run(with_edit_first(text, lost))
+    fixed = run(move_edit_earlier(text, lost))
     edit = next(write for write in fixed.writes if write.label == lost.label)
-    say(out, f"Fix: make the change first, while {resource} is still online.", style="bold")
+    print_paragraph(out, f"Fix: make the change first, while {resource} is still online.", style="bold")
     _show(fixed, edit, out)
     if page is not None:
-        say(out, page({"Original order": verdict, "With the fix": fixed}), style="bold")
+        print_paragraph(out, page({"Original order": verdict, "With the fix": fixed}), style="bold")
     if written is None:
-        say(out, "To save this example as a scenario file: failsim demo --scenario my.yaml")
-    say(out, f"To try your own commands, edit the file and run: failsim run {written or 'my.yaml'}")
+        print_paragraph(out, "To save this example as a scenario file: failsim demo --scenario my.yaml")
+    print_paragraph(out, f"To try your own commands, edit the file and run: failsim run {written or 'my.yaml'}")
     if edit.fate is not Fate.KEPT:
         show_outcome(fixed, out)
     return verdict.passed is True and edit.fate is Fate.KEPT
@@ -72,18 +72,18 @@ def _show(verdict: Verdict, write: WriteVerdict, out: Console) -> None:
         table = Moment(verdict, end).tables[0]
         entries = dict(table.rows)[str(write.value)]
         local, saved = entries[verdict.begin.nodes.index(write.node)].shown, entries[len(table.nodes)].shown
-        say(out, f"> {command.text}", style="bold", indent=2, hang=2)
+        print_paragraph(out, f"> {command.text}", style="bold", indent=2, hang=2)
         values = f"{write.value} is {local} on {write.node} and {saved} in the checkpoint."
-        say(out, values, style="" if local == saved else "yellow", indent=6)
+        print_paragraph(out, values, style="" if local == saved else "yellow", indent=6)
     out.print()
     cause = f" ({write.cause})" if write.cause else ""
-    say(out, f"The change is {write.fate.upper()}{cause}.", style=STYLES[write.fate])
+    print_paragraph(out, f"The change is {write.fate.upper()}{cause}.", style=STYLES[write.fate])
     for sentence in write.why:
-        say(out, f"- {sentence}", indent=2, hang=2)
+        print_paragraph(out, f"- {sentence}", indent=2, hang=2)
     out.print()
 
 
-def with_edit_first(text: str, lost: WriteVerdict) -> str:
+def move_edit_earlier(text: str, lost: WriteVerdict) -> str:
     """The scenario's text with the lost write's step and the step before it swapped. Their times stay in place."""
     lines, first, last = _step(text, lost)
     stop = max(number for number in range(first) if lines[number].lstrip().startswith("- "))

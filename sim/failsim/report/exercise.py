@@ -9,7 +9,7 @@ from rich.console import Console
 from failsim.history import events
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_clock, summarize_names
-from failsim.report.terminal import say
+from failsim.report.terminal import print_paragraph
 
 
 def show_exercise(verdict: Verdict, out: Console) -> None:
@@ -18,13 +18,15 @@ def show_exercise(verdict: Verdict, out: Console) -> None:
     for name, resource in begin.resources.items():
         keys = [f"HKLM\\{each.key}" for each in begin.checkpoints if each.resource == name]
         covers = f"; its checkpoint covers {summarize_names(keys)}" if keys else ""
-        say(out, f"{name} is {resource.state} on {resource.node}{covers}.")
+        print_paragraph(out, f"{name} is {resource.state} on {resource.node}{covers}.")
     out.print()
     for line in _typed(verdict):
-        say(out, line, hang=2)
+        print_paragraph(out, line, hang=2)
     out.print()
     labels = [f"'{label}'" for label in verdict.writes.labels]
-    say(out, f"What happens to {summarize_names(labels) if labels else 'the registry changes'}?", style="bold")
+    print_paragraph(
+        out, f"What happens to {summarize_names(labels) if labels else 'the registry changes'}?", style="bold"
+    )
 
 
 def _typed(verdict: Verdict) -> Iterator[str]:

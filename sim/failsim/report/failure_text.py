@@ -9,7 +9,7 @@ from collections import Counter
 from collections.abc import Collection, Iterator
 
 from failsim.history.fates import AnomalyKind
-from failsim.judge.expectations import Subject, without_detail
+from failsim.judge.expectations import Subject, format_failure_briefly
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import format_clock
 
@@ -40,7 +40,7 @@ def render_golden(verdict: Verdict) -> str:
     return "\n".join(_golden(verdict)) + "\n"
 
 
-def golden_facts(text: str) -> list[str]:
+def extract_stable_lines(text: str) -> list[str]:
     """Return the lines of a golden file that must not change. Explanations and fixes may improve, so they are omitted.
 
     An anomaly is compared by kind, time and node. Doubled backslashes equal single ones.
@@ -53,7 +53,7 @@ def golden_facts(text: str) -> list[str]:
         if line.startswith("  ") and chapter == "writes" and found[-1:] != ["NOT AS EXPECTED"]:
             continue
         if line.startswith("  ") and chapter == "writes":
-            found.append(f"  {without_detail(line[2:], AnomalyKind)}")
+            found.append(f"  {format_failure_briefly(line[2:], AnomalyKind)}")
         else:
             found.append(line.partition(": ")[0] if chapter == "anomalies" else line)
     return found

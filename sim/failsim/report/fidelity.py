@@ -20,12 +20,12 @@ import msgspec
 import yaml
 from rich.console import Console
 
-from failsim.report.terminal import say, symbols_for
+from failsim.report.terminal import choose_symbols, print_paragraph
 
 FACTS = "The numbered facts are listed in failsim's documentation, in `sim/docs/reference/facts.md`."
 
 
-class Strength(StrEnum):
+class SourceStrength(StrEnum):
     """The strength of a clause's source."""
 
     MUST = "MUST"
@@ -36,11 +36,11 @@ class Strength(StrEnum):
 
 
 MEANINGS = {
-    Strength.MUST: "required by Microsoft's cluster protocol specification (MS-CMRP)",
-    Strength.SHOULD: "recommended by that specification",
-    Strength.DOCUMENTED: "described in other documentation from Microsoft or from the feature's designers",
-    Strength.OBSERVED: "seen in a support case, an experiment, or a test",
-    Strength.ASSUMED: "not documented, so failsim chooses the behavior",
+    SourceStrength.MUST: "required by Microsoft's cluster protocol specification (MS-CMRP)",
+    SourceStrength.SHOULD: "recommended by that specification",
+    SourceStrength.DOCUMENTED: "described in other documentation from Microsoft or from the feature's designers",
+    SourceStrength.OBSERVED: "seen in a support case, an experiment, or a test",
+    SourceStrength.ASSUMED: "not documented, so failsim chooses the behavior",
 }
 """The legend that explains each strength to the reader."""
 
@@ -54,7 +54,7 @@ class Clause(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tr
     id: str
     statement: str
     source: tuple[str, ...]
-    strength: Strength
+    strength: SourceStrength
     code: tuple[str, ...]
     pins: tuple[str, ...]
     set: str | None = None
@@ -89,10 +89,10 @@ class FidelityLedger(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
         for chapter in self.chapters:
             yield from chapter.clauses
 
-    def counts(self) -> dict[Strength, int]:
+    def counts(self) -> dict[SourceStrength, int]:
         """How many clauses there are of each strength, the strongest first."""
         counted = Counter(clause.strength for clause in self.clauses())
-        return {strength: counted[strength] for strength in Strength}
+        return {strength: counted[strength] for strength in SourceStrength}
 
 
 def load_ledger() -> FidelityLedger:
@@ -111,26 +111,26 @@ def summary(ledger: FidelityLedger) -> str:
 
 def show_ledger(ledger: FidelityLedger, out: Console) -> None:
     """Print the ledger."""
-    sign = symbols_for(out)
+    sign = choose_symbols(out)
     for chapter in ledger.chapters:
-        say(out, chapter.title, style="bold")
+        print_paragraph(out, chapter.title, style="bold")
         for clause in chapter.clauses:
-            say(out, f"{sign['bullet']} {clause.statement}", indent=2, hang=2)
-            say(out, f"{clause.strength}: {'; '.join(clause.source)}", indent=4, style="dim")
-            if clause.strength is Strength.ASSUMED:
-                say(out, _choice(clause), indent=4, style="yellow")
+            print_paragraph(out, f"{sign['bullet']} {clause.statement}", indent=2, hang=2)
+            print_paragraph(out, f"{clause.strength}: {'; '.join(clause.source)}", indent=4, style="dim")
+            if clause.strength is SourceStrength.ASSUMED:
+                print_paragraph(out, _choice(clause), indent=4, style="yellow")
         out.print()
-    say(out, "Where sources disagree", style="bold")
+    print_paragraph(out, "Where sources disagree", style="bold")
     for each in ledger.disagreements:
-        say(out, f"{sign['bullet']} {each.title}", indent=2, hang=2)
+        print_paragraph(out, f"{sign['bullet']} {each.title}", indent=2, hang=2)
         for text in (each.one, each.other, f"Decision: {each.decision}"):
-            say(out, text, indent=4)
+            print_paragraph(out, text, indent=4)
     out.print()
     for strength, meaning in MEANINGS.items():
-        say(out, f"{strength}: {meaning}", hang=2)
+        print_paragraph(out, f"{strength}: {meaning}", hang=2)
     out.print()
-    say(out, summary(ledger), style="bold")
-    say(out, FACTS, style="dim")
+    print_paragraph(out, summary(ledger), style="bold")
+    print_paragraph(out, FACTS, style="dim")
 
 
 def _choice(clause: Clause) -> str:
@@ -172,7 +172,7 @@ def markdown(ledger: FidelityLedger, facts: str = "") -> str:
 
 
 def _row(clause: Clause, facts: str) -> Iterator[str]:
-    chosen = f" *{_choice(clause)}*" if clause.strength is Strength.ASSUMED else ""
+    chosen = f" *{_choice(clause)}*" if clause.strength is SourceStrength.ASSUMED else ""
     yield f"`{clause.id}` {clause.statement}{chosen}"
     yield clause.strength
     linked = rf"[fact \1]({facts}#fact-\1)" if facts else r"fact \1"

@@ -27,7 +27,7 @@ FIRST_LINE = Location(1)
 """The location of a finding that belongs to no line."""
 
 
-class Finding(NamedTuple):
+class LineFinding(NamedTuple):
     """One finding. `rule` is a fate or one of the constants above."""
 
     location: Location
@@ -38,25 +38,27 @@ class Finding(NamedTuple):
 SCHEMA = "https://json.schemastore.org/sarif-2.1.0.json"
 
 
-def findings(verdict: Verdict) -> Iterator[Finding]:
+def findings(verdict: Verdict) -> Iterator[LineFinding]:
     """Yield the changes that do not survive, the other failures, the warnings and the skipped commands."""
     for write in verdict.writes:
         if not write.survives:
             value = "" if write.value is None else f"\\{write.value or '(default)'}"
-            yield Finding(write.location or FIRST_LINE, str(write.fate), f"{write.key}{value}: {write.why[-1]}")
+            yield LineFinding(write.location or FIRST_LINE, str(write.fate), f"{write.key}{value}: {write.why[-1]}")
     for failure in verdict.failed:
         if failure.subject is Subject.COMMANDS:
-            yield Finding(failure.location or FIRST_LINE, str(Fate.REJECTED), failure.why)
+            yield LineFinding(failure.location or FIRST_LINE, str(Fate.REJECTED), failure.why)
         elif failure.write is None:
-            yield Finding(failure.location or FIRST_LINE, FAILED, str(failure))
-    yield from (Finding(location or FIRST_LINE, WARNING, said) for _, location, said in account.warnings(verdict))
+            yield LineFinding(failure.location or FIRST_LINE, FAILED, str(failure))
+    yield from (
+        LineFinding(location or FIRST_LINE, WARNING, said) for _, location, said in account.format_warnings(verdict)
+    )
     yield from _of_entries(verdict.unresolved, NOT_RUN)
     yield from _of_entries(verdict.not_reached, NOT_REACHED)
 
 
-def _of_entries(entries: Iterable[Entry], rule: str) -> Iterable[Finding]:
+def _of_entries(entries: Iterable[Entry], rule: str) -> Iterable[LineFinding]:
     found = (
-        Finding(each.location if each.location.line else FIRST_LINE, rule, account.describe_entry(each))
+        LineFinding(each.location if each.location.line else FIRST_LINE, rule, account.describe_entry(each))
         for each in entries
     )
     return dict.fromkeys(found)
@@ -67,23 +69,23 @@ def merge_findings(
     left: Iterable[str],
     unresolved: Iterable[Entry] = (),
     not_reached: Iterable[Entry] = (),
-) -> list[Finding]:
+) -> list[LineFinding]:
     """Merge the findings of several runs, keeping the first for each line and rule.
 
     Then add the check's skipped commands, and the reasons why it is incomplete (`left`).
     """
-    found: list[Finding] = []
+    found: list[LineFinding] = []
     for verdict in verdicts:
         known = {each[:2] for each in found}
         found += [each for each in findings(verdict) if each[:2] not in known and each.rule != NOT_REACHED]
     found += [*_of_entries(unresolved, NOT_RUN), *_of_entries(not_reached, NOT_REACHED)]
-    found += [Finding(FIRST_LINE, NOT_DECIDED, said) for said in left]
+    found += [LineFinding(FIRST_LINE, NOT_DECIDED, said) for said in left]
     return list(dict.fromkeys(found))
 
 
-def notes(assumptions: Iterable[Entry], conditions: Iterable[OwnerCondition] = ()) -> list[Finding]:
+def notes(assumptions: Iterable[Entry], conditions: Iterable[OwnerCondition] = ()) -> list[LineFinding]:
     """The assumptions of a result. These are kept apart from findings, because a CI may fail on any finding."""
-    owners = (Finding(FIRST_LINE, OWNER, account.condition_with_guard(each)) for each in conditions)
+    owners = (LineFinding(FIRST_LINE, OWNER, account.format_guarded_condition(each)) for each in conditions)
     return [*_of_entries(assumptions, ASSUMED), *owners]
 
 
@@ -98,7 +100,7 @@ def locate_finding(location: Location, message: str, file: str) -> tuple[str, in
     return str(path.parent / location.file), location.line, called
 
 
-def as_lines(found: Iterable[Finding], file: str) -> Iterator[str]:
+def format_finding_lines(found: Iterable[LineFinding], file: str) -> Iterator[str]:
     """Yield compiler-style lines, such as `change.ps1:14:1: lost: ...`."""
     for each in found:
         where, line, message = locate_finding(each.location, each.message, file)
@@ -106,10 +108,10 @@ def as_lines(found: Iterable[Finding], file: str) -> Iterator[str]:
         yield f"{where}:{line}:1: {'note: ' * (each.rule in (ASSUMED, OWNER))}{rule}: {message}"
 
 
-def as_sarif(found: Sequence[Finding], file: str, noted: Sequence[Finding] = ()) -> JsonObject:
+def render_sarif(found: Sequence[LineFinding], file: str, noted: Sequence[LineFinding] = ()) -> JsonObject:
     """Return a SARIF 2.1.0 document. The notes become notifications of the invocation."""
 
-    def entry(finding: Finding, level: str) -> JsonObject:
+    def entry(finding: LineFinding, level: str) -> JsonObject:
         where, line, message = locate_finding(finding.location, finding.message, file)
         region = {"startLine": line, "startColumn": 1}
         physical = {"artifactLocation": {"uri": PurePath(where).as_posix()}, "region": region}

@@ -13,7 +13,7 @@ from rich.console import Console
 
 from failsim.registry import Change, ChangeKind, Value, type_name
 from failsim.registry.files import RegistryFile, differences, other_classes, with_end
-from failsim.report.terminal import printable, say
+from failsim.report.terminal import make_printable, print_paragraph
 
 Line = tuple[str, str, int]
 """A line's text, style and indentation."""
@@ -41,9 +41,9 @@ def _classes(names: tuple[str, ...], was: str | None, now: str | None) -> Iterat
 def _print(lines: Iterable[Line], out: Console) -> None:
     if out.is_terminal:
         for text, style, indent in lines:
-            say(out, text, style=style, indent=indent, hang=2)
+            print_paragraph(out, text, style=style, indent=indent, hang=2)
         return
-    out.file.write("".join(f"{' ' * indent}{printable(text, out)}\n" for text, _, indent in lines))
+    out.file.write("".join(f"{' ' * indent}{make_printable(text, out)}\n" for text, _, indent in lines))
 
 
 def _headline(file: RegistryFile) -> str:

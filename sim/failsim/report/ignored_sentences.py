@@ -9,7 +9,7 @@ from rich.console import Console
 
 from failsim.history.account import Entry
 from failsim.json_types import JsonObject
-from failsim.report.terminal import say
+from failsim.report.terminal import print_paragraph
 
 IgnoredText = Mapping[int, str]
 """The ignored text, by the first line of its paragraph."""
@@ -27,9 +27,9 @@ def drop_unresolved(talk: IgnoredText, unresolved: Iterable[Entry]) -> dict[int,
 def show_ignored(talk: IgnoredText, out: Console) -> None:
     """Print each sentence in full, because the important part may be at its end."""
     if talk:
-        say(out, "Ignored as commentary (if a line is a step, rewrite it as a command):", hang=2)
+        print_paragraph(out, "Ignored as commentary (if a line is a step, rewrite it as a command):", hang=2)
     for line, text in talk.items():
-        say(out, f"line {line}: {text}", style="dim", indent=2, hang=2)
+        print_paragraph(out, f"line {line}: {text}", style="dim", indent=2, hang=2)
     if talk:
         out.print()
 

@@ -14,9 +14,9 @@ from failsim.history.expect import Expect
 from failsim.history.fates import Fate
 from failsim.json_types import JsonObject
 from failsim.judge.wording import format_seconds
-from failsim.report.explored import is_expected_loss, show_incomplete
+from failsim.report.exploration_summary import is_expected_loss, show_incomplete
 from failsim.report.regions import ANYWHERE, describe_region
-from failsim.report.terminal import STYLES, say, symbols_for
+from failsim.report.terminal import STYLES, choose_symbols, print_paragraph
 
 Document = JsonObject
 Cells = Sequence[Sequence[set[tuple[tuple[str, str], ...]]]]
@@ -41,9 +41,9 @@ MAX_REGIONS = 12
 
 def show_map(document: Document, cells: Cells, expect: Expect, out: Console, *, overlapping: bool) -> None:
     """The picture of each label, the regions, and what fails or is incomplete."""
-    say(out, document["scenario"], style="bold")
+    print_paragraph(out, document["scenario"], style="bold")
     for direction, (name, (low, high)) in zip(DIRECTIONS, document["windows"].items(), strict=False):
-        say(
+        print_paragraph(
             out,
             f"{direction}: {document['axes'][name]['name']}, {format_seconds(low)} to {format_seconds(high)}",
             style="dim",
@@ -51,18 +51,20 @@ def show_map(document: Document, cells: Cells, expect: Expect, out: Console, *, 
     labels = fates_by_label(document)
     for label in labels:
         out.print()
-        say(out, label, style="bold")
+        print_paragraph(out, label, style="bold")
         seen = {fate for row in cells for cell in row for fate in _fates(cell, label)}
         for row in cells:
             out.print(Text.assemble("  ", *(_cell(_fates(cell, label)) for cell in row)), soft_wrap=True)
         legend = [f"{LETTERS[fate]} {fate}" for fate in Fate if fate in seen]
-        say(out, ", ".join([*legend, "+ mixed"]), indent=2, style="dim")
+        print_paragraph(out, ", ".join([*legend, "+ mixed"]), indent=2, style="dim")
     out.print()
     _regions(document, expect, out)
     if overlapping:
-        say(out, "Some regions overlap. There, the outcome also depends on a timing that is not mapped.", style="dim")
+        print_paragraph(
+            out, "Some regions overlap. There, the outcome also depends on a timing that is not mapped.", style="dim"
+        )
     for failure in document["failures"]:
-        say(out, f"{symbols_for(out)['bad']} {failure}", style="bold red", hang=2)
+        print_paragraph(out, f"{choose_symbols(out)['bad']} {failure}", style="bold red", hang=2)
     show_incomplete(document, out)
 
 
@@ -92,7 +94,9 @@ def _cell(fates: set[str]) -> tuple[str, str]:
 def _regions(document: Document, expect: Expect, out: Console) -> None:
     regions = document["regions"]
     if len(regions) > MAX_REGIONS:
-        say(out, f"The map has {len(regions):,} regions. Use --json to see their exact bounds.", style="dim")
+        print_paragraph(
+            out, f"The map has {len(regions):,} regions. Use --json to see their exact bounds.", style="dim"
+        )
         return
     for region in regions:
         fates = [
@@ -102,4 +106,4 @@ def _regions(document: Document, expect: Expect, out: Console) -> None:
         ]
         where = describe_region(region, document)
         condition = where if where == ANYWHERE else f"if {where}"
-        say(out, f"{', '.join(fates) or 'nothing changes'} {condition}", indent=2, hang=2)
+        print_paragraph(out, f"{', '.join(fates) or 'nothing changes'} {condition}", indent=2, hang=2)

@@ -14,7 +14,7 @@ from failsim.history.events import End
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import format_clock
 from failsim.report import account
-from failsim.report.explored import is_expected_loss
+from failsim.report.exploration_summary import is_expected_loss
 
 _SPECIAL = re.compile(r"([`*_\[\]<>|~#&$]|\\(?=[!-/:-@\[-`{-~]))")
 
@@ -44,12 +44,12 @@ def code_block(lines: tuple[str, ...]) -> Iterator[str]:
     yield from (fence, *shown, fence)
 
 
-def name_of(write: WriteVerdict) -> str:
+def format_write_name(write: WriteVerdict) -> str:
     """Return a write's display name: its label, or else its ID."""
     return f"write {write.id}" if write.label is None else account.format_source(write.label, write.location)
 
 
-def fate_of(write: WriteVerdict) -> str:
+def format_write_fate(write: WriteVerdict) -> str:
     return f"{write.fate} ({write.cause})" if write.cause else str(write.fate)
 
 
@@ -90,7 +90,9 @@ def _outcome(verdict: Verdict) -> Iterator[str]:
         yield from (f"- {escape_markdown(failure)}" for failure in (*verdict.failures, *verdict.undecided))
         return
     expect = verdict.begin.expect
-    lost = dict.fromkeys(f"{name_of(each)} is {each.fate}" for each in verdict.told if _is_expected_loss(verdict, each))
+    lost = dict.fromkeys(
+        f"{format_write_name(each)} is {each.fate}" for each in verdict.told if _is_expected_loss(verdict, each)
+    )
     if not expect.stated:
         yield "**PASS:** the scenario has no `expect:` section, so no outcome counts as a failure."
     elif lost:
@@ -104,7 +106,7 @@ def _is_expected_loss(verdict: Verdict, write: WriteVerdict) -> bool:
 
 
 def _write(write: WriteVerdict) -> Iterator[str]:
-    yield f"## {escape_markdown(name_of(write))}: {fate_of(write)}"
+    yield f"## {escape_markdown(format_write_name(write))}: {format_write_fate(write)}"
     yield ""
     yield inline_code(write.command)
     yield ""

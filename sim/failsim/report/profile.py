@@ -11,28 +11,34 @@ from rich.console import Console
 from rich.table import Table
 
 from failsim.cluster.generation import NEVER
-from failsim.cluster.profile import GENERATIONS, Generation, Number, Profile, release_of
-from failsim.report.terminal import say, symbols_for
+from failsim.cluster.profile import GENERATIONS, Generation, Number, Profile, resolve_release
+from failsim.report.terminal import choose_symbols, print_paragraph
 from failsim.scenario.times import format_time
 
 
 def show_profile(profile: Profile, release: str | None, out: Console) -> None:
     """Print every setting of one release, with its source."""
     generation = GENERATIONS[profile]
-    named = release_of(profile, release)
-    say(out, f"Profile {profile}, version {named} (available: {', '.join(generation.releases)})", style="bold")
+    named = resolve_release(profile, release)
+    print_paragraph(
+        out, f"Profile {profile}, version {named} (available: {', '.join(generation.releases)})", style="bold"
+    )
     for title, found in setting_groups(generation):
         out.print()
-        say(out, title, style="bold")
+        print_paragraph(out, title, style="bold")
         for name, number in found.items():
             stands = generation.at(number, named)
-            say(out, f"{symbols_for(out)['bullet']} {name}: {format_setting(title, name, stands)}", indent=2, hang=2)
+            print_paragraph(
+                out, f"{choose_symbols(out)['bullet']} {name}: {format_setting(title, name, stands)}", indent=2, hang=2
+            )
             word = "assumed: " if stands.assumed else ""
-            say(out, f"{word}{stands.source}", indent=4, hang=2, style="yellow" if stands.assumed else "dim")
+            print_paragraph(
+                out, f"{word}{stands.source}", indent=4, hang=2, style="yellow" if stands.assumed else "dim"
+            )
     out.print()
-    say(out, f"Checkpoints are stored {generation.images}.", hang=2)
-    say(out, generation.images_source, indent=4, hang=2, style="dim")
-    say(out, f"Event log source: {generation.log_source}")
+    print_paragraph(out, f"Checkpoints are stored {generation.images}.", hang=2)
+    print_paragraph(out, generation.images_source, indent=4, hang=2, style="dim")
+    print_paragraph(out, f"Event log source: {generation.log_source}")
 
 
 def show_differences(out: Console) -> None:

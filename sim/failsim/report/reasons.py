@@ -10,7 +10,7 @@ from typing import NamedTuple
 from failsim.history import events
 from failsim.history.fates import Cause, Fate
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.judge.warnings import wrong_cluster_warning
+from failsim.judge.warnings import warn_of_wrong_cluster
 from failsim.judge.write_record import ONLINE, PENDING, WriteRecord
 
 _CHANGES = "\0"
@@ -49,7 +49,7 @@ def explain_change(verdict: Verdict, write: WriteVerdict) -> Explanation:
         return explain_rejection(verdict, event.command)
     if write.fate is Fate.UNPROTECTED:
         missing = f"No checkpoint covers {write.key}, so a failover does not copy {_CHANGES} to another node."
-        return Explanation(tuple(filter(None, (missing, wrong_cluster_warning(verdict.begin, event.key)))))
+        return Explanation(tuple(filter(None, (missing, warn_of_wrong_cluster(verdict.begin, event.key)))))
     if write.fate is Fate.SUPERSEDED:
         unsaved = f"Even without the later change, {_CHANGES} would not survive a failover."
         if resource is None or not course.distance(resource):

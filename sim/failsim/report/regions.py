@@ -21,7 +21,7 @@ UNBOUNDED = 1e9
 """A bound beyond this many seconds counts as infinite."""
 
 
-def corners(region: Region, names: Sequence[str]) -> list[Point]:
+def compute_polygon(region: Region, names: Sequence[str]) -> list[Point]:
     """Return the region's box, clipped by its bounds on the difference or sum of the windows in `names`."""
     (left, right), *others = (region["bounds"][name] for name in names)
     low, high = others[0] if others else (0.0, 1.0)
@@ -47,7 +47,7 @@ def _cut(found: Sequence[Point], across: float, up: float, most: float) -> list[
     return kept
 
 
-def window_name(name: str) -> str:
+def format_window_name(name: str) -> str:
     """Return the readable name of a window, such as `step 2` for `step/2/1`."""
     return describe_choice(name)
 
@@ -55,7 +55,7 @@ def window_name(name: str) -> str:
 def describe_region(region: Region, loss_map: Mapping[str, Any] | None = None) -> str:
     """Describe the bounds as conditions. With the map's document, name the steps and omit redundant bounds."""
     axes: list[Mapping[str, Any]] = [
-        loss_map["axes"][name] if loss_map else {"name": window_name(name), "instant": False}
+        loss_map["axes"][name] if loss_map else {"name": format_window_name(name), "instant": False}
         for name in region["bounds"]
     ]
     bounds = [list(each) for each in region["bounds"].values()]

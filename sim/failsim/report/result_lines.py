@@ -9,21 +9,21 @@ from failsim.history.account import Entry
 from failsim.history.fates import Fate
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.expectations import Subject
-from failsim.judge.result import combined
+from failsim.judge.result import combine_results
 from failsim.judge.verdict import Verdict
 from failsim.report import account
-from failsim.report.checked import CheckResultData
+from failsim.report.check_result_data import CheckResultData
 from failsim.report.summary import format_count
 
 _ONE_TIMING = "only one timing is possible"
 
 
-def procedure_summary(verdict: Verdict, conditions: Sequence[OwnerCondition] = ()) -> str:
+def summarize_procedure(verdict: Verdict, conditions: Sequence[OwnerCondition] = ()) -> str:
     """The summary of one run of a procedure, such as `2 of 3 registry changes are lost.`"""
     if not verdict.passed:
         return _sentence((*_failures(verdict), *_unresolved(verdict.unresolved)))
     if not verdict.writes:
-        said = account.no_writes_summary(verdict).removesuffix(".")
+        said = account.summarize_no_writes(verdict).removesuffix(".")
         return _sentence((said[0].lower() + said[1:], *_depends(conditions)))
     total = len(verdict.writes)
     every = "both" if total == 2 else f"all {total:,}"
@@ -31,12 +31,12 @@ def procedure_summary(verdict: Verdict, conditions: Sequence[OwnerCondition] = (
     return _sentence((f"{changes} a failover{_if_owned(conditions)}", *_not_reached(verdict.not_reached)))
 
 
-def check_summary(
+def summarize_check(
     result: CheckResultData, disturbed: Mapping[str, CheckResultData], conditions: Sequence[OwnerCondition] = ()
 ) -> str:
     """The summary of `--check`. The counts of a failure are those of the shortest failing run."""
     checks = (result, *disturbed.values())
-    passed = combined(*(each.passed for each in checks))
+    passed = combine_results(*(each.passed for each in checks))
     total = sum(each.schedules for each in checks)
     open_ = [*_unresolved(entry for each in checks for entry in each.unresolved)]
     if any(each.unfinished for each in checks):
@@ -65,7 +65,7 @@ def check_summary(
     return _sentence(parts)
 
 
-def scenario_summary(verdict: Verdict) -> str:
+def summarize_scenario(verdict: Verdict) -> str:
     """The summary of one run of a scenario, such as `1 registry change is lost, as expected.`"""
     expect, failed = verdict.begin.expect, len(verdict.failures)
     parts = ["the run differs from the recorded one"] if verdict.diverged is not None else []
@@ -92,7 +92,7 @@ def scenario_summary(verdict: Verdict) -> str:
     return _sentence(parts)
 
 
-def scenarios_summary(verdicts: Sequence[Verdict]) -> str:
+def summarize_scenarios(verdicts: Sequence[Verdict]) -> str:
     """The summary of several scenarios."""
     results = Counter(verdict.passed for verdict in verdicts)
     words = {False: "failed", None: "could not be fully analyzed", True: "passed"}

@@ -12,17 +12,23 @@ from failsim.history import events
 from failsim.history.account import Entry
 from failsim.judge.advice import Advice
 from failsim.judge.conditions import OwnerCondition
-from failsim.judge.result import combined
+from failsim.judge.result import combine_results
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import describe_disturbance, line_ranges, summarize_names
+from failsim.judge.wording import describe_disturbance, format_line_ranges, summarize_names
 from failsim.report import account, terminal
 from failsim.report.check import describe_bounds
-from failsim.report.checked import CheckResultData
+from failsim.report.check_result_data import CheckResultData
+from failsim.report.finding_rows import (
+    FindingPrinter,
+    FindingRow,
+    list_failing_rows,
+    list_surviving_rows,
+    list_warning_rows,
+)
 from failsim.report.ignored_sentences import IgnoredText, show_ignored
-from failsim.report.listing import FindingPrinter, FindingRow, failing_rows, surviving_rows, warning_rows
-from failsim.report.result_lines import check_summary, procedure_summary
+from failsim.report.result_lines import summarize_check, summarize_procedure
 from failsim.report.summary import ReplayPrinter, format_count, show_last_line
-from failsim.report.terminal import say
+from failsim.report.terminal import print_paragraph
 
 MAX_ADVISED = 3
 """Without one fix for the whole procedure, commands are suggested for at most this many changes."""
@@ -48,7 +54,7 @@ class RunbookContext:
     verbose: bool = False
 
 
-def without_advice(verdict: Verdict) -> Verdict:
+def strip_advice(verdict: Verdict) -> Verdict:
     """The verdict without commands for single writes, which would compete with the recommendation."""
     withheld = Advice(withheld=True)
     return Verdict(
@@ -61,18 +67,18 @@ def show_runbook(verdict: Verdict, context: RunbookContext, out: Console) -> Non
     listing = FindingPrinter(context.file, out, verbose=context.verbose)
     _timeline(verdict, context, out)
     if verdict.passed is not False or context.verbose:
-        listing.changes(surviving_rows(verdict))
-    listing.changes(failing_rows(verdict))
+        listing.changes(list_surviving_rows(verdict))
+    listing.changes(list_failing_rows(verdict))
     _account(listing, verdict, verdict.unresolved, verdict.not_reached)
     _fix(verdict, context, out)
     _assumptions(verdict, verdict.assumptions, context, out)
     if verdict.passed is False and (verdict.begin.seed is not None or context.verbose):
         ReplayPrinter(out, verbose=context.verbose).show(verdict.replay)
     out.print()
-    show_last_line(out, verdict.passed, procedure_summary(verdict, context.conditions))
+    show_last_line(out, verdict.passed, summarize_procedure(verdict, context.conditions))
 
 
-def show_checked(
+def show_runbook_check(
     result: CheckResultData,
     disturbed: Mapping[str, CheckResultData],
     verdict: Verdict,
@@ -86,15 +92,15 @@ def show_checked(
     )
     checks = (result, *disturbed.values())
     disturbed = {describe_disturbance(what): each for what, each in disturbed.items()}
-    passed, shown = combined(*(each.passed for each in checks)), result.shortest or verdict
+    passed, shown = combine_results(*(each.passed for each in checks)), result.shortest or verdict
     _timeline(shown, context, out)
     if passed and result.uniform:
-        listing.changes(surviving_rows(verdict))
+        listing.changes(list_surviving_rows(verdict))
     rows = list(_rows(result))
     listing.changes(rows)
     _shortest(result, out)
     for line in result.unfinished:
-        say(out, f"Incomplete check: {line}", style="yellow", hang=2)
+        print_paragraph(out, f"Incomplete check: {line}", style="yellow", hang=2)
     _disturbances(disturbed, rows, listing, out)
     unresolved = {(entry.location, entry.text): entry for each in checks[:0:-1] for entry in each.unresolved}
     known = {(entry.location, entry.text) for entry in result.unresolved}
@@ -105,11 +111,11 @@ def show_checked(
     _fix(shown, context, out, passed=bool(passed))
     _assumptions(verdict, [entry for each in checks for entry in each.assumptions], context, out)
     for line in describe_bounds(result.bounds if context.verbose else {"windows": {}, "may": result.bounds["may"]}):
-        say(out, f"Checked: {line}", style="dim", hang=2)
+        print_paragraph(out, f"Checked: {line}", style="dim", hang=2)
     for each in checks:
         tokens.show(each.failing[0].token if each.failing else "")
     out.print()
-    show_last_line(out, passed, check_summary(result, disturbed, context.conditions))
+    show_last_line(out, passed, summarize_check(result, disturbed, context.conditions))
 
 
 def _disturbances(
@@ -132,7 +138,7 @@ def _disturbances(
 def _rows(result: CheckResultData) -> Iterator[FindingRow]:
     """The findings of a check. Those that depend on the timing say how often they occur."""
     runs = dict.fromkeys(each.run for each in result.failing if each.run is not None)
-    rows = {run: list(failing_rows(run)) for run in runs}
+    rows = {run: list(list_failing_rows(run)) for run in runs}
     labels = {run: {str(each): each.name for each in run.failed} for run in runs}
     for line, schedules, _, _, run in result.failing:
         found = [] if run is None else [row for row in rows[run] if row.label == labels[run].get(line)]
@@ -144,7 +150,7 @@ def _rows(result: CheckResultData) -> Iterator[FindingRow]:
 def _shortest(result: CheckResultData, out: Console) -> None:
     """How to get the first failure, if the default timing does not show it."""
     if result.failing and result.failing[0].departures:
-        say(out, f"Example of a failing timing: {'; '.join(result.failing[0].departures)}.", hang=2)
+        print_paragraph(out, f"Example of a failing timing: {'; '.join(result.failing[0].departures)}.", hang=2)
         out.print()
 
 
@@ -156,17 +162,19 @@ def _disturbance(what: str, result: CheckResultData, same: Iterable[str], out: C
         False: (f"same findings as {like}" if like else "the procedure can fail", "bold red"),
         None: ("inconclusive", "yellow"),
     }[result.passed]
-    say(out, f"If {what}: {outcome} ({format_count(result.schedules, 'timing')} checked).", style=style, hang=2)
+    print_paragraph(
+        out, f"If {what}: {outcome} ({format_count(result.schedules, 'timing')} checked).", style=style, hang=2
+    )
     for line in result.unfinished:
-        say(out, f"Incomplete check: {line}", style="yellow", indent=2, hang=2)
+        print_paragraph(out, f"Incomplete check: {line}", style="yellow", indent=2, hang=2)
     if result.skipping:
-        say(out, f"In some timings, {_without_change(result.skipping)}.", indent=2, hang=2)
+        print_paragraph(out, f"In some timings, {_without_change(result.skipping)}.", indent=2, hang=2)
 
 
 def _without_change(labels: Sequence[str]) -> str:
     """`lines 7-9 make no change`, for the labels of those lines."""
     numbers = [int(found[1]) for label in labels if (found := re.fullmatch(r"line (\d+)", label))]
-    names = line_ranges(numbers) if len(numbers) == len(labels) else summarize_names(labels)
+    names = format_line_ranges(numbers) if len(numbers) == len(labels) else summarize_names(labels)
     return f"{names} make{'s' * (len(labels) == 1)} no change"
 
 
@@ -174,7 +182,7 @@ def _unfinished(result: CheckResultData, disturbed: Mapping[str, CheckResultData
     """How to let an incomplete search finish."""
     if any(each.unfinished and not each.interrupted for each in (result, *disturbed.values())):
         hint = "To finish the check, raise --at-most or --within, or use a smaller --pace range."
-        say(out, hint, style="yellow", hang=2)
+        print_paragraph(out, hint, style="yellow", hang=2)
 
 
 def _timeline(verdict: Verdict, context: RunbookContext, out: Console) -> None:
@@ -188,28 +196,28 @@ def _account(
 ) -> None:
     listing.entries("not analyzed", unresolved)
     listing.entries("not reached", not_reached)
-    listing.changes(warning_rows(verdict))
+    listing.changes(list_warning_rows(verdict))
 
 
 def _fix(verdict: Verdict, context: RunbookContext, out: Console, *, passed: bool = True) -> None:
     """Warnings about the end state, and then the fix or the owner guard."""
-    for line in terminal.end_state(verdict):
-        say(out, f"Warning: {line}", style="yellow", hang=2)
+    for line in terminal.describe_end_state(verdict):
+        print_paragraph(out, f"Warning: {line}", style="yellow", hang=2)
     show_ignored(context.talk, out)
     terminal.show_conditions(context.conditions, out, passed=passed)
     if context.recommended:
-        say(out, context.recommended, style="bold", hang=2)
+        print_paragraph(out, context.recommended, style="bold", hang=2)
     elif not context.conditions:
         first = {write.location: write for write in reversed(verdict.told) if not write.survives}
         for write in sorted(first.values(), key=lambda write: write.id)[:MAX_ADVISED]:
             if write.advice or write.advised.fix:
-                say(out, f"For {write.location or write.label}:")
+                print_paragraph(out, f"For {write.location or write.label}:")
                 terminal.show_advice(write, out)
 
 
 def _assumptions(verdict: Verdict, assumed: Iterable[Entry], context: RunbookContext, out: Console) -> None:
-    for line in (*account.assumption_lines(assumed), *_setting(verdict, context)):
-        say(out, line, hang=2)
+    for line in (*account.format_assumptions(assumed), *_setting(verdict, context)):
+        print_paragraph(out, line, hang=2)
 
 
 def _setting(verdict: Verdict, context: RunbookContext) -> Iterator[str]:

@@ -6,12 +6,12 @@ from collections.abc import Iterable, Sequence
 
 from rich.console import Console
 
-from failsim.judge.result import combined
+from failsim.judge.result import combine_results
 from failsim.judge.verdict import Verdict
 from failsim.report import account
-from failsim.report.result_lines import scenario_summary, scenarios_summary
+from failsim.report.result_lines import summarize_scenario, summarize_scenarios
 from failsim.report.summary import RESULT_WORDS, STYLES, ReplayPrinter, show_last_line
-from failsim.report.terminal import say, show_run
+from failsim.report.terminal import print_paragraph, show_run
 
 
 def show_scenario(
@@ -20,7 +20,7 @@ def show_scenario(
     """Print the title, the timeline, each write, the notes and the last line. `token`: print that of a failure."""
     show_run(verdict, out, verbose=verbose)
     for line in notes:
-        say(out, line, style="dim")
+        print_paragraph(out, line, style="dim")
     if token and verdict.passed is False:
         ReplayPrinter(out, verbose=verbose).show(verdict.replay)
     show_outcome(verdict, out)
@@ -29,13 +29,13 @@ def show_scenario(
 def show_outcome(verdict: Verdict, out: Console) -> None:
     """Print what was not as expected, what was not analyzed or is assumed, and the last line."""
     _details(verdict, out, indent=0)
-    show_last_line(out, verdict.passed if verdict.diverged is None else None, scenario_summary(verdict))
+    show_last_line(out, verdict.passed if verdict.diverged is None else None, summarize_scenario(verdict))
 
 
-def show_briefly(verdict: Verdict, out: Console) -> None:
+def show_scenario_summary(verdict: Verdict, out: Console) -> None:
     """Print the result of one of several scenarios."""
-    line = f"{verdict.file}: {RESULT_WORDS[verdict.passed]}: {scenario_summary(verdict)}"
-    say(out, line, style=STYLES[verdict.passed].removeprefix("bold "), hang=4)
+    line = f"{verdict.file}: {RESULT_WORDS[verdict.passed]}: {summarize_scenario(verdict)}"
+    print_paragraph(out, line, style=STYLES[verdict.passed].removeprefix("bold "), hang=4)
     _details(verdict, out, indent=2)
 
 
@@ -43,14 +43,14 @@ def show_total(verdicts: Sequence[Verdict], out: Console, notes: Iterable[str] =
     """Print the notes and the last line for several scenarios."""
     out.print()
     for line in notes:
-        say(out, line, style="dim")
-    show_last_line(out, combined(*(each.passed for each in verdicts)), scenarios_summary(verdicts))
+        print_paragraph(out, line, style="dim")
+    show_last_line(out, combine_results(*(each.passed for each in verdicts)), summarize_scenarios(verdicts))
 
 
 def _details(verdict: Verdict, out: Console, *, indent: int) -> None:
     for failure in verdict.failures:
-        say(out, f"Not as expected: {failure}", style="bold red", indent=indent, hang=2)
-    for line in (*verdict.undecided, *account.not_reached_lines(verdict.not_reached)):
-        say(out, line, style="yellow", indent=indent, hang=2)
-    for line in account.assumption_lines(verdict.assumptions):
-        say(out, line, indent=indent, hang=2)
+        print_paragraph(out, f"Not as expected: {failure}", style="bold red", indent=indent, hang=2)
+    for line in (*verdict.undecided, *account.format_not_reached(verdict.not_reached)):
+        print_paragraph(out, line, style="yellow", indent=indent, hang=2)
+    for line in account.format_assumptions(verdict.assumptions):
+        print_paragraph(out, line, indent=indent, hang=2)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from rich.console import Console
 from rich.text import Text
 
-from failsim.report.terminal import printable, say, show_command
+from failsim.report.terminal import make_printable, print_paragraph, show_command
 
 RESULT_WORDS = {True: "PASS", False: "FAIL", None: "INCONCLUSIVE"}
 STYLES = {True: "bold green", False: "bold red", None: "bold yellow"}
@@ -18,7 +18,7 @@ def format_count(number: int, noun: str) -> str:
 
 def show_last_line(out: Console, passed: bool | None, text: str) -> None:
     """Print `PASS: text`, `FAIL: text` or `INCONCLUSIVE: text`. It is never wrapped, so it stays the last line."""
-    out.print(Text(printable(f"{RESULT_WORDS[passed]}: {text}", out), style=STYLES[passed]), soft_wrap=True)
+    out.print(Text(make_printable(f"{RESULT_WORDS[passed]}: {text}", out), style=STYLES[passed]), soft_wrap=True)
 
 
 class ReplayPrinter:
@@ -40,4 +40,6 @@ class ReplayPrinter:
             show_command(self._out, line, indent=indent)
         elif not self._hinted:
             self._hinted = True
-            say(self._out, "Add --verbose to print the command that replays this failure.", style="dim", indent=indent)
+            print_paragraph(
+                self._out, "Add --verbose to print the command that replays this failure.", style="dim", indent=indent
+            )

@@ -8,9 +8,9 @@ from rich.console import Console
 
 from failsim.history.expect import Expect
 from failsim.json_types import JsonObject
-from failsim.report.explored import fate_style, is_expected_loss, show_conclusion, show_incomplete
+from failsim.report.exploration_summary import fate_style, is_expected_loss, show_conclusion, show_incomplete
 from failsim.report.summary import ReplayPrinter, format_count
-from failsim.report.terminal import say, symbols_for
+from failsim.report.terminal import choose_symbols, print_paragraph
 
 Document = JsonObject
 
@@ -20,34 +20,34 @@ def show_sweep(
 ) -> None:
     """The whole result, from its JSON document. `replays`: the token of the first run with each failure."""
     runs = format_count(document["seeds"], "run")
-    say(out, document["scenario"], style="bold")
+    print_paragraph(out, document["scenario"], style="bold")
     file = f"{document['file']}: " if document["file"] else ""
     drawn = (
         "guided toward rare outcomes, so the percentages are not probabilities"
         if document["guided"]
         else "with random timing; 95% confidence intervals in brackets"
     )
-    say(out, f"{file}{runs} {drawn}", style="dim")
+    print_paragraph(out, f"{file}{runs} {drawn}", style="dim")
     for label, swept in document["writes"].items():
         out.print()
-        say(out, label, style="bold")
+        print_paragraph(out, label, style="bold")
         for fate, share in swept["fates"].items():
             mark = ", as expected" * is_expected_loss(expect, label, fate, swept["causes"])
             _share(fate + mark, share, out, style=fate_style(fate))
         _causes(swept["causes"], out)
     if document["anomalies"]:
         out.print()
-        say(out, "anomalies", style="bold")
+        print_paragraph(out, "anomalies", style="bold")
         for kind, share in document["anomalies"].items():
             _share(kind, share, out, style="yellow")
     out.print()
     tokens = ReplayPrinter(out, verbose=verbose)
     for failure, token in zip(document["failures"], replays, strict=True):
-        say(out, f"{symbols_for(out)['bad']} {failure}", style="bold red", hang=2)
+        print_paragraph(out, f"{choose_symbols(out)['bad']} {failure}", style="bold red", hang=2)
         tokens.show(token, indent=2)
     show_incomplete(document, out)
     if document["passed"] and expect.stated:
-        say(out, "A sweep tests a sample of timings. Use 'failsim check' to test all of them.", style="dim")
+        print_paragraph(out, "A sweep tests a sample of timings. Use 'failsim check' to test all of them.", style="dim")
     fates = {label: swept["fates"] for label, swept in document["writes"].items()}
     show_conclusion(document, fates, expect, f"in {runs}", out)
 
@@ -57,12 +57,12 @@ def _share(what: str, share: Document, out: Console, *, style: str) -> None:
     if "ci95" in share:
         told += f" [{' to '.join(map(percent, share['ci95']))}]"
     runs = format_count(share["count"], "run")
-    say(out, f"{what}: {told}, {runs}, first seed {share['first_seed']}", indent=2, hang=2, style=style)
+    print_paragraph(out, f"{what}: {told}, {runs}, first seed {share['first_seed']}", indent=2, hang=2, style=style)
 
 
 def _causes(causes: Document, out: Console) -> None:
     for cause, share in causes.items():
-        say(
+        print_paragraph(
             out,
             f"cause {cause}: {format_count(share['count'], 'run')}, first seed {share['first_seed']}",
             indent=2,

@@ -19,7 +19,7 @@ from failsim.history import events
 from failsim.history.events import AnyEvent, Change
 from failsim.history.fates import Fate
 from failsim.judge.conditions import OwnerCondition
-from failsim.judge.explain import describe_misfit
+from failsim.judge.explain import describe_bad_value
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import MAX_LISTED, format_clock, summarize_names
 from failsim.registry import KeyPath
@@ -57,7 +57,7 @@ def console(file: IO[str] | None = None, *, width: int | None = None, stderr: bo
     return _Console(file=file, width=width, stderr=stderr, highlight=False, emoji=False, markup=False, soft_wrap=False)
 
 
-def symbols_for(out: Console) -> dict[str, str]:
+def choose_symbols(out: Console) -> dict[str, str]:
     """Return the Unicode symbols, or ASCII replacements if the output's encoding lacks them."""
     nice = {"bar": "│", "dot": "●", "bullet": "•", "ok": "✓", "bad": "✗", "arrow": "→", "rule": "─"}
     plain = {"bar": "|", "dot": "*", "bullet": "-", "ok": "+", "bad": "x", "arrow": "->", "rule": "-"}
@@ -70,30 +70,32 @@ def symbols_for(out: Console) -> dict[str, str]:
 
 def show_run(verdict: Verdict, out: Console, *, verbose: bool = False) -> None:
     """Print the title, timeline, writes, anomalies, and the resources that are not online at the end."""
-    say(out, verdict.begin.scenario, style="bold")
-    say(out, subtitle(verdict), style="dim")
+    print_paragraph(out, verdict.begin.scenario, style="bold")
+    print_paragraph(out, format_subtitle(verdict), style="dim")
     out.print()
     show_timeline(verdict, out, verbose=verbose)
     out.print()
     show_writes(verdict.told, out)
     for each in verdict.anomalies:
         node = f" on {each.node}" if each.node else ""
-        say(out, f"Anomaly ({each.kind}) at {format_clock(each.at)}{node}: {each.detail}", style="yellow", hang=2)
-    for line in end_state(verdict):
-        say(out, line, style="yellow", hang=2)
+        print_paragraph(
+            out, f"Anomaly ({each.kind}) at {format_clock(each.at)}{node}: {each.detail}", style="yellow", hang=2
+        )
+    for line in describe_end_state(verdict):
+        print_paragraph(out, line, style="yellow", hang=2)
 
 
-def end_state(verdict: Verdict) -> Iterator[str]:
+def describe_end_state(verdict: Verdict) -> Iterator[str]:
     """A sentence for each resource that is not online at the end, with the registry value that stops its process."""
     misfits = {each.resource: each.misfit for each in verdict.history if isinstance(each, events.ProcessEnded)}
     for name, found in verdict.resources.items():
         if found["state"] != "Online":
             misfit = misfits.get(name)
-            why = "" if misfit is None else f" Its process crashes: {describe_misfit(misfit)}."
+            why = "" if misfit is None else f" Its process crashes: {describe_bad_value(misfit)}."
             yield f"{name} is {found['state']} at the end.{why}"
 
 
-def subtitle(verdict: Verdict) -> str:
+def format_subtitle(verdict: Verdict) -> str:
     """Summarize the run's file and settings in one line."""
     begin = verdict.begin
     seed = "" if begin.seed is None else f", seed {begin.seed}"
@@ -107,14 +109,14 @@ def subtitle(verdict: Verdict) -> str:
 def show_conditions(conditions: Iterable[OwnerCondition], out: Console, *, passed: bool = True) -> None:
     """The owners on which a pass depends, each with the guard to add."""
     for condition in conditions:
-        say(out, account.describe_condition(condition, passed=passed), style="yellow", hang=2)
+        print_paragraph(out, account.describe_condition(condition, passed=passed), style="yellow", hang=2)
         if condition.others:
             show_command(out, condition.guard, indent=4)
 
 
-def say(out: Console, text: str, *, style: str = "", indent: int = 0, hang: int = 0) -> None:
+def print_paragraph(out: Console, text: str, *, style: str = "", indent: int = 0, hang: int = 0) -> None:
     """Print a wrapped paragraph in the output's encoding. `hang` indents all lines but the first."""
-    text = printable(text, out)
+    text = make_printable(text, out)
     width = max(20, out.width - indent)
     lines = _wrapped(text, width - hang)
     for number, line in enumerate(lines):
@@ -124,12 +126,14 @@ def say(out: Console, text: str, *, style: str = "", indent: int = 0, hang: int 
 
 def show_command(out: Console, text: str, *, indent: int = 6) -> None:
     """Print a command without wrapping, so that it can be copied."""
-    out.print(Text(" " * indent + printable(text, out), style="bold cyan"), soft_wrap=True)
-    if printable(text, out).split() != text.split():
-        say(out, "Do not copy the line above: this console cannot show it exactly. Use --json.", indent=indent)
+    out.print(Text(" " * indent + make_printable(text, out), style="bold cyan"), soft_wrap=True)
+    if make_printable(text, out).split() != text.split():
+        print_paragraph(
+            out, "Do not copy the line above: this console cannot show it exactly. Use --json.", indent=indent
+        )
 
 
-def printable(text: str, out: Console) -> str:
+def make_printable(text: str, out: Console) -> str:
     """Replace characters that the output's encoding lacks with `?`, and unprintable ones with spaces."""
     encoding = out.encoding or "ascii"
     try:
@@ -196,17 +200,17 @@ def _name(write: WriteVerdict, shared: Counter[str | None]) -> str:
 
 
 def _write(write: WriteVerdict, name: str, out: Console) -> None:
-    sign = symbols_for(out)
+    sign = choose_symbols(out)
     cause = f" ({write.cause})" if write.cause else ""
     head = Text.assemble(
         (f"{sign['dot']} ", STYLES[write.fate]),
-        (printable(name, out), "bold"),
+        (make_printable(name, out), "bold"),
         " ",
         (f"{write.fate.upper()}{cause}", STYLES[write.fate]),
     )
     out.print(head, soft_wrap=True)
     for sentence in write.why:
-        say(out, f"{sign['bullet']} {sentence}", indent=2, hang=2)
+        print_paragraph(out, f"{sign['bullet']} {sentence}", indent=2, hang=2)
     if write.advice or write.fate not in (Fate.LOST, Fate.STRANDED):  # their explanation ends with the fix
         show_advice(write, out, indent=4)
     out.print()
@@ -215,11 +219,11 @@ def _write(write: WriteVerdict, name: str, out: Console) -> None:
 def show_advice(write: WriteVerdict, out: Console, *, indent: int = 2) -> None:
     """Print the fix for one write, with its commands if it has any."""
     if write.advice:
-        say(out, write.advised.heading(write.fate), indent=indent, style="bold")
+        print_paragraph(out, write.advised.heading(write.fate), indent=indent, style="bold")
         for line in write.advice:
             show_command(out, line)
     elif write.advised.fix:
-        say(out, f"Fix: {write.advised.fix}.", indent=indent, style="bold")
+        print_paragraph(out, f"Fix: {write.advised.fix}.", indent=indent, style="bold")
 
 
 # --- the timeline -----------------------------------------------------------------------------------------------
@@ -239,7 +243,7 @@ def show_timeline(verdict: Verdict, out: Console, *, verbose: bool = False) -> N
     lanes = [*verdict.begin.nodes, shared]
     if out.width < max(NARROW, 12 + 16 * len(lanes)):
         for at, lane, text, style in rows:
-            say(out, f"{format_clock(at)} {lane}: {text}", style=style, hang=4)
+            print_paragraph(out, f"{format_clock(at)} {lane}: {text}", style=style, hang=4)
         return
     table = Table(box=None, padding=(0, 1), pad_edge=False, show_edge=False, expand=False)
     times = max(len("time"), *(len(format_clock(at)) for at, *_ in rows))
@@ -247,14 +251,14 @@ def show_timeline(verdict: Verdict, out: Console, *, verbose: bool = False) -> N
     widths = dict.fromkeys(lanes, width) | {shared: out.width - times - len(lanes) * 2 - width * (len(lanes) - 1)}
     table.add_column("time", justify="right", style="dim", no_wrap=True, width=times)
     for lane in lanes:
-        table.add_column(printable(lane, out), overflow="fold", width=widths[lane])
+        table.add_column(make_printable(lane, out), overflow="fold", width=widths[lane])
     previous = None
-    bar = symbols_for(out)["bar"]
+    bar = choose_symbols(out)["bar"]
     for at, lane, text, style in rows:
         cells = [Text(bar, style="dim") for _ in lanes]
         if lane in lanes:
             shown = text if len(text) <= MAX_CELL_LENGTH else f"{text[:MAX_CELL_LENGTH]} ..."
-            cells[lanes.index(lane)] = Text("\n".join(_folded(printable(shown, out), widths[lane])), style=style)
+            cells[lanes.index(lane)] = Text("\n".join(_folded(make_printable(shown, out), widths[lane])), style=style)
         table.add_row("" if at == previous else format_clock(at), *cells)
         previous = at
     for line in out.render_lines(table):
@@ -358,7 +362,7 @@ def _told(
         case events.Quarantined(resource=resource, changes=changes):
             return f"{resource}: {_changes(changes)} quarantined{named(': ', event.writes)}", "magenta", NO_NODE
         case events.ProcessEnded(resource=resource, misfit=events.Misfit() as misfit):
-            return f"{resource} crashes: {describe_misfit(misfit)}", "bold red", None
+            return f"{resource} crashes: {describe_bad_value(misfit)}", "bold red", None
         case events.ProcessEnded(resource=resource, reason="terminated"):
             return f"{resource} is not responding and is terminated", "red", None
         case events.HiveReverted(to=to):

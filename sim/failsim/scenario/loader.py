@@ -14,13 +14,13 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from failsim.scenario.loading.cluster import cluster
-from failsim.scenario.loading.expectations import expect, labelled
+from failsim.scenario.loading.expectations import add_default_labels, expect
 from failsim.scenario.loading.registries import checkpointed, healthy, registry
-from failsim.scenario.loading.source import Source, entries, pairs
-from failsim.scenario.loading.steps import Steps
-from failsim.scenario.misplaced import is_misplaced, suggest_command
+from failsim.scenario.loading.source import Source, entries, get_mapping_items
+from failsim.scenario.loading.steps import StepLoader
 from failsim.scenario.model import Scenario
 from failsim.scenario.schema import validate_document
+from failsim.scenario.wrong_file_hints import is_misplaced, suggest_command
 from failsim.syntax.yaml_document import ScenarioError, YamlNode, compose, read_bytes
 from failsim.text import WESTERN_CODE_PAGE, is_code_page
 
@@ -66,7 +66,7 @@ def _scenario(source: Source, document: YamlNode, digest: str) -> Scenario:
     healthy(source, plan, cluster_item, registries)
     until_item = document.get("until")
     until = None if until_item is None else source.time(until_item)
-    steps = Steps(source, plan, stored=True)
+    steps = StepLoader(source, plan, stored=True)
     taken = steps.steps(document.get("steps"), until)
     may = tuple(steps.may(item) for item in entries(document.get("may")))
     expected = expect(source, steps, document.get("expect"))
@@ -75,12 +75,12 @@ def _scenario(source: Source, document: YamlNode, digest: str) -> Scenario:
         about="" if about is None else " ".join(about.value.split()),
         cluster=plan,
         registry=registries,
-        steps=labelled(taken, expected),
+        steps=add_default_labels(taken, expected),
         until=until,
         may=may,
         choices={
             name: each.value if isinstance(each.value, int) else source.time(each)
-            for name, each in pairs(document.get("choices"))
+            for name, each in get_mapping_items(document.get("choices"))
         },
         expect=expected,
         file="" if source.file == NO_FILE else source.file,

@@ -20,7 +20,7 @@ from failsim.history.fates import AnomalyKind, Cause, Fate
 from failsim.json_types import JsonObject
 from failsim.scenario.model import FaultKind
 from failsim.scenario.times import TIME_PATTERN, suggest_time
-from failsim.syntax.yaml_document import ScenarioError, YamlNode, did_you_mean, one_of, quoted
+from failsim.syntax.yaml_document import ScenarioError, YamlNode, did_you_mean, join_with_or, quoted
 
 Schema = JsonObject
 
@@ -199,7 +199,7 @@ CLUSTER = _object(
         "release": {
             "anyOf": [{"type": "string"}, {"type": "integer"}],
             "description": "the Windows Server version, which also selects the profile: "
-            + "; ".join(f"{one_of(each.releases)} for {name}" for name, each in GENERATIONS.items()),
+            + "; ".join(f"{join_with_or(each.releases)} for {name}" for name, each in GENERATIONS.items()),
         },
         "quorum": QUORUM,
         "defaults": DEFAULTS,
@@ -360,15 +360,15 @@ _NAMES = {
 
 def validate_document(item: YamlNode, file: str, described: Schema = SCENARIO, where: str = "the scenario") -> None:
     """Raise ScenarioError at the first schema violation."""
-    if described is CLUSTER["properties"]["profile"] and (release := release_in(str(item.value))):
-        problem = f"'profile' must be {one_of(Profile)}; for Windows Server {release}, write 'release: {release}'"
+    if described is CLUSTER["properties"]["profile"] and (release := find_release(str(item.value))):
+        problem = f"'profile' must be {join_with_or(Profile)}; for Windows Server {release}, write 'release: {release}'"
         raise ScenarioError(file, item.line, item.column, problem)
     if "anyOf" in described:
         alternatives = _alternatives(described)
         fitting = [each for each in alternatives if _fits(item, each)]
         if not fitting:
             _refuse_unitless(item, file, alternatives, where)
-            kinds = one_of(dict.fromkeys(_NAMES[each["type"]] for each in alternatives))
+            kinds = join_with_or(dict.fromkeys(_NAMES[each["type"]] for each in alternatives))
             raise ScenarioError(file, item.line, item.column, f"{where} is {_shown(item)}; expected {kinds}")
         described = _nearest_alternative(item, fitting)
     elif not _fits(item, described):
@@ -383,7 +383,7 @@ def validate_document(item: YamlNode, file: str, described: Schema = SCENARIO, w
         _check_scalar(item, file, described, where)
 
 
-def release_in(text: str) -> str | None:
+def find_release(text: str) -> str | None:
     """The release that a text such as `Server 2012R2` ends with."""
     squeezed = re.sub(r"[\s_-]", "", text).lower()
     return next((each for each in RELEASES if squeezed.endswith(each.replace(" ", "").lower())), None)
@@ -400,7 +400,7 @@ def _wanted(item: YamlNode, described: Schema) -> str:
     """Describe the expected value, with the corrected spelling if the intent is clear."""
     name = _NAMES[described["type"]]
     if "enum" in described:
-        return one_of(described["enum"])
+        return join_with_or(described["enum"])
     if described["type"] == "array" and isinstance(item.value, dict):
         return f"{name}, with '- ' before each entry"
     if described.get("items") == WORD and isinstance(item.value, str) and item.value:
@@ -473,7 +473,7 @@ def _check_scalar(item: YamlNode, file: str, described: Schema, where: str) -> N
             if described["enum"] in _EXPLAINED and "did you mean" not in hint:
                 hint += f" ({described['description']})"
         else:
-            hint = f"; expected {one_of(described['enum'])}"
+            hint = f"; expected {join_with_or(described['enum'])}"
         raise ScenarioError(file, item.line, item.column, f"{where} is {quoted(value)}{hint}")
     if "pattern" in described and not re.match(described["pattern"], value):
         hint = suggest_time(value) if described["pattern"] in (TIME_PATTERN, AFTER["pattern"]) else ""

@@ -11,7 +11,7 @@ from failsim.history.account import Entry, Location, Status
 from failsim.shells.environment import ScriptEnvironment
 from failsim.shells.filesystem import decode_unicode
 from failsim.shells.protocol import Note, ShellRequest, Skipped
-from failsim.shells.reasons import MARK_HARMLESS, code_of, remedy_of
+from failsim.shells.reasons import MARK_HARMLESS, get_reason_code, get_remedy
 
 _MARKER = r"(?:<?\#|::|//|@?\brem\b)\s*failsim:\s*harmless\b"
 _ABOVE = re.compile(rf"\s*{_MARKER}", re.IGNORECASE)
@@ -22,7 +22,7 @@ UNACCOUNTED = "failsim did not record which commands ran; this is a bug in fails
 
 
 @lru_cache(64)
-def marked_lines(text: str) -> frozenset[int]:
+def find_harmless_markers(text: str) -> frozenset[int]:
     """The lines that have a `failsim: harmless` comment on them, or alone on the line above."""
     found = set()
     for number, line in enumerate(text.split("\n"), 1):
@@ -40,12 +40,12 @@ def _without_strings(line: str) -> str:
 
 def _is_marked(location: Location, text: str, surroundings: ScriptEnvironment) -> bool:
     called = surroundings.data(location.file) if location.file else None
-    if called is not None and location.line in marked_lines(decode_unicode(called)):
+    if called is not None and location.line in find_harmless_markers(decode_unicode(called)):
         return True
-    return location.main_line in marked_lines(text)
+    return location.main_line in find_harmless_markers(text)
 
 
-def entry_of(asked: Skipped) -> Entry:
+def make_account_entry(asked: Skipped) -> Entry:
     """Return the account entry for a skipped command."""
     location = asked.location or Location(asked.line)
     return Entry(Status.UNRESOLVED, location, asked.text, asked.why, asked.remedy, code=asked.code)
@@ -54,15 +54,15 @@ def entry_of(asked: Skipped) -> Entry:
 def apply_markers_and_remedy(asked: ShellRequest, text: str, surroundings: ScriptEnvironment) -> ShellRequest:
     """Add a remedy to an unresolved command, or make it an assumption if a comment declares it harmless."""
     if isinstance(asked, Skipped):
-        entry = entry_of(asked)
+        entry = make_account_entry(asked)
     elif isinstance(asked, Note) and asked.entry.status is Status.UNRESOLVED:
         entry = asked.entry
     else:
         return asked
     if _is_marked(entry.location, text, surroundings):
         return Note(Entry(Status.ASSUMED, entry.location, entry.text, "declared harmless by a comment"))
-    why, remedy = str(entry.why), entry.remedy or remedy_of(entry.why) or MARK_HARMLESS
-    code = entry.code or code_of(entry.why)
+    why, remedy = str(entry.why), entry.remedy or get_remedy(entry.why) or MARK_HARMLESS
+    code = entry.code or get_reason_code(entry.why)
     if isinstance(asked, Skipped):
         return replace(asked, why=why, remedy=remedy, code=code)
     return Note(replace(entry, why=why, remedy=remedy, code=code))

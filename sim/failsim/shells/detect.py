@@ -11,8 +11,8 @@ from failsim.commands.hints import PROMPT
 from failsim.commands.transcript import (
     COMMENT,
     SourceLine,
-    begins_a_command,
-    logical_lines,
+    is_command_line,
+    join_continued_lines,
     rewrite_sessions,
     strip_prompts,
     to_batch_syntax,
@@ -35,7 +35,7 @@ class ProcedureForm(StrEnum):
     TICKET = "prose"
 
 
-class Detected(NamedTuple):
+class DetectedProcedure(NamedTuple):
     """A procedure's form, and its text without pasted prompts and output. `is_file`: it runs as a script file."""
 
     form: ProcedureForm
@@ -80,22 +80,26 @@ _SHELL_LOGIC = {
 """Assignments and control flow, which need an interpreter: `$x = 1`, `foreach (`, `set A=1`, `goto end`."""
 
 
-def detect(text: str, file: str, surroundings: ScriptEnvironment, *, line_by_line: bool = True) -> Detected:
+def detect(text: str, file: str, surroundings: ScriptEnvironment, *, line_by_line: bool = True) -> DetectedProcedure:
     """Classify a text. `line_by_line` False: reading it as plain commands has failed, so a shell is preferred."""
     named = _ENDINGS.get(PureWindowsPath(file).suffix.lower())
     if named is not None and not _is_pasted_session(text, ProcedureForm(named)):
-        return Detected(ProcedureForm(named), text, is_file=True)
+        return DetectedProcedure(ProcedureForm(named), text, is_file=True)
     if not line_by_line:
-        return Detected(ProcedureForm(shell_for_text(text, surroundings) or ProcedureForm.COMMANDS), text)
-    from failsim.tickets.layout import layout_of
+        return DetectedProcedure(ProcedureForm(shell_for_text(text, surroundings) or ProcedureForm.COMMANDS), text)
+    from failsim.tickets.layout import get_ticket_layout
 
-    prose = layout_of(text).is_prose  # line by line, its sentences would be mistaken for output
+    prose = get_ticket_layout(text).is_prose  # line by line, its sentences would be mistaken for output
     bare = strip_prompts(text) if is_transcript(text) and not prose else text
     shell = shell_for_text(bare, surroundings) if prose or has_shell_logic(bare) else None
-    return Detected(ProcedureForm.COMMANDS, text) if shell is None else Detected(ProcedureForm(shell), bare)
+    return (
+        DetectedProcedure(ProcedureForm.COMMANDS, text)
+        if shell is None
+        else DetectedProcedure(ProcedureForm(shell), bare)
+    )
 
 
-def as_script(detected: Detected) -> str:
+def typed_lines_to_script(detected: DetectedProcedure) -> str:
     """The script that does what the lines do when they are typed at a prompt."""
     form, text, _ = detected
     return (
@@ -114,14 +118,14 @@ def is_script(file: str) -> bool:
 
 def is_transcript(text: str) -> bool:
     """Return whether any line starts with a shell prompt."""
-    return any(PROMPT.match(line.value) for line in logical_lines(text))
+    return any(PROMPT.match(line.value) for line in join_continued_lines(text))
 
 
 def _is_pasted_session(text: str, form: ProcedureForm) -> bool:
     """Whether a file that is named like a script has a prompt where a statement would begin."""
     if not is_transcript(text):
         return False
-    prompts = (PROMPT.match(line.value) for line in logical_lines(_NO_CODE[form].sub(" _ ", text)))
+    prompts = (PROMPT.match(line.value) for line in join_continued_lines(_NO_CODE[form].sub(" _ ", text)))
     return any(prompt is not None and not _REDIRECTED.match(prompt[0]) for prompt in prompts)
 
 
@@ -140,14 +144,14 @@ def has_shell_logic(text: str) -> bool:
 
 def shell_for_text(text: str, surroundings: ScriptEnvironment) -> str | None:
     """Return the name of the shell that the text needs, or None for a plain list of commands."""
-    from failsim.shells.powershell.self_contained import knows
+    from failsim.shells.powershell.self_contained import has_only_known_commands
     from failsim.shells.ticket import prose
     from failsim.tickets.layout import RESTARTS
 
     needed = next((shell for shell, each in _SHELL_LOGIC.items() if each.search(text)), None)
-    if needed == "powershell" and knows(text):
+    if needed == "powershell" and has_only_known_commands(text):
         return needed
-    typed = list(logical_lines(text))
+    typed = list(join_continued_lines(text))
     if all(map(_is_command_or_filler, typed)) and (needed or not any(RESTARTS.match(line.value) for line in typed)):
         return needed or ("prose" if _has_instructions(text, surroundings) else None)
     try:
@@ -159,13 +163,19 @@ def shell_for_text(text: str, surroundings: ScriptEnvironment) -> str | None:
 def _has_instructions(text: str, surroundings: ScriptEnvironment) -> bool:
     """Return whether the text says which nodes run its commands, or states the cluster's condition."""
     from failsim.tickets.ambiguity import check_ambiguity
-    from failsim.tickets.items import Instruction, Unclassified
-    from failsim.tickets.layout import layout_of
+    from failsim.tickets.items import Instruction, UnclassifiedClause
+    from failsim.tickets.layout import get_ticket_layout
     from failsim.tickets.reader import parse_ticket
 
     reading = parse_ticket(text, surroundings.names, surroundings.registry or EMPTY)
-    found = [] if reading is None else check_ambiguity(reading, layout_of(text), surroundings.names, surroundings.node)
-    return any(each.nodes if isinstance(each, Instruction) else not isinstance(each, Unclassified) for each in found)
+    found = (
+        []
+        if reading is None
+        else check_ambiguity(reading, get_ticket_layout(text), surroundings.names, surroundings.node)
+    )
+    return any(
+        each.nodes if isinstance(each, Instruction) else not isinstance(each, UnclassifiedClause) for each in found
+    )
 
 
 def _is_command_or_filler(line: SourceLine) -> bool:
@@ -175,4 +185,4 @@ def _is_command_or_filler(line: SourceLine) -> bool:
         return False  # `Timeout: 30 -> 60`
     decides = any(each.match(line.value) for each in _SHELL_LOGIC.values())
     between = COMMENT.match(line.value) is not None or line.value.startswith(":")
-    return decides or between or begins_a_command(line)
+    return decides or between or is_command_line(line)

@@ -10,11 +10,11 @@ from msgspec import Struct
 from failsim.cluster.plan import ClusterPlan
 from failsim.commands.arguments import ClusterNames, CommandError, FileReaders, show
 from failsim.commands.requests import CompareKeys, QueryKey
-from failsim.commands.services import running_services
+from failsim.commands.services import list_service_resources
 from failsim.registry import EMPTY, HiveError, KeyPath, KeyTree, physical, read_hive
 from failsim.registry.placeholders import NOT_COLLECTED, PLACEHOLDER, is_placeholder
 from failsim.registry.reg_text import RegFile, RegTextError, import_reg
-from failsim.shells.filesystem import FileContent, FileSystem, SuppliedFile, WrittenFile, bytes_of
+from failsim.shells.filesystem import FileContent, FileSystem, SuppliedFile, WrittenFile, get_file_bytes
 from failsim.shells.inputs import Inputs
 from failsim.shells.known_keys import HIDDEN_DATA, KnownRegistry
 from failsim.shells.reasons import CORRECT_NAME, FILE_NOT_FOUND, SUPPLY_FILE, Reason, prefix_reason
@@ -58,14 +58,14 @@ class ScriptEnvironment(Struct, frozen=True):
             content = self.held(name, disks, node)
             if isinstance(content, WrittenFile) and content.unknown:
                 raise CommandError(prefix_reason(f"the content of {show(name)}", content.unknown))
-            text = bytes_of(content)
+            text = get_file_bytes(content)
             try:
                 return None if text is None else import_reg(text, code_page=self.code_page)
             except RegTextError as error:
                 raise CommandError(f"{show(name)}, line {error.line}: {error.message}") from None
 
         def tree(name: str) -> KeyTree | None:
-            text = bytes_of(self.held(name, disks, node))
+            text = get_file_bytes(self.held(name, disks, node))
             try:
                 return None if text is None else read_hive(text)
             except HiveError as error:
@@ -175,10 +175,10 @@ class ScriptEnvironment(Struct, frozen=True):
         return self.files.get(PureWindowsPath(name.strip('" ')).name.lower())
 
 
-def names_of(plan: ClusterPlan) -> ClusterNames:
+def collect_cluster_names(plan: ClusterPlan) -> ClusterNames:
     """Return the cluster's object names, for resolving names in commands."""
     services = {}
     for name in plan.resources:
         services[plan.service_name(name)] = name
     named = (plan.nodes, tuple(plan.groups), tuple(plan.resources), services, tuple(plan.network_names))
-    return ClusterNames(*named, plan.name, running_services(plan))
+    return ClusterNames(*named, plan.name, list_service_resources(plan))

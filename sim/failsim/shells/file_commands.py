@@ -12,7 +12,7 @@ from collections.abc import Sequence
 
 from failsim.shells.environment import ScriptEnvironment
 from failsim.shells.filesystem import FileContent, FileSystem, WrittenFile
-from failsim.shells.reasons import not_supplied
+from failsim.shells.reasons import not_supplied_reason
 
 FILE_TOOLS = ("copy", "move", "ren", "rename", "del", "erase", "xcopy", "robocopy")
 
@@ -67,7 +67,7 @@ def copy_files(
         if not files and around.has(source, disks, node) is False:
             return None
         if not files and set("*?").isdisjoint(name):
-            files = {name: WrittenFile("", not_supplied(source))}
+            files = {name: WrittenFile("", not_supplied_reason(source))}
     into = folder or target.endswith(("\\", "/", ":", ".")) or bool(ntpath.splitext(name)[1] and not _ending(target))
     for inner, content in files.items():
         disks = disks.having(f"{target}\\{inner}" if into else target, there or node, content)

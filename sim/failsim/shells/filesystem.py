@@ -174,7 +174,7 @@ class FileSystem(Struct, frozen=True):
         return {name: each for name, each in inner.items() if fnmatchcase(name, last.replace("*.*", "*"))}
 
 
-def text_of(content: FileContent) -> WrittenFile | None:
+def get_file_text(content: FileContent) -> WrittenFile | None:
     """Return a file's text, or None if it is not a text file."""
     if isinstance(content, SavedKeyFile):
         return WrittenFile(write_reg(content.tree, content.key).decode("utf-16")) if content.text else None
@@ -182,21 +182,21 @@ def text_of(content: FileContent) -> WrittenFile | None:
         try:
             return WrittenFile(re.sub(r"\r(?!\n)", "\n", read_text(content.data, content.code_page).text))
         except TextError as error:
-            return unreadable_file(error)
+            return make_undecodable_text(error)
     return content
 
 
-def unreadable_file(error: TextError) -> WrittenFile:
+def make_undecodable_text(error: TextError) -> WrittenFile:
     """The unknown text of a file that cannot be decoded."""
     return WrittenFile("", f"depends on a file that cannot be read (line {error.line}: {error.problem})")
 
 
-def registry_file(content: FileContent) -> SavedKeyFile | RegFile | None:
+def parse_registry_file(content: FileContent) -> SavedKeyFile | RegFile | None:
     """Parse a file as `reg` would; return None if `reg` cannot read it."""
     try:
         match content:
             case WrittenFile(unknown=""):
-                return import_reg(bytes_of(content) or b"")
+                return import_reg(get_file_bytes(content) or b"")
             case SuppliedFile(data=data) if data.startswith(b"regf"):
                 return SavedKeyFile(KeyPath(()), read_hive(data), text=False)
             case SuppliedFile(data=data, code_page=code_page):
@@ -206,7 +206,7 @@ def registry_file(content: FileContent) -> SavedKeyFile | RegFile | None:
     return content if isinstance(content, SavedKeyFile) else None
 
 
-def bytes_of(content: FileContent) -> bytes | None:
+def get_file_bytes(content: FileContent) -> bytes | None:
     """Return the bytes of a written or supplied file; None for a saved key or a missing file."""
     if isinstance(content, WrittenFile):
         return content.text.encode("utf-8", "surrogatepass")

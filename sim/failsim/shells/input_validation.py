@@ -60,7 +60,7 @@ def validate_inputs(
         {_variable(name): str(value) for name, value in (env or {}).items()},
         tuple(map(_declared, names)),
     )
-    for key, value in as_keys(inputs).items():
+    for key, value in inputs_to_step_keys(inputs).items():
         texts = [value] if isinstance(value, str) else [*value, *(value.values() if isinstance(value, dict) else ())]
         if re.search("[\ud800-\udfff]", "".join(texts)):  # bytes that Python could not decode (PEP 383)
             raise InputError(key, "contains bytes that are not valid text; check the terminal's encoding")
@@ -106,12 +106,12 @@ def check_inputs_for_shell(inputs: Inputs, shell: str | None, surroundings: Scri
         raise InputError("call", f"{quoted(inputs.call)}: {problem.problem}") from None
 
 
-def with_inputs(text: str, inputs: Inputs) -> str:
+def join_text_and_inputs(text: str, inputs: Inputs) -> str:
     """The text and its inputs together: either may name a file beside the script."""
     return "\n".join((text, *inputs.arguments, inputs.call, *inputs.environment.values()))
 
 
-def as_keys(inputs: Inputs) -> JsonObject:
+def inputs_to_step_keys(inputs: Inputs) -> JsonObject:
     """The inputs as keys of a `script:` step."""
     values = (list(inputs.arguments), inputs.call, inputs.environment, list(inputs.harmless))
     return {key: value for key, value in zip(INPUT_KEYS, values, strict=True) if value}

@@ -47,7 +47,7 @@ class KnownRegistry(Struct, frozen=True):
         """Whether the real key may have values and subkeys that the simulated one lacks."""
         if self.collected is not None:
             return not self._is_collected(key)
-        return windows_defaults.may_have_more(key) or (
+        return windows_defaults.can_have_unlisted_entries(key) or (
             windows_defaults.is_windows_key(key) and self.has_key(key) is not False
         )
 
@@ -76,7 +76,7 @@ class KnownRegistry(Struct, frozen=True):
         """Return the advice for making the key known."""
         if self.collected is None:
             listing = f"list {as_typed(key)} and its values under 'registry:' in the cluster file"
-            if self.listed.at(key) is None or not windows_defaults.may_have_more(key):
+            if self.listed.at(key) is None or not windows_defaults.can_have_unlisted_entries(key):
                 return listing
             return f"{listing}; if the script enumerates the key, collect the cluster with -Keys '{as_typed(key)}'"
         return f"collect the cluster again with -Keys '{as_typed(key)}'"

@@ -16,7 +16,7 @@ from msgspec.structs import replace
 from failsim.commands.arguments import ClusterNames, CommandError, FileReaders, Word, resolve_name
 from failsim.commands.cmdlets import OUTPUT_CMDLETS
 from failsim.commands.hints import CONSOLE_COMMANDS
-from failsim.commands.parse import LOCALHOST_NAMES, parse_command, tool_of
+from failsim.commands.parse import LOCALHOST_NAMES, normalize_program_name, parse_command
 from failsim.commands.requests import ExportKey, Nothing, Request, SaveKey
 from failsim.registry import EMPTY
 from failsim.shells.batch import variables
@@ -26,8 +26,8 @@ from failsim.shells.environment import ScriptEnvironment
 from failsim.shells.file_commands import FILE_TOOLS
 from failsim.shells.filesystem import SavedKeyFile
 from failsim.shells.launch import start_script
-from failsim.shells.protocol import Answer, End, Execute, Note, Pause, Print, Query, ShellRequest, Skipped
-from failsim.shells.reasons import FILE_NOT_FOUND, MISSING_FILE, NEEDS_EDIT, code_of, remedy_of
+from failsim.shells.protocol import Answer, Execute, Note, Pause, Print, Query, ScriptEnd, ShellRequest, Skipped
+from failsim.shells.reasons import FILE_NOT_FOUND, MISSING_FILE, NEEDS_EDIT, get_reason_code, get_remedy
 from failsim.syntax.errors import ParseError
 from failsim.syntax.powershell import nodes as ast
 
@@ -85,10 +85,10 @@ def is_analyzable(shell: str, text: str, around: ScriptEnvironment) -> bool:
     ways = _dry_runs(shell, text, replace(around, several=True))
     told = [ask for way in ways for ask in way or () if not isinstance(ask, Note)]
     not_run = (ask for ask in told if isinstance(ask, Skipped))
-    left = next((ask for ask in not_run if (ask.code or code_of(ask.why)) != MISSING_FILE), None)
+    left = next((ask for ask in not_run if (ask.code or get_reason_code(ask.why)) != MISSING_FILE), None)
     if left is not None and _program(left.text) in PROGRAM_HANDLERS:
-        has_fix = (left.code or code_of(left.why)) in (NEEDS_EDIT, FILE_NOT_FOUND)
-        fix = f"; {left.remedy or remedy_of(left.why)}" if has_fix else ""
+        has_fix = (left.code or get_reason_code(left.why)) in (NEEDS_EDIT, FILE_NOT_FOUND)
+        fix = f"; {left.remedy or get_remedy(left.why)}" if has_fix else ""
         raise CommandError(left.why + fix, max(0, text.find(left.text)))
     carries = _KEEPS.search(text) is not None or any(
         _program(line) in FILE_TOOLS for line in text.splitlines() if line.strip()
@@ -99,7 +99,7 @@ def is_analyzable(shell: str, text: str, around: ScriptEnvironment) -> bool:
 def _program(line: str) -> str:
     """The program that a line starts. The quotes in the rest of the line are for its shell to read."""
     first = re.match(r'\s*((?:"[^"]*"|\S)*)', line)
-    return tool_of(Word(first[1].replace('"', "") if first else "", 0))
+    return normalize_program_name(Word(first[1].replace('"', "") if first else "", 0))
 
 
 def _dry_runs(shell: str, text: str, around: ScriptEnvironment) -> list[tuple[ShellRequest, ...] | None]:
@@ -116,7 +116,7 @@ def _asks(machine: Any, around: ScriptEnvironment, answer: Answer) -> tuple[Shel
     found: list[ShellRequest] = []
     machine.disks = replace(machine.disks, leads=dict.fromkeys(around.names.networks, around.node))
     asked = machine.resume(None)
-    while not isinstance(asked, End):
+    while not isinstance(asked, ScriptEnd):
         if len(found) == MAX_REQUESTS or not isinstance(asked, Execute | Pause | Skipped | Print | Query | Note):
             return None
         finds = isinstance(asked, Query) and not isinstance(asked.command.request, Nothing)

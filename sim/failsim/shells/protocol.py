@@ -67,7 +67,7 @@ class Pause(Struct, frozen=True):
     length: int
 
 
-class Clock(Struct, frozen=True):
+class TimeQuery(Struct, frozen=True):
     """A request for the current time, answered in `now`."""
 
 
@@ -101,7 +101,7 @@ class Note(Struct, frozen=True):
     entry: Entry
 
 
-class End(Struct, frozen=True):
+class ScriptEnd(Struct, frozen=True):
     """The end of the script, with its exit code. `why`: the message for an early end.
 
     `accounted`: the shell has reported every command that could change something and was not executed.
@@ -112,7 +112,7 @@ class End(Struct, frozen=True):
     accounted: bool = False
 
 
-ShellRequest = Execute | Query | Pause | Clock | Print | Skipped | Note | End
+ShellRequest = Execute | Query | Pause | TimeQuery | Print | Skipped | Note | ScriptEnd
 
 
 def relocate_request(asked: ShellRequest, caller: Location) -> ShellRequest:
@@ -131,7 +131,7 @@ NOT_FOUND_ERROR = "ERROR_FILE_NOT_FOUND"
 class Answer(Struct, frozen=True):
     """The result of a request. `status`: the exit code. `error`: the Win32 error name, with its message in `output`.
 
-    `things`: a cmdlet's output objects. `now` (`Clock` only): microseconds since the midnight before the run. In a
+    `things`: a cmdlet's output objects. `now` (`TimeQuery` only): microseconds since the midnight before the run. In a
     check it is a symbolic time, which supports addition and comparison.
     """
 
@@ -156,7 +156,7 @@ class ScriptMachine(Protocol):
         """The current line number."""
 
     def resume(self, answer: Answer | None) -> ShellRequest:
-        """Run until the next request. `answer` is None on the first call. Not called again after `End`."""
+        """Run until the next request. `answer` is None on the first call. Not called again after `ScriptEnd`."""
 
     def follow(self, before: ScriptMachine) -> None:
         """Inherit the session state of a finished script of the same shell, as in one console window."""

@@ -63,17 +63,17 @@ def failed_reason(error: str) -> Reason:
     )
 
 
-def needs_edit(why: str, fix: str) -> Reason:
+def needs_edit_reason(why: str, fix: str) -> Reason:
     """The reason for a command that has to be rewritten, with the edit to make."""
     return Reason(why, fix, NEEDS_EDIT)
 
 
-def may_not_exist(path: str) -> Reason:
+def maybe_missing_reason(path: str) -> Reason:
     """The reason for a command that depends on whether a file exists."""
     return Reason(f"depends on the existence of {path}, which is unknown", SUPPLY_FILE, MISSING_FILE)
 
 
-def not_supplied(path: str) -> Reason:
+def not_supplied_reason(path: str) -> Reason:
     """The reason for a command that depends on the contents of a file that may exist only on the server."""
     return Reason(f"depends on the file {path}, which is not in the script's folder", SUPPLY_FILE)
 
@@ -91,11 +91,11 @@ def prefix_reason(prefix: str, why: str) -> str:
     return Reason(text, why.remedy, why.code) if isinstance(why, Reason) else text
 
 
-def remedy_of(why: str) -> str:
+def get_remedy(why: str) -> str:
     """The remedy of a reason; empty if it has none."""
     return why.remedy if isinstance(why, Reason) else ""
 
 
-def code_of(why: str) -> str:
+def get_reason_code(why: str) -> str:
     """The code of a reason; empty if it has none."""
     return why.code if isinstance(why, Reason) else ""

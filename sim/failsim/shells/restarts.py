@@ -17,7 +17,7 @@ from failsim.commands.requests import NodeVerb, OnNode
 from failsim.commands.side_effects import is_read_only
 from failsim.history.account import Entry, Location, Status
 from failsim.registry import Win32
-from failsim.shells.protocol import Answer, End, Execute, Note, Pause, Query, ShellRequest, Skipped
+from failsim.shells.protocol import Answer, Execute, Note, Pause, Query, ScriptEnd, ShellRequest, Skipped
 
 BOOT_TIME = 120 * SECOND
 MAX_MANUAL_WAIT = 60 * SECOND
@@ -50,7 +50,7 @@ class Restarts(Struct, frozen=True):
         match asked:
             case Pause(length=length):
                 return self._sleep(length)
-            case End():
+            case ScriptEnd():
                 return replace(self, due=()), (*self._finish(), asked)
             case Query(node=str(node)) if self._is_away(node):
                 error = Win32.RPC_S_SERVER_UNAVAILABLE

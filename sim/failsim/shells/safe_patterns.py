@@ -45,7 +45,7 @@ def wildcard(pieces: Sequence[str]) -> str:
     return first + "".join(f"(?>.*?{piece})" for piece in others[:-1]) + (f".*{others[-1]}" if others else "")
 
 
-def simple_wildcard(pattern: str) -> str:
+def simple_wildcard_to_regex(pattern: str) -> str:
     """The same for a pattern in which only `*` and `?` are special."""
     return wildcard([re.escape(piece).replace(r"\?", ".") for piece in pattern.split("*")])
 

@@ -18,8 +18,8 @@ from failsim.history.events import CHANGED_NOTHING
 from failsim.shells.accounting import UNACCOUNTED, apply_markers_and_remedy
 from failsim.shells.environment import ScriptEnvironment
 from failsim.shells.launch import SHELLS, start_script
-from failsim.shells.protocol import Answer, End, Execute, Note, Print, ScriptMachine, ShellRequest, Skipped
-from failsim.shells.reasons import needs_edit
+from failsim.shells.protocol import Answer, Execute, Note, Print, ScriptEnd, ScriptMachine, ShellRequest, Skipped
+from failsim.shells.reasons import needs_edit_reason
 from failsim.shells.rewriting import RewritingMachine
 
 _STATE_COMMAND = re.compile(
@@ -28,7 +28,7 @@ _STATE_COMMAND = re.compile(
 """Commands that set a state which may already hold, such as `Start-Service`, so skipping them is normal."""
 
 
-class CheckedMachine:
+class ScriptCheckWrapper:
     """A wrapper that runs the checks on a script. `idle`: nothing has been changed or skipped yet.
 
     `beside`: changes made by jobs that were not awaited. `held`: the request to send after reporting a race.
@@ -66,7 +66,7 @@ class CheckedMachine:
         fails = isinstance(asked, Print) and bool(asked.status)
         if fails or isinstance(asked, Skipped) or (isinstance(asked, Execute) and not is_read_only(asked.command)):
             self.idle = False
-        if isinstance(asked, End) and not asked.accounted:
+        if isinstance(asked, ScriptEnd) and not asked.accounted:
             self.held = asked
             return Note(
                 Entry(
@@ -77,7 +77,7 @@ class CheckedMachine:
                     "report the bug, and include the script",
                 )
             )
-        if isinstance(asked, End) and self.idle and self.left is not None and not asked.why:
+        if isinstance(asked, ScriptEnd) and self.idle and self.left is not None and not asked.why:
             line, text = self.left
             return replace(asked, why=f"{CHANGED_NOTHING}: line {line} did not run: {text}")
         return self._raced(asked) if isinstance(asked, Execute) and not is_read_only(asked.command) else asked
@@ -94,14 +94,14 @@ class CheckedMachine:
         return Skipped(
             self.reached,
             asked.command.text,
-            needs_edit(why, "wait for that command with Wait-Job, -Wait or 'start /wait'"),
+            needs_edit_reason(why, "wait for that command with Wait-Job, -Wait or 'start /wait'"),
         )
 
     def follow(self, before: ScriptMachine) -> None:
-        self.machine.follow(before.machine if isinstance(before, CheckedMachine) else before)
+        self.machine.follow(before.machine if isinstance(before, ScriptCheckWrapper) else before)
 
-    def copy(self) -> CheckedMachine:
-        other = CheckedMachine(self.machine.copy(), self.left, self.text, self.surroundings)
+    def copy(self) -> ScriptCheckWrapper:
+        other = ScriptCheckWrapper(self.machine.copy(), self.left, self.text, self.surroundings)
         other.disks, other.idle, other.beside, other.held = self.disks, self.idle, self.beside, self.held
         return other
 
@@ -118,11 +118,11 @@ def _order_matters(one: Execute, other: Execute) -> bool:
     return not (apart and isinstance(first, RegistryRequest) and isinstance(second, RegistryRequest))
 
 
-def start_checked(shell: str, text: str, surroundings: ScriptEnvironment) -> ScriptMachine:
+def start_script_with_checks(shell: str, text: str, surroundings: ScriptEnvironment) -> ScriptMachine:
     """Start a script with request rewriting and the whole-script checks. Raises ParseError."""
     machine = RewritingMachine(start_script(shell, text, surroundings), surroundings.names, by_hand=shell == "prose")
     changes = getattr(import_module(SHELLS[shell]), "changes", None)
     if changes is None:
-        return CheckedMachine(machine, None, text, surroundings)  # prose accounts for its lines one by one
+        return ScriptCheckWrapper(machine, None, text, surroundings)  # prose accounts for its lines one by one
     found = (each for each in changes(text, surroundings) if _STATE_COMMAND.match(each[1]) is None)
-    return CheckedMachine(machine, next(found, None), text, surroundings)
+    return ScriptCheckWrapper(machine, next(found, None), text, surroundings)

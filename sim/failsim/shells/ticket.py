@@ -36,12 +36,12 @@ from failsim.shells.filesystem import FileSystem
 from failsim.shells.launch import start_script
 from failsim.shells.protocol import (
     Answer,
-    End,
     Execute,
     Note,
     Pause,
     Print,
     Query,
+    ScriptEnd,
     ScriptMachine,
     ShellRequest,
     Skipped,
@@ -54,12 +54,12 @@ from failsim.tickets.items import (
     ClassifierGuess,
     Instruction,
     Precondition,
-    Unclassified,
-    Unparsed,
+    UnclassifiedClause,
+    UnparsedInstruction,
     find_changes,
     is_powershell,
 )
-from failsim.tickets.layout import RESTARTS, layout_of
+from failsim.tickets.layout import RESTARTS, get_ticket_layout
 from failsim.tickets.missed_changes import SETTLE_SENTENCE
 from failsim.tickets.node_mentions import OWNER
 from failsim.tickets.reader import parse_ticket
@@ -107,7 +107,7 @@ class Ticket(Struct, frozen=True):
 
 NO_TICKET = Ticket()
 
-TicketStep = Instruction | Unparsed | ClassifierGuess
+TicketStep = Instruction | UnparsedInstruction | ClassifierGuess
 TicketItem = ShellSegment | Skipped | Precondition | ConditionGuard | Note | ClassifierGuess
 
 _EDITS = RegistryRequest | SetParameters | AddCheckpoints | RemoveCheckpoints
@@ -255,7 +255,7 @@ class TicketRunner:
             answer = None
         if not self.understood:
             return (_unresolved(self.ticket.line, self.ticket.first, _NO_CHANGE, _WRITE_COMMAND),)
-        return (End(self.status, accounted=self.accounted),)
+        return (ScriptEnd(self.status, accounted=self.accounted),)
 
     def _typed(self, part: ShellSegment, answer: Answer | None) -> tuple[ClassifierGuess | ShellRequest, ...]:
         """Return the next request of a segment's shell, after the guesses that are due."""
@@ -275,7 +275,7 @@ class TicketRunner:
         if isinstance(ask, Execute):
             last, self.last = self.last, self.inner.reached
             return (*part.due(last, self.last), self._named(ask, part))
-        if not isinstance(ask, End):
+        if not isinstance(ask, ScriptEnd):
             return (self._named(ask, part),)
         self.ended = {**self.ended, (str(self.node), part.powershell): self.inner}
         self.inner, self.asked, self.status = None, False, ask.status
@@ -403,7 +403,7 @@ def prose(text: str, surroundings: ScriptEnvironment) -> TicketRunner | None:
     for place, guess in reversed(found.guesses):
         ordered.insert(place, guess)
     ordered = list(_in_sessions(ordered, text, surroundings.names))
-    steps, page = [each for each in ordered if not isinstance(each, ClassifierGuess)], layout_of(text)
+    steps, page = [each for each in ordered if not isinstance(each, ClassifierGuess)], get_ticket_layout(text)
     doubts = check_ambiguity(found._replace(steps=steps), page, surroundings.names, surroundings.node)[len(steps) :]
     parts = (*_parts([*ordered, *doubts]), *(_unresolved(*each) for each in found.overlooked))
     for part in parts:
@@ -440,7 +440,7 @@ def _in_sessions(found: Iterable[TicketStep], text: str, names: ClusterNames) ->
             there = (node or opens["nodes"],)
             if node is None:
                 why = Reason("failsim cannot determine which node this session connects to", CORRECT_NAME)
-                yield Unparsed(each.line, typed, why)
+                yield UnparsedInstruction(each.line, typed, why)
             until = next((line for line in exits if line > each.line), text.count("\n") + 2)
         elif isinstance(each, ClassifierGuess):
             yield replace(each, places=(there, *each.places)) if there and each.line < until else each
@@ -455,7 +455,7 @@ _CONTINUATIONS = (" `", "^", "|", "{", "(", ",")
 
 def _parts(steps: Iterable[TicketStep]) -> Iterator[TicketItem]:
     """Group consecutive instructions for the same shell and node into segments."""
-    found: list[Instruction | Unparsed] = []
+    found: list[Instruction | UnparsedInstruction] = []
     guesses: dict[int, list[ClassifierGuess]] = {}  # by the place of the step that follows them
     for step in steps:
         if isinstance(step, ClassifierGuess):
@@ -479,9 +479,9 @@ def _parts(steps: Iterable[TicketStep]) -> Iterator[TicketItem]:
         shell = isinstance(each, Instruction) and is_powershell(each, variables=variables)
         shells.append(shells[-1] if goes_on else shell)
 
-    def together(pair: tuple[int, Instruction | Unparsed]) -> Any:
+    def together(pair: tuple[int, Instruction | UnparsedInstruction]) -> Any:
         place, each = pair
-        if isinstance(each, Unparsed):
+        if isinstance(each, UnparsedInstruction):
             return place, each, each.given, (), False
         return -numbers[place], None, each.given, each.nodes, shells[place]
 
@@ -495,7 +495,7 @@ def _parts(steps: Iterable[TicketStep]) -> Iterator[TicketItem]:
             continue
         if left is not None:
             yield Skipped(
-                left.line, left.text, left.why, remedy=SETTLE_SENTENCE if isinstance(left, Unclassified) else ""
+                left.line, left.text, left.why, remedy=SETTLE_SENTENCE if isinstance(left, UnclassifiedClause) else ""
             )
             continue
         lines: dict[int, str] = {}

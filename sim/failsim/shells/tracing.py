@@ -51,7 +51,7 @@ _RECORDER: ContextVar[_Recorder | None] = ContextVar("recorder", default=None)
 
 
 @contextmanager
-def recording() -> Iterator[list[TraceRecord]]:
+def record_trace() -> Iterator[list[TraceRecord]]:
     """Record the scripts of the one run that is made in the block."""
     recorder = _Recorder()
     token = _RECORDER.set(recorder)

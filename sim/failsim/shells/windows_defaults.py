@@ -13,7 +13,7 @@ import re
 from collections.abc import Iterable
 
 from failsim.registry import KeyPath, KeyTree, as_typed
-from failsim.shells.reasons import needs_edit
+from failsim.shells.reasons import needs_edit_reason
 
 # --- the registry -------------------------------------------------------------------------------------------
 
@@ -49,7 +49,7 @@ def has_key(key: KeyPath, listed: KeyTree, services: Iterable[str]) -> bool | No
     return None if listed.at(own) is None or _WINDOWS_MANAGED.match("\\".join(names)) else False
 
 
-def may_have_more(key: KeyPath) -> bool:
+def can_have_unlisted_entries(key: KeyPath) -> bool:
     """Whether a key may have values and keys that no scenario lists."""
     path = "\\".join(key.folded)
     return _SHARED_PARENT.fullmatch(path) is not None or _WINDOWS_MANAGED.match(path) is not None
@@ -73,12 +73,12 @@ _OF_USERS = re.compile(
 )
 
 
-def has_users_key(path: str) -> bool | None:
+def has_non_hklm_key(path: str) -> bool | None:
     """Return whether a real server has a key outside HKEY_LOCAL_MACHINE; None if unknown."""
     return _OF_USERS.fullmatch(path.rstrip("\\")) is not None or None
 
 
-UNSUPPORTED_32_BIT = needs_edit(
+UNSUPPORTED_32_BIT = needs_edit_reason(
     "32-bit shells, which redirect SOFTWARE to SOFTWARE\\WOW6432Node, are not supported",
     "use a 64-bit shell and 'reg ... /reg:32'",
 )

@@ -9,9 +9,9 @@ from failsim.driver.core.backend import Clock as AnyClock
 from failsim.driver.core.backend import Machine as AnyMachine
 from failsim.driver.core.pending_effects import RunningOperation
 from failsim.registry import KeyTree
-from failsim.simulated.clock import Clock
+from failsim.simulated.clock import SimulatedClock
 from failsim.simulated.disk import QuorumDisk
-from failsim.simulated.node_registry import Machine
+from failsim.simulated.node_registry import SimulatedMachine
 
 
 class SimulatedBackend:
@@ -20,9 +20,9 @@ class SimulatedBackend:
     __slots__ = ("clock", "disk", "machines")
 
     def __init__(self, plan: ClusterPlan, registries: dict[str, KeyTree]) -> None:
-        self.clock: AnyClock = Clock()
+        self.clock: AnyClock = SimulatedClock()
         self.disk = QuorumDisk(plan)
-        self.machines: dict[str, AnyMachine] = {node: Machine(node, registries[node]) for node in plan.nodes}
+        self.machines: dict[str, AnyMachine] = {node: SimulatedMachine(node, registries[node]) for node in plan.nodes}
 
     def carry(self, operation: Operation) -> Op[None]:
         return operation.run()

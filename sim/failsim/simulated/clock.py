@@ -23,8 +23,8 @@ MAX_EVENTS_PER_INSTANT = 20_000
 """More effects than this at one instant indicate an endless loop that takes no time."""
 
 
-class Clock:
-    """The SimPy implementation of the `Clock` protocol, which documents the methods."""
+class SimulatedClock:
+    """The SimPy implementation of the `SimulatedClock` protocol, which documents the methods."""
 
     __slots__ = ("_at_once", "_order", "_rounds", "disk", "env", "flights", "now", "ready")
 
@@ -42,9 +42,9 @@ class Clock:
         self._order += 1
         return self._order
 
-    def copy(self, running: dict[int, RunningOperation]) -> Clock:
+    def copy(self, running: dict[int, RunningOperation]) -> SimulatedClock:
         """Return a copy whose timers are re-created in the same order."""
-        other = Clock(self.now)
+        other = SimulatedClock(self.now)
         other._order = self._order
         # The holder of the disk's slot requests it first; the others queue in their original order.
         for flight in sorted(self.flights, key=lambda each: (each.due is None, each.order)):

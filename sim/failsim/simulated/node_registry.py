@@ -11,7 +11,7 @@ from failsim.checkpoint.effects import Checkpoint
 from failsim.registry import EMPTY, KeyPath, KeyTree, Registry
 
 
-class Machine:
+class SimulatedMachine:
     """One node's registry, its flushed image, and the watches that the cluster service holds on it.
 
     `dirty`: a flush is due. `opened`: keys that another process holds open, with their handles.
@@ -28,8 +28,8 @@ class Machine:
         self.opened: dict[KeyPath, int] = {}
         self.watches: dict[Checkpoint, int] = {}
 
-    def copy(self) -> Machine:
-        other = Machine.__new__(Machine)
+    def copy(self) -> SimulatedMachine:
+        other = SimulatedMachine.__new__(SimulatedMachine)
         other.name, other.setup = self.name, self.setup
         other.registry, other.flushed, other.dirty = self.registry.copy(), self.flushed, self.dirty
         other.opened, other.watches = dict(self.opened), dict(self.watches)

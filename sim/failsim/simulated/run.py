@@ -8,7 +8,7 @@ from functools import lru_cache
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.plan import ClusterPlan
 from failsim.driver.core.choices import ChoiceSource
-from failsim.driver.run import Run
+from failsim.driver.run import ActiveRun
 from failsim.history.events import AnyEvent, Begin
 from failsim.history.ledger import Ledger
 from failsim.registry import KeyTree
@@ -26,9 +26,9 @@ def start_run(
     source: ChoiceSource | None = None,
     naive: bool = False,
     ledger: Callable[[Begin], Ledger] = Ledger,
-) -> Run:
+) -> ActiveRun:
     """Return a run at its first instant. `naive` simulates every beat (see `failsim.driver.core.beats`)."""
-    return Run(
+    return ActiveRun(
         scenario,
         seed=seed,
         policy=policy,
@@ -64,7 +64,7 @@ def default_end_time(scenario: Scenario, policy: Policy | None = None, until: in
 
 @lru_cache(maxsize=32)
 def _quiet_end(same: _IdentityKey, policy: Policy | None) -> int:
-    return Run(same.scenario, policy=policy, ground=SimulatedBackend).finish()[-1].at
+    return ActiveRun(same.scenario, policy=policy, ground=SimulatedBackend).finish()[-1].at
 
 
 def run(
@@ -81,7 +81,7 @@ def run(
     return running.finish(), running.world.choices.taken
 
 
-def images_at_end(
+def collect_final_images(
     scenario: Scenario, *, seed: int | None = None, policy: Policy | None = None, until: int | None = None
 ) -> dict[str, bytes]:
     """Run a scenario and return the final bytes of each file in the quorum disk's store."""
@@ -92,5 +92,5 @@ def images_at_end(
         disks.append(made.disk)
         return made
 
-    Run(scenario, seed=seed, policy=policy, until=until, ground=ground).finish()
+    ActiveRun(scenario, seed=seed, policy=policy, until=until, ground=ground).finish()
     return disks[0].images()

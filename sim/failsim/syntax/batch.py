@@ -116,21 +116,21 @@ def parse_command(
     return node, reader.next
 
 
-def commands_in(node: Node | None) -> list[SimpleCommand | For]:
+def list_commands(node: Node | None) -> list[SimpleCommand | For]:
     """Return the commands in a statement, in source order, including `for /f` loops that run a command."""
     match node:
         case SimpleCommand():
             return [node]
         case CommandBlock(commands=inner) | CommandChain(commands=inner):
-            return [command for each in inner for command in commands_in(each)]
+            return [command for each in inner for command in list_commands(each)]
         case If(then=then, otherwise=otherwise):
-            return commands_in(then) + commands_in(otherwise)
+            return list_commands(then) + list_commands(otherwise)
         case For(body=body):
-            return [node, *commands_in(body)] if node.command else commands_in(body)
+            return [node, *list_commands(body)] if node.command else list_commands(body)
     return []
 
 
-def label_of(text: str) -> str:
+def parse_label(text: str) -> str:
     """The label that a line defines, or that the arguments of `goto` or `call` name, in lower case."""
     return re.split(r"[\s:+,;=&|<>()]", text.strip().lstrip(":").strip(), maxsplit=1)[0].lower()
 

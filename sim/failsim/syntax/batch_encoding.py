@@ -44,7 +44,7 @@ def read_batch(data: bytes, code_page: int, console: int | None = None) -> Decod
     """Decode a batch file. `code_page` is the system's; `console` is set by a caller's `chcp`. Raises TextError."""
     first = console or _OEM.get(code_page, code_page)
     lines = data.removesuffix(b"\x1a").split(b"\n")
-    pages = code_pages([line.decode("latin-1") for line in lines], first)
+    pages = track_code_pages([line.decode("latin-1") for line in lines], first)
     if data.isascii() or b"\0" in data or data.startswith(b"\xef\xbb\xbf"):
         found = read_text(data, first)
         return DecodedBatch(found, first if data.isascii() and found.encoding == "utf-8" else None, "")
@@ -69,16 +69,16 @@ def read_batch(data: bytes, code_page: int, console: int | None = None) -> Decod
     return DecodedBatch(found, None if as_utf8 else first, remark)
 
 
-def console_text(data: bytes, name: str, code_page: int, above: Sequence[str] = ()) -> str:
+def decode_console_text(data: bytes, name: str, code_page: int, above: Sequence[str] = ()) -> str:
     """The text of a file that cmd.exe runs or reads after the lines `above`. Raises TextError."""
     oem = _OEM.get(code_page, code_page)
-    console = None if data.isascii() else code_pages([*above, ""], oem)[-1]
+    console = None if data.isascii() else track_code_pages([*above, ""], oem)[-1]
     if name.lower().endswith(BATCH_SUFFIXES):
-        return check_endings(read_batch(data, code_page, console).text.text)
+        return check_line_endings(read_batch(data, code_page, console).text.text)
     return read_text(data, console or oem).text
 
 
-def check_endings(text: str) -> str:
+def check_line_endings(text: str) -> str:
     """Return a batch file's text. Raises TextError for CR line endings, with which cmd.exe sees one long line."""
     if stray := _CR_IN_A_LINE.search(text):
         before = text[: stray.start()].split("\n")
@@ -87,14 +87,14 @@ def check_endings(text: str) -> str:
     return text
 
 
-def batch_bytes(text: str, console: int) -> bytes:
+def encode_batch(text: str, console: int) -> bytes:
     """The bytes that cmd.exe reads as this text. Raises UnicodeEncodeError."""
     lines = text.split("\n")
-    pages = code_pages(lines, console)
+    pages = track_code_pages(lines, console)
     return b"\n".join(encode_text(line, f"cp{page or console}") for line, page in zip(lines, pages, strict=True))
 
 
-def code_pages(lines: list[str], first: int) -> list[int | None]:
+def track_code_pages(lines: list[str], first: int) -> list[int | None]:
     """For each line, the code page that a `chcp` above it has set, if any. `chcp %saved%` restores the first."""
     pages: list[int | None] = []
     page = None

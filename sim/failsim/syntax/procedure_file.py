@@ -11,9 +11,9 @@ from pathlib import PureWindowsPath
 
 from msgspec import Struct
 
-from failsim.syntax.batch_encoding import BATCH_SUFFIXES, batch_bytes, check_endings, read_batch
-from failsim.syntax.mail import MailError, is_encoded_mail, mail_text
-from failsim.syntax.unsupported_formats import binary_problem, text_problem
+from failsim.syntax.batch_encoding import BATCH_SUFFIXES, check_line_endings, encode_batch, read_batch
+from failsim.syntax.mail import MailError, extract_mail_text, is_encoded_mail
+from failsim.syntax.unsupported_formats import explain_binary_format, explain_text_format
 from failsim.syntax.yaml_document import ScenarioError
 from failsim.text import WESTERN_CODE_PAGE, DecodedText, TextError, encode_text, read_text
 
@@ -56,14 +56,14 @@ class ProcedureFile(Struct, frozen=True):
     def encode(self, text: str) -> bytes:
         """A changed text with this file's encoding, byte order mark and line endings. Raises UnicodeEncodeError."""
         text = "\ufeff" * (self.marked or self.needs_mark(text)) + self.with_endings(text)
-        return encode_text(text, self.encoding) if self.console is None else batch_bytes(text, self.console)
+        return encode_text(text, self.encoding) if self.console is None else encode_batch(text, self.console)
 
 
 def read_procedure_file(data: bytes | str, file: str, code_page: int = WESTERN_CODE_PAGE) -> ProcedureFile:
     """Read a procedure. A `str` is already decoded, so no code page applies to it. Raises ScenarioError."""
     decoded = isinstance(data, str)
     data = data.encode("utf-8", "surrogatepass") if isinstance(data, str) else data
-    if problem := binary_problem(data):
+    if problem := explain_binary_format(data):
         raise ScenarioError(file, 1, 1, problem)
     suffix = PureWindowsPath(file).suffix.lower()
     is_powershell = suffix in (".ps1", ".psm1")
@@ -76,17 +76,17 @@ def read_procedure_file(data: bytes | str, file: str, code_page: int = WESTERN_C
         else:
             found = read_text(data, code_page)
         if is_batch:
-            check_endings(found.text)
+            check_line_endings(found.text)
         is_mail = not (is_batch or is_powershell) and is_encoded_mail(found.text, unknown_encoding=found.assumed)
         if is_mail:
             source = data if found.assumed else found.text.encode("utf-8", "surrogatepass")
-            found = DecodedText(mail_text(source, code_page), "utf-8")
+            found = DecodedText(extract_mail_text(source, code_page), "utf-8")
             remarks.append(f"{file}: decoded from MIME; line numbers refer to the subject and the decoded text")
     except TextError as error:
         raise ScenarioError(file, error.line, error.column, error.problem) from None
     except MailError as error:
         raise ScenarioError(file, 1, 1, str(error)) from None
-    if problem := text_problem(found.text):
+    if problem := explain_text_format(found.text):
         raise ScenarioError(file, 1, 1, problem)
     parts = (_POWERSHELL_END if is_powershell else _END).split(found.text)
     text, endings = "\n".join(parts[::2]), tuple(parts[1::2])

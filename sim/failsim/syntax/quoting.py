@@ -57,7 +57,7 @@ def quote_powershell(text: str, *, double: bool = False, avoid: str = "", verbat
     return "'" + _SINGLE_QUOTE.sub(r"\g<0>\g<0>", text) + "'"
 
 
-def reaches_program(text: str) -> bool:
+def is_safe_native_argument(text: str) -> bool:
     """Whether every version of PowerShell passes this string unchanged to a native program such as reg.exe.
 
     Windows PowerShell 5.1 drops an empty argument, and puts one with spaces in quotes without escaping anything.

@@ -27,7 +27,7 @@ _ANSIBLE = re.compile(
 )
 
 
-def binary_problem(data: bytes) -> str:
+def explain_binary_format(data: bytes) -> str:
     """Why a document with these bytes is refused; empty if it has no known signature."""
     if _PDF.search(data, 0, _HEAD):
         return _refused("a PDF document", _AS_TEXT)
@@ -40,7 +40,7 @@ def binary_problem(data: bytes) -> str:
     return ""
 
 
-def text_problem(text: str) -> str:
+def explain_text_format(text: str) -> str:
     """Why a file with this text is refused; empty if it may be a script or a ticket."""
     if text.lstrip().startswith("{\\rtf"):
         return _refused("a Word or WordPad document (RTF)", _AS_TEXT)

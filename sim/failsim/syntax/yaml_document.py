@@ -44,11 +44,11 @@ class ScenarioError(ValueError):
         self.file = file
         self.line = line
         self.column = column
-        self.problem = one_line(problem)
+        self.problem = escape_to_one_line(problem)
         super().__init__(file, line, column, problem)
 
     def __str__(self) -> str:
-        return f"{one_line(self.file)}:{self.line}:{self.column}: {self.problem}"
+        return f"{escape_to_one_line(self.file)}:{self.line}:{self.column}: {self.problem}"
 
 
 class YamlNode:
@@ -255,18 +255,18 @@ def _scalar(text: str) -> object:
     return text
 
 
-def one_line(text: str) -> str:
+def escape_to_one_line(text: str) -> str:
     """The text on one line, unprintable characters escaped."""
     return "".join(char if char.isprintable() else char.encode("unicode_escape").decode("ascii") for char in text)
 
 
 def quoted(text: object, width: int = 60) -> str:
     """The user's own text between quotes, shortened."""
-    shown = one_line(str(text))
+    shown = escape_to_one_line(str(text))
     return f"'{shown}'" if len(shown) <= width else f"'{shown[: width - 3]}...'"
 
 
-def one_of(words: Iterable[object]) -> str:
+def join_with_or(words: Iterable[object]) -> str:
     """`a, b or c`."""
     *others, last = map(str, words)
     return f"{', '.join(others)} or {last}" if others else last

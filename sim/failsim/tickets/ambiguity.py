@@ -20,9 +20,9 @@ from failsim.commands.arguments import ClusterNames
 from failsim.commands.transcript import COMMENT
 from failsim.tickets.cluster_actions import has_cluster_action
 from failsim.tickets.context import REGISTRY_EDIT, ParsedTicket
-from failsim.tickets.items import Instruction, Precondition, Unparsed
+from failsim.tickets.items import Instruction, Precondition, UnparsedInstruction
 from failsim.tickets.layout import TicketLayout
-from failsim.tickets.node_mentions import OWNER, names_node_by_role, nodes_of
+from failsim.tickets.node_mentions import OWNER, find_target_nodes, has_owner_or_passive_ref
 
 _MACHINE = r"(?:node|server|machine|host|member|box|side|half)"
 _ANOTHER = re.compile(
@@ -80,7 +80,7 @@ _BACKWARDS = re.compile(
 
 def check_ambiguity(
     reading: ParsedTicket, page: TicketLayout, names: ClusterNames, node: str
-) -> list[Instruction | Unparsed]:
+) -> list[Instruction | UnparsedInstruction]:
     """Return the parsed steps, followed by the ambiguities. `node` is the default node for commands."""
     doubts = _AmbiguityChecker(reading, page, names)
     return [*reading.steps, *doubts.of_nodes(node), *doubts.of_order(), *doubts.of_labels()]
@@ -111,7 +111,7 @@ class _AmbiguityChecker:
         self.edits = sorted({each.line for each in self.typed if REGISTRY_EDIT.match(each.text)})
         self.acts = sorted({each.line for each in self.typed if has_cluster_action(each.text)} - set(self.edits))
 
-    def of_nodes(self, node: str) -> Iterator[Unparsed]:
+    def of_nodes(self, node: str) -> Iterator[UnparsedInstruction]:
         """Yield the edits that may run on another node. `node` is the default node."""
         edits = [each for each in self.typed if REGISTRY_EDIT.match(each.text) and each.line not in self.told]
         places: dict[int, set[str]] = {}
@@ -126,7 +126,7 @@ class _AmbiguityChecker:
                 here = there if there in self.names.nodes else "the active node"
                 cure = f"put // before line {line}" if edit.nodes else f"write 'On {here}:' before it"
                 why = f"it is unclear whether this runs on {here}, because line {line} says '{others[there][line]}'"
-                yield Unparsed(edit.line, edit.text.strip(), f"{why}; if it does, {cure}")
+                yield UnparsedInstruction(edit.line, edit.text.strip(), f"{why}; if it does, {cure}")
 
     def _near(self, edit: Instruction, there: str) -> Collection[int]:
         """Return the lines that may override an edit's node: from where it is named to the next command.
@@ -135,7 +135,7 @@ class _AmbiguityChecker:
         """
         if any(each.node == there for each in edit.given):
             return ()  # `if the role is on DB1, run this there`
-        says_it = partial(_named, there) if there in self.names.nodes else names_node_by_role
+        says_it = partial(_named, there) if there in self.names.nodes else has_owner_or_passive_ref
         placed = next((line for line in range(edit.line, 0, -1) if says_it(self.said[line])), edit.line)
         later = [each for each in self.typed if each.line > edit.line]
         near = set(range(placed + 1, later[0].line if later else 0))
@@ -164,7 +164,7 @@ class _AmbiguityChecker:
                 yield line, words[0]
         reached = " ".join(word for each in self.typed for word in (each.text, *each.nodes))
         for line in sorted(self.apart):  # a change is backed out where it was made
-            backed_out = nodes_of(self.page.step(line - 1), self.names)
+            backed_out = find_target_nodes(self.page.step(line - 1), self.names)
             if len(backed_out) == 1 and backed_out[0] in set(nodes) - {there} and not _named(backed_out[0], reached):
                 yield line, backed_out[0]
 
@@ -199,7 +199,7 @@ class _AmbiguityChecker:
             map(has_cluster_action, self._own(line))
         )
 
-    def of_order(self) -> Iterator[Unparsed]:
+    def of_order(self) -> Iterator[UnparsedInstruction]:
         """Yield the lines whose wording may reorder an edit and a stop, start or move."""
         for line, text in self.said.items() if self.edits else ():
             own = self._own(line)
@@ -212,7 +212,7 @@ class _AmbiguityChecker:
             if word is not None and line not in self.told:
                 yield self._turned(line, word[0])
 
-    def of_labels(self) -> Iterator[Unparsed]:
+    def of_labels(self) -> Iterator[UnparsedInstruction]:
         """Yield the commands whose day, time or step number is earlier than the previous command's."""
         lines = sorted({*self.edits, *self.acts} - self.told) if self.edits and self.acts else []
         for one, other in pairwise(lines):
@@ -232,9 +232,9 @@ class _AmbiguityChecker:
         between = (_NUMBER.match(self.said[line]) for line in range(one + 1, other + 1))
         return None if any(each and each.groups() == ("1", "") for each in between) else now[1] + now[2]
 
-    def _turned(self, line: int, word: str) -> Unparsed:
+    def _turned(self, line: int, word: str) -> UnparsedInstruction:
         why = f"'{word.strip()}' suggests that the steps run in a different order; list them in the order they run"
-        return Unparsed(line, self.page.step(line - 1), why)
+        return UnparsedInstruction(line, self.page.step(line - 1), why)
 
 
 def _sooner(text: str, than: str) -> str | None:

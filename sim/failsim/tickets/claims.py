@@ -12,16 +12,16 @@ from failsim.commands.arguments import ClusterNames, find_name
 from failsim.history.events import NO_COMMAND
 from failsim.tickets.entities import Entity, Token, tokenize
 from failsim.tickets.items import Precondition
-from failsim.tickets.lexicon import words_of
+from failsim.tickets.lexicon import make_word_set
 
-_LEADS = words_of("""
+_LEADS = make_word_set("""
     check verify confirm ensure make sure see wait until till for once when after as soon while with since now
     that then next first please also and so whether just double-check necessary prerequisite prerequisites
     precondition preconditions requirement important attention caution warning note
 """)
 """Words that may introduce a precondition."""
 
-_FILLS = words_of("""
+_FILLS = make_word_set("""
     here the a is are be been has have must should to was were that which it's comes come gone went shows show stays
     says reads reports after afterwards too stay remains remain now still both all again currently already fully
     really at moment there status state role roles group groups resource resources service services instance node
@@ -70,8 +70,8 @@ _ROLE_OF_NODE = re.compile(
     (?P<role>(?:\s+(?:of|for)\s+[^,):]+)?)\W*(?P<rest>.*)""",
     re.IGNORECASE | re.VERBOSE | re.DOTALL,
 )
-_ACTIVE = words_of("active owning owner current primary")
-_PASSIVE = words_of("passive standby inactive secondary")
+_ACTIVE = make_word_set("active owning owner current primary")
+_PASSIVE = make_word_set("passive standby inactive secondary")
 
 
 _FIELD = re.compile(r"\W*(?:current\s+)?(?P<of>\w+)(?:\s+(?:node|server))?\W*:\W*(?P<node>\w[\w-]*)\W*", re.IGNORECASE)

@@ -22,7 +22,7 @@ from msgspec import Struct
 from failsim.commands.arguments import ClusterNames
 from failsim.tickets.command_text import is_performed_by
 from failsim.tickets.entities import name_fragments
-from failsim.tickets.lexicon import words_of
+from failsim.tickets.lexicon import make_word_set
 
 NODE, ROLE, RESOURCE, PART = "<node>", "<role>", "<resource>", "<part>"
 VALUE, SETTING, CLOCK, NUMBER, DONE = "<value>", "<setting>", "<clock>", "<number>", "<done>"
@@ -53,9 +53,9 @@ class ClassifierModel(Struct, frozen=True):
     weights: dict[str, int]
 
 
-def is_talk(text: str, names: ClusterNames, commands: CommandContext, margin: int = 0) -> bool:
+def is_predicted_commentary(text: str, names: ClusterNames, commands: CommandContext, margin: int = 0) -> bool:
     """Return whether the classifier takes a sentence, or a part of one, for commentary, by at least this margin."""
-    return predict_talk(
+    return predict_commentary(
         normalize_words(_STEP.sub("", text), names, commands), load_model(), TITLE_BONUS * commands.heads - margin
     )
 
@@ -82,12 +82,12 @@ def is_english(text: str) -> bool:
     return 2 * sum(word in load_model().groups for word in plain) > len(plain)
 
 
-def settings_of(commands: str) -> set[str]:
+def find_set_value_names(commands: str) -> set[str]:
     """Return the names of the values that commands set, in lower case."""
     return {name.lower() for name in _SETTING.findall(commands)}
 
 
-_CAPTIONS = words_of("""
+_CAPTIONS = make_word_set("""
     <done> <node> <role> <resource> <part> <value> <setting> the a an of on for to in from with then now next first
     please and we you role group service resource node server cluster value key setting registry checkpoint again
     away it them both all every one after other everything services roles groups resources nodes up down back : , .
@@ -100,9 +100,9 @@ TITLE_BONUS = 60
 """Bias toward commentary for a title, because the steps below it state the actions."""
 
 
-def predict_talk(said: Sequence[str], by: ClassifierModel, least: int = 0) -> bool:
+def predict_commentary(said: Sequence[str], by: ClassifierModel, least: int = 0) -> bool:
     """Return whether the sum of the feature weights is below the threshold `least`."""
-    return by.weights[""] + sum(by.weights.get(each, 0) for each in set(features(said, by.groups))) < least
+    return by.weights[""] + sum(by.weights.get(each, 0) for each in set(extract_ngrams(said, by.groups))) < least
 
 
 @lru_cache(1)
@@ -120,12 +120,12 @@ def normalize_words(text: str, names: ClusterNames, commands: CommandContext) ->
     text = _CLOCK.sub(f" {CLOCK} ", text.lower().replace("\u2019", "'"))
     numbers = set(re.findall(r"(?<![\w.])\d+(?![\w.])", commands.every))
     text = re.sub(r"\b\d+\b", lambda found: f" {VALUE if found[0] in numbers else NUMBER} ", text)
-    settings = settings_of(commands.every)
+    settings = find_set_value_names(commands.every)
     found = [SETTING if word in settings else word for word in _WORD.findall(text)]
     return [DONE if is_performed_by(word, commands.led_to) else word for word in found]
 
 
-def features(said: Sequence[str], groups: Mapping[str, str]) -> Iterator[str]:
+def extract_ngrams(said: Sequence[str], groups: Mapping[str, str]) -> Iterator[str]:
     """Yield 1- to 3-grams of the words and of their clusters."""
     row = ["^", *said, "$"]
     yield from _ngrams(row)

@@ -16,10 +16,10 @@ from failsim.tickets.context import TicketContext
 from failsim.tickets.current_node import NodeTracker
 from failsim.tickets.entities import Entity, find_entities
 from failsim.tickets.file_copies import parse_file_copies
-from failsim.tickets.items import Precondition, Unclassified
+from failsim.tickets.items import Precondition, UnclassifiedClause
 from failsim.tickets.layout import CODE
-from failsim.tickets.node_mentions import nodes_of
-from failsim.tickets.registry_edits import LEAVES, find_key_mention, parse_import, without_key
+from failsim.tickets.node_mentions import find_target_nodes
+from failsim.tickets.registry_edits import LEAVES, find_key_mention, parse_import, strip_key_mention
 from failsim.tickets.verbs import to_imperative
 
 _BELOW = re.compile(r"(?<![\\\w])((?:SOFTWARE|SYSTEM)\\)", re.IGNORECASE)
@@ -70,8 +70,8 @@ class ClauseHandler:
         said = self.notes.out[before:]
         if (
             len(said) == len(parts) > 1
-            and isinstance(said[0], Unclassified)
-            and all(isinstance(each, Unclassified) for each in said)
+            and isinstance(said[0], UnclassifiedClause)
+            and all(isinstance(each, UnclassifiedClause) for each in said)
         ):
             self.notes.out[before:] = [replace(said[0], clause=text)]  # no clause matched: classify the whole sentence
 
@@ -99,7 +99,9 @@ class ClauseHandler:
         if acts is None and comma and (acts := parse_actions(head, self.names, self.notes.about)) is not None:
             self.notes.doubt(at, rest, self.page.behind(at))  # `move it to DB2, DB1 is too slow`
         if edits:
-            self.notes.where = nodes_of(f"On {text}", self.names) or self.notes.where  # regardless of the first word
+            self.notes.where = (
+                find_target_nodes(f"On {text}", self.names) or self.notes.where
+            )  # regardless of the first word
             for edit in edits:
                 self.notes.take_edit(at, edit)
         elif self.notes.editor.went:
@@ -121,7 +123,7 @@ class ClauseHandler:
             self.notes.take(at, wait[0])
             self.notes.doubt(at, wait[1], self.page.behind(at))
         elif not self.claim(at, text):
-            self.notes.doubt(at, told or without_key(text), self.page.behind(at))
+            self.notes.doubt(at, told or strip_key_mention(text), self.page.behind(at))
         self.notes.about = find_entities(text, self.names) or self.notes.about
         self.role = tuple(each for each in self.notes.about if each.kind == "Group") or self.role
 
@@ -129,7 +131,9 @@ class ClauseHandler:
         """Return the commands for a checkpoint change. `Add it again` refers to the last key named."""
         named = find_key_mention(_BELOW.sub(r"HKLM\\\1", text), self.notes.editor.tree)
         key = self.replicated if named is None else named.key
-        done = parse_checkpoint_change(without_key(_BELOW.sub(r"HKLM\\\1", text)), self.names, self.notes.about, key)
+        done = parse_checkpoint_change(
+            strip_key_mention(_BELOW.sub(r"HKLM\\\1", text)), self.names, self.notes.about, key
+        )
         if done is None:
             return []
         self.replicated = key

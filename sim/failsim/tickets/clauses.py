@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from failsim.tickets.lexicon import ABBREVIATED, words_of
+from failsim.tickets.lexicon import ABBREVIATED, make_word_set
 from failsim.tickets.verbs import VERBS
 
 _ABBREVIATED = re.compile(rf"\b({'|'.join(map(re.escape, sorted(ABBREVIATED)))})\.(?=\s|\w)", re.IGNORECASE)
@@ -23,7 +23,7 @@ def strip_inner_periods(text: str) -> str:
 _CONDITION = re.compile(r"\W*(?:only\s+)?(?:if|in case|unless|should|provided|in the event)\b", re.IGNORECASE)
 _JOINT = re.compile(r"\s*,\s+(?:and\s+then\s+|and\s+|then\s+)?|\s+(?:and\s+then|and|then)\s+|:\s+", re.IGNORECASE)
 _UNFINISHED = re.compile(r"\b(?:if|unless|not|never|don't)\b", re.IGNORECASE)
-_ALSO_BEGIN = words_of("wait right-click repeat do check verify make log rdp sign")
+_ALSO_BEGIN = make_word_set("wait right-click repeat do check verify make log rdp sign")
 
 
 def split_clauses(text: str) -> list[str]:

@@ -14,8 +14,8 @@ from msgspec.structs import replace
 from failsim.commands.arguments import ClusterNames
 from failsim.syntax.quoting import quote_powershell
 from failsim.tickets.entities import Entity, Token, tokenize
-from failsim.tickets.lexicon import words_of
-from failsim.tickets.verbs import verbs_of
+from failsim.tickets.lexicon import make_word_set
+from failsim.tickets.verbs import find_verbs
 
 
 class ClusterAction(Struct, frozen=True):
@@ -136,15 +136,15 @@ def parse_actions(text: str, names: ClusterNames, about: Sequence[Entity] = ()) 
     return None
 
 
-_DO, _DONE = words_of("do perform initiate trigger make give execute"), words_of("restart reboot failover")
+_DO, _DONE = make_word_set("do perform initiate trigger make give execute"), make_word_set("restart reboot failover")
 _PARTICLES = {
     **dict.fromkeys(("down", "off", "out"), "offline"),
     **dict.fromkeys(("down on", "off on"), "offline on"),
     **dict.fromkeys(("up", "on"), "online"),
     "up on": "online on",
 }
-_BRINGS = words_of("take bring shut start turn switch put power get")
-_CARRIES = words_of("get put bring pull push send swing take carry")
+_BRINGS = make_word_set("take bring shut start turn switch put power get")
+_CARRIES = make_word_set("get put bring pull push send swing take carry")
 
 
 def _in_short(verb: str, said: str) -> tuple[str, str]:
@@ -173,7 +173,7 @@ def _of_windows(text: str, names: ClusterNames) -> list[ClusterAction] | None:
     """Parse an action on a service given by its Windows name, which bypasses the cluster."""
     words = [word.lower() for word in re.findall(r"[\w$.-]*[\w$]", text)]
     service = next((each for each in names.services if each.lower() in words and each not in names.resources), None)
-    does = [verb.base for place, verb in verbs_of(words) if verb.form == "base"]
+    does = [verb.base for place, verb in find_verbs(words) if verb.form == "base"]
     if service is None or len(does) != 1 or does[0] not in ("stop", "start", "restart") or not is_unconditional(words):
         return None
     return [ClusterAction(f"{does[0].title()}-Service -Name {quoted(service)}", True, here=True)]
@@ -208,7 +208,7 @@ def is_unconditional(words: Iterable[Token]) -> bool:
     return _NOT_NOW.isdisjoint(words)
 
 
-_NOT_NOW = words_of("""
+_NOT_NOW = make_word_set("""
     not never later if when unless before care otherwise else except maybe tomorrow tonight weekend week month
     someday
 """)
@@ -260,7 +260,7 @@ def parse_checkpoint_change(text: str, names: ClusterNames, about: Sequence[Enti
     resource = next(
         (each.name for each in (*words, *about) if isinstance(each, Entity) and each.kind == "Resource"), None
     )
-    does = {verb.base for place, verb in verbs_of(words) if verb.form == "base"}
+    does = {verb.base for place, verb in find_verbs(words) if verb.form == "base"}
     if resource is None or not is_unconditional(words) or len(does) != 1:
         return None
     if does <= _REGISTERS and key:
@@ -271,8 +271,8 @@ def parse_checkpoint_change(text: str, names: ClusterNames, about: Sequence[Enti
     return None
 
 
-_CHECKPOINTS = words_of("checkpoint checkpoints replication")
-_REGISTERS, _FORGETS = words_of("add create register"), words_of("remove delete clear")
+_CHECKPOINTS = make_word_set("checkpoint checkpoints replication")
+_REGISTERS, _FORGETS = make_word_set("add create register"), make_word_set("remove delete clear")
 
 
 _ACTS = re.compile(

@@ -15,9 +15,9 @@ from failsim.commands.side_effects import is_harmless
 from failsim.tickets import classifier
 from failsim.tickets.clauses import split_clauses, strip_inner_periods
 from failsim.tickets.command_text import is_performed_by
-from failsim.tickets.items import Instruction, Unclassified, find_changes
+from failsim.tickets.items import Instruction, UnclassifiedClause, find_changes
 from failsim.tickets.layout import TicketLayout
-from failsim.tickets.lexicon import CHANGE_VERBS, words_of
+from failsim.tickets.lexicon import CHANGE_VERBS, make_word_set
 from failsim.tickets.markup import FENCE
 
 _SETTING_UP = re.compile(
@@ -40,7 +40,7 @@ _AS_IT_IS = re.compile(
 )
 """Phrases that describe things as they are, and ask for no action."""
 
-_FILLERS = words_of("""
+_FILLERS = make_word_set("""
     <node> <role> <resource> <clock> and then now please on the that node nodes active other both two : , . !
 """)
 
@@ -66,16 +66,18 @@ _ASSIGNMENT = re.compile(
 )
 _LOOKS = re.compile(r"\W*(?:check|test|verify|confirm|note|look|read|compare|export)\b", re.IGNORECASE)
 _TEST_WITH = re.compile(r"(?:test|check|verify)\s+with\s+(\w+(?:\s+[-/]\w+(?:\s+(?:\"[^\"]*\"|[\w,.:]+))?)+)", re.I)
-_POLITE = words_of("please then now next also finally first afterwards")
-_OPENS = words_of("run execute copy")
+_POLITE = make_word_set("please then now next also finally first afterwards")
+_OPENS = make_word_set("run execute copy")
 """Verbs of the lexicon that usually lead to a command, or work on files."""
 
-_OF_THE_CLUSTER = words_of("<node> <role> <resource> <part> node role resource cluster server service registry key")
+_OF_THE_CLUSTER = make_word_set(
+    "<node> <role> <resource> <part> node role resource cluster server service registry key"
+)
 _MARGIN = 100
 """A step that mentions one of these is ignored only if the classifier is this much surer (100 times log odds)."""
 
 
-def is_commentary(said: Unclassified, names: ClusterNames, every: str, *, step: bool) -> bool:
+def is_commentary(said: UnclassifiedClause, names: ClusterNames, every: str, *, step: bool) -> bool:
     """Return whether a clause may be ignored. `every`: the ticket's commands. `step`: it is in a step without one."""
     commands = said.commands(every)
     words = classifier.normalize_words(said.clause, names, commands)
@@ -91,29 +93,31 @@ def is_commentary(said: Unclassified, names: ClusterNames, every: str, *, step: 
         return False
     explained = find_changes(said.behind) or _LOOKS.match(said.clause) or rest != said.clause
     doubtful = step and not explained and not _OF_THE_CLUSTER.isdisjoint(words)
-    if classifier.is_talk(said.clause, names, commands, _MARGIN if doubtful else 0):
+    if classifier.is_predicted_commentary(said.clause, names, commands, _MARGIN if doubtful else 0):
         return True
     others = [
         part
         for part in split_clauses(rest)
         if not _FILLERS.issuperset(classifier.normalize_words(part, names, commands))
     ]
-    return rest != said.clause and all(classifier.is_talk(part, names, commands) for part in others)
+    return rest != said.clause and all(classifier.is_predicted_commentary(part, names, commands) for part in others)
 
 
 def _names_a_setting(title: str, every: str) -> bool:
     """Return whether a title begins with the name of a value that is set: `Force encryption` for ForceEncryption."""
     first = re.findall(r"[a-z]+", title.lower())[:2]
-    return len(first) > 1 and "".join(first) in classifier.settings_of(every)
+    return len(first) > 1 and "".join(first) in classifier.find_set_value_names(every)
 
 
-def _is_action(said: Unclassified, text: str, words: list[str], every: str) -> bool:
+def _is_action(said: UnclassifiedClause, text: str, words: list[str], every: str) -> bool:
     """Return whether a rule says that a clause may change something, whatever the classifier says."""
     assigned = _ASSIGNMENT.fullmatch(text)
     tool = _TOOL.search(text)
     if (tool and tool[0].lower() not in every.lower()) or _ELSEWHERE.search(text):
         return True
-    if (assigned and assigned[1].lower() in classifier.settings_of(every)) or (said.value and not _LOOKS.match(text)):
+    if (assigned and assigned[1].lower() in classifier.find_set_value_names(every)) or (
+        said.value and not _LOOKS.match(text)
+    ):
         return True
     if _GESTURE.search(text) and "regedit" not in text.lower():
         return True
@@ -125,25 +129,25 @@ def _is_action(said: Unclassified, text: str, words: list[str], every: str) -> b
     return not _OF_THE_CLUSTER.isdisjoint(words) and classifier.has_unseen_word(said.clause, words)
 
 
-def is_formal(said: Unclassified, page: TicketLayout, names: ClusterNames, every: str) -> bool:
+def is_commentary_by_form(said: UnclassifiedClause, page: TicketLayout, names: ClusterNames, every: str) -> bool:
     """Return whether a clause is commentary by its form: a greeting, a duration, or a lead-in to commands."""
     commands = said.commands(every)
     rest = classifier.normalize_words(_SETTING_UP.sub(" ", said.clause), names, commands)
     return (
-        is_courtesy(page, said.line - 1)
+        is_greeting_or_signature(page, said.line - 1)
         or _DURATION.fullmatch(said.clause) is not None
         or _FILLERS.issuperset(rest)
         or classifier.repeats_commands(said.clause, names, commands)
     )
 
 
-def is_courtesy(page: TicketLayout, at: int) -> bool:
+def is_greeting_or_signature(page: TicketLayout, at: int) -> bool:
     """Return whether a line is a greeting, or the name below a closing one."""
     above = next((page.at(line) for line in reversed(range(at)) if page.at(line)), "")
     return bool(_COURTESY.fullmatch(page.at(at)) or (_COURTESY.fullmatch(above) and _NAME.fullmatch(page.at(at))))
 
 
-def is_caption(said: Unclassified, page: TicketLayout, following: Sequence[Instruction]) -> bool:
+def is_command_lead_in(said: UnclassifiedClause, page: TicketLayout, following: Sequence[Instruction]) -> bool:
     """Return whether a clause only introduces these commands.
 
     It must be one sentence directly above them or beside them, and name no change that they do not make.

@@ -15,13 +15,27 @@ from failsim.registry import KeyTree
 from failsim.tickets.claims import parse_preconditions
 from failsim.tickets.cluster_actions import has_cluster_action
 from failsim.tickets.command_text import is_performed_by
-from failsim.tickets.commentary import is_caption, is_commentary, is_formal
+from failsim.tickets.commentary import is_command_lead_in, is_commentary, is_commentary_by_form
 from failsim.tickets.entities import Entity
 from failsim.tickets.failed_output import is_success
-from failsim.tickets.items import ClassifierGuess, Instruction, Precondition, Unclassified, Unparsed, find_changes
+from failsim.tickets.items import (
+    ClassifierGuess,
+    Instruction,
+    Precondition,
+    UnclassifiedClause,
+    UnparsedInstruction,
+    find_changes,
+)
 from failsim.tickets.layout import TicketLayout
 from failsim.tickets.missed_changes import MissedLine, find_missed_lines
-from failsim.tickets.node_mentions import ANY, OUTSIDE, OWNER, names_node_by_role, nodes_of, only_says_where
+from failsim.tickets.node_mentions import (
+    ANY,
+    OUTSIDE,
+    OWNER,
+    find_target_nodes,
+    has_owner_or_passive_ref,
+    is_location_only,
+)
 from failsim.tickets.registry_edits import RegeditState
 
 _SHOWS = re.compile(r"(?<=\S)\s+(?:->|=>|<--|\u2192)\s[^\"']*\Z")
@@ -68,8 +82,8 @@ class ParsedTicket(NamedTuple):
     `guessed`: the classifier ignores anything, captions included. `overlooked`: other unresolved lines.
     """
 
-    steps: list[Instruction | Unparsed]
-    talk: list[Unclassified]
+    steps: list[Instruction | UnparsedInstruction]
+    talk: list[UnclassifiedClause]
     apart: frozenset[int]
     guesses: tuple[tuple[int, ClassifierGuess], ...] = ()
     guessed: bool = False
@@ -95,8 +109,8 @@ class TicketContext:
         self.about: tuple[Entity, ...] = ()
         self.not_run: str | None = None
         self.given: tuple[Precondition, ...] = ()
-        self.out: list[Instruction | Unparsed] = []
-        self.talk: list[Unclassified] = []
+        self.out: list[Instruction | UnparsedInstruction] = []
+        self.talk: list[UnclassifiedClause] = []
         self.apart: set[int] = set()
         self.spared: set[int] = set()
         self.plan = range(0)
@@ -107,14 +121,14 @@ class TicketContext:
 
         Every line passes through here, so no parsing rule can silently drop a command that changes something.
         """
-        told = any(type(each) is Unparsed and each.line == self.at + 1 for each in self.out[first:])
+        told = any(type(each) is UnparsedInstruction and each.line == self.at + 1 for each in self.out[first:])
         for at in () if told else range(self.at, after):
             there = Counter(find_changes(self.page.at(at)))
             if there - self.heard:
                 if self.not_run is not None and at in self.plan:
                     self.aside(at, f"{self.page.step(at)} {CONTINGENCY_TAG}")
                 else:
-                    self.out.append(Unparsed(at + 1, self.page.step(at), UNSURE))
+                    self.out.append(UnparsedInstruction(at + 1, self.page.step(at), UNSURE))
             self.heard -= there
         self.heard.clear()
         if self.not_run is not None:
@@ -137,7 +151,7 @@ class TicketContext:
             self.hear(text)
         if self.not_run is None and blank is not None:
             self.out.append(
-                Unparsed(
+                UnparsedInstruction(
                     at + 1,
                     text.strip(),
                     f"the placeholder {blank[0]} has no value; replace it with the real value",
@@ -169,23 +183,23 @@ class TicketContext:
     def has_moved(self, at: int) -> bool:
         """Return whether a role has moved since a node was last called the active or the passive one."""
         moves = [each.line for each in self.out if isinstance(each, Instruction) and is_performed_by("move", each.text)]
-        return moves != [] and not any(map(names_node_by_role, self.page.lines[moves[-1] - 1 : at + 1]))
+        return moves != [] and not any(map(has_owner_or_passive_ref, self.page.lines[moves[-1] - 1 : at + 1]))
 
     def leave(self, at: int, why: str) -> None:
         """Report a line as not analyzed."""
-        self.out.append(Unparsed(at + 1, self.page.step(at), why, self.given))
+        self.out.append(UnparsedInstruction(at + 1, self.page.step(at), why, self.given))
 
     def aside(self, at: int, text: str) -> None:
         """Record text that is commentary because of its position."""
-        self.talk.append(Unclassified(at + 1, self.page.step(at), NO_COMMAND, clause=text))
+        self.talk.append(UnclassifiedClause(at + 1, self.page.step(at), NO_COMMAND, clause=text))
 
     def doubt(self, at: int, text: str, behind: str) -> None:
         """Record an unparsed clause, which may be commentary."""
         if self.editing and _SETS.fullmatch(text):
             self.leave(at, "it is unclear whether this line sets the value or only describes it")
-        elif re.search(r"\w", text) and not only_says_where(text, self.names):
+        elif re.search(r"\w", text) and not is_location_only(text, self.names):
             self.out.append(
-                Unclassified(
+                UnclassifiedClause(
                     at + 1,
                     self.page.step(at),
                     NO_COMMAND,
@@ -208,7 +222,7 @@ class TicketContext:
         here = self.where or last
         if here and here[0].startswith(OWNER) and self.has_moved(self.at):
             here = (ANY,)
-        named = () if self.page.is_first(self.at) else nodes_of(f"On {text}", self.names)
+        named = () if self.page.is_first(self.at) else find_target_nodes(f"On {text}", self.names)
         return tuple(each for each in (here, () if named == (ANY,) else named) if each not in ((), (OUTSIDE,)))
 
     def claims(self, at: int, text: str, about: tuple[Entity, ...] = ()) -> list[Precondition]:
@@ -217,22 +231,24 @@ class TicketContext:
 
     def settled(self) -> ParsedTicket:
         """Classify the remaining clauses and return the result. Each line is reported at most once."""
-        told = {each.line for each in self.out if type(each) is Unparsed}
+        told = {each.line for each in self.out if type(each) is UnparsedInstruction}
         every, talk = self.every, list(self.talk)
-        steps: list[Instruction | Unparsed] = []
+        steps: list[Instruction | UnparsedInstruction] = []
         guesses: list[tuple[int, ClassifierGuess]] = []
         guessed = False
         typed = {each.line for each in self.out if isinstance(each, Instruction)}
         for place, each in enumerate(self.out):
-            if not isinstance(each, Unclassified):
+            if not isinstance(each, UnclassifiedClause):
                 steps.append(each)
             elif is_commentary(
                 each, self.names, every, step=each.line not in typed and self.page.is_marked(each.line - 1)
             ):
                 talk.append(each)
-                if not (is_success(self.page.at(each.line - 1)) or is_formal(each, self.page, self.names, every)):
+                if not (
+                    is_success(self.page.at(each.line - 1)) or is_commentary_by_form(each, self.page, self.names, every)
+                ):
                     guessed = True
-                    if not is_caption(each, self.page, self.commands_of(each, place)):
+                    if not is_command_lead_in(each, self.page, self.commands_of(each, place)):
                         guesses.append((len(steps), ClassifierGuess(each.line, each.text, each.places)))
             elif each.line not in told:
                 told.add(each.line)
@@ -241,7 +257,7 @@ class TicketContext:
                 steps.append(replace(each, why=f"{of}{each.why}"))
         if not find_changes(every):  # there is nothing to back out of
             spared = [each for each in talk if each.clause.endswith(CONTINGENCY_TAG) and find_changes(each.clause)]
-            steps += [Unparsed(each.line, each.text, UNSURE) for each in spared]
+            steps += [UnparsedInstruction(each.line, each.text, UNSURE) for each in spared]
             talk = [each for each in talk if each not in spared]
         overlooked = find_missed_lines(self.page, self.names, steps, talk, self.spared)
         told |= {each.line for each in overlooked}
@@ -253,13 +269,13 @@ class TicketContext:
             steps, talk, frozenset(self.apart | self.spared), tuple(guesses), guessed, tuple(overlooked)
         )
 
-    def commands_of(self, said: Unclassified, place: int) -> list[Instruction]:
+    def commands_of(self, said: UnclassifiedClause, place: int) -> list[Instruction]:
         """Return the commands that the clause at `out[place]` may caption: the one beside it, or the next."""
         last = next((each for each in reversed(self.out[:place]) if isinstance(each, Instruction)), None)
         if last is not None and last.line == said.line and last.text in said.behind:
             return [last]
         later = dropwhile(lambda each: not isinstance(each, Instruction), islice(self.out, place + 1, None))
-        run = takewhile(lambda each: not isinstance(each, Unclassified), later)
+        run = takewhile(lambda each: not isinstance(each, UnclassifiedClause), later)
         return [each for each in run if isinstance(each, Instruction)]
 
     @property

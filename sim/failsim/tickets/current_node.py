@@ -10,7 +10,7 @@ from failsim.tickets.cluster_actions import is_unconditional
 from failsim.tickets.context import TicketContext
 from failsim.tickets.entities import tokenize
 from failsim.tickets.items import Instruction
-from failsim.tickets.node_mentions import ANY, OTHER, nodes_of, only_says_where
+from failsim.tickets.node_mentions import ANY, OTHER, find_target_nodes, is_location_only
 
 _DITTO = re.compile(
     r"\W*(?:(?:and|then)\s+)?(?:(?:the\s+)?same(?:\s+(?:as\s+above|here|again|things?|steps?|commands?|there|change))*|as\s+above|ditto|idem"
@@ -53,14 +53,14 @@ class NodeTracker:
     def place(self, sentence: str) -> bool:
         """Update the current node. Return True if the sentence is a repetition: "repeat this on NODE2"."""
         repeats = _REPEATS.search(sentence) is not None
-        nodes = nodes_of(f"On {sentence}" if repeats else sentence, self.names)
-        if not nodes and only_says_where(sentence, self.names) and "is" not in sentence.split():
-            nodes = nodes_of(f"On {sentence}", self.names)
+        nodes = find_target_nodes(f"On {sentence}" if repeats else sentence, self.names)
+        if not nodes and is_location_only(sentence, self.names) and "is" not in sentence.split():
+            nodes = find_target_nodes(f"On {sentence}", self.names)
         if not nodes and _DITTO.fullmatch(sentence):
             nodes = self.notes.where
         if nodes in ((), (ANY,)) and self.meant and _THERE_TOO.match(sentence):
             nodes = self.meant
-        self.meant = nodes or nodes_of(f"On {sentence}", self.names) or self.meant
+        self.meant = nodes or find_target_nodes(f"On {sentence}", self.names) or self.meant
         if (
             nodes[:1]
             and nodes[0].startswith(OTHER[:-1])
@@ -98,7 +98,7 @@ class NodeTracker:
         if len(nodes) != 1 or self.notes.where in ((), nodes) or sentence.rstrip().endswith(":"):
             return False
         beside = rf"\b(?:for|about|of|regarding|against|that)\s+{re.escape(nodes[0])}\b"
-        return re.search(beside, sentence, re.IGNORECASE) is not None and not only_says_where(sentence, self.names)
+        return re.search(beside, sentence, re.IGNORECASE) is not None and not is_location_only(sentence, self.names)
 
     def again(self, sentence: str, nodes: tuple[str, ...]) -> None:
         """Repeat the last commands, or the named steps, on other nodes."""

@@ -9,7 +9,7 @@ from functools import lru_cache
 from msgspec import Struct
 
 from failsim.commands.arguments import ClusterNames
-from failsim.tickets.lexicon import words_of
+from failsim.tickets.lexicon import make_word_set
 from failsim.tickets.verbs import VERBS
 
 
@@ -134,7 +134,7 @@ def name_fragments(names: ClusterNames) -> tuple[str, ...]:
     return tuple(sorted(set(words) - _COMMON))
 
 
-_COMMON = words_of("""
+_COMMON = make_word_set("""
     agent application backend cluster database disk engine file files group index mail name network node resource role
     server service services session sql store system web
 """)

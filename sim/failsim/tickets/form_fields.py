@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from failsim.tickets.lexicon import words_of
+from failsim.tickets.lexicon import make_word_set
 
-_LABELS = words_of("""
+_LABELS = make_word_set("""
     action activity add advice affected after answer approach approval approved approver area assignee attachment
     attention author backout background backup before benefit building category cause caution change check checked
     checks client cluster command comment comments company component conclusion condition contact contents cost

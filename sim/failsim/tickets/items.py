@@ -10,7 +10,7 @@ from failsim.tickets.classifier import CommandContext
 from failsim.tickets.entities import Entity
 
 
-class Unparsed(Struct, frozen=True):
+class UnparsedInstruction(Struct, frozen=True):
     """An instruction that is not understood and could change something. `given`: its conditions."""
 
     line: int
@@ -19,7 +19,7 @@ class Unparsed(Struct, frozen=True):
     given: tuple[Precondition, ...] = ()
 
 
-class Precondition(Unparsed, frozen=True, kw_only=True):
+class Precondition(UnparsedInstruction, frozen=True, kw_only=True):
     """A state that the ticket expects at this line. `state` and `node` are empty if unstated; `denied` negates it."""
 
     thing: Entity
@@ -34,7 +34,7 @@ class Precondition(Unparsed, frozen=True, kw_only=True):
         return "" if so is not self.denied else f"{self.thing.name} is {state}" + (f" on {owner}" if owner else "")
 
 
-class Unclassified(Unparsed, frozen=True, kw_only=True):
+class UnclassifiedClause(UnparsedInstruction, frozen=True, kw_only=True):
     """A clause to classify once all of the ticket's commands are known.
 
     `clause`: part of the line `text`. `behind`: the commands that it introduces. `title`: it is a title.
@@ -53,7 +53,7 @@ class Unclassified(Unparsed, frozen=True, kw_only=True):
 
 
 class ClassifierGuess(Struct, frozen=True):
-    """A clause that only the classifier considers commentary. `places`: as in `Unclassified`."""
+    """A clause that only the classifier considers commentary. `places`: as in `UnclassifiedClause`."""
 
     line: int
     text: str

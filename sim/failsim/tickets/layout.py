@@ -9,7 +9,7 @@ from functools import cached_property, lru_cache
 from failsim.commands.hints import PROMPT
 from failsim.tickets.failed_output import find_unrecognized_output
 from failsim.tickets.items import COMMAND, find_changes, is_shell_line, starts_with_command
-from failsim.tickets.markup import FENCE, STEP_MARKER, cells_of, heading_level, overlong, strip_markup
+from failsim.tickets.markup import FENCE, STEP_MARKER, find_overlong_lines, heading_level, split_table_row, strip_markup
 from failsim.tickets.misspelled_commands import find_lookalike
 from failsim.tickets.outline import OutlineBlock, enclosing_items, outline
 from failsim.tickets.registry_edits import RegeditState
@@ -47,7 +47,7 @@ class TicketLayout:
     def __init__(self, text: str) -> None:
         self.text = text
         self.lines = strip_markup(text)
-        self.overlong = overlong(text)
+        self.overlong = find_overlong_lines(text)
         self._led_to: dict[int, str] = {}
 
     def __len__(self) -> int:
@@ -203,7 +203,7 @@ class TicketLayout:
 
 
 @lru_cache(16)
-def layout_of(text: str) -> TicketLayout:
+def get_ticket_layout(text: str) -> TicketLayout:
     """Return the cached layout, so that the parser and the fixer share it."""
     return TicketLayout(text)
 
@@ -281,7 +281,7 @@ def _is_said(line: str, *, pasted: bool, has_command: bool) -> bool:
             and _hides(line)
         )
         or (FENCE.match(line) or _NAMED.match(line) or re.match(r"##+\s", line))
-        or any(starts_with_command(cell) or find_inline_commands(cell) for cell in cells_of(line))
+        or any(starts_with_command(cell) or find_inline_commands(cell) for cell in split_table_row(line))
         or (
             not (is_shell_line(line) or PROMPT.match(line))
             and (find_inline_commands(line) or any(map(starts_with_command, CODE.findall(line))))

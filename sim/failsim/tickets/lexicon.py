@@ -6,17 +6,17 @@ Verbs are in their base form; `verbs` derives the other forms.
 from __future__ import annotations
 
 
-def words_of(text: str) -> frozenset[str]:
+def make_word_set(text: str) -> frozenset[str]:
     return frozenset(text.split())
 
 
-STATE_VERBS = words_of("""
+STATE_VERBS = make_word_set("""
     boot bounce bring cycle disconnect drain evict fail failover flip halt join kill move pause power reboot recycle
     relocate restart resume shift shut shutdown start stop suspend swap switch take terminate transfer turn unplug
 """)
 """Verbs that start, stop or move something."""
 
-CHANGE_VERBS = words_of("""
+CHANGE_VERBS = make_word_set("""
     adapt add adjust alter amend apply bump change clear configure convert copy correct create decrease delete
     deploy disable edit enable execute fix import increase install load lower merge migrate modify overwrite patch
     put raise rebuild reconfigure recreate reduce register reinstall remove rename repair replace reset restore
@@ -50,10 +50,10 @@ IRREGULAR = {
 }
 """Irregular past forms."""
 
-DOUBLED = words_of("flip put reset run set shut stop swap unplug")
+DOUBLED = make_word_set("flip put reset run set shut stop swap unplug")
 """Those that double their last letter: `stopped`."""
 
-ABBREVIATED = words_of("""
+ABBREVIATED = make_word_set("""
     a.m approx bldg ca dep dept dr e.g excl ext i.e incl inkl max min mr mrs ms nr p.m p.s prof resp st tel vs
 """)
 """Abbreviations, whose period does not end a sentence."""

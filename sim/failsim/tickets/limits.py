@@ -4,22 +4,22 @@ from __future__ import annotations
 
 import re
 
-LONGEST_LINE = 32_767
+MAX_LINE_LENGTH = 32_767
 """The longest command line that Windows can start (CreateProcess, `lpCommandLine`)."""
 LONGEST_PARAGRAPH, LONGEST_WORD, LONGEST_GAP = 4_000, 1_000, 100
 
 _NEXT_STEP = "shorten it, or put its command on a separate line"
-LINE_TOO_LONG = f"the line has more than {LONGEST_LINE:,} characters and is not analyzed; put it in a script file"
+LINE_TOO_LONG = f"the line has more than {MAX_LINE_LENGTH:,} characters and is not analyzed; put it in a script file"
 
 _GAP_OR_QUOTED = re.compile(rf"""("[^"]*"|'[^']*'|\u201c[^\u201c\u201d]*\u201d)|(\s{{{LONGEST_GAP}}})\s+""")
 
 
-def without_padding(line: str) -> str:
+def collapse_padding(line: str) -> str:
     """Return the line with long runs of blanks shortened, unless they are in quotes."""
     return _GAP_OR_QUOTED.sub(r"\1\2", line) if len(line) > LONGEST_GAP else line
 
 
-def too_long(text: str) -> str:
+def explain_length_limit(text: str) -> str:
     """Return why a paragraph or a table cell is not analyzed; empty if it is within the limits."""
     if len(text) > LONGEST_PARAGRAPH:
         found = f"more than {LONGEST_PARAGRAPH:,} characters"

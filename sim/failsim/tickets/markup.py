@@ -9,7 +9,7 @@ from html import unescape
 from itertools import pairwise
 
 from failsim.tickets.items import starts_with_command
-from failsim.tickets.limits import LONGEST_LINE, without_padding
+from failsim.tickets.limits import MAX_LINE_LENGTH, collapse_padding
 
 _BREAK = re.compile(r"\r\n|\r|\n")
 _TAGS = re.compile(
@@ -58,9 +58,9 @@ NODE_COMMENT = re.compile(
 """A comment that names the node for the commands below it: `## DB2`, `rem on DB2`."""
 
 
-def overlong(text: str) -> dict[int, str]:
+def find_overlong_lines(text: str) -> dict[int, str]:
     """Return the beginning of each line that is too long to analyze, by its number from 0."""
-    return {at: f"{line.strip()[:60]} ..." for at, line in enumerate(_BREAK.split(text)) if len(line) > LONGEST_LINE}
+    return {at: f"{line.strip()[:60]} ..." for at, line in enumerate(_BREAK.split(text)) if len(line) > MAX_LINE_LENGTH}
 
 
 def strip_markup(text: str) -> list[str]:
@@ -68,7 +68,7 @@ def strip_markup(text: str) -> list[str]:
 
     Comments and `overlong` lines become empty lines.
     """
-    lines = ["" if len(line) > LONGEST_LINE else without_padding(line) for line in _BREAK.split(text)]
+    lines = ["" if len(line) > MAX_LINE_LENGTH else collapse_padding(line) for line in _BREAK.split(text)]
     text = "\n".join(lines)
     lines = _tables(_without_remarks(lines))
     if _TAGS.search(text):
@@ -148,7 +148,7 @@ def heading_level(lines: Sequence[str], at: int) -> int:
     return len(signs) if signs else int(found[2]) if found[2] else 9 if found["loud"] else 10
 
 
-def cells_of(line: str) -> list[str]:
+def split_table_row(line: str) -> list[str]:
     """Return the cells of a table row; empty if the line is not one."""
     line = line.strip()
     if (line.startswith("|") and line.endswith("|") and len(line) > 2) or line.count("\t") > 1:

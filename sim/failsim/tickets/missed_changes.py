@@ -9,11 +9,18 @@ from typing import NamedTuple
 from failsim.commands.arguments import ClusterNames
 from failsim.commands.hints import PROMPT
 from failsim.commands.transcript import COMMENT
-from failsim.tickets.commentary import is_courtesy
-from failsim.tickets.items import Instruction, Precondition, Unclassified, Unparsed, find_changes, starts_with_command
+from failsim.tickets.commentary import is_greeting_or_signature
+from failsim.tickets.items import (
+    Instruction,
+    Precondition,
+    UnclassifiedClause,
+    UnparsedInstruction,
+    find_changes,
+    starts_with_command,
+)
 from failsim.tickets.layout import TicketLayout
 from failsim.tickets.misspelled_commands import find_lookalike
-from failsim.tickets.node_mentions import only_says_where
+from failsim.tickets.node_mentions import is_location_only
 from failsim.tickets.terminal_output import is_error_output
 
 SETTLE_SENTENCE = (
@@ -49,8 +56,8 @@ class MissedLine(NamedTuple):
 def find_missed_lines(
     page: TicketLayout,
     names: ClusterNames,
-    steps: Sequence[Instruction | Unparsed],
-    talk: Sequence[Unclassified],
+    steps: Sequence[Instruction | UnparsedInstruction],
+    talk: Sequence[UnclassifiedClause],
     spared: Collection[int],
 ) -> list[MissedLine]:
     """Return the unresolved lines that are not among the `steps`. `spared`: the lines of rollback plans, from 1."""
@@ -72,7 +79,7 @@ def _output(
     for at in page.unrecognized:
         line, command = page.at(at), max((each for each in understood if each <= at), default=0)
         introduces = re.search(r"\D:\Z", line) and any(each > at + 1 for each in understood)
-        if at + 1 in understood or introduces or is_courtesy(page, at) or only_says_where(line, names):
+        if at + 1 in understood or introduces or is_greeting_or_signature(page, at) or is_location_only(line, names):
             continue
         if command not in done:
             done.add(command)
@@ -80,7 +87,7 @@ def _output(
 
 
 def _resemblances(
-    page: TicketLayout, typed: Sequence[Instruction], talk: Sequence[Unclassified]
+    page: TicketLayout, typed: Sequence[Instruction], talk: Sequence[UnclassifiedClause]
 ) -> Iterator[tuple[int, str]]:
     """Yield the lines that resemble a changing command but are not run. `account` handles exact commands."""
     every, ignored = "\n".join(each.text for each in typed), {each.line for each in talk}
@@ -98,7 +105,7 @@ def _resemblances(
 
 
 def _rollbacks(
-    page: TicketLayout, typed: Sequence[Instruction], talk: Sequence[Unclassified], spared: Collection[int]
+    page: TicketLayout, typed: Sequence[Instruction], talk: Sequence[UnclassifiedClause], spared: Collection[int]
 ) -> Iterator[int]:
     """Yield the ignored lines that speak of undoing, after a change and above commands that are run."""
     changes = [each.line for each in typed if find_changes(each.text)]

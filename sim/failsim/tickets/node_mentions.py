@@ -8,7 +8,7 @@ from itertools import pairwise
 from failsim.commands.arguments import ClusterNames, find_name
 from failsim.tickets.entities import Entity, name_fragments, tokenize
 from failsim.tickets.form_fields import is_label
-from failsim.tickets.lexicon import words_of
+from failsim.tickets.lexicon import make_word_set
 from failsim.tickets.verbs import VERBS
 
 _LABEL = re.compile(r"(?:\[(?=[^\]]+\]\s)|)(?P<label>[^:>|\\\]]{2,40})(?:\]|:)\s+(?P<rest>\S.*)", re.DOTALL)
@@ -116,12 +116,12 @@ _SHORT = 4
 """Maximum words in such a field."""
 
 
-def is_place(word: str) -> bool:
+def is_location_label(word: str) -> bool:
     """Return whether a form label introduces a location."""
     return word.lower() in _WHERE.split("|")
 
 
-def nodes_of(sentence: str, names: ClusterNames) -> tuple[str, ...]:
+def find_target_nodes(sentence: str, names: ClusterNames) -> tuple[str, ...]:
     """Return the nodes on which this sentence and the following steps run; empty if it names none."""
     first = _FIRST.match(sentence)
     if first is not None:
@@ -131,7 +131,7 @@ def nodes_of(sentence: str, names: ClusterNames) -> tuple[str, ...]:
         return ()
     field = _FIELD.fullmatch(sentence)
     if field is not None and len(field["where"].split()) <= _SHORT:
-        return nodes_of(f"On {field['where']}", names)
+        return find_target_nodes(f"On {field['where']}", names)
     if not (_DONE_THERE.match(sentence) or _GOES.match(sentence)) and not sentence.rstrip().endswith(":"):
         return _alone(sentence, names)
     sentence = _LISTED.sub(lambda found: found[0][1:-1] if _lists(found[0], names) else found[0], sentence)
@@ -168,7 +168,7 @@ def nodes_of(sentence: str, names: ClusterNames) -> tuple[str, ...]:
     return (ANY,) if _GOES.match(sentence) and _SOME.search(sentence) else ()
 
 
-def names_node_by_role(text: str) -> bool:
+def has_owner_or_passive_ref(text: str) -> bool:
     """Return whether a text identifies a node as the owner or as a passive node."""
     return bool(_OWNER.search(text) or _OTHER.search(text))
 
@@ -231,10 +231,10 @@ def split_node_label(text: str, names: ClusterNames) -> tuple[tuple[str, ...], s
     return nodes, found["rest"]
 
 
-_BESIDE = words_of("node server host machine where place location please now it is the on at")
+_BESIDE = make_word_set("node server host machine where place location please now it is the on at")
 
 
-def only_says_where(text: str, names: ClusterNames) -> bool:
+def is_location_only(text: str, names: ClusterNames) -> bool:
     """Return whether a clause only names a location: `Then, on DB2`."""
     words = [word for word in tokenize(text, names) if re.search(r"\w", str(word))]
     things = [word for word in words if isinstance(word, Entity)]
@@ -242,14 +242,14 @@ def only_says_where(text: str, names: ClusterNames) -> bool:
     going = all(
         word in _BESIDE | _GOING | hosting or str(word).isdecimal() for word in words if not isinstance(word, Entity)
     )
-    named = things or nodes_of(f"On {text}", names)
+    named = things or find_target_nodes(f"On {text}", names)
     return bool(named) and all(hosting or thing.kind == "Node" for thing in things) and going
 
 
-_HOSTING = words_of("that which currently owns hosts hosting owner role group resource instance normally usually")
+_HOSTING = make_word_set("that which currently owns hosts hosting owner role group resource instance normally usually")
 """Words that describe an owner node."""
 
-_GOING = words_of("""
+_GOING = make_word_set("""
     only just step then next first log connect rdp ssh open sign go run type enter execute to into in and a an with your
     this same of as administrator perform locally
     prompt console session command elevated remote desktop via from following commands below both all each every other

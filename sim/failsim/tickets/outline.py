@@ -218,7 +218,7 @@ def _passage(lines: Sequence[str], at: int, limit: int) -> OutlineItem:
         return OutlineItem(at, at + 1)
     if _ROW.match(line):
         return OutlineItem(at, _row_end(lines, at, limit))
-    if is_marked(line):
+    if has_step_marker(line):
         end = _step_end(lines, at, limit)
         return OutlineItem(at, end, (_prose(lines, at + 1, end),))
     led = _led(lines, at, limit)
@@ -239,7 +239,12 @@ def _led(lines: Sequence[str], at: int, limit: int) -> OutlineItem | None:
     An unfinished sentence before a command counts too: `then on NODE1`.
     """
     following = next((number for number in range(at + 1, limit) if lines[number].strip()), limit)
-    if following > at + 2 or following == limit or is_marked(lines[following]) or _ENDS.search(lines[at].rstrip(": ")):
+    if (
+        following > at + 2
+        or following == limit
+        or has_step_marker(lines[following])
+        or _ENDS.search(lines[at].rstrip(": "))
+    ):
         return None
     below = _indent(lines[following]) > _indent(lines[at]) and _CODE.match(lines[following])
     if not (_LEADS.match(lines[at]) or (below and _GOES_ON_BELOW.match(lines[at]))):
@@ -259,7 +264,7 @@ def _led(lines: Sequence[str], at: int, limit: int) -> OutlineItem | None:
     return OutlineItem(at, end, (_prose(lines, following, end),))
 
 
-def is_marked(line: str) -> bool:
+def has_step_marker(line: str) -> bool:
     """Return whether a line begins a step of a list or a plan."""
     return NUMBER.match(line) is not None or STEP_MARKER.match(line) is not None
 
@@ -290,7 +295,12 @@ def _step_end(lines: Sequence[str], at: int, limit: int) -> int:
             fenced = not fenced
         elif not fenced and line.strip():
             alone = not lines[end - 1].strip() and _indent(line) <= here and not _FILE.match(line)
-            if alone or heading_level(lines, end) or _RULE.match(line) or (is_marked(line) and _indent(line) <= here):
+            if (
+                alone
+                or heading_level(lines, end)
+                or _RULE.match(line)
+                or (has_step_marker(line) and _indent(line) <= here)
+            ):
                 break
         end += 1
     return _trimmed(lines, at + 1, end)

@@ -10,7 +10,7 @@ from failsim.commands.transcript import apply_prompt_location
 from failsim.history.events import NO_COMMAND
 from failsim.tickets import terminal_output
 from failsim.tickets.context import TicketContext, makes_change
-from failsim.tickets.items import Instruction, Precondition, Unparsed, starts_with_command
+from failsim.tickets.items import Instruction, Precondition, UnparsedInstruction, starts_with_command
 from failsim.tickets.node_mentions import OUTSIDE
 
 
@@ -32,7 +32,7 @@ class SessionHandler:
         prompt = PROMPT.match(text)
         assert prompt is not None
         self.shown = True
-        node = terminal_output.prompt_node(prompt, self.names)
+        node = terminal_output.parse_prompt_node(prompt, self.names)
         shown = prompt[0].partition(">")[0]
         typed = terminal_output.normalize_session(text[prompt.end() :])
         self.asked = terminal_output.HOSTNAME_QUERY.fullmatch(typed) is not None
@@ -54,12 +54,14 @@ class SessionHandler:
             self.notes.out.pop()
         elif terminal_output.is_error_message(line) and isinstance(changed, Instruction) and makes_change(changed.text):
             self.notes.out.append(
-                Unparsed(changed.line, changed.text, f"the pasted output shows that this command failed: {line}")
+                UnparsedInstruction(
+                    changed.line, changed.text, f"the pasted output shows that this command failed: {line}"
+                )
             )
         for row, thing, state, owner in terminal_output.parse_status_table(self.page.lines, at, self.names):
             text = " ".join(self.page.at(row).split())
             self.notes.out.append(Precondition(row + 1, text, NO_COMMAND, thing=thing, state=state, node=owner))
-        after = terminal_output.end_of_output(self.page.lines, at)
+        after = terminal_output.find_output_end(self.page.lines, at)
         if terminal_output.is_error_message(line) or (self.page.is_answer(at) and after == at):
             after = at + 1
         for shown in filter(terminal_output.is_error_output, self.page.lines[at:after]):

@@ -3,7 +3,7 @@
 Supports: numbered steps, bullets, times and tables; fenced, indented and inline code; GUI actions;
           "on both nodes", "log on to SQLN2", "repeat this on the other node".
 Skipped:  contingency plans ("Rollback", "If the service does not start, ...").
-Reported: an instruction that is not understood and could change a registry, a service or the cluster (`Unparsed`).
+Reported: an instruction that is not understood and could change a registry, a service or the cluster.
 Never:    a changing command outside a comment is neither run, reported nor listed (`TicketContext.account`).
 
 The result is a pure function of the text and the cluster's names. Only English is supported.
@@ -31,11 +31,17 @@ from failsim.tickets.context import ParsedTicket, TicketContext
 from failsim.tickets.current_node import NodeTracker
 from failsim.tickets.entities import name_fragments, tokenize
 from failsim.tickets.form_fields import is_label
-from failsim.tickets.items import LIKE_A_COMMAND, Instruction, Unclassified, Unparsed, starts_with_command
-from failsim.tickets.layout import TicketLayout, layout_of
-from failsim.tickets.limits import LINE_TOO_LONG, too_long
-from failsim.tickets.markup import FENCE, NODE_COMMENT, STEP_MARKER, cells_of
-from failsim.tickets.node_mentions import is_place, nodes_of, only_says_where, split_node_label
+from failsim.tickets.items import (
+    LIKE_A_COMMAND,
+    Instruction,
+    UnclassifiedClause,
+    UnparsedInstruction,
+    starts_with_command,
+)
+from failsim.tickets.layout import TicketLayout, get_ticket_layout
+from failsim.tickets.limits import LINE_TOO_LONG, explain_length_limit
+from failsim.tickets.markup import FENCE, NODE_COMMENT, STEP_MARKER, split_table_row
+from failsim.tickets.node_mentions import find_target_nodes, is_location_label, is_location_only, split_node_label
 from failsim.tickets.pasted_sessions import SessionHandler
 from failsim.tickets.sentences import SentenceHandler
 from failsim.tickets.tables import TableHandler
@@ -68,7 +74,7 @@ def parse_ticket(
 
     `tree`: the current HKEY_LOCAL_MACHINE, whose names sentences may use. `files`: the first line of each inline file.
     """
-    return _read(text, names, tree, tuple(files.items())) if files or layout_of(text).is_prose else None
+    return _read(text, names, tree, tuple(files.items())) if files or get_ticket_layout(text).is_prose else None
 
 
 def find_commentary(text: str, names: ClusterNames, tree: KeyTree) -> dict[int, str]:
@@ -80,15 +86,17 @@ def find_commentary(text: str, names: ClusterNames, tree: KeyTree) -> dict[int, 
 
 @lru_cache(16)
 def _read(text: str, names: ClusterNames, tree: KeyTree, files: tuple[tuple[str, int], ...]) -> ParsedTicket:
-    return _Reader(layout_of(text), names, tree, dict(files)).found()
+    return _Reader(get_ticket_layout(text), names, tree, dict(files)).found()
 
 
 def unclassified_clauses(text: str, names: ClusterNames) -> Iterator[tuple[str, CommandContext]]:
     """Yield each clause that no rule parses, with its command context."""
-    reader = _Reader(layout_of(text), names, EMPTY, {})
+    reader = _Reader(get_ticket_layout(text), names, EMPTY, {})
     reader.found()
     return (
-        (each.clause, each.commands(reader.notes.every)) for each in reader.notes.out if isinstance(each, Unclassified)
+        (each.clause, each.commands(reader.notes.every))
+        for each in reader.notes.out
+        if isinstance(each, UnclassifiedClause)
     )
 
 
@@ -117,11 +125,11 @@ class _Reader:
             fence = FENCE.match(self.page.lines[at])
             at = self.fence(at, fence) if fence is not None else self.one(at)
             self.notes.account(at, first)
-        self.notes.out += (Unparsed(at + 1, text, LINE_TOO_LONG) for at, text in self.page.overlong.items())
+        self.notes.out += (UnparsedInstruction(at + 1, text, LINE_TOO_LONG) for at, text in self.page.overlong.items())
         for file, line in self.files.items():
             if not any(file in each.text.lower() for each in self.notes.out if isinstance(each, Instruction)):
                 self.notes.out.append(
-                    Unparsed(
+                    UnparsedInstruction(
                         line, file, "the ticket mentions this file but does not say whether or where it is imported"
                     )
                 )
@@ -187,7 +195,7 @@ class _Reader:
         there = None if self.notes.not_run else split_node_label(rest, self.names)
         if there is not None:
             self.notes.where, rest = there
-        cells = cells_of(line)
+        cells = split_table_row(line)
         if cells:
             self.order(at)
             if not any(self.is_too_long(at, cell) for cell in cells if not starts_with_command(cell)):
@@ -231,23 +239,23 @@ class _Reader:
 
     def is_too_long(self, at: int, text: str) -> bool:
         """Return whether a paragraph or a cell exceeds a limit. If so, it is reported."""
-        if why := too_long(text):
-            self.notes.out.append(Unparsed(at + 1, f"{text.strip()[:60]} ...", why))
+        if why := explain_length_limit(text):
+            self.notes.out.append(UnparsedInstruction(at + 1, f"{text.strip()[:60]} ...", why))
         return bool(why)
 
     def trails(self, at: int, text: str) -> bool:
         """Return whether a trailing note such as `(on DB2)` contradicts the node of the command above it."""
         last = self.notes.out[-1] if self.notes.out else None
-        if not isinstance(last, Instruction) or not _BARE_PLACE.match(text) or not only_says_where(text, self.names):
+        if not isinstance(last, Instruction) or not _BARE_PLACE.match(text) or not is_location_only(text, self.names):
             return False
         deeper = _indent(self.page.lines[at]) > _indent(self.page.lines[last.line - 1])
         hangs = deeper or text[0] == "(" or (text[0].islower() and not self.page.behind(at))
         at_the_end = not any(map(str.strip, self.page.lines[at + 1 :]))
-        return (hangs or at_the_end) and nodes_of(f"On {text}", self.names) != last.nodes
+        return (hangs or at_the_end) and find_target_nodes(f"On {text}", self.names) != last.nodes
 
     def is_somebody(self, name: str) -> bool:
         """Return whether a line's first word is a person's name, because it names nothing else."""
-        if is_place(name):
+        if is_location_label(name):
             return False
         return not (
             is_label(name) or self.notes.editor.knows(name) or name.lower() in name_fragments(self.names)

@@ -15,7 +15,7 @@ from msgspec import Struct
 from failsim.registry import EMPTY, KeyTree
 from failsim.tickets.attachments import REG_FILE_NAME
 from failsim.tickets.cluster_actions import quoted
-from failsim.tickets.lexicon import words_of
+from failsim.tickets.lexicon import make_word_set
 from failsim.tickets.verbs import VERBS
 
 _ROOT = re.compile(r"(?P<quote>[`\"']?)\b(?:HKEY_LOCAL_MACHINE|HKLM):?\\(?P<behind>.+)", re.IGNORECASE | re.DOTALL)
@@ -25,8 +25,8 @@ _ENDS = re.compile(
 )
 """The end of a key path whose names are unknown."""
 
-_IMPORTS = words_of("import merge apply load run execute double-click right-click open")
-_THE_FILE = words_of("it this file following below attached attachment them")
+_IMPORTS = make_word_set("import merge apply load run execute double-click right-click open")
+_THE_FILE = make_word_set("it this file following below attached attachment them")
 
 LEAVES = re.compile(r"\b(?:close|exit|quit|leave)\b", re.IGNORECASE)
 """Verbs that close regedit."""
@@ -54,38 +54,38 @@ class EditToken(Struct, frozen=True):
 
 
 _ARROWS = frozenset(("->", "=>", "\u2192", "="))
-_TO = words_of("to at as with")
-_LOOSELY = words_of("in on into by :")
+_TO = make_word_set("to at as with")
+_LOOSELY = make_word_set("in on into by :")
 """Other words that may precede new data, if the value name is known."""
 
-_SETS = words_of("""
+_SETS = make_word_set("""
     set change modify edit raise increase lower decrease reduce bump adjust update switch toggle flip configure
     correct turn point reset alter amend replace fix give
 """)
-_PUTS = words_of("enter type put write fill insert input")
-_CHOOSES = words_of("""
+_PUTS = make_word_set("enter type put write fill insert input")
+_CHOOSES = make_word_set("""
     right-click double-click rightclick doubleclick click select choose open highlight find locate pick expand
     press hit right double
 """)
-_CALLS = words_of("name named call called")
+_CALLS = make_word_set("name named call called")
 _DELETES, _ADDS, _RENAMES = frozenset(("delete", "remove")), frozenset(("add", "create", "new")), frozenset(("rename",))
 _VERBS = _SETS | _PUTS | _CHOOSES | _CALLS | _DELETES | _ADDS | _RENAMES
 
-_FILLS = words_of("""
+_FILLS = make_word_set("""
     the a an value values data entry setting parameter registry of its existing back new current please now box
     field up it item this that subkey key for into you we i be again dialog menu button window our your afterwards
     then also following manually finally first next in on under side pane left-hand right-hand
 """)
-_BETWEEN = words_of(", ; > | . and then")
-_INTO = words_of("for into in at as to")
+_BETWEEN = make_word_set(", ; > | . and then")
+_INTO = make_word_set("for into in at as to")
 _PAIR = 2
 _GOES_ON = re.compile(r"\W*(?:back\s+)?(?:to|from|at|as|in|:|=|->|=>|\u2192)\s", re.IGNORECASE)
-_BUTTONS = words_of("""
+_BUTTONS = make_word_set("""
     ok yes modify edit decimal hexadecimal base confirm apply menu regedit from context with click
 """)
 """Buttons and menu items, which are not names."""
 
-_NO_EDIT = words_of("""
+_NO_EDIT = make_word_set("""
     baseline gpo policy policies configmgr sccm intune ansible script installer wizard not never don't no if
     unless check verify ensure sure must should was were whether otherwise maybe
 """)
@@ -98,7 +98,7 @@ _TYPES = {
     **dict.fromkeys(("string", "reg_sz"), "String"),
     **dict.fromkeys(("expandable", "reg_expand_sz"), "ExpandString"),
 }
-_STATES = words_of("offline online stopped started running manual automatic disabled enabled")
+_STATES = make_word_set("offline online stopped started running manual automatic disabled enabled")
 """States of a service or resource, which are set in other tools."""
 
 _BITS = re.compile(r"\(?(?:32|64)[- ]bit\)?", re.IGNORECASE)
@@ -129,7 +129,7 @@ _COLUMNS = {
 }
 
 
-def columns_of(cells: Sequence[str]) -> list[str]:
+def classify_columns(cells: Sequence[str]) -> list[str]:
     """Return each column's meaning, given headers such as `Value | Old | New` or `Name | Value`."""
     found = [
         next((_COLUMNS[word] for word in re.findall(r"[a-z]+", cell.lower()) if word in _COLUMNS), "") for cell in cells
@@ -189,7 +189,7 @@ def find_key_mention(text: str, tree: KeyTree = EMPTY) -> KeyMention | None:
     return KeyMention(key.strip().rstrip("\\. "), text[: found.start()], rest)
 
 
-def without_key(text: str) -> str:
+def strip_key_mention(text: str) -> str:
     """Return a sentence without its key and the node that follows the key."""
     named = find_key_mention(text)
     return text if named is None else f"{_LEADS_TO.sub(' ', f' {named.before}')} {_PLACE.sub('', named.behind)}"

@@ -14,10 +14,10 @@ from failsim.tickets.command_text import is_performed_by
 from failsim.tickets.context import CONTINGENCY_TAG, UNSURE, TicketContext
 from failsim.tickets.current_node import NodeTracker
 from failsim.tickets.entities import Entity, tokenize
-from failsim.tickets.items import LIKE_A_COMMAND, Precondition, Unparsed, find_changes, starts_with_command
+from failsim.tickets.items import LIKE_A_COMMAND, Precondition, UnparsedInstruction, find_changes, starts_with_command
 from failsim.tickets.layout import CODE, find_inline_commands
-from failsim.tickets.lexicon import words_of
-from failsim.tickets.node_mentions import nodes_of
+from failsim.tickets.lexicon import make_word_set
+from failsim.tickets.node_mentions import find_target_nodes
 
 _IF = [
     re.compile(pattern, re.IGNORECASE | re.DOTALL)
@@ -73,7 +73,7 @@ _THE_CHANGE = re.compile(
 )
 """The heading of the main procedure, which runs regardless of the sections above it."""
 
-_LEADS = words_of("follows following below this these run type use undo roll rollback revert restore back")
+_LEADS = make_word_set("follows following below this these run type use undo roll rollback revert restore back")
 """Words with which a sentence points to the commands below it."""
 
 _BACK_OUT = re.compile(
@@ -191,7 +191,7 @@ class SentenceHandler:
         elif LIKE_A_COMMAND.match(plain):
             self.notes.take(at, plain)
         elif find_changes(plain):
-            self.notes.out.append(Unparsed(at + 1, plain.strip(), UNSURE, self.notes.given))
+            self.notes.out.append(UnparsedInstruction(at + 1, plain.strip(), UNSURE, self.notes.given))
         else:
             self.steps.window(at, plain)
 
@@ -273,7 +273,7 @@ class SentenceHandler:
         codes = [code for code in CODE.finditer(text) if starts_with_command(code[1])]
         ends = (_ENDS.search(text, one.end(), other.start()) for one, other in pairwise(codes))
         parts = [text[first:after] for first, after in pairwise((0, *(end.end() for end in ends if end), len(text)))]
-        places = {nodes_of(CODE.sub("", part), self.names) for part in parts} - {()}
+        places = {find_target_nodes(CODE.sub("", part), self.names) for part in parts} - {()}
         return parts if len(places) > 1 or any(_ELSEWHERE.match(part) for part in parts[1:]) else [text]
 
     def place(self, text: str) -> None:
@@ -301,7 +301,7 @@ class SentenceHandler:
             self.notes.hear("\n".join(codes))
             self.notes.aside(at, plain)
         else:
-            self.notes.out.append(Unparsed(at + 1, plain.strip(), UNSURE))
+            self.notes.out.append(UnparsedInstruction(at + 1, plain.strip(), UNSURE))
 
     def condition(self, at: int, text: str) -> str:
         """Record a condition such as `if the role is on DB1, ...`, and return the remaining text."""
@@ -340,6 +340,8 @@ class SentenceHandler:
         roles = [Entity("Group", name) for name in self.names.groups[:1]]
         acts = parse_actions(text, self.names, roles)
         if acts is None:
-            where = re.search(r"\bsteps\b", text, re.IGNORECASE) is not None and nodes_of(text, self.names) != ()
+            where = (
+                re.search(r"\bsteps\b", text, re.IGNORECASE) is not None and find_target_nodes(text, self.names) != ()
+            )
             return steps and (where or self.page.is_title(at) or not text.rstrip().endswith("."))
         return steps and is_repeated_below(acts, "\n".join(below))

@@ -6,10 +6,10 @@ import re
 
 from failsim.tickets.clause_handlers import ClauseHandler
 from failsim.tickets.context import TicketContext
-from failsim.tickets.items import Unclassified, Unparsed, find_changes, starts_with_command
+from failsim.tickets.items import UnclassifiedClause, UnparsedInstruction, find_changes, starts_with_command
 from failsim.tickets.layout import find_inline_commands
-from failsim.tickets.node_mentions import nodes_of, only_says_where
-from failsim.tickets.registry_edits import columns_of, find_key_mention, without_key
+from failsim.tickets.node_mentions import find_target_nodes, is_location_only
+from failsim.tickets.registry_edits import classify_columns, find_key_mention, strip_key_mention
 from failsim.tickets.sentences import SentenceHandler
 
 _FIELD = 2
@@ -35,7 +35,7 @@ class TableHandler:
     def place(self, cell: str) -> tuple[str, ...]:
         """Return the nodes that a location cell names."""
         short = len(cell.split()) <= _PLACE and not starts_with_command(cell)
-        return nodes_of(f"On {cell}", self.names) if short or only_says_where(cell, self.names) else ()
+        return find_target_nodes(f"On {cell}", self.names) if short or is_location_only(cell, self.names) else ()
 
     def nodes(self, cells: list[str]) -> tuple[str, ...]:
         """Return a row's nodes. An empty cell, or `same`, repeats the cell above it."""
@@ -50,7 +50,7 @@ class TableHandler:
         """A row of a table: a node in one cell, a command in another, or a value in one and its data in the next."""
         below = self.page.at(at + 1)
         if re.fullmatch(r"[\s|:-]+", below) and "-" in below:
-            self.heads, self.columns, self.above = cells, columns_of(cells), {}
+            self.heads, self.columns, self.above = cells, classify_columns(cells), {}
             return
         if not self.page.at(at - 1):
             self.heads, self.above = [], {}
@@ -63,7 +63,7 @@ class TableHandler:
         )
         if edit is not None:
             last = self.notes.out[-1] if self.notes.out else None
-            if isinstance(last, Unclassified) and last.clause.rstrip().endswith(":"):
+            if isinstance(last, UnclassifiedClause) and last.clause.rstrip().endswith(":"):
                 self.notes.out.pop()  # `Change these values:`
             self.notes.take_edit(at, edit)
             self.notes.where = before
@@ -71,10 +71,10 @@ class TableHandler:
         if (
             len(cells) > 1
             and not any(map(starts_with_command, cells))
-            and any(find_key_mention(cell) and not without_key(cell).strip() for cell in cells)
+            and any(find_key_mention(cell) and not strip_key_mention(cell).strip() for cell in cells)
         ):
             self.notes.out.append(
-                Unparsed(
+                UnparsedInstruction(
                     at + 1,
                     self.page.step(at),
                     "it is unclear which table cell is the value name and which is the new data",

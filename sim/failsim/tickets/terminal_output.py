@@ -12,9 +12,9 @@ from itertools import pairwise
 
 from failsim.commands.arguments import ClusterNames, find_name
 from failsim.commands.hints import PROMPT
-from failsim.commands.transcript import SourceLine, begins_a_command
+from failsim.commands.transcript import SourceLine, is_command_line
 from failsim.tickets.entities import Entity
-from failsim.tickets.lexicon import words_of
+from failsim.tickets.lexicon import make_word_set
 
 HOSTNAME_QUERY = re.compile(
     r"(?:hostname(?:\.exe)?|(?:echo\s+)?(?:%computername%|\$env:computername)"
@@ -63,7 +63,7 @@ _REFUSED = re.compile(
 )
 UNKNOWN = re.compile(r"(?:.* : The term )?'(?P<name>.*)' is not recognized", re.IGNORECASE)
 """A "command not found" error, which the operator has already seen."""
-_OWNERS, _STATES = words_of("ownernode node"), words_of("state status")
+_OWNERS, _STATES = make_word_set("ownernode node"), make_word_set("state status")
 _THINGS = {"group": "Group", "resource": "Resource", "node": "Node"}
 _SAID = {"up": "Online", "online": "Online", "down": "Offline", "offline": "Offline", "paused": "Paused"}
 
@@ -73,7 +73,7 @@ def needs_ticket_reader(lines: Sequence[str]) -> bool:
     for above, line in pairwise(["", *lines]):
         prompt = PROMPT.match(above)
         typed = "" if prompt is None else above[prompt.end() :].strip()
-        if typed and not begins_a_command(SourceLine(typed, [(0, 1, 1)])) and _PROGRAM.match(typed):
+        if typed and not is_command_line(SourceLine(typed, [(0, 1, 1)])) and _PROGRAM.match(typed):
             return True
         if _PROFILE.match(line) or HOSTNAME_QUERY.fullmatch(typed) or SHELL.fullmatch(typed):
             return True
@@ -82,7 +82,7 @@ def needs_ticket_reader(lines: Sequence[str]) -> bool:
     return False
 
 
-def prompt_node(prompt: re.Match[str], names: ClusterNames) -> str | None:
+def parse_prompt_node(prompt: re.Match[str], names: ClusterNames) -> str | None:
     """Return the node that a prompt names."""
     profile = _PROFILE.match(prompt[0])
     return find_name(prompt["node"] or (profile["node"] if profile is not None else ""), names.nodes)
@@ -104,7 +104,7 @@ def is_error_output(line: str) -> bool:
     return is_error_message(line) or _IN_TROUBLE.match(line) is not None
 
 
-def end_of_output(lines: Sequence[str], at: int) -> int:
+def find_output_end(lines: Sequence[str], at: int) -> int:
     """Return the line after the output that starts at `at`, or `at` if that line is not output."""
     if _PRINTED.fullmatch(lines[at]):
         return at + 1
@@ -125,7 +125,7 @@ def parse_status_table(lines: Sequence[str], at: int, names: ClusterNames) -> It
     starts = [found.start() for found in re.finditer(r"-{2,}", lines[at + 1])]
     heads = [head.lower() for head in _cells(lines[at], starts)]
     of = {"Group": names.groups, "Resource": names.resources, "Node": names.nodes}
-    for line in range(at + 2, end_of_output(lines, at)):
+    for line in range(at + 2, find_output_end(lines, at)):
         cells = _cells(lines[line], starts)
         kinds = [_THINGS[heads[0]]] if heads[0] in _THINGS else list(of)
         named = ((kind, find_name(cells[0], of[kind])) for kind in kinds)

@@ -8,7 +8,7 @@ from enum import Enum, auto
 
 from msgspec import Struct
 
-from failsim.tickets.lexicon import CHANGE_VERBS, DOUBLED, IRREGULAR, STATE_VERBS, words_of
+from failsim.tickets.lexicon import CHANGE_VERBS, DOUBLED, IRREGULAR, STATE_VERBS, make_word_set
 
 
 class VerbKind(Enum):
@@ -36,7 +36,7 @@ def conjugate(base: str) -> Iterator[tuple[str, str]]:
     yield f"{stem}ing", "ing"
 
 
-def forms_of(base: str) -> frozenset[str]:
+def list_verb_forms(base: str) -> frozenset[str]:
     """Return all inflected forms of a verb."""
     return frozenset(form for form, _ in conjugate(base))
 
@@ -49,19 +49,19 @@ VERBS = {
 }
 """The verbs, by inflected form."""
 
-_SUBJECTS = words_of("""
+_SUBJECTS = make_word_set("""
     i we you they he she and or then to please kindly must should will would can could shall may might let
 """)
-_STARTS = words_of("""
+_STARTS = make_word_set("""
     , ; : . ! > ( ) - first now next finally also just afterwards therefore simply again not n't
 """)
-_NOUN_BEFORE = words_of("""
+_NOUN_BEFORE = make_word_set("""
     the a an no any this that next last of per each every our your my his her its their another
 """)
-_OBJECT = words_of("the a an it them all both this that his her its your our every each")
+_OBJECT = make_word_set("the a an it them all both this that his her its your our every each")
 
 
-def verbs_of(words: Iterable[object]) -> Iterator[tuple[int, Verb]]:
+def find_verbs(words: Iterable[object]) -> Iterator[tuple[int, Verb]]:
     """Yield (index, verb), skipping nouns that are spelled the same: `no restart`, `the monthly updates`.
 
     Items that are not strings are cluster entities.
@@ -83,31 +83,31 @@ def verbs_of(words: Iterable[object]) -> Iterator[tuple[int, Verb]]:
             yield place, verb
 
 
-_NOBODY = words_of("""
+_NOBODY = make_word_set("""
     this that it which what who when while if once after before until unless because not never nobody no none step
     command script change window value key as since with without for in on at by from where how restart reboot is
     are was were be been cluster service role group resource server node instance
 """)
 """Words that show that the subject of a verb is not a person."""
 
-_BE = words_of("is are was were be been has have had will would shall should must can could may")
-_ASKED = words_of("you we i please kindly")
-_DENIES = words_of("""
+_BE = make_word_set("is are was were be been has have had will would shall should must can could may")
+_ASKED = make_word_set("you we i please kindly")
+_DENIES = make_word_set("""
     not no never nobody none without if unless when while before until whether who how why cannot otherwise else
 """)
 _SUBJECT = 5
 """Maximum words in a person's name or job title."""
 
-_INTRANSITIVE = words_of("to in on at from by after before when again and or with for during")
-_MODAL = words_of("will would shall should must can could may to")
+_INTRANSITIVE = make_word_set("to in on at from by after before when again and or with for during")
+_MODAL = make_word_set("will would shall should must can could may to")
 _WORD = re.compile(r"[A-Za-z][\w'\u2019-]*")
 
 
-_THEN = words_of("then after that this afterwards and so now first next finally later also")
+_THEN = make_word_set("then after that this afterwards and so now first next finally later also")
 _DONE = re.compile(
     r"(?P<what>\W*\w.{0,120}?)\s(?:was|were)\s(?:then\s+)?(?P<verb>\w+)(?P<rest>(?:\s.*)?)", re.IGNORECASE | re.DOTALL
 )
-_EARLIER = words_of("""
+_EARLIER = make_word_set("""
     already earlier yesterday last previously when if once while after before until which that who not never
 """)
 

@@ -68,10 +68,13 @@ def learnt(rows: list[Row], groups: Any) -> classifier.ClassifierModel:
     from sklearn.feature_extraction import DictVectorizer
     from sklearn.linear_model import LogisticRegression
 
-    often = Counter(feature for words, _ in rows for feature in set(classifier.features(words, groups)))
+    often = Counter(feature for words, _ in rows for feature in set(classifier.extract_ngrams(words, groups)))
     vectors = DictVectorizer()
     table = vectors.fit_transform(
-        [{each: 1 for each in sorted(set(classifier.features(words, groups))) if often[each] > 1} for words, _ in rows]
+        [
+            {each: 1 for each in sorted(set(classifier.extract_ngrams(words, groups))) if often[each] > 1}
+            for words, _ in rows
+        ]
     )
     model = LogisticRegression(C=0.5, max_iter=5000).fit(table, [counts for _, counts in rows])
     weights = {"": round(SCALE * (model.intercept_[0] - math.log(RISK / (1 - RISK))))}
@@ -92,7 +95,7 @@ class Errors(NamedTuple):
 
 def errors(names: Iterable[str]) -> Errors:
     """The errors of the classifier alone on held-out files."""
-    return _errors(names, lambda row: classifier.predict_talk(words_of(row), classifier.load_model()))
+    return _errors(names, lambda row: classifier.predict_commentary(words_of(row), classifier.load_model()))
 
 
 def errors_in_tickets(names: Iterable[str]) -> Errors:

@@ -10,7 +10,7 @@ from axe_playwright_python.sync_playwright import Axe
 
 from failsim import audit
 from failsim.registry import EMPTY, KeyPath, Value, write_reg
-from failsim.report.page.audit import audit_page
+from failsim.report.page.audit import render_audit_page
 from tests.report.page.conftest import Opened
 
 KEY = KeyPath.parse("SOFTWARE\\Contoso\\<b>Spooler & Co</b>")
@@ -31,10 +31,10 @@ def page(tmp_path: Path) -> str:
         "resources": [{"Name": "App", "OwnerGroup": "G", "State": "Online", "RegistryCheckpoints": [str(KEY)]}],
     }
     (tmp_path / "cluster.json").write_text(json.dumps(about), encoding="utf-8")
-    return audit_page(audit(tmp_path))
+    return render_audit_page(audit(tmp_path))
 
 
-def test_it_says_what_differs_what_to_type_and_what_is_held(page: str, opened: Opened) -> None:
+def test_page_shows_differences_commands_and_stored_values(page: str, opened: Opened) -> None:
     there = opened(page)
     headline = "INCONCLUSIVE: 2 findings to review; the collected data is incomplete or conflicting."
     assert there.locator("h1").inner_text() == headline
@@ -46,7 +46,7 @@ def test_it_says_what_differs_what_to_type_and_what_is_held(page: str, opened: O
 
 
 @pytest.mark.parametrize(("width", "scheme"), [(390, "light"), (1280, "dark")])
-def test_everybody_can_read_it(page: str, opened: Opened, width: int, scheme: str) -> None:
+def test_audit_page_is_accessible(page: str, opened: Opened, width: int, scheme: str) -> None:
     there = opened(page, width=width, scheme=scheme)
     assert there.evaluate("document.documentElement.scrollWidth") <= width
     found = Axe().run(there)

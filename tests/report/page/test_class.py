@@ -63,7 +63,7 @@ def test_arrow_keys_go_from_change_to_change_in_both_runs(opened):
     assert clocks.all_inner_texts() == ["at 0 s", "at 0 s"]
 
 
-def test_an_expected_loss_has_no_tick(opened):
+def test_expected_loss_has_no_check_mark(opened):
     there = opened(page(failsim.run(scenario("offline-edit"))))
     assert there.locator(".outcome").get_attribute("class") == "outcome expected"
     assert there.locator(".outcome").inner_text() == "Result: lost, as expected"
@@ -84,7 +84,7 @@ def test_a_question_hides_its_answer_until_it_is_asked_for(opened):
     assert "edit is lost (offline-edit)" in " ".join(after.split())
 
 
-def test_a_projector_shows_the_registries_and_a_telephone_every_node(opened):
+def test_projector_shows_the_registries_and_phone_shows_every_node(opened):
     run = failsim.run(scenario("offline-edit"))
     for text in (page(run), comparison({"one": run, "other": run})):
         there = opened(text, width=1280)

@@ -15,14 +15,14 @@ def compared(*policies: str) -> str:
     return comparison({policy: failsim.run(scenario("offline-edit"), policy=policy) for policy in policies})
 
 
-def test_what_differs_is_marked(opened: Opened) -> None:
+def test_differences_are_marked(opened: Opened) -> None:
     there = opened(compared("overwrite", "merge"))
     row = there.locator(".comparison tbody tr")
     assert row.get_attribute("class") == "differs"
     assert row.inner_text().split() == ["edit≠", "lost", "(offline-edit)", "kept"]
 
 
-def test_they_move_in_time_together(opened: Opened) -> None:
+def test_compared_runs_share_the_time_cursor(opened: Opened) -> None:
     there = opened(compared("overwrite", "merge"), at="#at=17")
     cells = there.locator("tr[data-row] td[data-place='0'] .data")
     assert cells.all_inner_texts() == ["8080", "8080"]
@@ -32,12 +32,12 @@ def test_they_move_in_time_together(opened: Opened) -> None:
     assert cells.all_inner_texts() == ["80", "80"]
 
 
-def test_everybody_can_use_it(opened: Opened) -> None:
+def test_comparison_page_is_accessible(opened: Opened) -> None:
     there = opened(compared("quarantine", "merge"), at="#at=20.1")
     found = Axe().run(there)
     assert not found.response["violations"], found.generate_report()
 
 
-def test_one_run_is_no_comparison() -> None:
+def test_comparing_a_single_run_is_rejected() -> None:
     with pytest.raises(ValueError, match="needs two or more runs"):
         comparison({"overwrite": failsim.run(scenario("offline-edit"))})

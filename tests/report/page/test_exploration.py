@@ -12,7 +12,7 @@ import failsim
 from failsim.explore.sweep import sweep
 from failsim.history.fates import Fate
 from failsim.report.page import exploration
-from failsim.report.page.exploration import exploration_data
+from failsim.report.page.exploration import build_exploration_data
 from tests.library import scenario
 from tests.report.page.conftest import Opened
 
@@ -75,7 +75,7 @@ def swept() -> str:
     return exploration(result, runs, loss_map=MAP)
 
 
-def test_from_an_outcome_to_its_run(opened: Opened) -> None:
+def test_outcome_links_to_its_run(opened: Opened) -> None:
     there = opened(swept())
     button = there.get_by_role("button", name="Show seed 0").first
     fate = there.locator(".outcomes tbody tr").first.locator(".fate-word").inner_text()
@@ -90,7 +90,7 @@ def test_from_an_outcome_to_its_run(opened: Opened) -> None:
     expect(button).to_be_focused()
 
 
-def test_a_check_says_of_each_write_whether_it_depends(opened: Opened) -> None:
+def test_check_page_shows_whether_each_write_depends_on_timing(opened: Opened) -> None:
     there = opened(exploration(checked(), {"b": failsim.run(scenario("offline-edit"))}))
     assert said(there, ".exploration .fates") == "edit depends on the timing: kept, lost"
     assert "14 timings (complete search)" in said(there, ".exploration")
@@ -102,7 +102,7 @@ def test_a_check_says_of_each_write_whether_it_depends(opened: Opened) -> None:
     ]
 
 
-def test_a_check_that_is_not_complete_says_what_is_left(opened: Opened) -> None:
+def test_incomplete_check_shows_the_remaining_work(opened: Opened) -> None:
     """And of what was always so, only that it was so far."""
     document = checked(complete=False, passed=None, left=["7 forks"])
     del document["writes"]["edit"]["fates"]["lost"]
@@ -117,7 +117,7 @@ def test_a_check_that_is_not_complete_says_what_is_left(opened: Opened) -> None:
     assert "edit made no registry change in the timings checked" in told
 
 
-def test_where_nothing_is_expected_nothing_holds(opened: Opened) -> None:
+def test_no_success_is_claimed_without_expectations(opened: Opened) -> None:
     there = opened(exploration(checked(expected=False), {}))
     assert "has no expectations" in said(there, ".exploration")
     assert "PASS" not in said(there, ".exploration")
@@ -138,7 +138,7 @@ def test_the_counterexample_opens(opened: Opened) -> None:
 # --- the loss map ---------------------------------------------------------------------------------------------------
 
 
-def test_the_map_tells_the_fate_at_every_instant(opened: Opened) -> None:
+def test_map_shows_the_fate_at_every_instant(opened: Opened) -> None:
     """To the microsecond what the map itself says: at corners, beside edges, and in between."""
     drawing = failsim.loss_map(scenario("race-with-failover"), "edit", "step/2")
     document = drawing.to_json()
@@ -157,7 +157,7 @@ def test_the_map_tells_the_fate_at_every_instant(opened: Opened) -> None:
             assert there.locator(".reading .fate-word").all_inner_texts() == wanted, (first, second)
 
 
-def test_keys_go_to_where_other_fates_begin(opened: Opened) -> None:
+def test_keyboard_jumps_to_fate_boundaries(opened: Opened) -> None:
     """Each key is the slider's alone: no run is stepped by it."""
     there = opened(exploration(checked(), {"b": failsim.run(scenario("offline-edit"))}, loss_map=MAP))
     there.get_by_role("button", name="Show run: lost").click()
@@ -177,7 +177,7 @@ def test_keys_go_to_where_other_fates_begin(opened: Opened) -> None:
     assert "event 1 of" in there.locator("[data-part=clock]").inner_text()
 
 
-def test_the_pointer_asks_as_well(opened: Opened) -> None:
+def test_pointer_also_queries_the_map(opened: Opened) -> None:
     there = opened(exploration(checked(), {}, loss_map=MAP))
     box = there.locator(".map .ground").bounding_box()
     assert box is not None
@@ -187,7 +187,7 @@ def test_the_pointer_asks_as_well(opened: Opened) -> None:
     assert said(there, ".reading") == "this timing cannot occur"
 
 
-def test_fates_differ_in_more_than_colour(opened: Opened) -> None:
+def test_fates_differ_in_more_than_color(opened: Opened) -> None:
     every = [*Fate, "kept+lost"]
     regions = [region(fate, [10, 11 + at], [20, 50]) for at, fate in enumerate(every)]
     there = opened(exploration(checked(), {}, loss_map={**MAP, "regions": regions}))
@@ -215,7 +215,7 @@ def test_one_window_has_a_row_for_each_fate(opened: Opened) -> None:
     assert there.evaluate("document.documentElement.scrollWidth") == 420
 
 
-def test_nothing_of_a_check_runs(opened: Opened) -> None:
+def test_check_page_executes_no_injected_code(opened: Opened) -> None:
     """Labels and windows of somebody who means no good are text."""
     name = "<img src=x onerror=alert(1)></script>"
     document = checked(name, failures=[name], left=[name], scenario=name)
@@ -227,9 +227,9 @@ def test_nothing_of_a_check_runs(opened: Opened) -> None:
     assert there.locator(".exploration .fates bdi").first.inner_text() == name
 
 
-def test_regions_are_cut_by_how_far_the_windows_are_apart() -> None:
+def test_regions_are_clipped_by_the_gap_between_windows() -> None:
     """The outline of a region is its box, cut along the diagonals: here by hand."""
-    drawn = exploration_data(checked(), MAP, [])["map"]["regions"]
+    drawn = build_exploration_data(checked(), MAP, [])["map"]["regions"]
     assert drawn[0]["outline"] == [(16, 20), (20, 20), (40, 40), (40, 44)]
     assert drawn[1]["outline"] == [(10, 20), (16, 20), (40, 44), (40, 50), (10, 50)]
     assert drawn[2]["outline"] == [(20, 20), (30, 20), (20, 30)]
@@ -237,7 +237,7 @@ def test_regions_are_cut_by_how_far_the_windows_are_apart() -> None:
 
 
 @pytest.mark.parametrize("scheme", ["light", "dark"])
-def test_everybody_can_use_it(scheme: str, opened: Opened) -> None:
+def test_sweep_page_is_accessible(scheme: str, opened: Opened) -> None:
     there = opened(swept(), scheme=scheme)
     there.get_by_role("button", name="Show seed 0").first.click()
     found = Axe().run(there)
@@ -245,7 +245,7 @@ def test_everybody_can_use_it(scheme: str, opened: Opened) -> None:
 
 
 @pytest.mark.parametrize("scheme", ["light", "dark"])
-def test_everybody_can_use_a_check(scheme: str, opened: Opened) -> None:
+def test_check_page_is_accessible(scheme: str, opened: Opened) -> None:
     lost = checked(passed=False, failures=["edit: expected kept"], counterexample="b", left=["7 forks"], complete=False)
     there = opened(exploration(lost, {"b": failsim.run(scenario("offline-edit"))}, loss_map=MAP), scheme=scheme)
     there.locator(".loss-map summary").click()

@@ -15,7 +15,7 @@ from failsim.report.page import index
 from failsim.report.page.escaping import escape_invisible
 from tests.library import ROOT, scenario
 from tests.report.page.conftest import Opened
-from tests.report.page.test_strangers import hostile
+from tests.report.page.test_escaping import hostile
 
 EDIT = (ROOT / "scenarios" / "offline-edit.yaml").read_text(encoding="utf-8")
 
@@ -29,7 +29,7 @@ def lines() -> str:
     return index(verdicts, {"b.html": ["b.md", "b.trace.json"]})
 
 
-def test_each_scenario_has_a_line_and_what_fails_stands_first(opened: Opened) -> None:
+def test_index_lists_each_scenario_with_failures_first(opened: Opened) -> None:
     there = opened(lines())
     assert there.locator("h1").inner_text() == "3 scenarios, 1 failed"
     rows = [" ".join(text.split()) for text in there.locator("tbody tr").all_inner_texts()]
@@ -42,13 +42,13 @@ def test_each_scenario_has_a_line_and_what_fails_stands_first(opened: Opened) ->
     assert rows[2].startswith("no expectations")
 
 
-def test_an_expected_loss_is_named_and_has_no_tick() -> None:
+def test_expected_loss_is_listed_without_a_check_mark() -> None:
     page = index({"a.html": failsim.run(scenario("offline-edit"))}, {})
     assert '<td class="outcome expected">PASS: lost, as expected</td>' in page
     assert "<h1>1 scenario, 0 failed</h1>" in page
 
 
-def test_nothing_of_a_scenario_runs(opened: Opened) -> None:
+def test_index_executes_no_injected_code(opened: Opened) -> None:
     there = opened(lines())
     assert there.locator("img").count() == 0
     assert there.locator("script").count() == 1
@@ -76,7 +76,7 @@ def test_links_lead_to_the_files(browser: Browser, tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("scheme", ["light", "dark"])
 @pytest.mark.parametrize("width", [420, 1440])
-def test_everybody_can_use_it(scheme: str, width: int, opened: Opened) -> None:
+def test_index_is_accessible(scheme: str, width: int, opened: Opened) -> None:
     there = opened(lines(), scheme=scheme, width=width)
     found = Axe().run(there)
     assert not found.response["violations"], found.generate_report()

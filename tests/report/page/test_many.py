@@ -22,7 +22,7 @@ def found(there: Page) -> str:
     return there.locator("[data-part=count]").inner_text().split()[0]
 
 
-def test_the_list_has_only_the_lines_in_sight(there: Page) -> None:
+def test_list_renders_only_visible_lines(there: Page) -> None:
     lines = there.locator("[data-part=events] .line")
     assert lines.count() < 80
     there.keyboard.press("End")
@@ -32,7 +32,7 @@ def test_the_list_has_only_the_lines_in_sight(there: Page) -> None:
     assert lines.count() < 80
 
 
-def test_marks_that_lie_on_each_other_are_counted(there: Page) -> None:
+def test_overlapping_marks_are_counted(there: Page) -> None:
     """A bar says how many events it stands for, of which fates; a click brings what it covers closer."""
     canvas = there.locator("[data-part=canvas]")
     row = there.locator(".row-label", has_text="registry").first.bounding_box()
@@ -49,7 +49,7 @@ def test_marks_that_lie_on_each_other_are_counted(there: Page) -> None:
     assert there.locator("[data-part=clock]").inner_text() != before
 
 
-def test_what_is_searched_for_is_found(there: Page) -> None:
+def test_search_finds_matching_events(there: Page) -> None:
     search = there.locator("[data-part=search]")
     search.fill("version restored")
     assert found(there) == str(COUNT // 500 - 1)
@@ -62,7 +62,7 @@ def test_what_is_searched_for_is_found(there: Page) -> None:
     assert found(there) == "0"
 
 
-def test_writes_of_a_kind_are_told_together(there: Page) -> None:
+def test_similar_writes_are_grouped(there: Page) -> None:
     kinds = there.locator("details.kind")
     kinds.first.locator("summary").click()
     expect(kinds.first.locator(".card")).not_to_have_count(0)

@@ -67,7 +67,7 @@ def test_scrubbing_shows_the_registries_of_the_history(name: str, opened: Opened
             assert text == ("absent" if held is None else text_of(held)), (event, column, cell)
 
 
-def test_every_covered_or_written_value_is_there(opened: Opened) -> None:
+def test_every_covered_or_written_value_is_shown(opened: Opened) -> None:
     """The rows are those of `registry` in the JSON of a run, on every node."""
     judged = verdict("too-much-registered")
     there = opened(page(judged))
@@ -80,7 +80,7 @@ def test_every_covered_or_written_value_is_there(opened: Opened) -> None:
                 assert cells.get((node, (key.upper(), name.upper())), "absent") != "absent", (node, key, name)
 
 
-def test_the_keys_move_in_time(opened: Opened) -> None:
+def test_keyboard_moves_the_time_cursor(opened: Opened) -> None:
     there = opened(page(verdict("offline-edit")))
     for key, event in (("ArrowRight", 1), ("ArrowRight", 2), ("ArrowLeft", 1), ("End", 18), ("Home", 0)):
         there.keyboard.press(key)
@@ -101,7 +101,7 @@ def test_the_keys_move_in_time(opened: Opened) -> None:
     assert event_shown(there) == stopped
 
 
-def test_a_write_is_followed_and_a_value_tells_its_life(opened: Opened) -> None:
+def test_write_can_be_traced_and_value_shows_its_history(opened: Opened) -> None:
     there = opened(page(verdict("offline-edit")))
     follow = there.get_by_role("button", name="Highlight", exact=True)
     follow.click()
@@ -115,7 +115,7 @@ def test_a_write_is_followed_and_a_value_tells_its_life(opened: Opened) -> None:
     assert there.locator("td.differs .data").inner_text() == "8080"
 
 
-def test_the_worst_stands_first_with_its_story(opened: Opened) -> None:
+def test_worst_write_is_listed_first_with_its_explanation(opened: Opened) -> None:
     """Above the picture, and open; what is kept is a line until somebody asks."""
     there = opened(page(verdict("ping-pong")))
     cards = there.locator(".card")
@@ -131,7 +131,7 @@ def test_the_worst_stands_first_with_its_story(opened: Opened) -> None:
     assert story["y"] + story["height"] < picture["y"]
 
 
-def test_the_picture_says_what_was_typed_and_what_became_of_it(opened: Opened) -> None:
+def test_diagram_shows_each_command_and_its_fate(opened: Opened) -> None:
     there = opened(page(verdict("offline-edit")), width=1900)
     there.evaluate("""() => {
         window.words = [];
@@ -148,7 +148,7 @@ def test_the_picture_says_what_was_typed_and_what_became_of_it(opened: Opened) -
     assert {"Spooler: checkpoint version 2 is restored, reverting write 1", "reverted"} & set(words)
 
 
-def test_what_is_only_older_is_no_alarm(opened: Opened) -> None:
+def test_stale_data_on_a_passive_node_is_not_highlighted(opened: Opened) -> None:
     """A node that does not host the resource has old data, which nobody misses; an edit that no checkpoint has is."""
     older = opened(page(verdict("split-brain-avoided")), at="#at=15").locator("td.differs")
     assert [cell.get_attribute("class") for cell in older.all()] == ["there differs"]
@@ -156,7 +156,7 @@ def test_what_is_only_older_is_no_alarm(opened: Opened) -> None:
     assert [cell.get_attribute("class") for cell in edited.all()] == ["there differs written fresh"]
 
 
-def test_paper_is_white_and_has_all_of_it(opened: Opened) -> None:
+def test_print_layout_is_white_and_complete(opened: Opened) -> None:
     """Every event is a line, the registries are those at the end, and afterwards all is as it was."""
     there = opened(page(verdict("ping-pong")), scheme="dark")
     lines, moment = there.locator("[data-part=events] .line"), there.locator("[data-part=moment]")
@@ -171,7 +171,7 @@ def test_paper_is_white_and_has_all_of_it(opened: Opened) -> None:
     assert there.locator("html").get_attribute("data-theme") == "dark"
 
 
-def test_light_or_dark_is_chosen(opened: Opened) -> None:
+def test_light_or_dark_theme_can_be_selected(opened: Opened) -> None:
     there = opened(page(verdict("offline-edit")), scheme="dark")
     button = there.get_by_role("button", name="Theme")
     for name, theme in (("light", "light"), ("dark", "dark"), ("system", "dark")):
@@ -202,7 +202,7 @@ steps: [{at: 10s, do: 'reg add HKLM\SOFTWARE\Shop\Till /v Float /t REG_DWORD /d 
 
 @pytest.mark.parametrize("scheme", ["light", "dark"])
 @pytest.mark.parametrize("width", [390, 1440])
-def test_everybody_can_use_it(scheme: str, width: int, opened: Opened) -> None:
+def test_run_page_is_accessible(scheme: str, width: int, opened: Opened) -> None:
     """axe-core finds nothing to object to, with a biography and a followed write open."""
     there = opened(page(verdict("shared-key")), at="#at=67.3", width=width, scheme=scheme)
     there.get_by_role("button", name="Currency", exact=True).click()
@@ -212,14 +212,14 @@ def test_everybody_can_use_it(scheme: str, width: int, opened: Opened) -> None:
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_a_page_of_the_library_is_small_and_the_same_each_time(name: str) -> None:
+def test_library_page_is_small_and_deterministic(name: str) -> None:
     text = page(verdict(name))
     assert len(text) < 1_000_000
     assert text == page(verdict(name))
     assert text.isascii()
 
 
-def test_each_network_has_a_row_and_the_clusters_are_told(opened: Opened) -> None:
+def test_each_network_has_a_row_and_clusters_are_shown(opened: Opened) -> None:
     """A cut is drawn in the network that has it, and where nodes disagree about the cluster, both opinions."""
     drawn = lanes(verdict("one-network-of-two").reading)
     rows = {row["label"]: [text for _, _, text in row["spans"]] for row in drawn["rows"] if row["kind"] == "cuts"}

@@ -6,7 +6,7 @@ from lxml import html
 
 import failsim
 from failsim.cli import main
-from failsim.report.page.procedure import procedure_page
+from failsim.report.page.procedure import render_procedure_page
 from tests.library import ROOT
 from tests.procedure.procedures import PROCEDURES
 from tests.tickets.test_tickets import CLUSTER, EDIT
@@ -16,10 +16,10 @@ LOST = next(each for each in PROCEDURES if each.file == "ticket.txt")
 
 def page():
     verdict = failsim.run(failsim.runbook(LOST.file, failsim.loads(LOST.cluster), text=LOST.text))
-    return procedure_page(verdict, LOST.text, "1. better <b>", ["one run"])
+    return render_procedure_page(verdict, LOST.text, "1. better <b>", ["one run"])
 
 
-def test_each_line_has_its_verdict_and_texts_stay_text(opened):
+def test_each_line_has_its_verdict_and_text_is_escaped(opened):
     shown = opened(page())
     rows = shown.locator(".procedure tr")
     assert rows.count() == len(LOST.text.splitlines())
@@ -27,7 +27,7 @@ def test_each_line_has_its_verdict_and_texts_stay_text(opened):
     assert shown.locator("ins").inner_text() == "1. better <b>"
 
 
-def test_everybody_can_read_it(opened):
+def test_procedure_page_is_accessible(opened):
     for width, scheme in ((390, "light"), (1280, "dark")):
         shown = opened(page(), width=width, scheme=scheme)
         assert shown.evaluate("document.documentElement.scrollWidth") <= width
@@ -35,10 +35,10 @@ def test_everybody_can_read_it(opened):
         assert found.violations_count == 0, found.generate_report()
 
 
-def test_a_line_in_doubt_has_no_tick_and_nor_has_the_run(opened):
+def test_unresolved_line_and_its_run_have_no_check_mark(opened):
     text = f"Subject: while you are patching LIC2\n{EDIT}"
     verdict = failsim.run(failsim.runbook("ticket.txt", failsim.loads(CLUSTER), text=text))
-    shown = opened(procedure_page(verdict, text, None, ["one run"]))
+    shown = opened(render_procedure_page(verdict, text, None, ["one run"]))
     assert shown.locator(".passed").count() == 0
     assert shown.locator("h1").inner_text() == "INCONCLUSIVE: 1 line could not be analyzed."
 
@@ -92,7 +92,7 @@ def test_the_headline_is_large_and_each_result_has_a_color(opened, tmp_path):
 def test_the_copy_button_copies_the_exact_script(opened):
     corrected = 'if ($a -lt 1) {\r\n\techo "<b> caf\u00e9 & \\ {{title}}"\r\n}\r\n'
     verdict = failsim.run(failsim.runbook(LOST.file, failsim.loads(LOST.cluster), text=LOST.text))
-    shown = opened(procedure_page(verdict, LOST.text, corrected, []))
+    shown = opened(render_procedure_page(verdict, LOST.text, corrected, []))
     shown.evaluate("() => { navigator.clipboard.writeText = async (text) => { window.clipboard = text; }; }")
     shown.locator(".approval").get_by_role("button", name="Copy").click()
     assert shown.evaluate("window.clipboard") == corrected

@@ -47,7 +47,7 @@ def script_of(text: str) -> str:
 
 
 @pytest.mark.parametrize("kind", ["run", "index"])
-def test_nothing_is_unknown_or_unused(kind: str, linter: list[str], tmp_path: Path) -> None:
+def test_scripts_have_no_undefined_or_unused_names(kind: str, linter: list[str], tmp_path: Path) -> None:
     run = failsim.run(scenario("offline-edit"))
     text = page(run) if kind == "run" else index({"a.html": run, "b.html": run}, {})
     status, said = linted(linter, script_of(text), tmp_path)
@@ -55,7 +55,7 @@ def test_nothing_is_unknown_or_unused(kind: str, linter: list[str], tmp_path: Pa
 
 
 @pytest.mark.parametrize("mistake", ["const unused = 1;", "clok(1);", "if (dark == 1) dark.x = dark.x;"])
-def test_the_linter_sees_mistakes(mistake: str, linter: list[str], tmp_path: Path) -> None:
+def test_linter_detects_planted_errors(mistake: str, linter: list[str], tmp_path: Path) -> None:
     run = failsim.run(scenario("offline-edit"))
     status, said = linted(linter, script_of(page(run)).replace("begin();\n", f"begin();\n{mistake}\n"), tmp_path)
     assert status == 1, said

@@ -15,7 +15,7 @@ from failsim.commands import reg_exe
 from failsim.commands.arguments import Word, split_arguments
 from failsim.explore.owners import _guard
 from failsim.history import events
-from failsim.judge.cluster_commands import CommandWriter
+from failsim.judge.suggested_cluster_commands import CommandWriter
 from failsim.registry import Value, as_typed, type_name
 from failsim.registry.values import Type
 from failsim.syntax.quoting import quote_powershell

@@ -13,7 +13,7 @@ from failsim.checkpoint.files import LogFile, LogRecord
 from failsim.checkpoint.store import Tenure
 from failsim.cluster.effects import Operation
 from failsim.cluster.global_update import DatabaseCopy
-from failsim.cluster.quorum_log import Recovered
+from failsim.cluster.quorum_log import RecoveredDatabase
 from failsim.driver.core.pending_effects import PendingEffect, PendingEffects, RunningOperation
 from failsim.driver.core.quorum_disk import DiskReport
 from failsim.registry import KeyPath, KeyTree, RegFile, Value, Win32
@@ -189,7 +189,7 @@ class Disk(Protocol):
     def damage(self, checkpoint: Checkpoint) -> tuple[int, int | None] | None:
         """Corrupt the newest image. Return its version and the fallback version, or None if there is no image."""
 
-    def recovered(self, host: str) -> Recovered:
+    def recovered(self, host: str) -> RecoveredDatabase:
         """Return the cluster database recovered from checkpoint and log, or the reason they are unusable."""
 
     def checkpoint(self, copy: DatabaseCopy, host: str) -> Win32 | None:

@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from msgspec import Struct
 
-from failsim.cluster.state import Cluster
+from failsim.cluster.state import ClusterState
 from failsim.driver.core.backend import Clock
 from failsim.driver.core.pending_effects import PendingEffect
 
@@ -59,7 +59,7 @@ class Beats:
         """Return the time of the next beat of the named series."""
         return self._series[name].next_after(self._clock.now)
 
-    def launch(self, flight: PendingEffect, cluster: Cluster) -> None:
+    def launch(self, flight: PendingEffect, cluster: ClusterState) -> None:
         """Make an effect wait for a beat at which its condition holds. `flight.matters` says if it holds now."""
         assert flight.condition is not None
         flight.parked = True
@@ -67,7 +67,7 @@ class Beats:
         if flight.matters or self.naive:
             self._await_next(flight, flight.condition.only_count(cluster))
 
-    def passed(self, flight: PendingEffect, before: Cluster, cluster: Cluster) -> int:
+    def passed(self, flight: PendingEffect, before: ClusterState, cluster: ClusterState) -> int:
         """Return the number of batched beats that have elapsed, or 0 if the change does not affect the counting."""
         assert flight.condition is not None
         counts, only_count = flight.condition.counts, flight.condition.only_count
@@ -87,7 +87,7 @@ class Beats:
             number += 1
         return number
 
-    def find(self, flight: PendingEffect, cluster: Cluster, because: tuple[int, ...]) -> None:
+    def find(self, flight: PendingEffect, cluster: ClusterState, because: tuple[int, ...]) -> None:
         """Reschedule a wait after the cluster has changed. None of its counted beats may have elapsed."""
         assert flight.condition is not None
         holds = flight.condition.holds(cluster)

@@ -15,7 +15,7 @@ from failsim.checkpoint.files import LogRecord
 from failsim.cluster import database
 from failsim.cluster.global_update import DatabaseCopy
 from failsim.cluster.plan import ClusterPlan, ResourcePlan
-from failsim.cluster.reconfiguration import Change
+from failsim.cluster.reconfiguration import ConfigChange
 from failsim.commands.requests import SetParameters, Shell
 from failsim.driver.core.outcomes import Edit
 from failsim.registry import EMPTY, KeyPath, KeyTree, Registry, Value
@@ -26,7 +26,7 @@ class UpdatePurpose(Struct, frozen=True):
 
     command: int = 0
     edits: tuple[Edit, ...] = ()
-    request: SetParameters | Change | None = None
+    request: SetParameters | ConfigChange | None = None
     listing: EnterList | LeaveList | None = None
     because: tuple[int, ...] = ()
 

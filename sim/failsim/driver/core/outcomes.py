@@ -57,7 +57,7 @@ def group_by_call(edits: Iterable[Edit]) -> Iterator[tuple[Edit, ...]]:
         yield from ((each,) for each in found) if gone is None else (found,)
 
 
-def success(shell: Shell, edits: tuple[Edit, ...]) -> RegistryOutcome:
+def make_success(shell: Shell, edits: tuple[Edit, ...]) -> RegistryOutcome:
     return RegistryOutcome(edits, output="" if shell is Shell.POWERSHELL else SUCCESS)
 
 
@@ -70,18 +70,18 @@ def failure(shell: Shell, edits: tuple[Edit, ...], error: Win32, text: str | Non
     return RegistryOutcome(edits, error, 1, text)
 
 
-def success_if_found(shell: Shell, edits: tuple[Edit, ...], found: bool) -> RegistryOutcome:
-    return success(shell, edits) if found else failure(shell, edits, Win32.FILE_NOT_FOUND)
+def make_lookup_outcome(shell: Shell, edits: tuple[Edit, ...], found: bool) -> RegistryOutcome:
+    return make_success(shell, edits) if found else failure(shell, edits, Win32.FILE_NOT_FOUND)
 
 
-def value_deletions(key: KeyPath, tree: KeyTree, gone: KeyPath | None = None) -> Iterator[Edit]:
+def plan_value_deletions(key: KeyPath, tree: KeyTree, gone: KeyPath | None = None) -> Iterator[Edit]:
     """Return an edit that deletes each value directly in `key`."""
     return (Edit(Change.DELETE, key, name, gone=gone) for name, _ in tree.values.items())
 
 
-def tree_deletions(key: KeyPath, tree: KeyTree) -> Iterator[Edit]:
+def plan_tree_deletions(key: KeyPath, tree: KeyTree) -> Iterator[Edit]:
     """Yield an edit that deletes each value and key in the tree at `key`, deepest first."""
     for names, below in reversed(list(tree.walk())):
         path = KeyPath((*key.names, *names))
-        yield from value_deletions(path, below, key)
+        yield from plan_value_deletions(path, below, key)
         yield Edit(Change.DELETE, path, gone=key)

@@ -57,7 +57,7 @@ class RunningOperation(Struct, eq=False):
         return RunningOperation(self.number, self.operation, self.because, None, self.answers.copy())
 
 
-def host_of(running: RunningOperation) -> str:
+def require_host(running: RunningOperation) -> str:
     """Return the node that runs the operation, which must have one."""
     assert running.operation.host is not None, f"{running.operation} runs on no node"
     return running.operation.host

@@ -21,7 +21,7 @@ from failsim.checkpoint.store import Contested, Found, Slot, Tenure
 from failsim.cluster import quorum_log
 from failsim.cluster.global_update import DatabaseCopy
 from failsim.cluster.plan import ClusterPlan, guid
-from failsim.cluster.quorum_log import Recovered
+from failsim.cluster.quorum_log import RecoveredDatabase
 from failsim.registry import KeyTree, RegFile, Win32
 
 
@@ -98,9 +98,9 @@ class QuorumStore(ABC):
 
     # --- the cluster database -----------------------------------------------------------------------------
 
-    def recovered(self, host: str) -> Recovered:
+    def recovered(self, host: str) -> RecoveredDatabase:
         """Return the cluster database recovered from checkpoint and log, or the reason they are unusable."""
-        found: Recovered = self.ask(host, quorum_log.recover)
+        found: RecoveredDatabase = self.ask(host, quorum_log.recover)
         return found
 
     def checkpoint(self, copy: DatabaseCopy, host: str) -> Win32 | None:

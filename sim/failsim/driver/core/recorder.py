@@ -56,6 +56,6 @@ class Recorder:
         return self.writes
 
 
-def error_code(error: Win32) -> ErrorCode:
+def to_history_error(error: Win32) -> ErrorCode:
     """Convert a Win32 error to its form in the history."""
     return ErrorCode(error.title, error.value)

@@ -21,12 +21,12 @@ if TYPE_CHECKING:
 def find_ties(world: World, due: Sequence[Operation]) -> tuple[list[int], str]:
     """Return the indexes of the operations that may run next (always including 0), and the name of the choice."""
     touched = [world.touches(each) for each in due]
-    found = tied_with_first(touched)
+    found = find_tied_with_first(touched)
     subject = f"order/{type(due[0]).__name__}/{due[0].subject}"
     if len(found) == len(due):
         return found, subject
     led_to = [_leads_to(world, each, own) for each, own in zip(due, touched, strict=True)]
-    more = [each for each in tied_with_first(led_to) if each not in found]
+    more = [each for each in find_tied_with_first(led_to) if each not in found]
     return [*found, *more], subject if len(found) > 1 else f"{subject}/sets off"
 
 
@@ -36,7 +36,7 @@ def _leads_to(world: World, operation: Operation, touched: frozenset[str]) -> fr
     return world.everything() if "cluster" in found else found
 
 
-def tied_with_first(touched: Sequence[frozenset[str]]) -> list[int]:
+def find_tied_with_first(touched: Sequence[frozenset[str]]) -> list[int]:
     """Return the indexes of the footprints that overlap the first one, directly or transitively."""
     tied, seen = [0], set(touched[0])
     grown = True

@@ -25,7 +25,7 @@ from failsim.cluster import conditions, effects, state
 from failsim.cluster.effects import Operation
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import GENERATIONS, Span, Window
-from failsim.cluster.state import Cluster, NodeState
+from failsim.cluster.state import ClusterState, NodeStatus
 from failsim.driver.core import ties
 from failsim.driver.core.backend import Backend, Clock, Disk, Machine, UnreachableError
 from failsim.driver.core.beats import Beats
@@ -347,7 +347,7 @@ class World:
     def is_news(self, gone: UnreachableError) -> bool:
         """Return whether the loss of the node or its service has not been processed yet."""
         known = self.cluster.nodes[gone.node]
-        return known.state is not NodeState.DOWN if gone.service else known.system
+        return known.state is not NodeStatus.DOWN if gone.service else known.system
 
     def _notice(self, met: object) -> None:
         self._interpreter.notices[type(met)](self, met)
@@ -394,7 +394,7 @@ class World:
         self.event_log[node] = (*self.event_log[node], entry)[-LOG_ENTRIES:]
         return recorded
 
-    def changed(self, cluster: Cluster, because: tuple[int, ...] = ()) -> None:
+    def changed(self, cluster: ClusterState, because: tuple[int, ...] = ()) -> None:
         """Set the cluster state and wake its waiters. `because` is the cause for a beat that detects the change."""
         if cluster.view is not self.cluster.view and cluster.votes.lots != self.cluster.votes.lots:
             cluster = self.with_lots_drawn(cluster)
@@ -411,13 +411,13 @@ class World:
             if flight is flights.of(flight.running.number):
                 self.beats.find(flight, cluster, because)
 
-    def with_lots_drawn(self, cluster: Cluster) -> Cluster:
+    def with_lots_drawn(self, cluster: ClusterState) -> ClusterState:
         """Return the cluster after choosing which of several candidate nodes has no vote."""
         lots = cluster.votes.lots
         drawn = self.choices.without_vote(lots, cluster, self) if lots else 0
         return state.without_vote(cluster, lots[drawn]) if drawn else cluster
 
-    def _pass(self, flight: PendingEffect, cluster: Cluster, beats: int) -> None:
+    def _pass(self, flight: PendingEffect, cluster: ClusterState, beats: int) -> None:
         """Deliver a batch of beats that elapsed in state `cluster`, before the counted state changes."""
         if beats:
             self.clock.cancel(flight.running.number)
@@ -455,7 +455,7 @@ class World:
         return IN_FLIGHT
 
 
-def _changed_parts(before: Cluster, after: Cluster) -> list[object]:
+def _changed_parts(before: ClusterState, after: ClusterState) -> list[object]:
     """Return the parts of the cluster state that may have changed, named as in `Condition.reads`."""
     parts = [ANY_CHANGE]
     same = before.nodes is after.nodes and before.plan is after.plan

@@ -17,7 +17,7 @@ from failsim.cluster.group import FailBack, MoveGroup
 from failsim.cluster.node import LeaveCluster
 from failsim.cluster.plan import ResourceType
 from failsim.cluster.resource import BringOnline, HandleFailure, TakeOffline
-from failsim.cluster.state import PENDING, Cluster, NodeState, State
+from failsim.cluster.state import PENDING, ClusterState, NodeStatus, State
 from failsim.commands.requests import (
     FOREVER,
     AddCheckpoints,
@@ -45,10 +45,10 @@ from failsim.driver.execution import listings
 from failsim.driver.execution.results import (
     CLUSTER_SERVICE,
     IssuedCommand,
-    connection_error,
-    error_output,
+    check_connection,
     exit_code_for,
-    net_message,
+    format_error_output,
+    format_net_message,
     record_command,
 )
 from failsim.driver.handlers import processes, updates
@@ -93,7 +93,7 @@ class ClusterResponse(Struct):
     output: str = ""
     condition: Condition | None = None
     wait: int | None = None
-    node: tuple[str, NodeState] | None = None
+    node: tuple[str, NodeStatus] | None = None
     start: tuple[Operation, ...] = ()
     lists: tuple[tuple[KeyPath, bool], ...] = ()
     edits: tuple[Edit, ...] = ()
@@ -105,7 +105,7 @@ class ClusterResponse(Struct):
 def run_cluster_command(world: World, index: int, command: Command, node: str) -> IssuedCommand:
     """Record a cluster command and its response, and start the operations that it requests."""
     request = command.request
-    answer = cluster_response(world, node, command)
+    answer = compute_response(world, node, command)
     number = record_command(
         world,
         index,
@@ -113,7 +113,7 @@ def run_cluster_command(world: World, index: int, command: Command, node: str) -
         node,
         status=0 if answer.error is None else exit_code_for(command.shell, answer.error),
         error=answer.error,
-        output=_said(command, answer) if answer.error is None else error_output(command.shell, answer.error),
+        output=_said(command, answer) if answer.error is None else format_error_output(command.shell, answer.error),
         edits=answer.edits,
     )
     if answer.error is not None:
@@ -124,7 +124,7 @@ def run_cluster_command(world: World, index: int, command: Command, node: str) -
     if answer.node is not None:
         paused, to = answer.node
         world.emit(events.NodeState, paused, (number,), state=to)
-        world.changed(state.with_node(world.cluster, paused, state=to, paused=to is NodeState.PAUSED))
+        world.changed(state.with_node(world.cluster, paused, state=to, paused=to is NodeStatus.PAUSED))
     for operation in answer.start:
         world.start(operation, (number,))
     replies = []
@@ -150,10 +150,10 @@ def run_cluster_command(world: World, index: int, command: Command, node: str) -
 
 
 def _said(command: Command, answer: ClusterResponse) -> str:
-    return answer.output or listings.progress_message(command.shell, command.request)
+    return answer.output or listings.format_progress(command.shell, command.request)
 
 
-def cluster_response(world: World, node: str, command: Command) -> ClusterResponse:
+def compute_response(world: World, node: str, command: Command) -> ClusterResponse:
     request, shell = command.request, command.shell
     if isinstance(request, OnService):
         return _service(world, node, request, shell)
@@ -161,7 +161,7 @@ def cluster_response(world: World, node: str, command: Command) -> ClusterRespon
         return _cluster_service(world, node, request, shell)
     if isinstance(request, ReadEventLog):
         return _event_log(world, node, request)
-    error = connection_error(world, node)
+    error = check_connection(world, node)
     if error is not None:
         edits = intended_edits(world, request.change, node) if isinstance(request, Reconfigure) else ()
         return ClusterResponse(error, edits=edits)
@@ -186,9 +186,9 @@ def cluster_response(world: World, node: str, command: Command) -> ClusterRespon
         case OnCluster():
             return ClusterResponse(output=listings.describe_cluster(world.plan, request))
         case ReadProperty(node=None, name=name):
-            return ClusterResponse(output=listings.cluster_property(world.cluster, name))
+            return ClusterResponse(output=listings.format_cluster_property(world.cluster, name))
         case ReadProperty(node=str(of), name=name):
-            return ClusterResponse(output=listings.node_property(world.cluster, of, name))
+            return ClusterResponse(output=listings.format_node_property(world.cluster, of, name))
         case Reconfigure(change=change):
             return ClusterResponse(change.refusal(world.cluster), edits=intended_edits(world, change, node))
     raise AssertionError(f"no handler for {request!r}")
@@ -328,9 +328,9 @@ def _move(world: World, request: OnGroup, name: str) -> ClusterResponse:
     if cluster.nodes[target].evicted:
         return ClusterResponse(Win32.CLUSTER_NODE_NOT_FOUND)
     seen = cluster.nodes[target].state
-    if seen is NodeState.PAUSED:
+    if seen is NodeStatus.PAUSED:
         return ClusterResponse(Win32.CLUSTER_NODE_PAUSED)
-    if seen is not NodeState.UP:
+    if seen is not NodeStatus.UP:
         return ClusterResponse(Win32.CLUSTER_NODE_DOWN)
     if target == owner:
         return ClusterResponse()
@@ -346,23 +346,25 @@ def _node(world: World, here: str, request: OnNode, shell: Shell) -> ClusterResp
     seen = world.cluster.nodes[name].state
     match request.verb:
         case NodeVerb.STATUS | NodeVerb.COMMON | NodeVerb.INTERFACES:
-            nodes = reconfiguration.members_of(world.cluster) if request.node is None else (name,)
+            nodes = reconfiguration.list_unevicted_nodes(world.cluster) if request.node is None else (name,)
             return ClusterResponse(output=listings.describe_node(world.cluster, shell, request, nodes))
         case NodeVerb.DRAIN if world.cluster.counts_votes and not world.plan.since("2012"):
             return ClusterResponse(Win32.NOT_SUPPORTED)  # fact 162; the number is assumed
         case NodeVerb.PAUSE | NodeVerb.DRAIN:
-            if seen is not NodeState.UP:
+            if seen is not NodeStatus.UP:
                 return ClusterResponse(
-                    Win32.CLUSTER_NODE_PAUSED if seen is NodeState.PAUSED else Win32.CLUSTER_NODE_DOWN
+                    Win32.CLUSTER_NODE_PAUSED if seen is NodeStatus.PAUSED else Win32.CLUSTER_NODE_DOWN
                 )
             answer = _drain(world, name, request) if request.verb is NodeVerb.DRAIN else ClusterResponse()
-            return replace(answer, node=(name, NodeState.PAUSED))
+            return replace(answer, node=(name, NodeStatus.PAUSED))
         case NodeVerb.RESUME:
             if not world.cluster.nodes[name].paused:
                 return ClusterResponse(Win32.CLUSTER_NODE_NOT_PAUSED)
-            if seen is not NodeState.PAUSED:
+            if seen is not NodeStatus.PAUSED:
                 return ClusterResponse(Win32.CLUSTER_NODE_DOWN)
-            return ClusterResponse(node=(name, NodeState.UP), start=_failback_operations(world, name, request.failback))
+            return ClusterResponse(
+                node=(name, NodeStatus.UP), start=_failback_operations(world, name, request.failback)
+            )
     raise AssertionError(f"no handler for {request!r}")
 
 
@@ -400,32 +402,34 @@ def _cluster_service(world: World, here: str, request: OnNode, shell: Shell) -> 
     if not world.cluster.nodes[here].system or not seen.system:
         return ClusterResponse(Win32.RPC_S_SERVER_UNAVAILABLE)
     if request.verb is NodeVerb.STATUS:
-        return ClusterResponse(output=listings.service_status(shell, "clussvc", runs=seen.state is not NodeState.DOWN))
+        return ClusterResponse(
+            output=listings.format_service_status(shell, "clussvc", runs=seen.state is not NodeStatus.DOWN)
+        )
     if request.verb is NodeVerb.START:
         started = NodeStarted(name, or_down=True)
         if request.clears_quarantine:
             if not world.plan.since(quarantine.SINCE):
                 return ClusterResponse(Win32.NOT_SUPPORTED)  # the parameter came with 2016; the number is assumed
             world.changed(state.with_node(world.cluster, name, quarantine=0))
-            if seen.quarantine and seen.state is NodeState.JOINING:
+            if seen.quarantine and seen.state is NodeStatus.JOINING:
                 return ClusterResponse(condition=started, wait=request.wait)
-        if seen.state is not NodeState.DOWN:
+        if seen.state is not NodeStatus.DOWN:
             return ClusterResponse(Win32.SERVICE_ALREADY_RUNNING)
         if seen.evicted:  # it must be reinstalled (MSDN clusnode-evict); the error code is assumed
             return ClusterResponse(Win32.SERVICE_DISABLED)
         start_service(world, name, ())
         output = f"The {CLUSTER_SERVICE} service is starting." if shell is Shell.NET else ""
         return ClusterResponse(output=output, condition=started, wait=request.wait)
-    if seen.state is NodeState.DOWN:
+    if seen.state is NodeStatus.DOWN:
         return ClusterResponse(Win32.SERVICE_NOT_ACTIVE)
     if shell is Shell.POWERSHELL and _costs_quorum(world.cluster, name):
         return ClusterResponse(Win32.INVALID_STATE)
     output = f"The {CLUSTER_SERVICE} service is stopping." if shell is Shell.NET else ""
-    condition = NodeIs(name, (NodeState.DOWN,))
+    condition = NodeIs(name, (NodeStatus.DOWN,))
     return ClusterResponse(output=output, condition=condition, wait=request.wait, start=(LeaveCluster(name, name),))
 
 
-def _costs_quorum(cluster: Cluster, name: str) -> bool:
+def _costs_quorum(cluster: ClusterState, name: str) -> bool:
     """Return whether stopping the node would lose quorum, which is "not permitted" (fact 163; error code assumed).
 
     The last node can be stopped (assumed: no node is left to be below quorum).
@@ -459,7 +463,7 @@ def _service(world: World, node: str, request: OnService, shell: Shell) -> Clust
     if request.verb is ServiceVerb.STATUS:
         runs = _is_hosted(world, node, request.resource) or (node, request.resource) in world.by_hand
         return ClusterResponse(
-            output=listings.service_status(shell, world.plan.service_name(request.resource), runs=runs)
+            output=listings.format_service_status(shell, world.plan.service_name(request.resource), runs=runs)
         )
     answer = ClusterResponse()
     if request.verb is not ServiceVerb.START:
@@ -482,7 +486,7 @@ def _start_by_hand(world: World, node: str, name: str) -> ClusterResponse:
     if processes.read_keys(world, node, name, (started,)) is not None:
         return ClusterResponse(Win32.PROCESS_ABORTED)
     service = world.plan.service_name(name)
-    return ClusterResponse(output=f"The {service} service is starting.\n{net_message(service, True)}")
+    return ClusterResponse(output=f"The {service} service is starting.\n{format_net_message(service, True)}")
 
 
 def _stop_by_hand(world: World, node: str, name: str) -> ClusterResponse:
@@ -493,7 +497,7 @@ def _stop_by_hand(world: World, node: str, name: str) -> ClusterResponse:
         return ClusterResponse(Win32.SERVICE_REQUEST_TIMEOUT)
     processes.end_process(world, node, name, (), "stopped")
     service = world.plan.service_name(name)
-    return ClusterResponse(output=f"The {service} service is stopping.\n{net_message(service, False)}")
+    return ClusterResponse(output=f"The {service} service is stopping.\n{format_net_message(service, False)}")
 
 
 def _is_hosted(world: World, node: str, name: str) -> bool:

@@ -6,7 +6,7 @@ Sources:  the cmdlet documentation (fact 123); state names come from the enumera
 from __future__ import annotations
 
 from failsim.cluster import database, reconfiguration
-from failsim.cluster.state import Cluster
+from failsim.cluster.state import ClusterState
 from failsim.commands.cmdlets import CLUSTER_PROPERTIES
 from failsim.commands.requests import (
     ClusterVerb,
@@ -25,11 +25,11 @@ from failsim.commands.requests import (
 )
 from failsim.driver.core.world import World
 from failsim.driver.execution import listings
-from failsim.driver.execution.cluster_commands import cluster_response
+from failsim.driver.execution.cluster_commands import compute_response
 from failsim.driver.execution.name_resolution import resolve_network_names
-from failsim.driver.execution.registry_commands import outcome_of
-from failsim.driver.execution.results import error_output, exit_code_for
-from failsim.driver.handlers.node_registries import registry_of
+from failsim.driver.execution.registry_commands import resolve_outcome
+from failsim.driver.execution.results import exit_code_for, format_error_output
+from failsim.driver.handlers.node_registries import select_registry
 from failsim.registry import KeyPath, KeyTree, Win32
 from failsim.scenario.model import Do
 from failsim.shells.protocol import Answer, CmdletObject
@@ -41,13 +41,13 @@ def run_query(world: World, node: str, command: Command) -> Answer:
     if astray:
         return Answer(1, Win32.BAD_NETPATH.title, f"ERROR: {Win32.BAD_NETPATH.text}")
     if isinstance(command.request, RegistryRequest):
-        found = outcome_of(world, node, Do((command,), node), command)
+        found = resolve_outcome(world, node, Do((command,), node), command)
         things = _keys(world, node, command.request) if found.error is None else ()
         return Answer(found.status, None if found.error is None else found.error.title, found.output, things)
-    answer = cluster_response(world, node, command)
+    answer = compute_response(world, node, command)
     if answer.error is not None:
         error = answer.error
-        return Answer(exit_code_for(command.shell, error), error.title, error_output(command.shell, error))
+        return Answer(exit_code_for(command.shell, error), error.title, format_error_output(command.shell, error))
     return Answer(output=answer.output, things=_of_cluster(world, command.request))
 
 
@@ -57,10 +57,10 @@ def run_query(world: World, node: str, command: Command) -> Answer:
 def _keys(world: World, node: str, request: RegistryRequest) -> tuple[CmdletObject, ...]:
     if not isinstance(request, QueryKey):
         return ()
-    return key_objects(request, registry_of(world, request.target.node or node, request.target.key).root)
+    return make_key_objects(request, select_registry(world, request.target.node or node, request.target.key).root)
 
 
-def key_objects(request: RegistryRequest, root: KeyTree) -> tuple[CmdletObject, ...]:
+def make_key_objects(request: RegistryRequest, root: KeyTree) -> tuple[CmdletObject, ...]:
     """Return an object for each key that the query finds in `root`."""
     if not isinstance(request, QueryKey):
         return ()
@@ -94,55 +94,58 @@ def _of_cluster(world: World, request: Request) -> tuple[CmdletObject, ...]:
     cluster = world.cluster
     match request:
         case OnResource(verb=ResourceVerb.STATUS, resource=name):
-            return tuple(resource_object(cluster, each) for each in (cluster.resources if name is None else (name,)))
+            return tuple(
+                make_resource_object(cluster, each) for each in (cluster.resources if name is None else (name,))
+            )
         case OnResource(verb=ResourceVerb.CHECKPOINTS, resource=name):
             return tuple(_checkpoints(world, tuple(cluster.resources) if name is None else (name,), request.name))
         case OnResource(verb=ResourceVerb.PRIVATE | ResourceVerb.COMMON as verb, resource=str(name)):
             common = verb is ResourceVerb.COMMON
-            found = listings.stored_properties(cluster.plan, world.database.root, name, common=common)
+            found = listings.read_stored_properties(cluster.plan, world.database.root, name, common=common)
             return tuple(
                 CmdletObject(
-                    "ClusterParameter", {"ClusterObject": resource_object(cluster, name), "Name": each, "Value": value}
+                    "ClusterParameter",
+                    {"ClusterObject": make_resource_object(cluster, name), "Name": each, "Value": value},
                 )
                 for each, value in found.items()
                 if request.name is None or request.name.lower() == each.lower()
             )
         case OnResource(verb=ResourceVerb.OWNERS, resource=str(name)):
-            nodes = tuple(node_object(cluster, each) for each in reconfiguration.possible_owners(cluster, name))
+            nodes = tuple(make_node_object(cluster, each) for each in reconfiguration.possible_owners(cluster, name))
             return (
                 CmdletObject(
-                    "ClusterOwnerNodeList", {"ClusterObject": resource_object(cluster, name), "OwnerNodes": nodes}
+                    "ClusterOwnerNodeList", {"ClusterObject": make_resource_object(cluster, name), "OwnerNodes": nodes}
                 ),
             )
         case OnResource(verb=ResourceVerb.DEPENDENCIES, resource=str(name)):
             needed = " and ".join(f"([{need}])" for need in cluster.plan.resources[name].depends_on)
-            properties = {"Resource": resource_object(cluster, name), "DependencyExpression": needed}
+            properties = {"Resource": make_resource_object(cluster, name), "DependencyExpression": needed}
             return (CmdletObject("ClusterResourceDependency", properties),)
         case OnGroup(verb=GroupVerb.STATUS, group=name):
-            return tuple(group_object(cluster, each) for each in (cluster.groups if name is None else (name,)))
+            return tuple(make_group_object(cluster, each) for each in (cluster.groups if name is None else (name,)))
         case OnGroup(verb=GroupVerb.OWNERS, group=str(name)):
-            nodes = tuple(node_object(cluster, each) for each in cluster.plan.groups[name].preferred_owners)
+            nodes = tuple(make_node_object(cluster, each) for each in cluster.plan.groups[name].preferred_owners)
             return (
                 CmdletObject(
-                    "ClusterOwnerNodeList", {"ClusterObject": group_object(cluster, name), "OwnerNodes": nodes}
+                    "ClusterOwnerNodeList", {"ClusterObject": make_group_object(cluster, name), "OwnerNodes": nodes}
                 ),
             )
         case OnNode(verb=NodeVerb.STATUS, node=name):
             return tuple(
-                node_object(cluster, each)
-                for each in (reconfiguration.members_of(cluster) if name is None else (name,))
+                make_node_object(cluster, each)
+                for each in (reconfiguration.list_unevicted_nodes(cluster) if name is None else (name,))
             )
         case OnCluster(verb=ClusterVerb.QUORUM):
             quorum = cluster.plan.quorum
             witness = CmdletObject("ClusterResource", {"Name": quorum.witness}) if quorum.witness else None
             return (CmdletObject("ClusterQuorum", {"QuorumResource": witness, "QuorumType": str(quorum.model)}),)
         case OnCluster():
-            numbers = {name: int(listings.cluster_property(cluster, name)) for name in CLUSTER_PROPERTIES[1:]}
+            numbers = {name: int(listings.format_cluster_property(cluster, name)) for name in CLUSTER_PROPERTIES[1:]}
             return (CmdletObject("Cluster", {"Name": cluster.plan.name or listings.CLUSTER_NAME, **numbers}),)
     return ()
 
 
-def resource_object(cluster: Cluster, name: str) -> CmdletObject:
+def make_resource_object(cluster: ClusterState, name: str) -> CmdletObject:
     """Return a resource as `Get-ClusterResource` does."""
     planned, owner = cluster.plan.resources[name], cluster.owner(name)
     properties = {
@@ -156,15 +159,15 @@ def resource_object(cluster: Cluster, name: str) -> CmdletObject:
     return CmdletObject("ClusterResource", properties)
 
 
-def group_object(cluster: Cluster, name: str) -> CmdletObject:
+def make_group_object(cluster: ClusterState, name: str) -> CmdletObject:
     """Return a group as `Get-ClusterGroup` does."""
     # The enumeration has PartialOnline where the tools print two words.
-    state = listings.group_status(cluster, name).replace("Partially Online", "PartialOnline")
+    state = listings.format_group_status(cluster, name).replace("Partially Online", "PartialOnline")
     owner = CmdletObject("ClusterNode", {"Name": cluster.groups[name].owner})
     return CmdletObject("ClusterGroup", {"Name": name, "OwnerNode": owner, "State": state})
 
 
-def node_object(cluster: Cluster, name: str) -> CmdletObject:
+def make_node_object(cluster: ClusterState, name: str) -> CmdletObject:
     """Return a node as `Get-ClusterNode` does."""
     weight = int(name not in cluster.plan.quorum.without_vote)
     properties = {
@@ -182,7 +185,7 @@ def _checkpoints(world: World, names: tuple[str, ...], pattern: str | None) -> l
     wanted = listings.wildcard(pattern or "*")
     return [
         CmdletObject(
-            "ClusterCheckpoint", {"Resource": resource_object(world.cluster, name), "Name": str(checkpoint.key)}
+            "ClusterCheckpoint", {"Resource": make_resource_object(world.cluster, name), "Name": str(checkpoint.key)}
         )
         for name in names
         for checkpoint in database.listed_checkpoints(world.plan, world.database.root, name)

@@ -93,7 +93,7 @@ def _updated(world: World, running: RunningOperation, effect: AwaitUpdate) -> bo
     error = world.replies.pop(effect.command)
     if error is None:
         return True
-    updates.give_up(world, effect.command)
+    updates.abandon_update(world, effect.command)
     fail_command(world, running, effect.typed, effect.shell, error)
     return False
 

@@ -39,10 +39,10 @@ from failsim.driver.core.outcomes import (
     Edit,
     RegistryOutcome,
     failure,
-    success,
-    success_if_found,
-    tree_deletions,
-    value_deletions,
+    make_lookup_outcome,
+    make_success,
+    plan_tree_deletions,
+    plan_value_deletions,
 )
 from failsim.driver.execution.queries import compare, query
 from failsim.history.events import Change
@@ -73,10 +73,10 @@ def compute_outcome(
         case DeleteValue(target, name):
             edit = Edit(Change.DELETE, target.key, name)
             tree = root.at(target.key)
-            return success_if_found(shell, (edit,), tree is not None and tree.value(name) is not None)
+            return make_lookup_outcome(shell, (edit,), tree is not None and tree.value(name) is not None)
         case DeleteValues(target):
             tree = root.at(target.key)
-            return success_if_found(shell, tuple(value_deletions(target.key, tree or EMPTY)), tree is not None)
+            return make_lookup_outcome(shell, tuple(plan_value_deletions(target.key, tree or EMPTY)), tree is not None)
         case DeleteKey():
             return _delete_key(request, shell, root)
         case ImportFile():
@@ -111,10 +111,10 @@ def _create(request: CreateKey, shell: Shell, root: KeyTree) -> RegistryOutcome:
     if tree is not None and key.names and shell is Shell.POWERSHELL and not request.opens:
         # New-Item -Force re-creates an existing key, which deletes its contents (PowerShell issue 5444).
         anew = (Edit(each.change, each.key, each.name, each.value, gone=key) for each in edits)
-        return success(shell, (*tuple(tree_deletions(key, tree))[:-1], *anew))
+        return make_success(shell, (*tuple(plan_tree_deletions(key, tree))[:-1], *anew))
     if not request.parents and key.names and root.at(key.parent) is None:
         return failure(shell, edits, Win32.FILE_NOT_FOUND)
-    return success(shell, edits)
+    return make_success(shell, edits)
 
 
 def _set(request: SetValue, shell: Shell, root: KeyTree) -> RegistryOutcome:
@@ -130,7 +130,7 @@ def _set(request: SetValue, shell: Shell, root: KeyTree) -> RegistryOutcome:
         return failure(shell, edits, Win32.ALREADY_EXISTS, "The property already exists.")
     if before is not None and not request.confirmed:
         return RegistryOutcome(output=CANCELLED)
-    return success(shell, edits)
+    return make_success(shell, edits)
 
 
 def _coerce_to_type_of(value: Value, before: Value) -> Value:
@@ -155,20 +155,22 @@ def _delete_key(request: DeleteKey, shell: Shell, root: KeyTree) -> RegistryOutc
     tree = root.at(key)
     if tree is None:
         return failure(shell, (Edit(Change.DELETE, key),), Win32.FILE_NOT_FOUND)
-    edits = tuple(tree_deletions(key, tree))
+    edits = tuple(plan_tree_deletions(key, tree))
     if not request.recurse and tree.keys:
         text = f"The item at HKLM:\\{key} has children and the Recurse parameter was not specified."
         return failure(shell, edits, Win32.ACCESS_DENIED, text)
-    return success(shell, edits)
+    return make_success(shell, edits)
 
 
 def _import(request: ImportFile, root: KeyTree, file: SavedKeyFile | RegFile | None) -> RegistryOutcome:
     if isinstance(file, SavedKeyFile) and file.text:
-        return success(Shell.REG, tuple(_differences(root, physical(file.key, request.view), file.tree, keep=True)))
+        return make_success(
+            Shell.REG, tuple(_differences(root, physical(file.key, request.view), file.tree, keep=True))
+        )
     content = in_view(file, request.view) if isinstance(file, RegFile) else request.content
     if content is None or isinstance(file, SavedKeyFile):
         return failure(Shell.REG, (), Win32.FILE_NOT_FOUND, f"ERROR: Error opening the file {request.file}.")
-    return success(Shell.REG, tuple(_file_edits(content, root)))
+    return make_success(Shell.REG, tuple(_file_edits(content, root)))
 
 
 def _file_edits(file: RegFile, root: KeyTree) -> Iterator[Edit]:
@@ -191,7 +193,7 @@ def _file_edits(file: RegFile, root: KeyTree) -> Iterator[Edit]:
             case RegDeleteKey(key=key):
                 tree = root.at(key)
                 if tree is not None:
-                    yield from tree_deletions(key, tree)
+                    yield from plan_tree_deletions(key, tree)
                     root = root.without_key(key)
 
 
@@ -249,7 +251,7 @@ def _copy(request: CopyKey, root: KeyTree, source: KeyTree) -> RegistryOutcome:
         return failure(Shell.REG, (), Win32.FILE_NOT_FOUND)
     if not request.recurse:
         tree = KeyTree(tree.values)
-    return success(Shell.REG, tuple(_differences(root, request.target.key, tree, keep=True)))
+    return make_success(Shell.REG, tuple(_differences(root, request.target.key, tree, keep=True)))
 
 
 # --- the registry provider's items and properties ---------------------------------------------------------------
@@ -271,7 +273,7 @@ def _copy_value(request: CopyValue, root: KeyTree, source: KeyTree) -> RegistryO
         return failure(Shell.POWERSHELL, edits, Win32.ALREADY_EXISTS, "The property already exists.")
     if renames and upcase(request.name) == upcase(request.new_name):
         edits = (*goes, edits[0])  # only the case changes, so delete first
-    return success(Shell.POWERSHELL, edits)
+    return make_success(Shell.POWERSHELL, edits)
 
 
 def _clear_value(request: ClearValue, shell: Shell, root: KeyTree) -> RegistryOutcome:
@@ -282,7 +284,7 @@ def _clear_value(request: ClearValue, shell: Shell, root: KeyTree) -> RegistryOu
     if value is None:
         text = f"Property {request.name} does not exist at path HKLM:\\{key}."
         return failure(shell, (Edit(Change.SET, key, request.name, Value.sz("")),), Win32.FILE_NOT_FOUND, text)
-    return success(shell, (Edit(Change.SET, key, request.name, _emptied(value)),))
+    return make_success(shell, (Edit(Change.SET, key, request.name, _emptied(value)),))
 
 
 def _emptied(value: Value) -> Value:
@@ -302,7 +304,7 @@ def _copy_item(request: CopyItem, root: KeyTree, source: KeyTree) -> RegistryOut
     """Copy, move or rename a key. A key copied or moved to an existing key becomes its subkey, as with folders."""
     old, new = request.source.key, request.target.key
     tree = source.at(old)
-    goes = tuple(tree_deletions(old, EMPTY if tree is None else tree)) if request.moves else ()
+    goes = tuple(plan_tree_deletions(old, EMPTY if tree is None else tree)) if request.moves else ()
     if tree is None:
         return _no_path(old, goes)
     if root.at(new) is not None and not request.renames:
@@ -315,7 +317,7 @@ def _copy_item(request: CopyItem, root: KeyTree, source: KeyTree) -> RegistryOut
         text = f"Cannot copy the key 'HKLM:\\{old}' into itself."
         return failure(Shell.POWERSHELL, goes, Win32.INVALID_PARAMETER, text)
     copied = tree if request.recurse or request.moves else KeyTree(tree.values)
-    return success(Shell.POWERSHELL, (*_differences(root, new, copied, keep=True), *goes))
+    return make_success(Shell.POWERSHELL, (*_differences(root, new, copied, keep=True), *goes))
 
 
 def _no_path(key: KeyPath, edits: tuple[Edit, ...]) -> RegistryOutcome:

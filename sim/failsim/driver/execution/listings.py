@@ -14,7 +14,7 @@ from failsim.cluster import database, reconfiguration
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import GENERATIONS
 from failsim.cluster.properties import group_default, resource_default
-from failsim.cluster.state import Cluster, State
+from failsim.cluster.state import ClusterState, State
 from failsim.commands.cluster_names import PLACEHOLDER
 from failsim.commands.requests import (
     ClusterVerb,
@@ -29,7 +29,7 @@ from failsim.commands.requests import (
 )
 from failsim.history import events
 from failsim.registry import KeyTree, Type, Value
-from failsim.shells.safe_patterns import simple_wildcard
+from failsim.shells.safe_patterns import simple_wildcard_to_regex
 
 WIDTHS = {"Resource": 20, "Group": 20, "Node": 15}
 """Minimum column widths."""
@@ -50,7 +50,7 @@ def _table(headers: tuple[str, ...], *listed: tuple[str, ...]) -> str:
     )
 
 
-def group_status(cluster: Cluster, group: str) -> str:
+def format_group_status(cluster: ClusterState, group: str) -> str:
     """Return the group's status as the tools print it (TechNet cc783967; fact 119)."""
     states = {cluster.resources[each].state for each in cluster.plan.groups[group].resources}
     if not states or states <= {State.OFFLINE, State.FAILED}:
@@ -61,7 +61,7 @@ def group_status(cluster: Cluster, group: str) -> str:
 # --- status -------------------------------------------------------------------------------------------------
 
 
-def resource_table(cluster: Cluster, shell: Shell, names: Iterable[str]) -> str:
+def format_resource_table(cluster: ClusterState, shell: Shell, names: Iterable[str]) -> str:
     plan = cluster.plan.resources
     if shell is Shell.POWERSHELL:
         rows = [(name, cluster.resources[name].state, plan[name].group, plan[name].type) for name in names]
@@ -70,15 +70,15 @@ def resource_table(cluster: Cluster, shell: Shell, names: Iterable[str]) -> str:
     return format_table(("Resource", "Group", "Node", "Status"), shown)
 
 
-def group_table(cluster: Cluster, shell: Shell, names: Iterable[str]) -> str:
+def format_group_table(cluster: ClusterState, shell: Shell, names: Iterable[str]) -> str:
     if shell is Shell.POWERSHELL:
-        rows = [(name, cluster.groups[name].owner, group_status(cluster, name)) for name in names]
+        rows = [(name, cluster.groups[name].owner, format_group_status(cluster, name)) for name in names]
         return format_table(("Name", "OwnerNode", "State"), rows)
-    shown = [(name, cluster.groups[name].owner, group_status(cluster, name)) for name in names]
+    shown = [(name, cluster.groups[name].owner, format_group_status(cluster, name)) for name in names]
     return format_table(("Group", "Node", "Status"), shown)
 
 
-def node_table(cluster: Cluster, shell: Shell, names: Iterable[str]) -> str:
+def format_node_table(cluster: ClusterState, shell: Shell, names: Iterable[str]) -> str:
     numbers = {node: str(number) for number, node in enumerate(cluster.plan.nodes, 1)}
     if shell is Shell.POWERSHELL:
         return format_table(
@@ -99,7 +99,7 @@ def event_log(entries: Iterable[events.EventLog], starts_at: int) -> str:
     return format_table(("TimeGenerated", "MachineName", "Source", "EventID", "Message"), rows)
 
 
-def progress_message(shell: Shell, request: object) -> str:
+def format_progress(shell: Shell, request: object) -> str:
     """Return the message that cluster.exe prints as soon as a command is accepted."""
     match request:
         case OnResource(verb=verb, resource=str(name)) if shell is Shell.CLUSTER:
@@ -125,7 +125,7 @@ _GROUP_WORDS = {
 # --- lists --------------------------------------------------------------------------------------------------
 
 
-def describe_resource(cluster: Cluster, shell: Shell, request: OnResource, root: KeyTree) -> str:
+def describe_resource(cluster: ClusterState, shell: Shell, request: OnResource, root: KeyTree) -> str:
     """List the status, owners, dependencies, checkpoints or properties of one resource, or of all if none is named.
 
     `root`: HKEY_LOCAL_MACHINE including the cluster database.
@@ -133,7 +133,7 @@ def describe_resource(cluster: Cluster, shell: Shell, request: OnResource, root:
     names = tuple(cluster.resources) if request.resource is None else (request.resource,)
     match request.verb:
         case ResourceVerb.STATUS:
-            return resource_table(cluster, shell, names)
+            return format_resource_table(cluster, shell, names)
         case ResourceVerb.OWNERS:
             return format_table(
                 ("Possible Owner Nodes",),
@@ -142,7 +142,7 @@ def describe_resource(cluster: Cluster, shell: Shell, request: OnResource, root:
         case ResourceVerb.DEPENDENCIES:
             needed = [need for name in names for need in cluster.plan.resources[name].depends_on]
             return (
-                resource_table(cluster, shell, needed)
+                format_resource_table(cluster, shell, needed)
                 if shell is not Shell.POWERSHELL
                 else _expression(names[0], needed)
             )
@@ -150,7 +150,7 @@ def describe_resource(cluster: Cluster, shell: Shell, request: OnResource, root:
             return "\n".join(_checkpoints(cluster.plan, root, names, request.name))
         case ResourceVerb.PRIVATE | ResourceVerb.COMMON as verb:
             found = [
-                (name, stored_properties(cluster.plan, root, name, common=verb is ResourceVerb.COMMON))
+                (name, read_stored_properties(cluster.plan, root, name, common=verb is ResourceVerb.COMMON))
                 for name in names
             ]
             return _properties(shell, "Resource", found, request.name)
@@ -172,16 +172,16 @@ def _checkpoints(plan: ClusterPlan, root: KeyTree, names: Iterable[str], pattern
 
 def wildcard(pattern: str) -> re.Pattern[str]:
     """Compile a case-insensitive pattern with `*` and `?`."""
-    return re.compile(simple_wildcard(pattern), re.IGNORECASE)
+    return re.compile(simple_wildcard_to_regex(pattern), re.IGNORECASE)
 
 
-def describe_group(cluster: Cluster, shell: Shell, request: OnGroup) -> str:
+def describe_group(cluster: ClusterState, shell: Shell, request: OnGroup) -> str:
     """List a group's preferred owners, properties or status. The status can be filtered by owner node."""
     names = tuple(cluster.groups) if request.group is None else (request.group,)
     match request.verb:
         case GroupVerb.STATUS:
             owned = [name for name in names if request.node in (None, cluster.groups[name].owner)]
-            return group_table(cluster, shell, owned)
+            return format_group_table(cluster, shell, owned)
         case GroupVerb.OWNERS:
             preferred = cluster.plan.groups[names[0]].preferred_owners
             return format_table(("Preferred Owner Nodes",), [(node,) for node in preferred])
@@ -195,20 +195,20 @@ def describe_group(cluster: Cluster, shell: Shell, request: OnGroup) -> str:
     )
 
 
-def describe_node(cluster: Cluster, shell: Shell, request: OnNode, names: Sequence[str]) -> str:
+def describe_node(cluster: ClusterState, shell: Shell, request: OnNode, names: Sequence[str]) -> str:
     """List a node's status or properties. Networks are not modelled, so it has no interfaces."""
     match request.verb:
         case NodeVerb.STATUS if request.columns:
-            shown = ([node_property(cluster, name, each) for each in request.columns] for name in names)
+            shown = ([format_node_property(cluster, name, each) for each in request.columns] for name in names)
             return format_table(request.columns, shown)
         case NodeVerb.STATUS:
-            return node_table(cluster, shell, names)
+            return format_node_table(cluster, shell, names)
         case NodeVerb.INTERFACES:
             return format_table(("Node", "Network", "Status"), [])
     return _properties(shell, "Node", [(name, {"NodeName": Value.sz(name)}) for name in names], None)
 
 
-def node_property(cluster: Cluster, node: str, name: str) -> str:
+def format_node_property(cluster: ClusterState, node: str, name: str) -> str:
     """Format a node property (MSDN nodes-nodeweight, nodes-dynamicweight)."""
     match name:
         case "Name":
@@ -223,7 +223,7 @@ def node_property(cluster: Cluster, node: str, name: str) -> str:
     return str(int(node in cluster.votes.nodes))
 
 
-def cluster_property(cluster: Cluster, name: str) -> str:
+def format_cluster_property(cluster: ClusterState, name: str) -> str:
     quorum = cluster.plan.quorum
     match name:
         case "Name":
@@ -236,7 +236,7 @@ def cluster_property(cluster: Cluster, name: str) -> str:
     return str(0 if quorum.lower_priority is None else cluster.plan.nodes.index(quorum.lower_priority) + 1)
 
 
-def stored_properties(plan: ClusterPlan, root: KeyTree, name: str, *, common: bool) -> dict[str, Value]:
+def read_stored_properties(plan: ClusterPlan, root: KeyTree, name: str, *, common: bool) -> dict[str, Value]:
     """Return a resource's properties from the cluster database."""
     tree = root.at(database.parameter_key(plan, name, common=common))
     if tree is None:
@@ -280,11 +280,13 @@ def _data(value: Value, *, hexadecimal: bool = False) -> str:
 # --- results ------------------------------------------------------------------------------------------------
 
 
-def final_status(cluster: Cluster, shell: Shell, request: OnResource | OnGroup) -> str:
+def format_final_status(cluster: ClusterState, shell: Shell, request: OnResource | OnGroup) -> str:
     """Return the status that a command prints after waiting. Objects deleted meanwhile are omitted."""
     if isinstance(request, OnResource):
-        return resource_table(cluster, shell, [name for name in (request.resource,) if name in cluster.resources])
-    return group_table(cluster, shell, [name for name in (request.group,) if name in cluster.groups])
+        return format_resource_table(
+            cluster, shell, [name for name in (request.resource,) if name in cluster.resources]
+        )
+    return format_group_table(cluster, shell, [name for name in (request.group,) if name in cluster.groups])
 
 
 def describe_cluster(plan: ClusterPlan, request: OnCluster) -> str:
@@ -302,7 +304,7 @@ CLUSTER_NAME = PLACEHOLDER
 """The cluster's name, which a scenario cannot set."""
 
 
-def service_status(shell: Shell, name: str, *, runs: bool) -> str:
+def format_service_status(shell: Shell, name: str, *, runs: bool) -> str:
     """Format a service as `sc query` and `Get-Service` do (general knowledge: assumed)."""
     if shell is Shell.POWERSHELL:
         return format_table(("Status", "Name"), [("Running" if runs else "Stopped", name)])

@@ -11,13 +11,13 @@ from failsim.cluster.state import State
 from failsim.commands.requests import Command, ExportKey, ImportFile, RestoreKey, SaveKey
 from failsim.driver.core.world import World
 from failsim.registry import RegFile
-from failsim.shells.filesystem import FileSystem, SavedKeyFile, registry_file
+from failsim.shells.filesystem import FileSystem, SavedKeyFile, parse_registry_file
 
 FileRequest = ImportFile | ExportKey | SaveKey | RestoreKey
 """Requests that read or write a file."""
 
 
-def current_disks(world: World) -> FileSystem:
+def get_file_system(world: World) -> FileSystem:
     """Return the current virtual file system, including the owners of network names and clustered disks."""
     clustered = {}
     for name, planned in world.plan.resources.items():
@@ -68,12 +68,12 @@ def resolve_file(
     Return the request (without the contents of the scenario's own file if that was deleted), the file or None, and the
     name of the other node that has the file if this node does not.
     """
-    there, content = current_disks(world), getattr(request, "content", None)
+    there, content = get_file_system(world), getattr(request, "content", None)
     place = there.known(request.file, node, beside=content is not None)
     if place is not None:
         if there.files[place] is None and content is not None:
             request = replace(request, content=None)
-        return request, registry_file(there.files[place]), ""
+        return request, parse_registry_file(there.files[place]), ""
     reads = isinstance(request, ImportFile | RestoreKey) and content is None
     other = there.elsewhere(request.file, node) if reads else ""
-    return request, registry_file(there.content(request.file, node, other)) if other else None, other
+    return request, parse_registry_file(there.content(request.file, node, other)) if other else None, other

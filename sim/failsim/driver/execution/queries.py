@@ -13,7 +13,7 @@ from collections.abc import Iterable, Iterator
 from failsim.commands.requests import CompareKeys, Listing, QueryKey, Search, Shell, Show, Target
 from failsim.driver.core.outcomes import SUCCESS, RegistryOutcome, failure
 from failsim.registry import KeyPath, KeyTree, Value, Win32, type_name, upcase
-from failsim.shells.safe_patterns import simple_wildcard
+from failsim.shells.safe_patterns import simple_wildcard_to_regex
 
 
 def compare(request: CompareKeys, left_root: KeyTree, right_root: KeyTree) -> RegistryOutcome:
@@ -144,7 +144,7 @@ def _listed(request: QueryKey, name: str, value: Value) -> bool:
 
 
 def _matches(search: Search, text: str) -> bool:
-    pattern = simple_wildcard(search.text if search.exact else f"*{search.text}*")
+    pattern = simple_wildcard_to_regex(search.text if search.exact else f"*{search.text}*")
     flags = re.DOTALL if search.case else re.DOTALL | re.IGNORECASE
     return re.fullmatch(pattern, text, flags) is not None
 

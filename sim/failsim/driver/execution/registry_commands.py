@@ -21,11 +21,11 @@ from failsim.driver.execution.edits import compute_outcome
 from failsim.driver.execution.name_resolution import (
     KEY_FIELDS,
     FileRequest,
-    current_disks,
+    get_file_system,
     resolve_file,
     resolve_network_names,
 )
-from failsim.driver.execution.results import IssuedCommand, connection_error, node_for, record_command
+from failsim.driver.execution.results import IssuedCommand, check_connection, choose_command_node, record_command
 from failsim.driver.execution.writes import apply_edits
 from failsim.driver.handlers import node_registries, updates
 from failsim.driver.handlers.updates import record_write
@@ -38,12 +38,12 @@ from failsim.scenario.model import App, Do
 
 def run_registry_command(world: World, index: int, act: Do | App, command: Command) -> IssuedCommand:
     """Record and start a registry command. The result lists the writes that remain to be made."""
-    node = node_for(world, act, command)
+    node = choose_command_node(world, act, command)
     command, astray = resolve_network_names(world, node, command)
     target = getattr(command.request, "target", None)
     if target is not None and target.node is not None:
         node = target.node
-    found = outcome_of(world, node, act, command)
+    found = resolve_outcome(world, node, act, command)
     if astray:
         found = RegistryOutcome(found.edits, Win32.BAD_NETPATH, 1, f"ERROR: {Win32.BAD_NETPATH.text}")
     by = act.resource if isinstance(act, App) else OPERATOR
@@ -61,7 +61,7 @@ def run_registry_command(world: World, index: int, act: Do | App, command: Comma
     if found.error is not None:
         return IssuedCommand(number, node)
     if found.doubt is not None:
-        unknown_keys.record_doubt(world, index, node, command, found.doubt)
+        unknown_keys.record_uncertainty(world, index, node, command, found.doubt)
     return _apply_first_call(world, command, IssuedCommand(number, node, shell=command.shell), found, by)
 
 
@@ -71,10 +71,10 @@ def _apply_first_call(
     """Make the command's immediate changes, and return the remaining work."""
     number, node = asked.command, asked.node
     if found.file is not None:
-        world.files = current_disks(world).having(getattr(command.request, "file"), node, found.file).files  # noqa: B009
+        world.files = get_file_system(world).having(getattr(command.request, "file"), node, found.file).files  # noqa: B009
     if found.restored is not None:
         key, tree = found.restored
-        node_registries.registry_of(world, node, key).restore_key(key, tree)
+        node_registries.select_registry(world, node, key).restore_key(key, tree)
         node_registries.end_watches(world, node, (number,))
         for edit in found.edits:
             record_write(world, node, edit, number, nodes=(node,) if database.ROOT.covers(key) else None)
@@ -91,7 +91,7 @@ def _apply_first_call(
     return replace(asked, edits=found.edits[len(first) :])
 
 
-def outcome_of(world: World, node: str, act: Do | App, command: Command) -> RegistryOutcome:
+def resolve_outcome(world: World, node: str, act: Do | App, command: Command) -> RegistryOutcome:
     """Return the command's outcome, including a refusal by the node, the process or the registry."""
     request, shell = command.request, command.shell
     if isinstance(request, SetParameters):
@@ -101,19 +101,21 @@ def outcome_of(world: World, node: str, act: Do | App, command: Command) -> Regi
     root = (
         _root_with_database(world, node)
         if target is None
-        else node_registries.registry_of(world, node, target.key).root
+        else node_registries.select_registry(world, node, target.key).root
     )
     file, elsewhere = None, ""
     if isinstance(request, FileRequest):
         request, file, elsewhere = resolve_file(world, node, request)
-    if isinstance(request, ImportFile) and (undo := node_registries.undo_file(world, request.file)) is not None:
+    if isinstance(request, ImportFile) and (undo := node_registries.find_undo_file(world, request.file)) is not None:
         file = undo
     run = partial(compute_outcome, request, shell, file=file, look=partial(_root_of, world, node))
-    found = run(root) if isinstance(act, App) else unknown_keys.checked_outcome(world, node, command, root, run)
+    found = run(root) if isinstance(act, App) else unknown_keys.flag_unknown_keys(world, node, command, root, run)
     if elsewhere:
         text = f"ERROR: Error opening the file: it was written on {elsewhere} and is not on {node}."
         return replace(found, error=Win32.FILE_NOT_FOUND, status=1, output=text, restored=None)
-    refused = _refused(world, node, act, target) or _unreachable(world, node_for(world, act, command), request)
+    refused = _refused(world, node, act, target) or _unreachable(
+        world, choose_command_node(world, act, command), request
+    )
     if refused is None and found.error is None and found.edits and found.restored is None:
         refused = _limits(Registry(root), found.edits)
     if refused is None and found.restored is not None:
@@ -131,7 +133,7 @@ def _root_with_database(world: World, node: str) -> KeyTree:
 
 
 def _root_of(world: World, node: str, other: Target) -> KeyTree:
-    return node_registries.registry_of(world, other.node or node, other.key).root
+    return node_registries.select_registry(world, other.node or node, other.key).root
 
 
 def _unreachable(world: World, typed: str, request: Request) -> Win32 | None:
@@ -191,5 +193,5 @@ def _parameters(world: World, node: str, request: SetParameters) -> RegistryOutc
         Edit(events.Change.DELETE if value is None else events.Change.SET, key, name, value)
         for name, value in request.values
     )
-    error = connection_error(world, node)
+    error = check_connection(world, node)
     return RegistryOutcome(edits, error, error or 0, error.text) if error is not None else RegistryOutcome(edits)

@@ -17,7 +17,7 @@ from failsim.commands.requests import FOREVER, Command, NodeVerb, OnGroup, OnNod
 from failsim.commands.side_effects import is_read_only
 from failsim.driver.core.outcomes import Edit
 from failsim.driver.core.pending_effects import RunningOperation
-from failsim.driver.core.recorder import error_code
+from failsim.driver.core.recorder import to_history_error
 from failsim.driver.core.world import AwaitReply, World
 from failsim.driver.execution import listings
 from failsim.driver.handlers.updates import record_write
@@ -54,10 +54,10 @@ class IssuedCommand(Struct, frozen=True):
             yield AwaitReply(reply)
 
 
-def node_for(world: World, act: Do | App, command: Command) -> str:
+def choose_command_node(world: World, act: Do | App, command: Command) -> str:
     """Return the node on which a command runs: the step's node, or else the first suitable one."""
     if isinstance(act, App):
-        return owner_of(world, act.resource)
+        return get_resource_owner(world, act.resource)
     if act.node is not None:
         return act.node
     members = world.cluster.active()
@@ -66,12 +66,12 @@ def node_for(world: World, act: Do | App, command: Command) -> str:
     return members[0]
 
 
-def owner_of(world: World, resource: str) -> str:
+def get_resource_owner(world: World, resource: str) -> str:
     """Return the resource's owner node, or the first node if the resource was deleted."""
     return world.cluster.owner(resource) if resource in world.cluster.resources else world.plan.nodes[0]
 
 
-def connection_error(world: World, node: str) -> Win32 | None:
+def check_connection(world: World, node: str) -> Win32 | None:
     """Return the error if cluster.exe on this node cannot reach the cluster."""
     if world.cluster.nodes[node].frozen:
         return Win32.TIMEOUT
@@ -109,7 +109,7 @@ def record_command(
         step=index + 1,
         label=label,
         status=status,
-        error=None if error is None else error_code(error),
+        error=None if error is None else to_history_error(error),
         output=output,
         is_change=of_procedure and not is_read_only(command),
     )
@@ -131,14 +131,14 @@ def conclude_command(world: World, running: RunningOperation, asked: IssuedComma
         error = None if reached else Win32.RESOURCE_FAILED
     elif error is None and not _has_started(world, asked):
         error = Win32.PROCESS_ABORTED  # it could neither join nor form, or is quarantined (error code assumed)
-    output = _concluded(world, asked) if error is None else error_output(asked.shell, error)
+    output = _concluded(world, asked) if error is None else format_error_output(asked.shell, error)
     _complete(world, running, asked.command, asked.node, asked.shell, error, output)
 
 
 def fail_command(world: World, running: RunningOperation, command: int, shell: Shell, error: Win32) -> None:
     """Record that an accepted command failed later."""
     node = world.recorder.typed_on[command]
-    _complete(world, running, command, node, shell, error, error_output(shell, error))
+    _complete(world, running, command, node, shell, error, format_error_output(shell, error))
 
 
 def _complete(
@@ -146,7 +146,7 @@ def _complete(
 ) -> None:
     """Record the command's result, and pass it to the script that issued it, if any."""
     status = 0 if error is None else exit_code_for(shell, error)
-    code = None if error is None else error_code(error)
+    code = None if error is None else to_history_error(error)
     world.report(running, events.Completed, node, command=command, status=status, error=code, output=output)
     playing = world.scripts.get(getattr(running.operation, "index", -1))
     if playing is not None:
@@ -158,7 +158,7 @@ def exit_code_for(shell: Shell, error: Win32) -> int:
     return {Shell.CLUSTER: error.value, Shell.SC: error.value, Shell.NET: 2}.get(shell, 1)
 
 
-def error_output(shell: Shell, error: Win32) -> str:
+def format_error_output(shell: Shell, error: Win32) -> str:
     if shell is Shell.CLUSTER:
         return f"System error {error.value} has occurred.\n{error.text}"
     return error.text
@@ -176,9 +176,9 @@ def _concluded(world: World, asked: IssuedCommand) -> str:
     """Return the output of a command whose wait succeeded."""
     match asked.request:
         case OnNode() if asked.shell is Shell.NET:
-            return net_message(CLUSTER_SERVICE, asked.request.verb is NodeVerb.START)
+            return format_net_message(CLUSTER_SERVICE, asked.request.verb is NodeVerb.START)
         case OnResource() | OnGroup() as request:
-            return listings.final_status(world.cluster, asked.shell, request)
+            return listings.format_final_status(world.cluster, asked.shell, request)
     return ""
 
 
@@ -186,6 +186,6 @@ CLUSTER_SERVICE = "Cluster Service"
 """The display name that `net` prints."""
 
 
-def net_message(service: str, started: bool) -> str:
+def format_net_message(service: str, started: bool) -> str:
     """Return the final message of `net start` or `net stop` (general knowledge: assumed)."""
     return f"The {service} service was {'started' if started else 'stopped'} successfully."

@@ -20,7 +20,7 @@ from failsim.driver.core.world import EffectHandlers, World
 from failsim.driver.execution.cluster_commands import run_cluster_command as ask_cluster
 from failsim.driver.execution.cmdlet_objects import run_query
 from failsim.driver.execution.completion import FinishStep, complete_command
-from failsim.driver.execution.name_resolution import current_disks
+from failsim.driver.execution.name_resolution import get_file_system
 from failsim.driver.execution.registry_commands import run_registry_command
 from failsim.driver.execution.results import IssuedCommand
 from failsim.history import events
@@ -28,11 +28,22 @@ from failsim.history.account import Entry, Location, Status
 from failsim.history.expect import Invariant
 from failsim.scenario.model import Do, Script
 from failsim.shells import tracing
-from failsim.shells.accounting import entry_of
-from failsim.shells.environment import ScriptEnvironment, names_of
+from failsim.shells.accounting import make_account_entry
+from failsim.shells.environment import ScriptEnvironment, collect_cluster_names
 from failsim.shells.input_validation import input_assumptions
-from failsim.shells.protocol import Answer, Clock, End, Execute, Note, Pause, Print, Query, ShellRequest, Skipped
-from failsim.shells.script_checks import start_checked
+from failsim.shells.protocol import (
+    Answer,
+    Execute,
+    Note,
+    Pause,
+    Print,
+    Query,
+    ScriptEnd,
+    ShellRequest,
+    Skipped,
+    TimeQuery,
+)
+from failsim.shells.script_checks import start_script_with_checks
 
 COMMAND_GAP = 10_000
 """Microseconds. It keeps time advancing in a loop that polls without sleeping."""
@@ -78,7 +89,7 @@ class RunScript(Operation, frozen=True):
     def run(self) -> Op[None]:
         asked = yield ResumeScript(self.index)
         match asked:
-            case End():
+            case ScriptEnd():
                 yield FinishStep(self.index)
                 return
             case Pause(length=length):
@@ -97,7 +108,7 @@ def _begin(world: World, _: RunningOperation, effect: BeginScript) -> None:
     assert isinstance(act, Script)
     registry = world.machines[act.node].registry.root
     found = ScriptEnvironment(
-        names_of(world.plan),
+        collect_cluster_names(world.plan),
         act.node,
         act.files,
         registry,
@@ -106,18 +117,18 @@ def _begin(world: World, _: RunningOperation, effect: BeginScript) -> None:
         knows_time=bool(world.plan.starts_at),
         collected=world.plan.collected,
     )
-    world.scripts[effect.index] = RunningScript(start_checked(act.shell, act.text, found), act.node)
+    world.scripts[effect.index] = RunningScript(start_script_with_checks(act.shell, act.text, found), act.node)
     for entry in input_assumptions(act.inputs):
         world.recorder.ledger.note(entry)
 
 
 def _resume(world: World, running: RunningOperation, effect: ResumeScript) -> ShellRequest:
     playing = world.scripts[effect.index]
-    asked: ShellRequest = End(1, f"{playing.node}, where it ran, has lost power")
+    asked: ShellRequest = ScriptEnd(1, f"{playing.node}, where it ran, has lost power")
     if playing.gone:
         _interrupted(world, effect.index)
     else:
-        playing.machine.disks = current_disks(world)
+        playing.machine.disks = get_file_system(world)
         asked = tracing.resume(playing.machine, playing.answer, effect.index, playing.node, world.now)
     while (answer := _answer_at_once(world, effect.index, asked)) is not None:
         asked = tracing.resume(playing.machine, answer, effect.index, playing.node, world.now)
@@ -132,8 +143,8 @@ def _resume(world: World, running: RunningOperation, effect: ResumeScript) -> Sh
         case Skipped(line=line, text=text, why=why):
             fields = {"step": effect.index + 1, "line": line, "text": text, "why": why}
             world.report(running, events.PassedOver, playing.node, **fields)
-            _note(world, effect.index, entry_of(asked))
-        case End(status=status, why=why) if why:
+            _note(world, effect.index, make_account_entry(asked))
+        case ScriptEnd(status=status, why=why) if why:
             act = world.steps[effect.index].act
             assert isinstance(act, Script)
             _tell(world, running, effect.index, act.name, status, why)
@@ -156,7 +167,7 @@ def _interrupted(world: World, index: int) -> None:
 def _answer_at_once(world: World, index: int, asked: ShellRequest) -> Answer | None:
     """Answer a request that takes no time and records no event. Return None for other requests."""
     match asked:
-        case Clock():
+        case TimeQuery():
             return Answer(now=world.plan.starts_at + world.now)
         case Note(entry=entry):
             _note(world, index, entry)

@@ -31,13 +31,13 @@ from failsim.driver.execution.cluster_commands import run_cluster_command
 from failsim.driver.execution.completion import AwaitUntil, FinishStep, complete_command
 from failsim.driver.execution.name_resolution import KEY_FIELDS
 from failsim.driver.execution.registry_commands import run_registry_command
-from failsim.driver.execution.results import IssuedCommand, node_for, owner_of
+from failsim.driver.execution.results import IssuedCommand, choose_command_node, get_resource_owner
 from failsim.driver.execution.scripts import BeginScript, RunScript
 from failsim.driver.handlers import faults
 from failsim.history import events
 from failsim.history.account import Entry, Location, Status
 from failsim.scenario.model import After, App, At, Do, Fault, Script, Step
-from failsim.shells.environment import names_of
+from failsim.shells.environment import collect_cluster_names
 
 
 class AwaitStep(Struct, frozen=True):
@@ -117,7 +117,7 @@ class RunStep(Operation, frozen=True):
         """
         act = world.steps[self.index].act
         if isinstance(act, Do | App) and all(isinstance(each.request, RegistryRequest) for each in act.commands):
-            node = owner_of(world, act.resource) if isinstance(act, App) else act.node or world.plan.nodes[0]
+            node = get_resource_owner(world, act.resource) if isinstance(act, App) else act.node or world.plan.nodes[0]
             named = {other or node for each in act.commands for other in _machines(each)}
             nodes = {f"registry {each}" for each in (named if named <= set(world.plan.nodes) else world.plan.nodes)}
             root = world.database.root
@@ -187,7 +187,7 @@ def _type(world: World, running: RunningOperation, effect: IssueCommand) -> Issu
     command = act.commands[effect.command]
     why = _other_cluster(world, effect) if command.cluster else ""
     if why:
-        node, line, number = node_for(world, act, command), step.place.line, effect.index + 1
+        node, line, number = choose_command_node(world, act, command), step.place.line, effect.index + 1
         world.recorder.ledger.note(
             Entry(Status.UNRESOLVED, Location(line), command.text, why, OTHER_CLUSTER_REMEDY, number)
         )
@@ -197,7 +197,7 @@ def _type(world: World, running: RunningOperation, effect: IssueCommand) -> Issu
     if isinstance(act, App) or isinstance(command.request, RegistryRequest | SetParameters):
         asked = run_registry_command(world, effect.index, act, command)
     else:
-        asked = run_cluster_command(world, effect.index, command, node_for(world, act, command))
+        asked = run_cluster_command(world, effect.index, command, choose_command_node(world, act, command))
     running.because = (asked.command,)
     world.recorder.ledger.locate(asked.command, Location(step.place.line))
     if command.shell is Shell.CLUSTER and asked.wait == STATE_WAIT and not _is_followed(world, effect):
@@ -207,7 +207,7 @@ def _type(world: World, running: RunningOperation, effect: IssueCommand) -> Issu
 
 def _other_cluster(world: World, effect: IssueCommand) -> str:
     """Return why a command is for another cluster, or "". The first name in any step counts as this cluster."""
-    act, names = world.steps[effect.index].act, names_of(world.plan)
+    act, names = world.steps[effect.index].act, collect_cluster_names(world.plan)
     assert isinstance(act, Do)
     used = (each.cluster for step in world.steps if isinstance(step.act, Do) for each in step.act.commands)
     first = next((name for name in used if not is_simulated_cluster(name, names)), "")

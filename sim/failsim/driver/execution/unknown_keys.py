@@ -26,7 +26,7 @@ from failsim.commands.requests import (
     SaveKey,
     SetValue,
 )
-from failsim.driver.core.outcomes import RegistryOutcome, success
+from failsim.driver.core.outcomes import RegistryOutcome, make_success
 from failsim.driver.core.world import World
 from failsim.history import events
 from failsim.history.account import Entry, Location, Status
@@ -38,7 +38,7 @@ from failsim.shells.protocol import Execute
 _UNKNOWN = Value.sz(NOT_COLLECTED)
 
 
-def checked_outcome(
+def flag_unknown_keys(
     world: World, node: str, command: Command, root: KeyTree, run: Callable[[KeyTree], RegistryOutcome]
 ) -> RegistryOutcome:
     """Return the outcome, with `doubt` set if it touches undescribed keys. `run` computes the outcome on a tree."""
@@ -46,7 +46,7 @@ def checked_outcome(
     if found.error is Win32.FILE_NOT_FOUND:
         unknown = _unknown_input(world, node, command)
         if unknown is not None:
-            return replace(success(command.shell, ()), doubt=unknown)
+            return replace(make_success(command.shell, ()), doubt=unknown)
         needed = _needed(command)
         if needed is not None and root.at(needed) is None and _is_left_out(world, node, needed):
             # A backup of the key holds a placeholder, so that importing it later is unresolved.
@@ -63,7 +63,7 @@ def checked_outcome(
     return found if left_out is None else replace(found, doubt=_assumed(world, node, left_out))
 
 
-def record_doubt(world: World, index: int, node: str, command: Command, doubt: tuple[Status, str, str]) -> None:
+def record_uncertainty(world: World, index: int, node: str, command: Command, doubt: tuple[Status, str, str]) -> None:
     """Add a command's assumption, or the reason why it is unresolved, to the run's account."""
     status, why, remedy = doubt
     location = Location(world.steps[index].place.line)

@@ -22,8 +22,8 @@ def apply_edits(world: World, node: str, call: tuple[Edit, ...], command: int, b
     in_database = database.ROOT.covers(first.key)
     if in_database and by != events.OPERATOR:
         return updates.send(world, node, UpdatePurpose(command, call), (command,))
-    registry = node_registries.registry_of(world, node, first.key, by)
-    watched = () if in_database else node_registries.watches_of_unread(world, node, first.key)
+    registry = node_registries.select_registry(world, node, first.key, by)
+    watched = () if in_database else node_registries.find_unread_watches(world, node, first.key)
     before = registry.root if watched else None
     if first.gone is not None:
         registry.delete_tree(first.gone)

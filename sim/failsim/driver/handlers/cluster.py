@@ -8,7 +8,7 @@ from __future__ import annotations
 from failsim.cluster import effects, state
 from failsim.cluster.clocks import LOCAL_CLOCK_TIMERS
 from failsim.cluster.group import MoveGroup
-from failsim.cluster.state import Cluster, State
+from failsim.cluster.state import ClusterState, State
 from failsim.driver.core.pending_effects import IN_FLIGHT, PendingEffect, RunningOperation
 from failsim.driver.core.world import CompletionHandlers, EffectHandlers, World
 from failsim.driver.handlers import nodes, polls
@@ -18,7 +18,7 @@ HOUR = 3_600_000_000
 DAY = 24 * HOUR
 
 
-def _look(world: World, _: RunningOperation, effect: effects.Look) -> Cluster:
+def _look(world: World, _: RunningOperation, effect: effects.Look) -> ClusterState:
     return world.cluster
 
 
@@ -28,7 +28,7 @@ def _await(world: World, running: RunningOperation, effect: effects.Await) -> ob
     return world.park(running, effect, effect.condition)
 
 
-def _awaited(world: World, _: RunningOperation, flight: PendingEffect) -> Cluster:
+def _awaited(world: World, _: RunningOperation, flight: PendingEffect) -> ClusterState:
     return world.cluster
 
 
@@ -76,7 +76,7 @@ def _set_state(world: World, running: RunningOperation, effect: effects.SetState
         polls.start_polls(world, effect.resource, running.because)
 
 
-def _count_failure(world: World, _: RunningOperation, effect: effects.CountFailure) -> Cluster:
+def _count_failure(world: World, _: RunningOperation, effect: effects.CountFailure) -> ClusterState:
     seen = world.cluster.resources[effect.resource]
     failed = seen.failed + 1
     counted = {"failed": failed, "failures": (*seen.failures, failed)}
@@ -91,7 +91,7 @@ def _forget_failure(world: World, _: RunningOperation, effect: effects.ForgetFai
         world.changed(state.with_resource(world.cluster, effect.resource, failures=left))
 
 
-def _count_failover(world: World, _: RunningOperation, effect: effects.CountFailover) -> Cluster:
+def _count_failover(world: World, _: RunningOperation, effect: effects.CountFailover) -> ClusterState:
     seen = world.cluster.groups[effect.group]
     failed_over = seen.failed_over + 1
     counted = {"failed_over": failed_over, "failovers": (*seen.failovers, failed_over)}

@@ -13,18 +13,20 @@ from failsim.checkpoint.effects import Checkpoint
 from failsim.cluster import database, quorum_log, reconfiguration
 from failsim.cluster.node import LeaveCluster
 from failsim.cluster.plan import ClusterPlan
-from failsim.cluster.reconfiguration import Change
-from failsim.cluster.state import OFFLINE, Cluster, Group
-from failsim.driver.core.outcomes import Edit, tree_deletions
+from failsim.cluster.reconfiguration import ConfigChange
+from failsim.cluster.state import OFFLINE, ClusterState, Group
+from failsim.driver.core.outcomes import Edit, plan_tree_deletions
 from failsim.driver.core.world import World
 from failsim.history import events
 from failsim.registry import ChangeKind, KeyPath, KeyTree, diff
 
 
-def intended_edits(world: World, change: Change, here: str) -> tuple[Edit, ...]:
+def intended_edits(world: World, change: ConfigChange, here: str) -> tuple[Edit, ...]:
     """Return the writes of a change, whether or not the cluster accepts it."""
     before, after = world.cluster, change.applied(world.cluster, here)
-    old, new = (database.database_from_plan(each.plan, reconfiguration.members_of(each)) for each in (before, after))
+    old, new = (
+        database.database_from_plan(each.plan, reconfiguration.list_unevicted_nodes(each)) for each in (before, after)
+    )
     edits: list[Edit] = []
     gone: list[KeyPath] = []
     for each in diff(old, new):
@@ -42,11 +44,11 @@ def intended_edits(world: World, change: Change, here: str) -> tuple[Edit, ...]:
     for key in gone:
         edits = [edit for edit in edits if not key.covers(edit.key)]
         tree = world.database.root.at(key)  # it may hold more than the plan says: checkpoints, private properties
-        edits += [] if tree is None else tree_deletions(key, tree)
+        edits += [] if tree is None else plan_tree_deletions(key, tree)
     return tuple(edits)
 
 
-def apply_change(world: World, change: Change, here: str, because: tuple[int, ...]) -> None:
+def apply_change(world: World, change: ConfigChange, here: str, because: tuple[int, ...]) -> None:
     before = world.cluster
     after = change.applied(before, here)
     for name in before.plan.resources:
@@ -56,13 +58,13 @@ def apply_change(world: World, change: Change, here: str, because: tuple[int, ..
     _record_new(world, before, because)
 
 
-def follow_up(world: World, change: object, because: tuple[int, ...]) -> None:
+def finish_config_change(world: World, change: object, because: tuple[int, ...]) -> None:
     """Act on a change once every member has it: an evicted node that is up leaves gracefully (fact 165)."""
     if isinstance(change, reconfiguration.EvictNode) and world.cluster.is_up(change.node):
         world.start(LeaveCluster(change.node, change.node), because)
 
 
-def _record_new(world: World, before: Cluster, because: tuple[int, ...]) -> None:
+def _record_new(world: World, before: ClusterState, because: tuple[int, ...]) -> None:
     """Record new and moved resources and new groups."""
     after = world.cluster
     for name, planned in after.plan.resources.items():
@@ -87,7 +89,7 @@ def adopt_database(world: World, node: str, because: tuple[int, ...]) -> None:
     if old == new:
         return
     databases.root = new
-    tree = quorum_log.tree_of(databases.copies[node])
+    tree = quorum_log.get_database_tree(databases.copies[node])
     plan = database.plan_from_database(tree, before.plan, databases.known)
     there = database.nodes_in_database(tree, plan)
     gone = [name for name in before.plan.resources if name not in plan.resources]

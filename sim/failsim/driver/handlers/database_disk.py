@@ -44,7 +44,7 @@ def is_logging(world: World) -> bool:
     return not cluster.counts_votes and any(not cluster.nodes[node].evicted for node in missing)
 
 
-def log_matches(world: World, copy: DatabaseCopy) -> bool:
+def is_log_current(world: World, copy: DatabaseCopy) -> bool:
     """Return whether the owner's log ends exactly at this copy."""
     log = world.disk.log
     return log is not None and quorum_log.last_sequence(log) == copy.sequence and world.database.disk == copy.root
@@ -59,7 +59,7 @@ def checkpoint(world: World, trigger: str, because: tuple[int, ...]) -> None:
         world.database.owed = trigger  # a checkpoint never contains half an update
         return
     log, copy = world.disk.log, world.database.copies[owner]
-    if log is not None and not log.records and log_matches(world, copy):
+    if log is not None and not log.records and is_log_current(world, copy):
         return
     try:
         force_checkpoint(world, owner, trigger, because)

@@ -8,8 +8,8 @@ from failsim.checkpoint import effects as engine
 from failsim.checkpoint.effects import Checkpoint, Woken
 from failsim.checkpoint.policy import base_key
 from failsim.cluster import database
-from failsim.driver.core.pending_effects import PendingEffect, RunningOperation, host_of
-from failsim.driver.core.recorder import error_code
+from failsim.driver.core.pending_effects import PendingEffect, RunningOperation, require_host
+from failsim.driver.core.recorder import to_history_error
 from failsim.driver.core.world import CompletionHandlers, EffectHandlers, World
 from failsim.driver.handlers import node_registries
 from failsim.history import events
@@ -17,7 +17,7 @@ from failsim.registry import KeyPath, KeyTree, Win32, Win32Error, physical
 
 
 def _list(world: World, running: RunningOperation, effect: engine.ListCheckpoints) -> tuple[Checkpoint, ...]:
-    return database.listed_checkpoints(world.plan, world.database.copies[host_of(running)].root, effect.resource)
+    return database.listed_checkpoints(world.plan, world.database.copies[require_host(running)].root, effect.resource)
 
 
 def _claim(world: World, _: RunningOperation, effect: engine.Claim) -> Checkpoint | Win32:
@@ -38,20 +38,20 @@ def _give_up(world: World, _: RunningOperation, effect: engine.GiveUp) -> None:
 
 def _read_key(world: World, running: RunningOperation, effect: engine.ReadKey) -> KeyTree | None:
     try:
-        return world.machines[host_of(running)].registry.save_key(physical(effect.key))
+        return world.machines[require_host(running)].registry.save_key(physical(effect.key))
     except Win32Error:
         return None
 
 
 def _restore_key(world: World, running: RunningOperation, effect: engine.RestoreKey) -> Win32 | None:
-    checkpoint, node = effect.checkpoint, host_of(running)
+    checkpoint, node = effect.checkpoint, require_host(running)
     registry, key = world.machines[node].registry, physical(checkpoint.key)
     fields = {"resource": checkpoint.resource, "key": checkpoint.key}
     try:
         registry.create_key(key)  # RegCreateKeyEx opens or creates: a node may never have had the key
         registry.restore_key(key, effect.image.tree)
     except Win32Error as error:
-        world.report(running, events.RestoreFailed, node, error=error_code(error.code), **fields)
+        world.report(running, events.RestoreFailed, node, error=to_history_error(error.code), **fields)
         return error.code
     world.report(running, events.Restored, node, version=effect.image.version, **fields)
     node_registries.end_watches(world, node, running.because)
@@ -60,8 +60,12 @@ def _restore_key(world: World, running: RunningOperation, effect: engine.Restore
 
 
 def _restore_impossible(world: World, running: RunningOperation, effect: engine.RestoreImpossible) -> None:
-    fields = {"resource": effect.checkpoint.resource, "key": effect.checkpoint.key, "error": error_code(effect.error)}
-    world.report(running, events.RestoreFailed, host_of(running), **fields)
+    fields = {
+        "resource": effect.checkpoint.resource,
+        "key": effect.checkpoint.key,
+        "error": to_history_error(effect.error),
+    }
+    world.report(running, events.RestoreFailed, require_host(running), **fields)
 
 
 def _base_key(world: World, checkpoint: Checkpoint) -> KeyPath:
@@ -70,13 +74,13 @@ def _base_key(world: World, checkpoint: Checkpoint) -> KeyPath:
 
 def _read_base(world: World, running: RunningOperation, effect: engine.ReadBase) -> KeyTree | None:
     try:
-        return world.machines[host_of(running)].registry.save_key(_base_key(world, effect.checkpoint))
+        return world.machines[require_host(running)].registry.save_key(_base_key(world, effect.checkpoint))
     except Win32Error:
         return None
 
 
 def _keep_base(world: World, running: RunningOperation, effect: engine.KeepBase) -> None:
-    node = host_of(running)
+    node = require_host(running)
     registry, key = world.machines[node].registry, _base_key(world, effect.checkpoint)
     with suppress(Win32Error):  # the base would be nested too deep; having no base is safe
         if effect.tree is not None:
@@ -88,13 +92,13 @@ def _keep_base(world: World, running: RunningOperation, effect: engine.KeepBase)
 
 
 def _watch(world: World, running: RunningOperation, effect: engine.Watch) -> None:
-    machine, key = world.machines[host_of(running)], physical(effect.checkpoint.key)
+    machine, key = world.machines[require_host(running)], physical(effect.checkpoint.key)
     if effect.checkpoint not in machine.watches and machine.registry.root.at(key) is not None:
         machine.watches[effect.checkpoint] = machine.registry.watch(key)
 
 
 def _rearm(world: World, running: RunningOperation, effect: engine.Rearm) -> None:
-    node = host_of(running)
+    node = require_host(running)
     watch = world.machines[node].watches.get(effect.checkpoint)
     world.repeats -= {(node, effect.checkpoint)}
     if watch is not None:
@@ -105,7 +109,7 @@ def _rearm(world: World, running: RunningOperation, effect: engine.Rearm) -> Non
 
 
 def _unwatch(world: World, running: RunningOperation, effect: engine.Unwatch) -> None:
-    node = host_of(running)
+    node = require_host(running)
     waiting = (flight.effect.checkpoint for flight in world.clock.flights.under(engine.AwaitRetry))
     for checkpoint in dict.fromkeys((*world.machines[node].watches, *waiting)):
         if checkpoint.resource == effect.resource and effect.checkpoint in (None, checkpoint):
@@ -113,18 +117,18 @@ def _unwatch(world: World, running: RunningOperation, effect: engine.Unwatch) ->
 
 
 def _signalled(world: World, running: RunningOperation, effect: engine.Signalled) -> bool:
-    return node_registries.is_signalled(world, host_of(running), effect.checkpoint)
+    return node_registries.is_signalled(world, require_host(running), effect.checkpoint)
 
 
 def _await_retry(world: World, running: RunningOperation, effect: engine.AwaitRetry) -> object:
-    node = host_of(running)
+    node = require_host(running)
     machine = world.machines[node]
     if effect.checkpoint not in machine.watches:
         return Woken.CLOSED
     there = machine.registry.root.at(physical(effect.checkpoint.key)) is not None
     if there and node_registries.is_signalled(world, node, effect.checkpoint):
         return Woken.CHANGED
-    subject = f"checkpoint_retry/{effect.checkpoint.resource}/{database.file_number(effect.checkpoint)}"
+    subject = f"checkpoint_retry/{effect.checkpoint.resource}/{database.format_file_number(effect.checkpoint)}"
     length = world.draw(subject, world.plan.timing["checkpoint_retry"])
     return world.fly(running, effect, world.counted(running.operation.host, length))
 

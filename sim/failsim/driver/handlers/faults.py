@@ -10,10 +10,10 @@ from msgspec.structs import replace
 
 from failsim.cluster import database, quorum_log, state
 from failsim.cluster.conditions import NodeStarted
-from failsim.cluster.network import Link
+from failsim.cluster.network import NetworkLink
 from failsim.cluster.node import Boot, StartService
 from failsim.cluster.profile import Span, Window
-from failsim.cluster.state import NodeState
+from failsim.cluster.state import NodeStatus
 from failsim.driver.core.world import World
 from failsim.driver.handlers import membership, nodes, processes
 from failsim.driver.handlers.node_registries import Flush
@@ -128,7 +128,7 @@ def end_fault(world: World, fault: Fault) -> None:
 def start_service(world: World, node: str, because: tuple[int, ...]) -> None:
     """Start the cluster service of a node whose system runs."""
     seen = world.cluster.nodes[node]
-    if seen.system and seen.state is NodeState.DOWN and not seen.evicted:
+    if seen.system and seen.state is NodeStatus.DOWN and not seen.evicted:
         world.start(StartService(node, node), because)
 
 
@@ -197,7 +197,7 @@ def _networks(world: World, fault: Fault) -> tuple[str, ...]:
     return tuple(world.plan.networks) if fault.network is None else (fault.network,)
 
 
-def _cuts(world: World, fault: Fault) -> frozenset[Link]:
+def _cuts(world: World, fault: Fault) -> frozenset[NetworkLink]:
     """Return the links between different sides. If one-way, only those from a later side to an earlier one."""
     sides = fault.between
     pairs = (
@@ -208,7 +208,7 @@ def _cuts(world: World, fault: Fault) -> frozenset[Link]:
         for speaker in heard
         for listener in hearing
     )
-    return frozenset(Link(*pair, network) for pair in pairs for network in _networks(world, fault))
+    return frozenset(NetworkLink(*pair, network) for pair in pairs for network in _networks(world, fault))
 
 
 def _hold(world: World, node: str, key: KeyPath, *, opened: bool) -> None:

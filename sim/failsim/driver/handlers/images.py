@@ -16,9 +16,9 @@ from failsim.cluster import database, effects, state
 from failsim.cluster.effects import Operation
 from failsim.cluster.quorum import in_majority
 from failsim.commands.requests import QUORUM
-from failsim.driver.core.pending_effects import IN_FLIGHT, PendingEffect, RunningOperation, host_of
+from failsim.driver.core.pending_effects import IN_FLIGHT, PendingEffect, RunningOperation, require_host
 from failsim.driver.core.quorum_disk import DiskReport
-from failsim.driver.core.recorder import error_code
+from failsim.driver.core.recorder import to_history_error
 from failsim.driver.core.world import (
     CompletionHandlers,
     EffectHandlers,
@@ -104,7 +104,7 @@ def _transfer(world: World, running: RunningOperation, effect: object, timer: st
     """Queue an effect for the quorum disk. An offline disk answers at once."""
     flight = PendingEffect(running, effect)
     if not world.disk.offline:
-        subject = f"{timer}/{checkpoint.resource}/{database.file_number(checkpoint)}"
+        subject = f"{timer}/{checkpoint.resource}/{database.format_file_number(checkpoint)}"
         flight.length = world.draw(subject, world.plan.timing[timer]) + world.disk.slower
         flight.on_disk = True
     world.clock.launch(flight)
@@ -116,7 +116,7 @@ def _cut_off(world: World, running: RunningOperation) -> Win32 | None:
 
     If images are stored with the database, a change needs contact with a majority of the votes (assumed).
     """
-    cluster, host = world.cluster, host_of(running)
+    cluster, host = world.cluster, require_host(running)
     if not cluster.counts_votes:
         return None if cluster.reaches_quorum(host) else Win32.BAD_NETPATH
     return None if in_majority(cluster, host) else Win32.BAD_NETPATH
@@ -127,7 +127,7 @@ def _stale_owner_error(world: World, running: RunningOperation, effect: engine.S
 
     The save arrives under an expired tenure, and the former owner learns of its loss in the same instant.
     """
-    node = host_of(running)
+    node = require_host(running)
     owner = world.cluster.nodes[node].view.owner
     if owner is None or owner not in world.late or not world.cluster.goes_on_apart(node):
         return None
@@ -137,7 +137,7 @@ def _stale_owner_error(world: World, running: RunningOperation, effect: engine.S
 
 
 def _save_image(world: World, running: RunningOperation, effect: engine.SaveImage) -> object:
-    checkpoint, node, trigger = effect.checkpoint, host_of(running), Trigger(effect.trigger)
+    checkpoint, node, trigger = effect.checkpoint, require_host(running), Trigger(effect.trigger)
     version = world.disk.next_version(checkpoint)
     fields = {"resource": checkpoint.resource, "key": checkpoint.key, "version": version, "trigger": trigger}
     event = world.report(running, events.SaveStarted, node, **fields)
@@ -151,14 +151,14 @@ def _image_saved(world: World, running: RunningOperation, flight: PendingEffect)
     common = _save_fields(world.saves[running.number], world.disk.next_version(checkpoint))
     error = _stale_owner_error(world, running, effect)
     if error is None:
-        error = _cut_off(world, running) or world.disk.save(checkpoint, effect.tree, host_of(running))
+        error = _cut_off(world, running) or world.disk.save(checkpoint, effect.tree, require_host(running))
     del world.saves[running.number]  # not earlier: if the node dies above, the save may have been stored
     if error is None:
         if world.cluster.counts_votes:
-            world.changed(state.with_new_revision(world.cluster, world.cluster.touched(host_of(running))))
-        world.report(running, events.Saved, host_of(running), **common)
+            world.changed(state.with_new_revision(world.cluster, world.cluster.touched(require_host(running))))
+        world.report(running, events.Saved, require_host(running), **common)
     else:
-        world.report(running, events.SaveFailed, host_of(running), error=error_code(error), **common)
+        world.report(running, events.SaveFailed, require_host(running), error=to_history_error(error), **common)
     return error
 
 
@@ -166,12 +166,12 @@ def _save_impossible(world: World, running: RunningOperation, effect: engine.Sav
     world.report(
         running,
         events.SaveFailed,
-        host_of(running),
+        require_host(running),
         resource=effect.checkpoint.resource,
         key=effect.checkpoint.key,
         version=world.disk.next_version(effect.checkpoint),
         trigger=Trigger(effect.trigger),
-        error=error_code(effect.error),
+        error=to_history_error(effect.error),
     )
 
 
@@ -180,7 +180,7 @@ def _load_image(world: World, running: RunningOperation, effect: engine.LoadImag
 
 
 def _image_loaded(world: World, running: RunningOperation, flight: PendingEffect) -> engine.Image | Win32:
-    return _cut_off(world, running) or world.disk.load(flight.effect.checkpoint, host_of(running))
+    return _cut_off(world, running) or world.disk.load(flight.effect.checkpoint, require_host(running))
 
 
 def _quarantine(world: World, running: RunningOperation, effect: engine.Quarantine) -> object:
@@ -189,7 +189,7 @@ def _quarantine(world: World, running: RunningOperation, effect: engine.Quaranti
 
 def _quarantined(world: World, running: RunningOperation, flight: PendingEffect) -> str | Win32:
     effect: engine.Quarantine = flight.effect
-    checkpoint, node = effect.checkpoint, host_of(running)
+    checkpoint, node = effect.checkpoint, require_host(running)
     entries = tuple(entries_of(effect.lost, physical(checkpoint.key)))
     name = _cut_off(world, running) or world.disk.quarantine(checkpoint, RegFile(5, entries), node)
     if isinstance(name, Win32):
@@ -204,7 +204,7 @@ def _record_merge(world: World, running: RunningOperation, effect: engine.Record
     checkpoint = effect.checkpoint
     changes = _local_changes(effect.taken, checkpoint)
     fields = {"resource": checkpoint.resource, "key": checkpoint.key, "changes": changes}
-    world.report(running, events.Merged, host_of(running), **fields)
+    world.report(running, events.Merged, require_host(running), **fields)
 
 
 def _local_changes(changes: tuple[Change, ...], checkpoint: Checkpoint) -> tuple[events.LocalChange, ...]:

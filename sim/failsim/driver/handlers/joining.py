@@ -8,7 +8,7 @@ from __future__ import annotations
 from failsim.checkpoint.engine import SOURCE
 from failsim.cluster import effects
 from failsim.cluster.global_update import DatabaseCopy
-from failsim.cluster.quorum_log import Unusable
+from failsim.cluster.quorum_log import RecoveryFailure
 from failsim.driver.core.pending_effects import PendingEffect, RunningOperation
 from failsim.driver.core.world import CompletionHandlers, EffectHandlers, World
 from failsim.driver.handlers import cluster_changes, database_disk
@@ -62,15 +62,15 @@ def _load(world: World, running: RunningOperation, node: str, sponsor: str | Non
         world.report(running, events.DatabaseLoaded, node, sponsor=sponsor, sequence=copy.sequence)
 
 
-def _log_unusable(world: World, running: RunningOperation, node: str, unusable: Unusable) -> None:
+def _log_unusable(world: World, running: RunningOperation, node: str, unusable: RecoveryFailure) -> None:
     """Log why the cluster forms from the node's own CLUSDB (events from facts 42, 43; texts shortened)."""
     event_id, text = {
-        Unusable.MISSING: (LOG_MISSING, r"The quorum log file Q:\MSCS\quolog.log could not be found."),
-        Unusable.LOG: (
+        RecoveryFailure.MISSING: (LOG_MISSING, r"The quorum log file Q:\MSCS\quolog.log could not be found."),
+        RecoveryFailure.LOG: (
             LOG_CORRUPT,
             r"The log file Q:\MSCS\quolog.log was found to be corrupt. An attempt will be made to reset it.",
         ),
-        Unusable.CHECKPOINT: (
+        RecoveryFailure.CHECKPOINT: (
             CHECKPOINT_GONE,
             r"The Cluster service could not obtain a checkpoint of the cluster database for log Q:\MSCS\quolog.log.",
         ),

@@ -17,11 +17,11 @@ from failsim.checkpoint.engine import SOURCE
 from failsim.cluster import conditions, effects, state
 from failsim.cluster.effects import Operation
 from failsim.cluster.membership import RenewReservation, WatchWitness
-from failsim.cluster.network import Link
+from failsim.cluster.network import NetworkLink
 from failsim.cluster.profile import Window
-from failsim.cluster.quorum import Quorum, quorum_status
-from failsim.cluster.reservation import Reservation, defend, preempt, register
-from failsim.cluster.state import Cluster, NodeState, State
+from failsim.cluster.quorum import QuorumStatus, quorum_status
+from failsim.cluster.reservation import DiskReservation, defend, preempt, register
+from failsim.cluster.state import ClusterState, NodeStatus, State
 from failsim.driver.core.pending_effects import RunningOperation
 from failsim.driver.core.world import EffectHandlers, World
 from failsim.driver.handlers import updates
@@ -65,7 +65,7 @@ def begin(world: World) -> None:
     _renew(world, before.quorum_owner, ())
 
 
-def install_view(world: World, cluster: Cluster, because: tuple[int, ...]) -> int:
+def install_view(world: World, cluster: ClusterState, because: tuple[int, ...]) -> int:
     """Install the cluster's new view and return the id of its event."""
     votes, before = world.cluster.votes, world.cluster.view.members
     world.changed(cluster)
@@ -83,7 +83,7 @@ def install_view(world: World, cluster: Cluster, because: tuple[int, ...]) -> in
     return told
 
 
-def is_arbitration_sound(cluster: Cluster) -> bool:
+def is_arbitration_sound(cluster: ClusterState) -> bool:
     """Return whether arbitration is reliable: the disk honors reservations and its owner renews in time."""
     timing = cluster.plan.timing
     wait, renewal = timing["arbitration_wait"], timing["reservation_renewal"]
@@ -105,12 +105,12 @@ def take_quorum(world: World, node: str, because: tuple[int, ...]) -> bool:
     return world.disk.take_over(node) is not Win32.QUORUM_OWNER_ALIVE
 
 
-def has_quorum_after_leave(cluster: Cluster, members: tuple[str, ...]) -> bool:
+def has_quorum_after_leave(cluster: ClusterState, members: tuple[str, ...]) -> bool:
     """Return whether `members` keep quorum after a graceful leave, which hands over a dynamic vote."""
-    return not cluster.counts_votes or quorum_status(cluster, cluster.in_touch(members)) is not Quorum.LACKING
+    return not cluster.counts_votes or quorum_status(cluster, cluster.in_touch(members)) is not QuorumStatus.LACKING
 
 
-def _with_witness(cluster: Cluster, node: str) -> Cluster:
+def _with_witness(cluster: ClusterState, node: str) -> ClusterState:
     """Return the cluster after the core group's owner has brought the witness online, if it is available."""
     if not cluster.counts_votes:
         return cluster
@@ -126,7 +126,7 @@ def _renew(world: World, node: str, because: tuple[int, ...]) -> None:
         world.start(WatchWitness(None, node), because)
 
 
-def _listen(world: World, _: RunningOperation, effect: effects.Listen) -> tuple[Link, ...]:
+def _listen(world: World, _: RunningOperation, effect: effects.Listen) -> tuple[NetworkLink, ...]:
     """Return the silent links. Heartbeat loss is a choice per link, by default no loss."""
     cluster = world.cluster
     lost = {
@@ -201,7 +201,7 @@ def _preempt(world: World, running: RunningOperation, effect: effects.Preempt) -
 def _defend(world: World, running: RunningOperation, effect: effects.Defend) -> bool:
     held = world.cluster.reservation
     if held.holder is None:
-        held = Reservation(held.registered | {effect.node}, effect.node)  # the witness is there again
+        held = DiskReservation(held.registered | {effect.node}, effect.node)  # the witness is there again
     if held.holder != effect.node:
         return False
     world.report(running, events.Reservation, effect.node, action="defended")
@@ -226,7 +226,7 @@ def _report_votes(world: World, because: tuple[int, ...]) -> None:
     world.emit(events.Votes, None, because, nodes=voting_nodes(world.cluster), witness=view.votes.witness)
 
 
-def voting_nodes(cluster: Cluster) -> tuple[str, ...]:
+def voting_nodes(cluster: ClusterState) -> tuple[str, ...]:
     """Return the nodes that have a vote, in plan order."""
     return tuple(node for node in cluster.plan.nodes if node in cluster.votes.nodes)
 
@@ -261,7 +261,7 @@ def _log_on(world: World, running: RunningOperation, effect: effects.LogOn) -> N
     world.log_event(effect.node, running.because, SOURCE, effect.event_id, effect.text)
 
 
-def _count_departure(world: World, _: RunningOperation, effect: effects.CountDeparture) -> Cluster:
+def _count_departure(world: World, _: RunningOperation, effect: effects.CountDeparture) -> ClusterState:
     seen = world.cluster.nodes[effect.node]
     departed = seen.departed + 1
     counted = {"departed": departed, "departures": (*seen.departures, departed)}
@@ -279,9 +279,9 @@ def _set_quarantine(world: World, running: RunningOperation, effect: effects.Set
 
 
 def _set_node(world: World, running: RunningOperation, effect: effects.SetNode) -> None:
-    if effect.state is NodeState.JOINING:
+    if effect.state is NodeStatus.JOINING:
         world.machines[effect.node].start_service()
-    joined = world.cluster.nodes[effect.node].state is NodeState.JOINING and effect.state is not NodeState.DOWN
+    joined = world.cluster.nodes[effect.node].state is NodeStatus.JOINING and effect.state is not NodeStatus.DOWN
     world.report(running, events.NodeState, effect.node, state=effect.state)
     world.changed(state.with_node(world.cluster, effect.node, state=effect.state, waits=False))
     if joined:

@@ -50,7 +50,7 @@ class FlushHive(Struct, frozen=True):
     node: str
 
 
-def undo_file(world: World, path: str) -> RegFile | None:
+def find_undo_file(world: World, path: str) -> RegFile | None:
     r"""Return the undo file at `Q:\MSCS\RESOURCE\NAME`, where RESOURCE is a name or GUID.
 
     Every node can read it (assumed: in Windows, the disk's owner directly and the others through its share).
@@ -64,7 +64,7 @@ def undo_file(world: World, path: str) -> RegFile | None:
     return None
 
 
-def registry_of(world: World, node: str, key: KeyPath, by: str = events.OPERATOR) -> NodeRegistry | NodeDatabase:
+def select_registry(world: World, node: str, key: KeyPath, by: str = events.OPERATOR) -> NodeRegistry | NodeDatabase:
     """Return the store that has the key: the node's registry as `by` accesses it, or its copy of the database."""
     return world.database.hive(node) if database.ROOT.covers(key) else world.machines[node].registry_of(by)
 
@@ -84,7 +84,7 @@ def notify_changed(world: World, node: str, because: tuple[int, ...]) -> None:
             processes.read_keys(world, node, resource, because)
 
 
-def watches_of_unread(world: World, node: str, key: KeyPath) -> tuple[Checkpoint, ...]:
+def find_unread_watches(world: World, node: str, key: KeyPath) -> tuple[Checkpoint, ...]:
     """Return the watched checkpoints that cover `key` and whose initial image is only assumed."""
     unread = {name for name, resource in world.plan.resources.items() if not resource.online}
     watched = world.machines[node].watches if unread else ()

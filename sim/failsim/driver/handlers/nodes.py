@@ -18,9 +18,9 @@ from failsim.checkpoint.policy import HIVE
 from failsim.checkpoint.store import Contested, Tenure
 from failsim.cluster import state
 from failsim.cluster.membership import QUORUM_LOST, QUORUM_LOST_TEXT, RESERVATION_LOST, RenewLate, TakeGroup
-from failsim.cluster.state import Cluster, NodeState, Stage, State, View
+from failsim.cluster.state import ClusterState, MembershipView, NodeStatus, Stage, State
 from failsim.driver.core.backend import UnreachableError
-from failsim.driver.core.recorder import error_code
+from failsim.driver.core.recorder import to_history_error
 from failsim.driver.core.world import DiskReported, Listeners, World
 from failsim.driver.handlers import membership, updates
 from failsim.driver.handlers.node_registries import Flush
@@ -36,9 +36,9 @@ def stop_service(world: World, node: str, because: tuple[int, ...], *, known: bo
     Unless the stop is `known` (graceful), the others must first detect it, and the node's reservation of the quorum
     disk stays until it is broken. A graceful stop releases the reservation (KB 309186; fact 77).
     """
-    if world.cluster.nodes[node].state is NodeState.DOWN:
+    if world.cluster.nodes[node].state is NodeStatus.DOWN:
         return
-    down = world.emit(events.NodeState, node, because, state=NodeState.DOWN)
+    down = world.emit(events.NodeState, node, because, state=NodeStatus.DOWN)
     if world.cluster.nodes[node].frozen and node in world.late:
         world.late[node][1].extend(_saves_in_flight(world, node))
     world.kill(lambda operation: operation.host == node and not isinstance(operation, Flush))
@@ -63,11 +63,11 @@ def stop_service(world: World, node: str, because: tuple[int, ...], *, known: bo
         _take_over(world, node, owned, (down,))
 
 
-def _gone(cluster: Cluster, node: str) -> Cluster:
+def _gone(cluster: ClusterState, node: str) -> ClusterState:
     """Return the cluster with the node down: it has no view and is neither regrouping nor forming."""
     known = cluster.nodes[node].view
-    view = View(known.epoch, votes=known.votes)
-    cluster = state.with_node(cluster, node, state=NodeState.DOWN, view=view, stage=Stage.STABILIZED, waits=False)
+    view = MembershipView(known.epoch, votes=known.votes)
+    cluster = state.with_node(cluster, node, state=NodeStatus.DOWN, view=view, stage=Stage.STABILIZED, waits=False)
     forming = tuple(each for each in cluster.forming if each != node)
     for name, group in cluster.groups.items():
         if group.owner == node:
@@ -131,7 +131,7 @@ def _land_late(
         key=checkpoint.key,
         version=world.disk.next_version(checkpoint),
         trigger=Trigger.CHANGE,
-        error=error_code(error),
+        error=to_history_error(error),
     )
 
 
@@ -168,7 +168,7 @@ def crash(world: World, node: str, because: tuple[int, ...]) -> None:
 
 def _take_over(world: World, node: str, owned: bool, because: tuple[int, ...]) -> None:
     """Move a gracefully departed node's groups to the members, if they can reach the quorum disk."""
-    members = [member for member in world.cluster.active() if state.hears_of(world.cluster, member, node)]
+    members = [member for member in world.cluster.active() if state.can_receive_from(world.cluster, member, node)]
     if not members:
         return
     if not membership.has_quorum_after_leave(world.cluster, tuple(members)):
@@ -209,7 +209,7 @@ def _handle_disk_reports(world: World, reported: DiskReported) -> None:
                     handle_unreachable(world, gone)
 
 
-def _end_resources(world: World, cluster: Cluster, node: str, because: tuple[int, ...]) -> Cluster:
+def _end_resources(world: World, cluster: ClusterState, node: str, because: tuple[int, ...]) -> ClusterState:
     for name, resource in cluster.resources.items():
         if name in cluster.nodes[node].clings:
             world.emit(events.ProcessEnded, node, because, resource=name, reason="killed")

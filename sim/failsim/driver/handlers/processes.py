@@ -15,7 +15,7 @@ from failsim.cluster.application import check_service_disabled, first_unmet_need
 from failsim.cluster.plan import ResourceType
 from failsim.cluster.properties import resource_property
 from failsim.cluster.state import Process
-from failsim.driver.core.pending_effects import PendingEffect, RunningOperation, host_of
+from failsim.driver.core.pending_effects import PendingEffect, RunningOperation, require_host
 from failsim.driver.core.world import CompletionHandlers, EffectHandlers, World
 from failsim.history import events
 
@@ -66,13 +66,15 @@ def end_process(
 
 def _start_process(world: World, running: RunningOperation, effect: effects.StartProcess) -> object:
     owner = world.cluster.owner(effect.resource)
-    assert owner == host_of(running), f"{effect.resource} starts on {host_of(running)}, its group is owned by {owner}"
-    world.machines[host_of(running)].start_process(effect.resource)
-    world.report(running, events.ProcessStarted, host_of(running), resource=effect.resource)
+    assert owner == require_host(running), (
+        f"{effect.resource} starts on {require_host(running)}, its group is owned by {owner}"
+    )
+    world.machines[require_host(running)].start_process(effect.resource)
+    world.report(running, events.ProcessStarted, require_host(running), resource=effect.resource)
     world.changed(state.with_resource(world.cluster, effect.resource, process=True, hung=False))
-    died = refuse_disabled(world, host_of(running), effect.resource, running.because)
+    died = refuse_disabled(world, require_host(running), effect.resource, running.because)
     if died is None:
-        died = read_keys(world, host_of(running), effect.resource, running.because)
+        died = read_keys(world, require_host(running), effect.resource, running.because)
     if died is not None:
         running.because = (died,)  # detected when it should be ready (assumed)
     return _while_pending(world, running, effect, "resource_online")
@@ -124,15 +126,15 @@ def _process_stopped(world: World, running: RunningOperation, flight: PendingEff
     if seen.hung:
         return _await_overdue(world, running, flight)
     if seen.process:
-        world.machines[host_of(running)].end_process(name)
-        world.report(running, events.ProcessEnded, host_of(running), resource=name, reason="stopped")
+        world.machines[require_host(running)].end_process(name)
+        world.report(running, events.ProcessEnded, require_host(running), resource=name, reason="stopped")
         world.changed(state.with_resource(world.cluster, name, process=False))
     return Process.GONE
 
 
 def _terminate_process(world: World, running: RunningOperation, effect: effects.TerminateProcess) -> None:
     if world.cluster.resources[effect.resource].process:
-        running.because = (end_process(world, host_of(running), effect.resource, running.because, "terminated"),)
+        running.because = (end_process(world, require_host(running), effect.resource, running.because, "terminated"),)
 
 
 PERFORMERS: EffectHandlers = {

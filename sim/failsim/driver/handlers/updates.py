@@ -20,11 +20,11 @@ from failsim.cluster.effects import Operation
 from failsim.cluster.global_update import CompleteUpdate, GlobalUpdate, apply_update
 from failsim.cluster.quorum import in_majority
 from failsim.cluster.reconfiguration import with_properties
-from failsim.cluster.state import Cluster
+from failsim.cluster.state import ClusterState
 from failsim.commands.requests import SetParameters
 from failsim.driver.core.databases import ActiveUpdate, AwaitListing, UpdatePurpose
 from failsim.driver.core.outcomes import Edit
-from failsim.driver.core.pending_effects import PendingEffect, RunningOperation, host_of
+from failsim.driver.core.pending_effects import PendingEffect, RunningOperation, require_host
 from failsim.driver.core.world import CompletionHandlers, EffectHandlers, World
 from failsim.driver.handlers import cluster_changes, database_disk, node_registries
 from failsim.history import events
@@ -70,7 +70,7 @@ def _entry(edit: Edit) -> RegEntry:
 
 def _listing(world: World, effect: engine.EnterList | engine.LeaveList) -> RegEntry:
     checkpoint = effect.checkpoint
-    key, name = database.list_key(world.plan, checkpoint.resource), database.file_number(checkpoint)
+    key, name = database.checkpoint_list_key(world.plan, checkpoint.resource), database.format_file_number(checkpoint)
     if isinstance(effect, engine.EnterList):
         return RegSet(key, name, Value.sz(str(checkpoint.key)))
     return RegDeleteValue(key, name)
@@ -101,7 +101,7 @@ def _asked(world: World, running: RunningOperation, flight: PendingEffect) -> ob
     return _ask(world, running, flight.effect)
 
 
-def _reaches(cluster: Cluster, here: str, node: str) -> bool:
+def _reaches(cluster: ClusterState, here: str, node: str) -> bool:
     return node == here or (cluster.answers(node) and cluster.connected(here, node))
 
 
@@ -110,7 +110,7 @@ def _write_ahead(world: World, _: RunningOperation, effect: global_update.WriteA
     if not database_disk.is_logging(world) or owner is None:
         return None  # the disk's next owner checkpoints its own copy
     error = None
-    if not database_disk.log_matches(world, world.database.copies[owner]):
+    if not database_disk.is_log_current(world, world.database.copies[owner]):
         error = database_disk.force_checkpoint(world, owner, "node-down", ())
     error = error or world.disk.append(underway.update, owner)
     if error is None:
@@ -123,7 +123,7 @@ def _apply(world: World, running: RunningOperation, effect: global_update.Apply)
     underway = _underway(world, effect.ticket)
     if node in underway.has:
         return None
-    if not _reaches(world.cluster, host_of(running), node):
+    if not _reaches(world.cluster, require_host(running), node):
         return Win32.TIMEOUT if world.cluster.nodes[node].frozen else Win32.RPC_S_SERVER_UNAVAILABLE
     before = databases.copies[node]
     after = apply_update(before, underway.update)
@@ -165,7 +165,7 @@ def conclude(world: World, ticket: int, error: Win32 | None, because: tuple[int,
     if underway is not None:
         _checkpoint_if_due(world, because)
     if purpose is not None and error is None:
-        cluster_changes.follow_up(world, purpose.request, because)
+        cluster_changes.finish_config_change(world, purpose.request, because)
 
 
 def _commit(world: World, ticket: int, purpose: UpdatePurpose, underway: ActiveUpdate) -> None:
@@ -183,8 +183,8 @@ def _commit(world: World, ticket: int, purpose: UpdatePurpose, underway: ActiveU
     if world.cluster.counts_votes:
         world.changed(state.with_new_revision(world.cluster, nodes))
     if underway.logged:
-        databases.disk = applied_to(databases.disk, underway.update)
-    databases.root = applied_to(databases.root, underway.update)
+        databases.disk = apply_update_to_root(databases.disk, underway.update)
+    databases.root = apply_update_to_root(databases.root, underway.update)
     for edit in purpose.edits:
         write = record_write(world, sender, edit, purpose.command, nodes=nodes, logged=underway.logged)
         node_registries.notify_changed(world, sender, (write,))
@@ -214,10 +214,10 @@ def _abort(world: World, purpose: UpdatePurpose, underway: ActiveUpdate | None) 
         else:
             record_write(world, node, edit, purpose.command, rejected=True)
     if logged and underway is not None:
-        world.database.disk = applied_to(world.database.disk, underway.update)
+        world.database.disk = apply_update_to_root(world.database.disk, underway.update)
 
 
-def give_up(world: World, ticket: int) -> None:
+def abandon_update(world: World, ticket: int) -> None:
     """Abort an update whose sender was told of a failure, unless it still holds the lock."""
     databases = world.database
     purpose = databases.purposes.get(ticket)
@@ -226,7 +226,7 @@ def give_up(world: World, ticket: int) -> None:
         _abort(world, purpose, None)
 
 
-def applied_to(root: KeyTree | None, update: LogRecord) -> KeyTree:
+def apply_update_to_root(root: KeyTree | None, update: LogRecord) -> KeyTree:
     """Return HKEY_LOCAL_MACHINE with the update applied."""
     assert root is not None, f"update {update.sequence} changes a database that does not exist"
     return apply_reg(root, RegFile(5, update.entries))
@@ -328,13 +328,13 @@ def _change_list(world: World, running: RunningOperation, effect: engine.EnterLi
         world.claims.pop((checkpoint.resource, checkpoint.number), None)
     while True:
         purpose = UpdatePurpose(listing=effect, because=running.because)
-        ticket = send(world, host_of(running), purpose, running.because)
+        ticket = send(world, require_host(running), purpose, running.because)
         if ticket not in world.replies:
             return world.park(running, AwaitListing(ticket, effect))
         error = world.replies.pop(ticket)
         if error is None:
             running.because = (world.database.caused.pop(ticket),)
-        if error not in LOCKER_FAILED or not world.cluster.answers(host_of(running)):
+        if error not in LOCKER_FAILED or not world.cluster.answers(require_host(running)):
             return error
 
 
@@ -343,7 +343,7 @@ def _list_changed(world: World, running: RunningOperation, flight: PendingEffect
     error = world.replies.pop(effect.command)
     if error is None:
         running.because = (world.database.caused.pop(effect.command),)
-    elif error in LOCKER_FAILED and world.cluster.answers(host_of(running)):
+    elif error in LOCKER_FAILED and world.cluster.answers(require_host(running)):
         return _change_list(world, running, effect.effect)
     return error
 

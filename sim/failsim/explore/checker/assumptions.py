@@ -10,7 +10,7 @@ from enum import StrEnum
 
 from failsim.driver.core.world import World
 from failsim.explore.checker.failure_reduction import DEADLY, has_dead_process
-from failsim.explore.runs.rerun import monitor_of
+from failsim.explore.runs.rerun import get_run_monitor
 from failsim.scenario.model import Fault, Scenario
 
 
@@ -43,7 +43,7 @@ def initial_assumptions(scenario: Scenario) -> frozenset[SearchAssumption]:
 
 def hold(hopes: frozenset[SearchAssumption], world: World) -> None:
     """Raise AssumptionViolated unless all assumptions still hold."""
-    if monitor_of(world).lists_more and SearchAssumption.LISTED in hopes:
+    if get_run_monitor(world).lists_more and SearchAssumption.LISTED in hopes:
         raise AssumptionViolated(SearchAssumption.LISTED)
     if not world.polled and has_dead_process(world):
         raise AssumptionViolated(SearchAssumption.ALIVE)

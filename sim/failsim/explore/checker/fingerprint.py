@@ -23,10 +23,10 @@ import msgspec
 from failsim.cluster.effects import Await, AwaitBeat, Operation, Sleep, StartProcess, StopProcess
 from failsim.cluster.group import MoveGroup, OnlineGroup
 from failsim.cluster.membership import HearNode, RenewReservation, TakeGroup, WatchWitness
-from failsim.cluster.reservation import Reservation
+from failsim.cluster.reservation import DiskReservation
 from failsim.cluster.resource import BringOnline, TakeOffline
-from failsim.cluster.state import Cluster, Group, Node, Resource, View
-from failsim.cluster.votes import Votes
+from failsim.cluster.state import ClusterState, Group, MembershipView, NodeRecord, Resource
+from failsim.cluster.votes import VoteAssignment
 from failsim.driver.core.beats import Beats
 from failsim.driver.core.databases import AwaitUpdate, UpdatePurpose
 from failsim.driver.core.pending_effects import PendingEffect, RunningOperation
@@ -35,18 +35,18 @@ from failsim.driver.core.world import AwaitReply, World
 from failsim.driver.execution.results import IssuedCommand
 from failsim.driver.execution.steps import AwaitStep, RunStep
 from failsim.driver.handlers.node_registries import Flush
-from failsim.driver.run import Run
+from failsim.driver.run import ActiveRun
 from failsim.explore.checker.assumptions import SearchAssumption
 from failsim.explore.checker.failure_reduction import may_find_dead_process, nodes_at_power_risk
-from failsim.explore.checker.region import Region
+from failsim.explore.checker.region import PathRegion
 from failsim.explore.checker.symbolic_choices import SymbolicChoices
 from failsim.explore.checker.symbolic_clock import SymbolicClock
 from failsim.explore.checker.symbolic_time import SymbolicTime
-from failsim.explore.runs.rerun import monitor_of
+from failsim.explore.runs.rerun import get_run_monitor
 from failsim.judge import state_key
 from failsim.registry import KeyPath, KeyTree
 from failsim.simulated.disk import QuorumDisk
-from failsim.simulated.node_registry import Machine
+from failsim.simulated.node_registry import SimulatedMachine
 
 IGNORED_FIELDS: dict[type, frozenset[str]] = {
     World: frozenset(
@@ -89,7 +89,18 @@ TIMES = frozenset({"at", "stamp", "because"})
 PLAIN = frozenset(
     {
         *(int, str, bool, bytes, float, type(None)),
-        *(Node, Group, Resource, View, Votes, Reservation, AwaitBeat, Await, Sleep, AwaitStep),
+        *(
+            NodeRecord,
+            Group,
+            Resource,
+            MembershipView,
+            VoteAssignment,
+            DiskReservation,
+            AwaitBeat,
+            Await,
+            Sleep,
+            AwaitStep,
+        ),
         *(*RESET_BY_BEAT, BringOnline, TakeOffline, Flush, RunStep),
     }
 )
@@ -149,7 +160,7 @@ class Fingerprints:
         seen.append((departures, bounds))
         return True
 
-    def of(self, run: Run, region: Region) -> Fingerprint:
+    def of(self, run: ActiveRun, region: PathRegion) -> Fingerprint:
         """Return the fingerprint of the region's runs at their current state."""
         world = run.world
         clock = world.clock
@@ -160,7 +171,7 @@ class Fingerprints:
         self._polled = world.polled and may_find_dead_process(world)
         self._safe = frozenset(world.machines) - nodes_at_power_risk(world)
         made: dict[int, int] = {}
-        for number, command in monitor_of(world).commands.items():
+        for number, command in get_run_monitor(world).commands.items():
             made[command.step] = made.get(command.step, 0) + 1
             self._commands[number] = command.step, made[command.step]
         own = [time for index, time in world.done.items() if index < len(run.scenario.steps)]
@@ -233,7 +244,8 @@ class Fingerprints:
         return (
             self._object(world),
             state_key.state_key(
-                monitor_of(world), state_key.FutureEvents(SearchAssumption.LISTED not in self._hopes, left, self._safe)
+                get_run_monitor(world),
+                state_key.FutureEvents(SearchAssumption.LISTED not in self._hopes, left, self._safe),
             ),
             left,
             frozenset(replies),
@@ -259,7 +271,7 @@ class Fingerprints:
         flight, answers = clock.flights.of(running.number), running.answers
         kind = type(running.operation)
         if kind in RESET_BY_WAIT:
-            answers = [each.plan if type(each) is Cluster else each for each in answers]
+            answers = [each.plan if type(each) is ClusterState else each for each in answers]
         elif flight is not None and kind in RESET_BY_BEAT and type(flight.effect) is AwaitBeat:
             return self._flight(flight)
         if flight is not None:
@@ -307,7 +319,7 @@ class Fingerprints:
                 self._frozen[id(disk.files)] = known
         return self._object(disk), known[1]
 
-    def _machine(self, machine: Machine) -> object:
+    def _machine(self, machine: SimulatedMachine) -> object:
         """Return the key of a machine's registry, watches and open keys, ignoring handle numbers."""
         registry = machine.registry
         handles, watches = registry._handles, registry._watches
@@ -385,7 +397,7 @@ _WALKS: dict[type, Walk] = {
     RunningOperation: Fingerprints._operation,
     PendingEffect: Fingerprints._flight,
     Beats: Fingerprints._beats,
-    Machine: Fingerprints._machine,
+    SimulatedMachine: Fingerprints._machine,
     QuorumDisk: Fingerprints._disk,
 }
 """The walker for each type. Other types are walked field by field."""

@@ -6,7 +6,7 @@ Every other operation is assumed to touch everything.
 Holds:    a skipped order leads to the same state and verdict as an explored one. Let `alone` be the operations tried
           first. Until one of them runs, nothing that the others do or wake at this instant conflicts with `alone`, so
           it can equally run afterward.
-Checked:  `tests/explore/test_ties.py` runs both orders, and compares the states and the judge's data.
+Checked:  `tests/explore/test_partial_order.py` runs both orders, and compares the states and the judge's data.
 Never:    a guess. Unlisted operations, frozen nodes and zero durations are explored in every order.
 """
 
@@ -26,7 +26,7 @@ from failsim.cluster.network import count_missed
 from failsim.cluster.profile import Span, Window
 from failsim.cluster.properties import resource_property
 from failsim.cluster.resource import BringOnline, LetFailureLapse, TakeOffline
-from failsim.cluster.state import Cluster, State
+from failsim.cluster.state import ClusterState, State
 from failsim.driver.core.pending_effects import PendingEffect
 from failsim.driver.core.world import World
 from failsim.driver.execution.completion import AwaitUntil
@@ -67,7 +67,7 @@ def to_be_first(world: World, ready: Sequence[PendingEffect]) -> list[int]:
         return everything
     found: list[Footprint] = []
     for flight in ready:
-        touched = footprint_of(world, flight.running.operation, flight.effect)
+        touched = compute_footprint(world, flight.running.operation, flight.effect)
         if touched is None:
             return everything
         found.append(touched)
@@ -80,11 +80,13 @@ def to_be_first(world: World, ready: Sequence[PendingEffect]) -> list[int]:
     return sorted(alone)
 
 
-def independent_of(world: World, ready: Sequence[PendingEffect], taken: int, others: Sequence[int]) -> list[int]:
+def find_independent(world: World, ready: Sequence[PendingEffect], taken: int, others: Sequence[int]) -> list[int]:
     """Return the indexes in `others` whose operations commute with the one that is taken."""
     if not others or any(node.frozen for node in world.cluster.nodes.values()):
         return []
-    one, *found = (footprint_of(world, ready[each].running.operation, ready[each].effect) for each in (taken, *others))
+    one, *found = (
+        compute_footprint(world, ready[each].running.operation, ready[each].effect) for each in (taken, *others)
+    )
     if one is None:
         return []
     return [each for each, touched in zip(others, found, strict=True) if touched is not None and not touched.meets(one)]
@@ -94,12 +96,12 @@ def may_conflict(world: World, flight: PendingEffect, ready: Iterable[PendingEff
     """Return whether it may matter that `flight` completes before all ready operations have run."""
     if any(node.frozen for node in world.cluster.nodes.values()) or not _all_take_time(world):
         return True
-    one = footprint_of(world, flight.running.operation, flight.effect)
+    one = compute_footprint(world, flight.running.operation, flight.effect)
     if one is None:
         return True
     found: list[Footprint] = []
     for each in ready:
-        touched = footprint_of(world, each.running.operation, each.effect)
+        touched = compute_footprint(world, each.running.operation, each.effect)
         if touched is None or touched.meets(one):
             return True
         found.append(touched)
@@ -122,13 +124,13 @@ def _comes_between(world: World, alone: Iterable[Footprint], others: Iterable[Fo
             return False
         waiting = [flight for flight in waiting if flight not in woken]
         for flight in woken:
-            more = footprint_of(world, flight.running.operation, flight.effect)
+            more = compute_footprint(world, flight.running.operation, flight.effect)
             if more is None or any(more.meets(each) for each in alone):
                 return True
             cluster = _settled(cluster, more)
 
 
-def _settled(cluster: Cluster, touched: Footprint) -> Cluster:
+def _settled(cluster: ClusterState, touched: Footprint) -> ClusterState:
     for name in sorted(touched.writes & cluster.resources.keys()):
         cluster = state.with_resource(cluster, name, state=State.OFFLINE)
     return cluster
@@ -148,7 +150,7 @@ def _takes_time(length: Span) -> bool:
     return (length.low if isinstance(length, Window) else length) > 0
 
 
-def footprint_of(world: World, operation: Operation, effect: object) -> Footprint | None:
+def compute_footprint(world: World, operation: Operation, effect: object) -> Footprint | None:
     """Return the operation's footprint when it resumes after this effect; None if it may touch anything."""
     cluster = world.cluster
     match operation:

@@ -1,7 +1,7 @@
 """One path of symbolic execution: the runs that take the same branch at every fork.
 
 A `SymbolicPath` decides each fork. It follows its script, and after that takes the first feasible branch and records
-the others in `open`. Its `Region` describes its runs.
+the others in `open`. Its `PathRegion` describes its runs.
 
 Holds:    the branches of a fork are disjoint and exhaustive, so the regions of different paths share no run.
 Units:    microseconds.
@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from failsim.explore.checker.region import BeatGrid, Region, SymbolicDuration
+from failsim.explore.checker.region import BeatGrid, PathRegion, SymbolicDuration
 from failsim.explore.checker.symbolic_time import InexactTimeError, Instant, SymbolicTime, instant
 
 SleepSet = frozenset[tuple[int, int]]
@@ -49,9 +49,9 @@ class SymbolicPath:
         self.borders = borders
         self.world: World | None = None
         self.asleep: SleepSet | None = None
-        self.follow(Region(), 0, ())
+        self.follow(PathRegion(), 0, ())
 
-    def follow(self, region: Region, now: int | SymbolicTime, script: Sequence[int]) -> None:
+    def follow(self, region: PathRegion, now: int | SymbolicTime, script: Sequence[int]) -> None:
         """Resume from this region and time. `script` decides the next forks."""
         self.region = region
         self.now = now

@@ -52,7 +52,7 @@ class BeatGrid(Struct, frozen=True):
         return times[self.base] + passed - passed % self.interval
 
 
-class Region:
+class PathRegion:
     """The runs of a path: their symbolic times and their other choices."""
 
     __slots__ = ("drawn", "grids", "picks", "zone")
@@ -63,15 +63,15 @@ class Region:
         self.grids: dict[int, BeatGrid] = {}
         self.picks: dict[str, int] = {}
 
-    def copy(self) -> Region:
-        other = Region.__new__(Region)
+    def copy(self) -> PathRegion:
+        other = PathRegion.__new__(PathRegion)
         other.zone, other.drawn, other.picks = self.zone.copy(), dict(self.drawn), dict(self.picks)
         other.grids = dict(self.grids)
         return other
 
-    def loosened(self, times: Sequence[tuple[int, int]], bounds: Sequence[int]) -> Region:
+    def loosened(self, times: Sequence[tuple[int, int]], bounds: Sequence[int]) -> PathRegion:
         """Return a region with only these bounds, and only the grids of beats among these times."""
-        other = Region.__new__(Region)
+        other = PathRegion.__new__(PathRegion)
         other.zone, other.drawn, other.picks = self.zone.loosened(times, bounds), dict(self.drawn), dict(self.picks)
         known = {variable for variable, _ in times}
         other.grids = {each.variable: each for each in self.grids.values() if {each.variable, each.base} <= known}

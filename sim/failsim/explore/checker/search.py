@@ -24,18 +24,18 @@ from msgspec import Struct
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.plan import ClusterPlan
 from failsim.driver.handlers.polls import stop_all_polls
-from failsim.driver.run import Run
+from failsim.driver.run import ActiveRun
 from failsim.explore.checker.assumptions import SearchAssumption, hold
 from failsim.explore.checker.fingerprint import Fingerprint, Fingerprints
 from failsim.explore.checker.path import PathPruned, SleepSet, SymbolicPath
-from failsim.explore.checker.region import Region
+from failsim.explore.checker.region import PathRegion
 from failsim.explore.checker.symbolic_choices import SymbolicChoices
 from failsim.explore.checker.symbolic_clock import SymbolicClock
 from failsim.explore.checker.symbolic_time import InexactTimeError, SymbolicTime
-from failsim.explore.runs.outcome import BUG, Outcome, outcome_of
-from failsim.explore.runs.rerun import monitor_of
+from failsim.explore.runs.outcome import BUG, Outcome, summarize_outcome
+from failsim.explore.runs.rerun import get_run_monitor
 from failsim.history.events import AnyEvent
-from failsim.judge.anomalies import unsorted_anomalies
+from failsim.judge.anomalies import find_unsorted_anomalies
 from failsim.judge.monitor import Monitor
 from failsim.judge.verdict import Verdict
 from failsim.registry import KeyTree
@@ -88,7 +88,7 @@ class Leaf(Struct):
               after the end of these runs. `monitor`: the monitor that judged them.
     """
 
-    region: Region
+    region: PathRegion
     events: tuple[AnyEvent, ...]
     broken: str = ""
     missed: tuple[str, ...] = ()
@@ -98,9 +98,9 @@ class Leaf(Struct):
         """Return the outcome that all of its runs share."""
         if self.monitor is None:
             return Outcome(failures=(f"{BUG}: {self.broken}",))
-        if len(unsorted_anomalies(self.monitor, 0)) > 1:  # they are reported in time order
-            return outcome_of(Verdict(self.history(self.region.roundest())))
-        return outcome_of(Verdict(self.events, monitor=self.monitor))
+        if len(find_unsorted_anomalies(self.monitor, 0)) > 1:  # they are reported in time order
+            return summarize_outcome(Verdict(self.history(self.region.roundest())))
+        return summarize_outcome(Verdict(self.events, monitor=self.monitor))
 
     def history(self, solution: list[int] | None = None) -> tuple[AnyEvent, ...]:
         """The history of one of its runs: by default that with the earliest times."""
@@ -125,8 +125,8 @@ class ResumePoint(Struct):
     `before`: the forks up to here. `asleep`: see `SymbolicPath`. `state`: the last fingerprint that was compared.
     """
 
-    run: Run | None
-    region: Region
+    run: ActiveRun | None
+    region: PathRegion
     before: tuple[int, ...] = ()
     asleep: SleepSet | None = None
     state: Fingerprint | None = None
@@ -140,7 +140,7 @@ class OpenBranch(Struct):
     departures: int = 0
 
 
-class Search:
+class PathSearch:
     """An iterable over the leaves of all paths. `reasons` counts why paths could not be decided.
 
     `only`: see `SymbolicChoices`. `borders`: see `SymbolicPath`; regions then overlap, and a run on a boundary may
@@ -174,7 +174,7 @@ class Search:
         self._moved = False
         self._state: Fingerprint | None = None
         for script in scripts:
-            self._add(OpenBranch(ResumePoint(None, Region()), script))
+            self._add(OpenBranch(ResumePoint(None, PathRegion()), script))
 
     @property
     def left(self) -> int:
@@ -242,7 +242,7 @@ class Search:
             note()
         return self._ended(run) if ends and not path.region.is_empty else None
 
-    def _comes_to_its_end(self, run: Run) -> bool:
+    def _comes_to_its_end(self, run: ActiveRun) -> bool:
         """Step through the path. Return False if it is pruned before its end."""
         path, world = self.path, run.world
         forks, done = 0, len(world.done)
@@ -262,13 +262,13 @@ class Search:
             may_meet = may_meet and ready > 0
         return True
 
-    def _ended(self, run: Run) -> Leaf | None:
+    def _ended(self, run: ActiveRun) -> Leaf | None:
         history, missed = tuple(run.end()), run.missed
         if Reduction.SYMMETRY in self.reductions and not self.scenario.choices.keys() >= set(missed):
             return None  # a fault after the end equals no fault, and another path covers that run
-        return Leaf(self.path.region, history, missed=missed, monitor=monitor_of(run.world))
+        return Leaf(self.path.region, history, missed=missed, monitor=get_run_monitor(run.world))
 
-    def _begin(self) -> Run:
+    def _begin(self) -> ActiveRun:
         choices = SymbolicChoices(
             self.path,
             self.scenario.choices,
@@ -276,14 +276,14 @@ class Search:
             reduced=Reduction.TIES in self.reductions,
             only=self._only,
         )
-        run = Run(
+        run = ActiveRun(
             self.scenario, policy=self.policy, until=self.until, source=choices, ground=self._ground, ledger=Monitor
         )
         if SearchAssumption.ALIVE in self.hopes:
             stop_all_polls(run.world)
         return run
 
-    def _goes_on(self, run: Run) -> bool:
+    def _goes_on(self, run: ActiveRun) -> bool:
         """Return whether the path, which has just forked, may lead to something that no other path does."""
         if Reduction.STATES not in self.reductions:
             return True
@@ -291,7 +291,7 @@ class Search:
         self._state = self.fingerprints.of(run, region)
         return self._is_worth(self._state, region) and self.fingerprints.is_new(self._state, region.departures)
 
-    def _is_worth(self, state: Fingerprint | None, region: Region) -> bool:
+    def _is_worth(self, state: Fingerprint | None, region: PathRegion) -> bool:
         return self.worth is None or self.worth(state, region.departures)
 
     def _ground(self, plan: ClusterPlan, registries: dict[str, KeyTree]) -> SimulatedBackend:

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 
 from failsim.explore.checker.search import Leaf
-from failsim.explore.checker.state_merging import Aspect, aspects
+from failsim.explore.checker.state_merging import Aspect, split_outcome
 from failsim.explore.checker.strategy import FAILURES, FEW, CheckJob, RunCache
 from failsim.explore.checker.tally import ExampleSchedule, OutcomeCount, Tally
-from failsim.explore.runs.outcome import Outcome, outcome_of
+from failsim.explore.runs.outcome import Outcome, summarize_outcome
 from failsim.judge.verdict import Verdict
 
 
@@ -23,7 +23,7 @@ def shorten_witnesses(
     found, fewer = {}, None if working is None else _Fewer(work, working)
     plain: set[Aspect] = set()  # already shown with at most one deviation, which cannot be improved
     for come_to, each in sorted(tally.found.items(), key=lambda each: each[1].witness.rank):
-        witness, shows = each.witness, {*aspects(come_to), *((line,) for line in come_to.failures)}
+        witness, shows = each.witness, {*split_outcome(come_to), *((line,) for line in come_to.failures)}
         if not plain >= shows and (tally.hasty or fewer is None or witness.departures > each.least):
             witness = _without_idle(runs, come_to, witness)
             witness = witness if fewer is None else _shorter(fewer, come_to, witness, each.least)
@@ -41,7 +41,7 @@ def _without_idle(runs: RunCache, come_to: Outcome, witness: ExampleSchedule) ->
     for name in reversed(witness.choices):
         fewer = {other: option for other, option in witness.choices.items() if other != name}
         told = runs.made(fewer)
-        if outcome_of(Verdict(told.history, monitor=told.monitor)) == come_to:
+        if summarize_outcome(Verdict(told.history, monitor=told.monitor)) == come_to:
             witness = ExampleSchedule.of(fewer, told.history)
     return witness
 

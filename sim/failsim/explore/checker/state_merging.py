@@ -22,15 +22,15 @@ from operator import ge
 
 from msgspec import Struct
 
-from failsim.driver.run import Run
+from failsim.driver.run import ActiveRun
 from failsim.explore.checker.failure_reduction import forget_failures, forget_flushes
 from failsim.explore.checker.fingerprint import Bounds, Fingerprint, Times
-from failsim.explore.checker.region import Region
-from failsim.explore.checker.search import OpenBranch, ResumePoint, Search
-from failsim.explore.runs.accounts import Accounts
-from failsim.explore.runs.outcome import Outcome, outcome_of
-from failsim.explore.runs.rerun import monitor_of
-from failsim.judge.expectations import without_detail
+from failsim.explore.checker.region import PathRegion
+from failsim.explore.checker.search import OpenBranch, PathSearch, ResumePoint
+from failsim.explore.runs.accounts import MergedAccounts
+from failsim.explore.runs.outcome import Outcome, summarize_outcome
+from failsim.explore.runs.rerun import get_run_monitor
+from failsim.judge.expectations import format_failure_briefly
 from failsim.judge.verdict import Verdict
 
 Aspect = tuple[str, ...]
@@ -40,7 +40,7 @@ START = -1
 """The key of the initial state."""
 
 
-def aspects(come_to: Outcome) -> Iterator[Aspect]:
+def split_outcome(come_to: Outcome) -> Iterator[Aspect]:
     """Yield the reported components of an outcome: fates and causes by label, anomalies, and failures."""
     for label, fates, causes in come_to.writes:
         yield "fates", label, *fates
@@ -48,19 +48,19 @@ def aspects(come_to: Outcome) -> Iterator[Aspect]:
     yield "written", *(label for label, _, _ in come_to.writes)
     yield from (("anomaly", kind) for kind in come_to.anomalies)
     # An unexpected anomaly's description has a version number, which merging changes.
-    yield from (("failure", without_detail(line, come_to.anomalies)) for line in come_to.failures)
+    yield from (("failure", format_failure_briefly(line, come_to.anomalies)) for line in come_to.failures)
 
 
 class MergedState(Struct):
     """A state where paths have merged: one of their runs, and the bounds of all their times. `waits`: it is queued."""
 
-    run: Run
-    region: Region
+    run: ActiveRun
+    region: PathRegion
     times: Times
     bounds: Bounds
     waits: bool = False
 
-    def join(self, run: Run, region: Region, found: Fingerprint) -> bool:
+    def join(self, run: ActiveRun, region: PathRegion, found: Fingerprint) -> bool:
         """Merge these runs into the state. Return False if the result cannot be represented.
 
         Times that are a fixed distance apart in the representative run must be so in all merged runs.
@@ -85,13 +85,13 @@ def _are_tied(times: Times, bounds: Bounds) -> bool:
     )
 
 
-class MergingSearch(Search):
+class MergingSearch(PathSearch):
     """A search that over-approximates all outcomes of another search's scenario, regardless of that one's progress.
 
     Exhaust `follow` first. The result is incomplete if there are `reasons` then. `accounts` covers all of its runs.
     """
 
-    def __init__(self, search: Search) -> None:
+    def __init__(self, search: PathSearch) -> None:
         super().__init__(
             search.scenario,
             policy=search.policy,
@@ -101,7 +101,7 @@ class MergingSearch(Search):
             hopes=search.hopes,
         )
         self.fingerprints = search.fingerprints
-        self.accounts = Accounts()
+        self.accounts = MergedAccounts()
         self._states: dict[int, list[MergedState]] = {}
         self._waiting: list[tuple[int, int, int, int, MergedState]] = []
         self._leads: dict[int, set[int]] = {}
@@ -145,7 +145,7 @@ class MergingSearch(Search):
 
     # --- overrides of Search ---
 
-    def _goes_on(self, run: Run) -> bool:
+    def _goes_on(self, run: ActiveRun) -> bool:
         """Queue the state so that other paths can merge into it, and return False."""
         region = self.path.region
         forget_failures(run.world)
@@ -166,16 +166,18 @@ class MergingSearch(Search):
             heapq.heappush(self._waiting, (*self._advanced(run), self._count, found.gist, state))
         return False
 
-    def _advanced(self, run: Run) -> tuple[int, int]:
+    def _advanced(self, run: ActiveRun) -> tuple[int, int]:
         """Return the progress of the runs: finished steps, and the earliest possible current time."""
         start, later = self.path.here()
         return len(run.world.done), later - self.path.region.zone.bound(0, start)
 
-    def _ended(self, run: Run) -> None:
+    def _ended(self, run: ActiveRun) -> None:
         run.end()
         if run.missed:
             return  # a fault after the end equals no fault, and another path covers that run
-        monitor = monitor_of(run.world)
+        monitor = get_run_monitor(run.world)
         assert monitor.end is not None, "a run that is finished has ended"
         self.accounts.add(monitor)
-        self._comes.setdefault(self._here, set()).update(aspects(outcome_of(Verdict([monitor.end], monitor=monitor))))
+        self._comes.setdefault(self._here, set()).update(
+            split_outcome(summarize_outcome(Verdict([monitor.end], monitor=monitor)))
+        )

@@ -18,13 +18,13 @@ from failsim.driver.core.choices import ChoiceSource, PinnedSource, default_choi
 from failsim.driver.handlers.faults import parameters
 from failsim.explore.checker.assumptions import SearchAssumption
 from failsim.explore.checker.fingerprint import Fingerprint
-from failsim.explore.checker.search import ALL, DEFAULT_REDUCTIONS, Leaf, Progress, Reduction, Search, gc_disabled
-from failsim.explore.checker.state_merging import START, Aspect, MergingSearch, aspects
+from failsim.explore.checker.search import ALL, DEFAULT_REDUCTIONS, Leaf, PathSearch, Progress, Reduction, gc_disabled
+from failsim.explore.checker.state_merging import START, Aspect, MergingSearch, split_outcome
 from failsim.explore.checker.tally import ExampleSchedule, OutcomeCount, Tally
 from failsim.explore.runs.executors import process_pool
-from failsim.explore.runs.open_bounds import windows
-from failsim.explore.runs.outcome import Outcome, outcome_of
-from failsim.explore.runs.pinned_scenario import choices_section
+from failsim.explore.runs.open_choices import windows
+from failsim.explore.runs.outcome import Outcome, summarize_outcome
+from failsim.explore.runs.pinned_scenario import build_choices_section
 from failsim.explore.runs.rerun import RunResult, run_scenario
 from failsim.json_types import JsonObject
 from failsim.judge.verdict import Verdict
@@ -61,9 +61,9 @@ class CheckJob(Struct, frozen=True):
 
     def search(
         self, scripts: Iterable[tuple[int, ...]] = ((),), *, only: frozenset[str] | None = None, borders: bool = False
-    ) -> Search:
+    ) -> PathSearch:
         """Return a search below these branches; by default, of everything."""
-        return Search(
+        return PathSearch(
             self.scenario,
             policy=self.policy,
             until=self.until,
@@ -137,7 +137,7 @@ def count_only_run(
     part: PartialSearch, told: RunResult, progress: Progress | None, news: OutcomeCallback | None
 ) -> None:
     """Count the only run of a scenario without open choices."""
-    come_to = outcome_of(Verdict(told.history, monitor=told.monitor))
+    come_to = summarize_outcome(Verdict(told.history, monitor=told.monitor))
     part.tally.accounts.add(told.monitor)
     part.tally.count(come_to, OutcomeCount(1, ExampleSchedule.of({}, told.history), 0))
     part.beyond = []
@@ -189,7 +189,9 @@ def explore(
     return part
 
 
-def _join(work: CheckJob, search: Search, part: PartialSearch, progress: Progress | None) -> frozenset[Aspect] | None:
+def _join(
+    work: CheckJob, search: PathSearch, part: PartialSearch, progress: Progress | None
+) -> frozenset[Aspect] | None:
     """Return all possible aspects, and restrict the search to useful states. Return None if merging is incomplete."""
 
     def working(left: int = 0) -> None:
@@ -226,12 +228,12 @@ def _join(work: CheckJob, search: Search, part: PartialSearch, progress: Progres
     return there_is
 
 
-def _lead(work: CheckJob, leading: Search, tally: Tally, working: Callable[[], None]) -> None:
+def _lead(work: CheckJob, leading: PathSearch, tally: Tally, working: Callable[[], None]) -> None:
     """Follow the merged states to find schedules for missing aspects. Some may be left to the main search."""
     for leaf in islice(leading.ways(), LEADING):
         working()
         if leaf is not None and not leaf.broken:
-            there, runs = set(aspects(leaf.outcome())), _runs_of(work, leaf)
+            there, runs = set(split_outcome(leaf.outcome())), _runs_of(work, leaf)
             while not tally.shortest.keys() >= there and (run := next(runs, None)) is not None:
                 _show(work, tally, run, leaf.region.departures)
 
@@ -247,9 +249,9 @@ def _runs_of(work: CheckJob, leaf: Leaf) -> Iterator[dict[str, int]]:
 def _show(work: CheckJob, tally: Tally, choices: dict[str, int], least: int) -> None:
     """Count the run of these choices if its outcome has a new aspect."""
     told = work.run(choices)
-    come_to = outcome_of(Verdict(told.history, monitor=told.monitor))
+    come_to = summarize_outcome(Verdict(told.history, monitor=told.monitor))
     tally.accounts.add(told.monitor)
-    if not tally.shortest.keys() >= set(aspects(come_to)):
+    if not tally.shortest.keys() >= set(split_outcome(come_to)):
         tally.count(come_to, OutcomeCount(1, ExampleSchedule.of(choices, told.history), least))
 
 
@@ -281,7 +283,7 @@ def explore_in_parallel(
                 progress(part.tally.schedules, len(part.beyond))
 
 
-def search_bounds(work: CheckJob, at_most: int) -> JsonObject:
+def get_search_bounds(work: CheckJob, at_most: int) -> JsonObject:
     """Return the bounds of the search, in seconds. `choices`: the pinned choices, in scenario syntax."""
     scenario = work.scenario
     until = scenario.until if work.until is None else work.until
@@ -291,7 +293,7 @@ def search_bounds(work: CheckJob, at_most: int) -> JsonObject:
         "policy": str(work.policy or scenario.cluster.policy),
         "windows": {name: [span.low / 1_000_000, span.high / 1_000_000] for name, span in windows(scenario)},
         "may": [_stated(may) for may in scenario.may],
-        "choices": choices_section(scenario.choices).get("choices", {}),
+        "choices": build_choices_section(scenario.choices).get("choices", {}),
     }
 
 

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from failsim.cluster.state import Cluster
+from failsim.cluster.state import ClusterState
 from failsim.driver.core.choices import Choices
 from failsim.driver.core.pending_effects import PendingEffect
 from failsim.driver.core.world import World
 from failsim.driver.run import RunError
-from failsim.explore.checker.partial_order import independent_of, to_be_first
+from failsim.explore.checker.partial_order import find_independent, to_be_first
 from failsim.explore.checker.path import PathPruned, SymbolicPath
 from failsim.explore.checker.vote_reduction import may_votes_matter
 
@@ -74,10 +74,10 @@ class SymbolicChoices(Choices):
             self.path.before_fork()
         taken = self._picked(subject, len(tied), awake)
         known = sorted(asleep.union(number for number in awake if number < taken))
-        self.path.asleep = frozenset(names[each] for each in independent_of(world, tied, taken, known))
+        self.path.asleep = frozenset(names[each] for each in find_independent(world, tied, taken, known))
         return taken
 
-    def without_vote(self, nodes: Sequence[str], cluster: Cluster, world: World) -> int:
+    def without_vote(self, nodes: Sequence[str], cluster: ClusterState, world: World) -> int:
         counts = not self.reduced or may_votes_matter(world, cluster)
         return self._picked("no-vote", len(nodes), () if counts else (0,))
 

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, NoReturn
 
 if TYPE_CHECKING:
     from failsim.explore.checker.path import SymbolicPath
-    from failsim.explore.checker.region import Region
+    from failsim.explore.checker.region import PathRegion
 
 Terms = dict[int, int]
 """Coefficients by symbol: i is the instant of variable i, and -i is the duration that ends at that instant."""
@@ -38,7 +38,7 @@ class SymbolicTime:
         self.terms = terms
         self.constant = constant
 
-    def resolved(self, region: Region | None = None) -> tuple[Terms, int]:
+    def resolved(self, region: PathRegion | None = None) -> tuple[Terms, int]:
         """Return the sum with each duration replaced by the difference of two instants."""
         for symbol in self.terms:
             if symbol < 0:
@@ -79,7 +79,7 @@ class SymbolicTime:
                 raise InexactTimeError("a comparison depends on the sum of several variable times")
         return i, j, constant
 
-    def within(self, region: Region, solution: Sequence[int]) -> int:
+    def within(self, region: PathRegion, solution: Sequence[int]) -> int:
         """Return the concrete value in this solution of a region's zone."""
         terms, constant = self.resolved(region)
         return constant + sum(times * solution[symbol] for symbol, times in terms.items())

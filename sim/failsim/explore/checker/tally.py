@@ -9,8 +9,8 @@ from msgspec import Struct, field
 
 from failsim.explore.checker.region import count_deviations
 from failsim.explore.checker.search import Leaf
-from failsim.explore.checker.state_merging import Aspect, aspects
-from failsim.explore.runs.accounts import Accounts
+from failsim.explore.checker.state_merging import Aspect, split_outcome
+from failsim.explore.runs.accounts import MergedAccounts
 from failsim.explore.runs.outcome import Outcome
 from failsim.history.events import AnyEvent
 
@@ -48,7 +48,7 @@ class Tally(Struct):
     """
 
     found: dict[Outcome, OutcomeCount] = {}
-    accounts: Accounts = field(default_factory=Accounts)
+    accounts: MergedAccounts = field(default_factory=MergedAccounts)
     shortest: dict[Aspect, int] = {}
     hasty: bool = False
 
@@ -77,7 +77,7 @@ class Tally(Struct):
         known = self.found.get(come_to)
         departures = found.witness.departures
         if known is None or departures < known.witness.departures:
-            for aspect in aspects(come_to):
+            for aspect in split_outcome(come_to):
                 self.shortest[aspect] = min(departures, self.shortest.get(aspect, departures))
         if known is None:
             self.found[come_to] = OutcomeCount(found.schedules, found.witness, found.least)

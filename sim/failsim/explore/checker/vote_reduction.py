@@ -4,13 +4,13 @@ It cannot matter while all members are connected and no remaining step can separ
 every vote. Votes are counted only when some members continue without the others.
 
 Never:    a guess. Anything that is not listed as harmless is assumed to be able to separate nodes.
-Checked:  `tests/explore/test_votes.py` compares with a search that tries every choice.
+Checked:  `tests/explore/test_vote_reduction.py` compares with a search that tries every choice.
 """
 
 from __future__ import annotations
 
 from failsim.cluster.profile import Profile
-from failsim.cluster.state import Cluster
+from failsim.cluster.state import ClusterState
 from failsim.cluster.votes import Model
 from failsim.commands.requests import OnGroup, OnNode, OnResource, Reconfigure, RegistryRequest
 from failsim.driver.core.world import World
@@ -23,7 +23,7 @@ ORDERLY = OnGroup | OnNode | OnResource | RegistryRequest
 """Commands for which the members agree on a new membership before any node leaves."""
 
 
-def may_votes_matter(world: World, cluster: Cluster) -> bool:
+def may_votes_matter(world: World, cluster: ClusterState) -> bool:
     """Return whether nodes may separate before the members next agree. `cluster`: the state from now on."""
     apart = cluster.cuts or cluster.delayed or cluster.losses
     if apart or any(node.frozen for node in cluster.nodes.values()):

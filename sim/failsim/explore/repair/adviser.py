@@ -18,24 +18,24 @@ from msgspec.structs import replace
 from failsim.checkpoint.policy import Policy
 from failsim.commands.arguments import CommandError
 from failsim.commands.requests import RegistryRequest
-from failsim.explore.checker.strategy import CheckJob, search_bounds
-from failsim.explore.repair.counterfactual import ChangeResult, LossCase, RepeatableRun, ScenarioChange, step_of
-from failsim.explore.repair.reordering import edit_before_the_stop
+from failsim.explore.checker.strategy import CheckJob, get_search_bounds
+from failsim.explore.repair.counterfactual import ChangeResult, LossCase, RepeatableRun, ScenarioChange, find_step_index
+from failsim.explore.repair.reordering import suggest_edit_before_stop
 from failsim.explore.repair.scenario_candidates import (
     NEAREST_TIMES,
     bisect_time,
-    commands_around,
-    commands_later,
     describe_change,
-    other_nodes,
-    other_times,
-    setting_changes,
+    list_other_nodes,
+    list_other_times,
+    propose_added_commands,
+    propose_retimed_commands,
+    propose_setting_changes,
 )
 from failsim.explore.repair.trial import place as place_of
 from failsim.history.fates import Fate
 from failsim.judge.advice import LOSS_FATES, SAMPLES, Advice, FixRules
-from failsim.judge.cluster_commands import CommandWriter
-from failsim.judge.registry_commands import top_level_writes
+from failsim.judge.suggested_cluster_commands import CommandWriter
+from failsim.judge.suggested_writes import select_top_level_writes
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import MAX_LISTED
 from failsim.scenario.model import App, Do, Scenario, Script, Step
@@ -67,7 +67,7 @@ class Adviser:
     def __call__(self, verdict: Verdict, write: int) -> Advice:
         """Return the advice for the step that made the write."""
         told = verdict.writes[write]
-        step = step_of(verdict, told)
+        step = find_step_index(verdict, told)
         steps = self._repeat[0].steps
         if fix := verdict.rules.implicit_deletes.fix(write):
             return Advice(fix=fix)
@@ -136,7 +136,7 @@ class Adviser:
         if not self._losses:
             for each in verdict.writes:
                 if each.fate in LOSS_FATES:
-                    self._losses.setdefault(step_of(verdict, each), []).append(each)
+                    self._losses.setdefault(find_step_index(verdict, each), []).append(each)
         return self._losses
 
     def _uncovered(self, verdict: Verdict, told: WriteVerdict, step: int) -> Advice:
@@ -181,13 +181,13 @@ def _advised(case: LossCase) -> list[Advice]:
 
 def _reordered(case: LossCase) -> str:
     """The fix that needs no extra command; none for a procedure, whose recommendation is that of `--fix`."""
-    fix = edit_before_the_stop(case) if case.verdict.begin.expect.changes is None else ""
+    fix = suggest_edit_before_stop(case) if case.verdict.begin.expect.changes is None else ""
     return f"{fix} (tested with this timing only)" if fix and _is_open(case) else fix
 
 
 def _is_open(case: LossCase) -> bool:
     """Whether the scenario has more schedules than this one."""
-    within = search_bounds(CheckJob(case.run.open), SCHEDULES)
+    within = get_search_bounds(CheckJob(case.run.open), SCHEDULES)
     return bool(within["windows"] or within["may"])
 
 
@@ -232,7 +232,7 @@ def _typeable(case: LossCase) -> Iterator[tuple[str | Do, ...]]:
     """Yield command sequences that repeat the step's edit with other commands around it, shortest first."""
     first = str(case.lost[0].node)
     nodes = (first, *(node for node in case.run.scenario.cluster.nodes if node != first))
-    around = [(change, _edits(case, node)) for node in nodes for change in commands_around(case, node)]
+    around = [(change, _edits(case, node)) for node in nodes for change in propose_added_commands(case, node)]
     for change, edits in sorted(around, key=lambda each: len(each[0].before) + len(each[0].after)):
         if edits:
             yield (*change.before, *edits, *change.after)
@@ -246,7 +246,10 @@ def _edits(case: LossCase, node: str | None) -> tuple[str | Do, ...]:
     reading, act = case.verdict.reading, case.step.act
     made = [event for _, event in reading.writes.values() if reading.commands[event.command].step - 1 == case.index]
     database = any(reading.in_database(event.key) for event in made)  # `reg` would change one node's copy
-    lines = [None if database else _tool(case).edit(event, node or str(event.node)) for event in top_level_writes(made)]
+    lines = [
+        None if database else _tool(case).edit(event, node or str(event.node))
+        for event in select_top_level_writes(made)
+    ]
     if None not in lines and (len(lines) <= MAX_LISTED or isinstance(act, App)):
         return tuple(line for line in lines if line is not None)
     if isinstance(act, App):
@@ -287,9 +290,9 @@ def _tool(case: LossCase) -> CommandWriter:
 
 def _otherwise(case: LossCase) -> str:
     """Describe the smallest change without costs that cannot be typed as commands; empty if there is none."""
-    nodes, times = other_nodes(case), other_times(case)
+    nodes, times = list_other_nodes(case), list_other_times(case)
     there = [replace(each, node=node.node) for node in nodes for each in times[:NEAREST_TIMES]]
-    for change in (*nodes, *times, *there, *setting_changes(case), *commands_later(case))[:AT_MOST]:
+    for change in (*nodes, *times, *there, *propose_setting_changes(case), *propose_retimed_commands(case))[:AT_MOST]:
         came = case.came(change)
         if came == ChangeResult(Fate.KEPT, ()):
             return describe_change(case, change if change.at is None else bisect_time(case, change, ()), ())

@@ -14,16 +14,16 @@ from itertools import islice
 from msgspec import Struct
 
 from failsim.checkpoint.policy import Policy
-from failsim.explore.repair.barriers import layout_problem
-from failsim.explore.repair.equivalence import TracedRun, changes_in, effects_of, find_difference
-from failsim.explore.repair.fix_candidates import Candidate, Candidates, lost_lines, wiping_lines
-from failsim.explore.repair.rewrites import as_dry_run
+from failsim.explore.repair.barriers import find_layout_problem
+from failsim.explore.repair.equivalence import TracedRun, collect_changes, find_difference, trace_effects
+from failsim.explore.repair.fix_candidates import FixCandidate, FixCandidates, find_key_wiping_lines, find_lost_lines
+from failsim.explore.repair.rewrites import enable_what_if
 from failsim.explore.repair.trial import Baseline, Trial, run_baseline
 from failsim.history.fates import Fate
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import MAX_LISTED
 from failsim.scenario.model import Scenario, Script
-from failsim.shells.tracing import recording
+from failsim.shells.tracing import record_trace
 from failsim.syntax.yaml_document import ScenarioError
 
 EFFORT = 20_000
@@ -62,11 +62,11 @@ class _Version(Struct, frozen=True):
     @property
     def losses(self) -> tuple[int, int]:
         """Fewer is better. An implicit delete counts first, because nothing else is tried until it is gone."""
-        return len(wiping_lines(self.run)), len({self.origins[at] for at in self.lost})
+        return len(find_key_wiping_lines(self.run)), len({self.origins[at] for at in self.lost})
 
     @property
     def lost(self) -> list[int]:
-        return [line for line in lost_lines(self.run.verdict) if line < len(self.origins)]
+        return [line for line in find_lost_lines(self.run.verdict) if line < len(self.origins)]
 
 
 def find_correction(text: str, rehearse: Rehearse, policy: Policy | None = None) -> Correction:
@@ -78,13 +78,13 @@ def find_correction(text: str, rehearse: Rehearse, policy: Policy | None = None)
     return Correction(best.run.text, best.run.verdict, best.summary, search.refusal(best))
 
 
-def corrected_text(text: str, rehearse: Rehearse, policy: Policy | None = None) -> tuple[str, Verdict]:
+def correct_text(text: str, rehearse: Rehearse, policy: Policy | None = None) -> tuple[str, Verdict]:
     """Return the text and the verdict of `find_correction`."""
     found = find_correction(text, rehearse, policy)
     return found.text, found.verdict
 
 
-def shell_of(scenario: Scenario) -> str:
+def get_procedure_shell(scenario: Scenario) -> str:
     """Return the shell of a procedure: `cmd`, `powershell`, or `prose` for steps that a person follows."""
     return next((step.act.shell for step in scenario.steps if isinstance(step.act, Script)), "prose")
 
@@ -95,10 +95,10 @@ class _Search:
     def __init__(self, text: str, rehearse: Rehearse, policy: Policy | None) -> None:
         scenario = rehearse(text)
         self.rehearse, self.shell = rehearse, _shell(scenario, rehearse)
-        with recording() as records:
+        with record_trace() as records:
             self.base = run_baseline(scenario, policy=policy)
         run = TracedRun(
-            text, self.base.verdict, effects_of(scenario, self.base.verdict, records), self.shell != "prose"
+            text, self.base.verdict, trace_effects(scenario, self.base.verdict, records), self.shell != "prose"
         )
         self.original = _Version(run, range(text.count("\n") + 1))
         self.seen, self.effort = {text}, EFFORT
@@ -128,7 +128,7 @@ class _Search:
         lost = [write for write in best.run.verdict.writes if not write.survives]
         if not lost:
             return ""
-        if wiping_lines(best.run):
+        if find_key_wiping_lines(best.run):
             return "New-Item -Force deletes the contents of the existing key, and a fix would make that permanent"
         if all(write.fate is Fate.REJECTED for write in lost):
             unsolved = self.rejected or self.effort <= 0  # a barrier to moving the edit does not explain the failure
@@ -142,14 +142,14 @@ class _Search:
         return "moving the edit, running it on another node, and re-adding the checkpoint all still lose the change"
 
     def _safe_changes(self, start: _Version) -> Iterator[_Version | None]:
-        for candidate in Candidates(start.run, self.shell):
+        for candidate in FixCandidates(start.run, self.shell):
             if self.effort <= 0:
                 return
             if candidate is None:
                 yield None
             elif candidate.text not in self.seen:
                 old, new = start.run.text.split("\n"), candidate.text.split("\n")
-                if barrier := candidate.barrier or layout_problem(old, new):
+                if barrier := candidate.barrier or find_layout_problem(old, new):
                     self.rejected.append(barrier)
                     continue
                 self.seen.add(candidate.text)
@@ -172,11 +172,11 @@ class _Search:
             scenario = self.rehearse(text)
         except ScenarioError:
             return None
-        with recording() as records:
+        with record_trace() as records:
             verdict = base.trial(scenario).verdict
-        return TracedRun(text, verdict, effects_of(scenario, verdict, records), self.shell != "prose")
+        return TracedRun(text, verdict, trace_effects(scenario, verdict, records), self.shell != "prose")
 
-    def _harm(self, old: TracedRun, new: TracedRun, candidate: Candidate) -> str:
+    def _harm(self, old: TracedRun, new: TracedRun, candidate: FixCandidate) -> str:
         """Why a change is unsafe; empty if it is safe."""
         trial = Trial(old.verdict, new.verdict)
         if found := find_difference(old, new, reads=not candidate.repair):
@@ -188,8 +188,8 @@ class _Search:
         # A dry run stops nothing, so a loop that waits for the stop would run until the interpreter's limit.
         until = max((each.at for each in old.effects), default=0) + DRY_RUN_MARGIN
         bounded = Baseline(self.base.verdict, self.base.taken, self.base.policy, until)
-        before, after = (self._run(as_dry_run(each.text), bounded) for each in (old, new))
-        if before is not None and (after is None or changes_in(after) != changes_in(before)):
+        before, after = (self._run(enable_what_if(each.text), bounded) for each in (old, new))
+        if before is not None and (after is None or collect_changes(after) != collect_changes(before)):
             return "the script would behave differently with -WhatIf"
         return ""
 
@@ -197,9 +197,9 @@ class _Search:
 def _shell(scenario: Scenario, rehearse: Rehearse) -> str:
     """As `shell_of`, but also for a script file that is only a list of commands, and so runs without a shell."""
     if any(isinstance(step.act, Script) for step in scenario.steps):
-        return shell_of(scenario)
+        return get_procedure_shell(scenario)
     try:  # only the file's extension can give both of these to the same shell
-        shells = {shell_of(rehearse(probe)) for probe in ("$probe = 1\n", "set PROBE=1\n")}
+        shells = {get_procedure_shell(rehearse(probe)) for probe in ("$probe = 1\n", "set PROBE=1\n")}
     except ScenarioError:
         return "prose"
     return shells.pop() if len(shells) == 1 else "prose"
@@ -220,7 +220,7 @@ def _origins(old: Sequence[str], new: Sequence[str], changed: int) -> list[int]:
     return [found[at] for at in range(len(new))]
 
 
-def _summary(candidate: Candidate, origins: Sequence[int]) -> str:
+def _summary(candidate: FixCandidate, origins: Sequence[int]) -> str:
     lines, other = (_numbered([origins[at] + 1 for at in each]) for each in (candidate.lines, candidate.other))
     return candidate.summary.replace("{lines}", lines).replace("{other}", other)
 

@@ -13,12 +13,12 @@ from itertools import pairwise
 
 from failsim.commands.cmdlet_specs import ALIASES
 from failsim.explore.repair.equivalence import COMPUTING, EffectKind, TracedRun
-from failsim.procedure.retarget import first_named_node
+from failsim.procedure.retarget import find_first_named_node
 from failsim.procedure.rewrite import ProcedureEditor
 from failsim.syntax import batch
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.parser import parse_script
-from failsim.tickets.outline import NUMBER, enclosing_items, is_marked
+from failsim.tickets.outline import NUMBER, enclosing_items, has_step_marker
 
 _STOPS_OR_WAITS = re.compile(
     r"(?:stop|move|suspend|get)-cluster\w*|\w+-clustercheckpoint|(?:stop|get)-service|start-sleep|cluster|net|sc|timeout"
@@ -56,13 +56,13 @@ _LEADING_STEP = re.compile(r"\W*(?:(?:rem|echo|write-\w+)\b\W*)?(?:step|phase|ta
 _ROW = re.compile(r"\s*\|.*\|\s*\Z")
 
 
-def name_of(command: ast.Command) -> str:
+def get_command_name(command: ast.Command) -> str:
     """The name of a PowerShell command in lower case; `&` if it is computed."""
     typed = ast.constant_name(command.name) if isinstance(command.name, ast.Constant) else "&"
     return ALIASES.get(typed, typed).lower().removesuffix(".exe")
 
 
-class Barriers:
+class FixBarriers:
     """The checks for one procedure and its run. Lines count from 0; each check returns a reason, or an empty text."""
 
     def __init__(self, procedure: ProcedureEditor, run: TracedRun) -> None:
@@ -131,7 +131,7 @@ class Barriers:
         """Whether a step begins here in which failsim has seen no effect, such as "Storage switches the LUN"."""
         parts = enclosing_items(self.procedure.root, line)
         step = next((part for part in parts if part.first == line), None)
-        if step is None or not is_marked(self.lines[line]) or _WAITS.search(self.lines[line]):
+        if step is None or not has_step_marker(self.lines[line]) or _WAITS.search(self.lines[line]):
             return False
         return not any(step.has(each) for each in self._traced)
 
@@ -141,7 +141,7 @@ class Barriers:
     def _untraced_below(self, start: int) -> Iterator[int]:
         """The steps without a known effect that take their node from a line."""
         for line in range(start + 1, len(self.lines)):
-            if first_named_node(self.lines[line], self.run.verdict.begin.nodes):
+            if find_first_named_node(self.lines[line], self.run.verdict.begin.nodes):
                 return
             if self._is_unknown_step(line):
                 yield line
@@ -229,7 +229,7 @@ def _powershell_commands(lines: Sequence[str]) -> Iterator[tuple[int, str]]:
     for node in parse_script(text).walk():
         match node:
             case ast.Command():
-                name = _program(name_of(node), text[node.at : node.end])
+                name = _program(get_command_name(node), text[node.at : node.end])
             case ast.MethodCall():
                 name = f".{ast.written_name(node.name) or '?'}"
             case ast.Throw() | ast.Exit() | ast.Return() | ast.Break() | ast.Continue() | ast.Trap() | ast.Function():
@@ -250,7 +250,7 @@ def _batch_commands(lines: Sequence[str]) -> Iterator[tuple[int, str]]:
             yield at, "?"
             at += 1
             continue
-        for each in batch.commands_in(tree):
+        for each in batch.list_commands(tree):
             text = (each.text if isinstance(each, batch.SimpleCommand) else each.command).strip("@ \t").lower()
             if re.fullmatch(r"goto\s*:eof|exit\s+/b(?:\s+0)?", text):
                 yield each.line - 1, "end"
@@ -269,7 +269,7 @@ def _program(name: str, text: str) -> str:
     return name if special is None else f"{name} {special[0]}"
 
 
-def layout_problem(old: Sequence[str], new: Sequence[str]) -> str:
+def find_layout_problem(old: Sequence[str], new: Sequence[str]) -> str:
     """Why a changed text is no longer fit to follow: a table is cut, or steps are out of order."""
     if _tables(new) != _tables(old):
         return "the fix would split a table"

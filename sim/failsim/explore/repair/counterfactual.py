@@ -16,9 +16,9 @@ from failsim.checkpoint.policy import Policy
 from failsim.cluster.profile import Span, Window
 from failsim.commands.arguments import NeedsShellError
 from failsim.commands.parse import ClusterNames, FileReaders, parse_command
-from failsim.explore.checker.search import Search
+from failsim.explore.checker.search import PathSearch
 from failsim.explore.repair.trial import Baseline, Place, place
-from failsim.explore.runs.accounts import Accounts
+from failsim.explore.runs.accounts import MergedAccounts
 from failsim.explore.runs.deviations import describe_deviations
 from failsim.history import events
 from failsim.history.fates import Fate
@@ -103,7 +103,7 @@ class RepeatableRun(Baseline):
         found: dict[int, list[WriteVerdict]] = {}
         for write in self.verdict.writes:
             if write.fate in LOSS_FATES:
-                found.setdefault(step_of(self.verdict, write), []).append(write)
+                found.setdefault(find_step_index(self.verdict, write), []).append(write)
         return found
 
 
@@ -112,14 +112,14 @@ class LossCase:
 
     def __init__(self, run: RepeatableRun, lost: Sequence[WriteVerdict]) -> None:
         self.run, self.verdict, self.lost = run, run.verdict, tuple(lost)
-        self.index = step_of(self.verdict, lost[0])
+        self.index = find_step_index(self.verdict, lost[0])
         self.when = self.command(lost[0]).at
         self.runs = 0
         self._others = _Others(self.verdict, self.index, 1)
         self._came_through = {
             place(write)
             for write in self.verdict.writes
-            if write.survives and step_of(self.verdict, write) == self.index
+            if write.survives and find_step_index(self.verdict, write) == self.index
         } - {place(write) for write in lost}
 
     @property
@@ -146,8 +146,8 @@ class LossCase:
     def verified(self, change: ScenarioChange, at_most: int) -> Verification:
         """Check whether the change keeps the writes in every schedule, up to `at_most` schedules."""
         made = self.made(change, self.run.open)
-        search = Search(made, policy=change.policy or self.run.policy, until=self.run.until)
-        done, accounts = 0, Accounts()
+        search = PathSearch(made, policy=change.policy or self.run.policy, until=self.run.until)
+        done, accounts = 0, MergedAccounts()
         for done, leaf in enumerate(search, 1):
             if leaf.broken or self._fate(Verdict(leaf.history()), change.steps) is not Fate.KEPT:
                 return Verification(schedules=done, complete=False, breaks=describe_deviations(made, leaf.choices()))
@@ -171,7 +171,7 @@ class LossCase:
         made: dict[Place, WriteVerdict] = {}
         deleted: list[str] = []
         for write in again.writes:
-            if self.index <= step_of(again, write) < self.index + steps:
+            if self.index <= find_step_index(again, write) < self.index + steps:
                 made[place(write)] = write
                 if write.change == "delete" and write.value is None:
                     deleted.append(f"{write.key.lower()}\\")
@@ -243,7 +243,7 @@ class _Others:
         self.bad: set[tuple[int, Place]] = set()
         self.made: set[int] = set()
         for write in verdict.writes:
-            number = step_of(verdict, write)
+            number = find_step_index(verdict, write)
             if index <= number < index + steps:
                 continue
             number = number if number < index else number - steps + 1
@@ -258,7 +258,7 @@ class _Others:
         return tuple(dict.fromkeys(_name_of(step) for step in steps))
 
 
-def step_of(verdict: Verdict, write: WriteVerdict) -> int:
+def find_step_index(verdict: Verdict, write: WriteVerdict) -> int:
     """The number of the step that made a write, from 0."""
     reading = verdict.reading
     return reading.commands[reading.writes[write.id][1].command].step - 1

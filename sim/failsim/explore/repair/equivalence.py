@@ -26,7 +26,7 @@ from failsim.history import events
 from failsim.judge.verdict import Verdict
 from failsim.registry import KeyPath
 from failsim.scenario.model import Do, Scenario
-from failsim.shells.protocol import Answer, End, Execute, Pause, Print, Query, Skipped
+from failsim.shells.protocol import Answer, Execute, Pause, Print, Query, ScriptEnd, Skipped
 from failsim.shells.tracing import TracedCall, TraceRecord
 
 COMPUTING = frozenset(
@@ -91,7 +91,7 @@ class TracedRun(Struct, frozen=True):
     branches: bool
 
 
-def effects_of(scenario: Scenario, verdict: Verdict, records: Sequence[TraceRecord]) -> tuple[TracedEffect, ...]:
+def trace_effects(scenario: Scenario, verdict: Verdict, records: Sequence[TraceRecord]) -> tuple[TracedEffect, ...]:
     """The effects of a run, from the records of its scripts and from its plain commands."""
     found: list[TracedEffect] = []
     typed = {event.step - 1: event for event in verdict.history if isinstance(event, events.Command)}
@@ -138,7 +138,7 @@ def _of_script(records: Sequence[TraceRecord]) -> Iterator[TracedEffect]:
                 yield TracedEffect(EffectKind.PRINT, _TIME.sub("", _without_lines(output)), record.line, output)
             case Skipped(text=text):
                 yield TracedEffect(EffectKind.FIXED, _without_lines(text), record.line, text)
-            case End(status=status):
+            case ScriptEnd(status=status):
                 yield TracedEffect(EffectKind.FIXED, ("exit", int(status)), record.line, f"exit code {int(status)}")
 
 
@@ -187,7 +187,7 @@ def find_difference(old: TracedRun, new: TracedRun, *, reads: bool = True) -> st
     return (_moved_too_far(before, after) or _in_force_differently(before, after)) if reads else ""
 
 
-def changes_in(run: TracedRun) -> list[str]:
+def collect_changes(run: TracedRun) -> list[str]:
     """A run's changes to a registry or the cluster, on whichever node and however often."""
     changes = [
         each.what
@@ -197,7 +197,7 @@ def changes_in(run: TracedRun) -> list[str]:
     return sorted(set(map(repr, changes)))
 
 
-def changes_cluster(effect: TracedEffect) -> bool:
+def is_cluster_change(effect: TracedEffect) -> bool:
     """Whether an effect is a command that changes the state of a role, a service or a node."""
     return isinstance(effect.what, tuple) and isinstance(effect.what[0], _ON_CLUSTER)
 

@@ -9,21 +9,21 @@ from msgspec import Struct
 
 from failsim.commands.requests import CreateKey, DeleteKey, DeleteValue, DeleteValues, OnNode
 from failsim.explore.repair import rewrites
-from failsim.explore.repair.barriers import Barriers
-from failsim.explore.repair.equivalence import EffectKind, TracedRun, changes_cluster
+from failsim.explore.repair.barriers import FixBarriers
+from failsim.explore.repair.equivalence import EffectKind, TracedRun, is_cluster_change
 from failsim.history.events import Change, ResourceState
 from failsim.history.fates import Fate
-from failsim.judge.cluster_commands import CommandWriter
 from failsim.judge.machine_keys import is_machine_wide
+from failsim.judge.suggested_cluster_commands import CommandWriter
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import join_with_and
 from failsim.procedure.retarget import (
     REMOTING_COMMAND,
-    first_named_node,
+    find_first_named_node,
+    find_session_lines,
     include_all_nodes,
     is_command_output,
-    is_done,
-    session_lines,
+    is_past_action,
     substitute_node,
 )
 from failsim.procedure.rewrite import ProcedureEditor
@@ -36,7 +36,7 @@ _COMMENT = re.compile(r"\s*(?:#|::|@?rem\b)", re.IGNORECASE)
 _DELETES = (DeleteKey, DeleteValue, DeleteValues)
 
 
-class Candidate(Struct, frozen=True):
+class FixCandidate(Struct, frozen=True):
     """A changed text. In `summary`, `{lines}` and `{other}` stand for those lines of the text before, from 0.
 
     `barrier`: why it is unsafe, whatever its run shows. `repair`: it changes what a `New-Item` does.
@@ -50,40 +50,44 @@ class Candidate(Struct, frozen=True):
     repair: bool = False
 
 
-def line_of(write: WriteVerdict) -> int:
+def find_write_line(write: WriteVerdict) -> int:
     """The procedure's line that made a write, from 0; -1 if there is none."""
     return -1 if write.location is None else write.location.main_line - 1
 
 
-def lost_lines(verdict: Verdict) -> list[int]:
+def find_lost_lines(verdict: Verdict) -> list[int]:
     """The lines whose writes do not survive, from 0."""
-    return sorted({line_of(write) for write in verdict.writes if not write.survives} - {-1})
+    return sorted({find_write_line(write) for write in verdict.writes if not write.survives} - {-1})
 
 
-def wiping_lines(run: TracedRun) -> list[int]:
+def find_key_wiping_lines(run: TracedRun) -> list[int]:
     """The lines that delete something only by creating a key again (`New-Item -Force`), and lose that deletion."""
     creating = {each.line - 1 for each in run.effects if each.kind is EffectKind.EDIT and type(each.what) is CreateKey}
     deleting = {each.line - 1 for each in run.effects if each.kind is EffectKind.EDIT and type(each.what) in _DELETES}
-    lost = {line_of(write) for write in run.verdict.writes if write.change == Change.DELETE and not write.survives}
+    lost = {
+        find_write_line(write) for write in run.verdict.writes if write.change == Change.DELETE and not write.survives
+    }
     return sorted(lost & (creating - deleting))
 
 
-class Candidates:
+class FixCandidates:
     """The changes to one text. Lines count from 0."""
 
     def __init__(self, run: TracedRun, shell: str) -> None:
         self.run, self.verdict, self.nodes = run, run.verdict, run.verdict.begin.nodes
         self.procedure = ProcedureEditor(run.text, shell)
         self.lines = self.procedure.lines
-        self.barriers = Barriers(self.procedure, run)
+        self.barriers = FixBarriers(self.procedure, run)
         self.lost = [write for write in self.verdict.writes if not write.survives]
 
-    def __iter__(self) -> Iterator[Candidate | None]:
+    def __iter__(self) -> Iterator[FixCandidate | None]:
         """For all lost lines, for each run of them, and for each by itself; None follows each of these groups."""
-        slips = {line_of(write) for write in self.lost if write.fate is Fate.UNPROTECTED and write.doubt}
-        gone = [line for line in lost_lines(self.verdict) if line < len(self.lines) and line not in slips]
-        wiping = wiping_lines(self.run)
-        yield from self._conditional(wiping or [line_of(each) for each in self.lost if each.fate is Fate.REJECTED])
+        slips = {find_write_line(write) for write in self.lost if write.fate is Fate.UNPROTECTED and write.doubt}
+        gone = [line for line in find_lost_lines(self.verdict) if line < len(self.lines) and line not in slips]
+        wiping = find_key_wiping_lines(self.run)
+        yield from self._conditional(
+            wiping or [find_write_line(each) for each in self.lost if each.fate is Fate.REJECTED]
+        )
         if wiping or not gone:  # any other change would make the deletion permanent
             return
         yield from self._added_again(gone)
@@ -98,21 +102,21 @@ class Candidates:
                 yield from self._without_checkpoint(group)
                 yield None
 
-    def _conditional(self, lines: Sequence[int]) -> Iterator[Candidate]:
+    def _conditional(self, lines: Sequence[int]) -> Iterator[FixCandidate]:
         for line in dict.fromkeys(lines):
-            text = rewrites.unless_present(self.procedure, line) if 0 <= line < len(self.lines) else None
+            text = rewrites.guard_new_item(self.procedure, line) if 0 <= line < len(self.lines) else None
             if text is not None:
-                yield Candidate(text, "run New-Item on {lines} only if the key does not exist", (line,), repair=True)
+                yield FixCandidate(text, "run New-Item on {lines} only if the key does not exist", (line,), repair=True)
 
     # --- another position
 
-    def _moved(self, gone: Sequence[int]) -> Iterator[Candidate]:
+    def _moved(self, gone: Sequence[int]) -> Iterator[FixCandidate]:
         """The lost lines above each stop or move that comes before them, the nearest first."""
         procedure = self.procedure
         for line in gone:
             apart = procedure.within_line(line)
             if apart is not None:
-                yield Candidate(
+                yield FixCandidate(
                     apart, "make the edit first on {lines}", (line,), barrier=self.barriers.to_reorder(line)
                 )
         called = [number for line in gone for number in (procedure.callers(line) or [line])]
@@ -125,7 +129,7 @@ class Candidates:
                 move = moving.before(edits, stop)
                 if move is not None:
                     barrier = self.barriers.to_move(move.moved, move.passed)
-                    yield Candidate(move.text, "move {lines} above {other}", move.moved, (stop,), barrier)
+                    yield FixCandidate(move.text, "move {lines} above {other}", move.moved, (stop,), barrier)
 
     def _stops_before(self, gone: Sequence[int]) -> list[int]:
         found: list[int] = []
@@ -143,32 +147,32 @@ class Candidates:
         made = [rewrites.run_on_nodes(self.procedure, line, nodes, keep=keep, remote=line in remote) for line in lines]
         return {at: text for each in made if each for at, text in each.items()} if all(made) else None
 
-    def _elsewhere(self, gone: Sequence[int]) -> Iterator[Candidate]:
+    def _elsewhere(self, gone: Sequence[int]) -> Iterator[FixCandidate]:
         procedure, lines, nodes = self.procedure, self.lines, self.nodes
         near = range(max(0, gone[-1] - NEAR), gone[-1] + 1)
-        done = procedure.prose and any(is_done(lines[number]) for number in near)
+        done = procedure.prose and any(is_past_action(lines[number]) for number in near)
         acting = {each.line - 1 for each in self.run.effects if each.kind in (EffectKind.STOP, EffectKind.MOVE)}
-        together = session_lines(lines, gone[-1])
+        together = find_session_lines(lines, gone[-1])
         for node in nodes if together else ():
             ways = {
-                at: [each for each in substitute_node(lines[at], nodes) if first_named_node(each, nodes) == node]
+                at: [each for each in substitute_node(lines[at], nodes) if find_first_named_node(each, nodes) == node]
                 for at in together
             }
             if all(ways.values()):
                 text = procedure.instead({at: way[0] for at, way in ways.items()})
-                yield Candidate(text, f"change the node on {{lines}} to {node}", tuple(together))
+                yield FixCandidate(text, f"change the node on {{lines}} to {node}", tuple(together))
         for number in () if done or together else reversed(near):
             comment = not procedure.prose and _COMMENT.match(lines[number])
             if number in gone or not (comment or number in acting or is_command_output(lines, number)):
                 for line in substitute_node(lines[number], nodes):
-                    summary = f"change the node on {{lines}} to {first_named_node(line, nodes)}"
+                    summary = f"change the node on {{lines}} to {find_first_named_node(line, nodes)}"
                     barrier = self.barriers.to_rename([number])
-                    yield Candidate(procedure.instead({number: line}), summary, (number,), barrier=barrier)
+                    yield FixCandidate(procedure.instead({number: line}), summary, (number,), barrier=barrier)
         for number, line in enumerate(lines[: gone[-1] + 1]):
             listed = include_all_nodes(line, nodes)
             if listed is not None:
                 barrier = self.barriers.to_rename([number])
-                yield Candidate(
+                yield FixCandidate(
                     procedure.instead({number: listed}), "include every node on {lines}", (number,), (), barrier
                 )
         for there in self._wanted_on(gone):
@@ -179,7 +183,7 @@ class Candidates:
                     barrier = self.barriers.to_rename(
                         [at for at in made if REMOTING_COMMAND.search(lines[at])], follow=False
                     )
-                    yield Candidate(procedure.instead(made), summary, tuple(gone), barrier=barrier)
+                    yield FixCandidate(procedure.instead(made), summary, tuple(gone), barrier=barrier)
 
     def _is_on_owner(self, gone: Sequence[int]) -> bool:
         """Whether these lines already edit checkpointed keys on the owner node, and no role moves."""
@@ -197,13 +201,13 @@ class Candidates:
             == {write.node}
             and write.fate is not Fate.UNPROTECTED
             for write in self.lost
-            if line_of(write) in gone
+            if find_write_line(write) in gone
         )
 
     def _wanted_on(self, gone: Sequence[int]) -> list[tuple[str, ...]]:
         """Each node that owns a checkpoint of these lines at some time; all nodes for a key without a checkpoint."""
         reading = self.verdict.reading
-        lost = [write for write in self.lost if line_of(write) in gone]
+        lost = [write for write in self.lost if find_write_line(write) in gone]
         names = {span.resource for write in lost for span in reading.covering(reading.writes[write.id][1].key)}
         owners = [each.node for name, each in self.verdict.begin.resources.items() if name in names]
         owners += [
@@ -224,18 +228,18 @@ class Candidates:
             text, self.verdict.begin.profile, batch=shell == "cmd", powershell=shell == "powershell"
         )
 
-    def _added_again(self, gone: Sequence[int]) -> Iterator[Candidate]:
+    def _added_again(self, gone: Sequence[int]) -> Iterator[FixCandidate]:
         """The checkpoint added after the lost lines, where the procedure removes it for good."""
         made = self.verdict.reading.writes
         lost = [made[write.id] for write in self.lost if write.fate is Fate.UNPROTECTED]
         for span in self.verdict.reading.spans:
             if any(span.last is not None and span.last < at and span.physical.covers(event.key) for at, event in lost):
                 add = self._tool.add(span.resource, span.key)
-                add = rewrites.unless_dry(add) if self.procedure.shell == "powershell" else add
+                add = rewrites.skip_in_dry_run(add) if self.procedure.shell == "powershell" else add
                 text = self.procedure.framed(gone, None, add)
                 if text is not None:
                     summary = "add the checkpoint again after {lines}"
-                    yield Candidate(text, summary, tuple(gone), barrier=_machine_wide([span.key]))
+                    yield FixCandidate(text, summary, tuple(gone), barrier=_machine_wide([span.key]))
 
     def _adjacent(self, gone: Sequence[int]) -> Iterator[tuple[int, ...]]:
         """The lost lines in groups with only edits between them.
@@ -252,7 +256,7 @@ class Candidates:
             others = {
                 each.line - 1
                 for each in self.run.effects
-                if changes_cluster(each) or each.kind is EffectKind.CHECKPOINT
+                if is_cluster_change(each) or each.kind is EffectKind.CHECKPOINT
             }
         group: list[int] = []
         for line in gone:
@@ -263,10 +267,10 @@ class Candidates:
             group.append(line)
         yield tuple(group)
 
-    def _without_checkpoint(self, gone: Sequence[int]) -> Iterator[Candidate]:
+    def _without_checkpoint(self, gone: Sequence[int]) -> Iterator[FixCandidate]:
         """The checkpoint removed before the lines and added after them; that of a renamed key gets the new name."""
         reading, tool = self.verdict.reading, self._tool
-        lost = [reading.writes[write.id][1] for write in self.lost if line_of(write) in gone]
+        lost = [reading.writes[write.id][1] for write in self.lost if find_write_line(write) in gone]
         typed = {write.command for write in lost}
         beside = {write.key for _, write in reading.writes.values() if write.command in typed}
         bare = {key for key in beside if not reading.covering(key)}
@@ -281,7 +285,7 @@ class Candidates:
                 text = self._wrapped(gone, tool.remove(resource, key, asks=False), adds)
                 summary = f"remove the checkpoint of {resource} before {{lines}} and add it back afterward"
                 if text is not None:
-                    yield Candidate(text, summary, tuple(range(gone[0], gone[-1] + 1)), barrier=_machine_wide(keys))
+                    yield FixCandidate(text, summary, tuple(range(gone[0], gone[-1] + 1)), barrier=_machine_wide(keys))
 
     def _wrapped(self, gone: Sequence[int], remove: str, adds: Sequence[str]) -> str | None:
         procedure, lines = self.procedure, self.lines
@@ -293,11 +297,11 @@ class Candidates:
             span = procedure.span([*gone, *remote])
             if span is None:
                 return None
-            made = rewrites.in_try(lines[span.start : span.stop], _indent(lines[span.start]), remove, adds)
+            made = rewrites.wrap_in_try(lines[span.start : span.stop], _indent(lines[span.start]), remove, adds)
         else:
             end = next(at for at in range(gone[-1], len(lines)) if not lines[at].endswith("^") or at == len(lines) - 1)
             span, nested = range(gone[0], end + 1), self.barriers.is_nested(gone[0])
-            made = rewrites.in_batch(
+            made = rewrites.wrap_batch_lines(
                 lines[span.start : span.stop], _indent(lines[span.start]), remove, adds, nested=nested
             )
             if made is None or not self.barriers.runs_through(made[1 : 1 + len(span)]):

@@ -9,7 +9,7 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from failsim.commands.requests import OnGroup, OnNode, OnResource, OnService
-from failsim.explore.repair.counterfactual import LossCase, step_of
+from failsim.explore.repair.counterfactual import LossCase, find_step_index
 from failsim.history.fates import Cause, Fate
 from failsim.judge.write_record import ONLINE
 from failsim.scenario.model import After, Do, Step
@@ -18,7 +18,7 @@ AT_MOST = 5
 """An edit is tried above this many earlier steps."""
 
 
-def edit_before_the_stop(case: LossCase) -> str:
+def suggest_edit_before_stop(case: LossCase) -> str:
     """The fix in words; empty if no earlier position keeps the step's writes without making something else worse."""
     verdict, steps, first = case.verdict, case.run.scenario.steps, case.lost[0]
     resource = verdict.judged(first.id).resource
@@ -57,5 +57,5 @@ def _keeps(case: LossCase, edits: list[int], crossed: list[int]) -> bool:
     row[0] = replace(row[0], when=steps[start].when)
     steps[start : case.index + 1] = [*row, *(steps[index] for index in crossed[1:])]
     trial = case.run.trial(replace(scenario, steps=tuple(steps)))
-    moved = [each for each in trial.verdict.writes if step_of(trial.verdict, each) == start + len(edits) - 1]
+    moved = [each for each in trial.verdict.writes if find_step_index(trial.verdict, each) == start + len(edits) - 1]
     return any(each.fate is Fate.KEPT for each in moved) and all(each.survives for each in moved) and not trial.worse

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from itertools import pairwise
 
 from failsim.commands.hints import PROMPT
-from failsim.explore.repair.barriers import name_of
+from failsim.explore.repair.barriers import get_command_name
 from failsim.procedure.retarget import REMOTING_COMMAND, retarget_reg
 from failsim.procedure.rewrite import ProcedureEditor
 from failsim.syntax.errors import ParseError
@@ -47,7 +47,7 @@ def _command_on(text: str, line: int, names: re.Pattern[str]) -> ast.Command | N
         firsts = [node.elements[0] for node in parse_script(text).walk() if isinstance(node, ast.Pipeline)]
     except ParseError:
         return None
-    commands = (each for each in firsts if isinstance(each, ast.Command) and names.fullmatch(name_of(each)))
+    commands = (each for each in firsts if isinstance(each, ast.Command) and names.fullmatch(get_command_name(each)))
     found = [each for each in commands if text.count("\n", 0, each.at) == line]
     return found[0] if len(found) == 1 else None
 
@@ -155,7 +155,7 @@ def _remote(text: str, line: int, nodes: Sequence[str], *, keep: bool, script: b
         edit += " -WhatIf:$using:WhatIfPreference"
     call = f"Invoke-Command -ComputerName {', '.join(map(_name, nodes))} {{ {edit} }}"
     start, end = command.at, command.at + len(text[command.at : command.end].rstrip())
-    if not name_of(command).endswith("property") and not _STATEMENT_START.search(text, 0, start):
+    if not get_command_name(command).endswith("property") and not _STATEMENT_START.search(text, 0, start):
         return None  # a key that comes back from another node has no methods
     if not (computed or keep):
         return text[:start] + call + text[end:]
@@ -170,7 +170,7 @@ def _remote(text: str, line: int, nodes: Sequence[str], *, keep: bool, script: b
     return f"{text[:at]}{joint.join(computed)}{joint}{text[at:start]}{call}{text[end:]}"
 
 
-def unless_present(procedure: ProcedureEditor, line: int) -> str | None:
+def guard_new_item(procedure: ProcedureEditor, line: int) -> str | None:
     """The text with the `New-Item` of a line run only if its key is missing; None if there is no such command."""
     script = procedure.shell == "powershell"
     found = None if script else re.search(r"(?<![\w-])(?:New-Item|ni)\s[^`]*", procedure.lines[line], re.IGNORECASE)
@@ -209,12 +209,12 @@ def _path(words: Sequence[str]) -> str | None:
     return f"(Join-Path {given['path']} {given['name']})" if "name" in given else given["path"]
 
 
-def unless_dry(command: str, dry: str = "$WhatIfPreference") -> str:
+def skip_in_dry_run(command: str, dry: str = "$WhatIfPreference") -> str:
     """A checkpoint command that prints nothing and is skipped in a dry run (the cmdlet to add has no `-WhatIf`)."""
     return f"if (-not {dry}) {{ {command} | Out-Null }}"
 
 
-def in_try(lines: Sequence[str], indent: str, remove: str, adds: Sequence[str]) -> list[str]:
+def wrap_in_try(lines: Sequence[str], indent: str, remove: str, adds: Sequence[str]) -> list[str]:
     """PowerShell statements without their checkpoint, which is added back on every exit path."""
     own = _WHAT_IF.search("\n".join(lines))
     dry = "$WhatIfPreference" if own is None or "whatifpreference" in own[1].lower() else own[1].replace("using:", "")
@@ -223,12 +223,14 @@ def in_try(lines: Sequence[str], indent: str, remove: str, adds: Sequence[str]) 
         add = f"$editExitCode = $LASTEXITCODE; {add}; $global:LASTEXITCODE = $editExitCode"
     has_long_string = any(line.count('"') % 2 or line.count("'") % 2 for line in lines)
     body = [line if has_long_string or not line.strip() else f"    {line}" for line in lines]
-    first = indent + unless_dry(remove, dry)
+    first = indent + skip_in_dry_run(remove, dry)
     last = f"{indent}    if (-not {dry}) {{ {add} }}"
     return [first, f"{indent}try {{", *body, f"{indent}}} finally {{", last, f"{indent}}}"]
 
 
-def in_batch(lines: Sequence[str], indent: str, remove: str, adds: Sequence[str], *, nested: bool) -> list[str] | None:
+def wrap_batch_lines(
+    lines: Sequence[str], indent: str, remove: str, adds: Sequence[str], *, nested: bool
+) -> list[str] | None:
     """Batch lines without their checkpoint, keeping their ERRORLEVEL. What follows `||` or `&&` runs after the add.
 
     `nested`: they are in parentheses, where `%ERRORLEVEL%` is expanded too early. `reg` only returns 0 or 1.
@@ -249,7 +251,7 @@ def in_batch(lines: Sequence[str], indent: str, remove: str, adds: Sequence[str]
     return [indent + remove, *edits, *(indent + line for line in after)]
 
 
-def as_dry_run(text: str) -> str | None:
+def enable_what_if(text: str) -> str | None:
     """A PowerShell script with `$WhatIfPreference` set before its first statement; None if it has named blocks."""
     statements = parse_script(text).body
     if not statements:

@@ -13,8 +13,8 @@ from failsim.explore.repair.counterfactual import LossCase, ScenarioChange
 from failsim.history import events
 from failsim.history.fates import Fate
 from failsim.judge.advice import starts_failed_resource
-from failsim.judge.cluster_commands import CommandWriter
 from failsim.judge.machine_keys import is_machine_wide
+from failsim.judge.suggested_cluster_commands import CommandWriter
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_clock
 from failsim.judge.write_record import ONLINE
@@ -45,21 +45,21 @@ def bisect_time(case: LossCase, change: ScenarioChange, costs: tuple[str, ...], 
 # --- candidates ---
 
 
-def candidate_changes(case: LossCase) -> Iterator[ScenarioChange]:
+def propose_changes(case: LossCase) -> Iterator[ScenarioChange]:
     """Yield every candidate change, smallest first."""
-    nodes, times = other_nodes(case), other_times(case)
-    around = [change for change in commands_around(case) if change.size]
+    nodes, times = list_other_nodes(case), list_other_times(case)
+    around = [change for change in propose_added_commands(case) if change.size]
     yield from nodes
     yield from times
     yield from (each for each in around if each.size == 1)
     yield from (replace(each, node=node.node) for node in nodes for each in times[: 2 * NEAREST_TIMES])
     yield from (each for each in around if each.size > 1)
-    yield from (each for node in nodes for each in commands_around(case, node.node) if each != node)
-    yield from setting_changes(case)
-    yield from commands_later(case)
+    yield from (each for node in nodes for each in propose_added_commands(case, node.node) if each != node)
+    yield from propose_setting_changes(case)
+    yield from propose_retimed_commands(case)
 
 
-def other_nodes(case: LossCase) -> list[ScenarioChange]:
+def list_other_nodes(case: LossCase) -> list[ScenarioChange]:
     """Return the other nodes on which the step could run; none for an application's step."""
     act = case.step.act
     if not isinstance(act, Do) or any(_machine(each.request) for each in act.commands):
@@ -67,7 +67,7 @@ def other_nodes(case: LossCase) -> list[ScenarioChange]:
     return [ScenarioChange(node=node) for node in case.run.scenario.cluster.nodes if node != case.lost[0].node]
 
 
-def other_times(case: LossCase) -> list[ScenarioChange]:
+def list_other_times(case: LossCase) -> list[ScenarioChange]:
     """Return one time in each interval between two events, nearest interval first."""
     happened = {event.at for event in case.verdict.history} | set(_borders(case.run.open))
     instants = sorted({0, *happened} - {case.when})
@@ -88,7 +88,7 @@ def _borders(scenario: Scenario) -> Iterator[int]:
             yield from (step.when.time.low, step.when.time.high)
 
 
-def commands_around(case: LossCase, node: str | None = None) -> Iterator[ScenarioChange]:
+def propose_added_commands(case: LossCase, node: str | None = None) -> Iterator[ScenarioChange]:
     """Yield changes that add commands before and after the step on `node` (None: its own node), fewest first.
 
     The commands bring its resources online there, make them save, or recreate their checkpoints. For a key in the
@@ -121,15 +121,17 @@ def _around(case: LossCase, node: str | None) -> Iterator[tuple[tuple[str, ...],
             yield from (((), (add,)), ((remove,), (add,)), ((), (remove, add)))
 
 
-def commands_later(case: LossCase) -> Iterator[ScenarioChange]:
+def propose_retimed_commands(case: LossCase) -> Iterator[ScenarioChange]:
     """Yield added commands combined with another time: the last resort if neither helps alone."""
-    nodes = (None, *(change.node for change in other_nodes(case)))
-    around = [change for node in nodes for change in commands_around(case, node) if change.before or change.after]
+    nodes = (None, *(change.node for change in list_other_nodes(case)))
+    around = [
+        change for node in nodes for change in propose_added_commands(case, node) if change.before or change.after
+    ]
     short = [change for change in around if len(change.before) + len(change.after) <= 2]
-    yield from (replace(each, at=time.at) for time in other_times(case)[:NEAREST_TIMES] for each in short)
+    yield from (replace(each, at=time.at) for time in list_other_times(case)[:NEAREST_TIMES] for each in short)
 
 
-def setting_changes(case: LossCase) -> Iterator[ScenarioChange]:
+def propose_setting_changes(case: LossCase) -> Iterator[ScenarioChange]:
     """Yield changed cluster settings: an additional save trigger, or a restore that keeps local values."""
     obliged = case.run.scenario.cluster.obligations
     for switch in ("saves_on_change", "saves_on_offline", "saves_on_failure"):

@@ -11,7 +11,7 @@ from failsim.json_types import JsonObject
 from failsim.judge.monitor import Monitor
 
 
-class Accounts(Struct):
+class MergedAccounts(Struct):
     """The entries of all runs so far. `not_reached` is None until a run has ended.
 
     A search drops a run that arrives at a known state. That loses no unresolved or assumed entry, because these are
@@ -26,9 +26,9 @@ class Accounts(Struct):
         """Include a run that has ended; None: one that failsim could not finish."""
         if monitor is not None:
             unresolved, assumed = (dict.fromkeys(monitor.entries(each)) for each in (Status.UNRESOLVED, Status.ASSUMED))
-            self.merge(Accounts(unresolved, assumed, monitor.entries(Status.NOT_REACHED)))
+            self.merge(MergedAccounts(unresolved, assumed, monitor.entries(Status.NOT_REACHED)))
 
-    def merge(self, other: Accounts) -> None:
+    def merge(self, other: MergedAccounts) -> None:
         """Include the runs of another part of the search."""
         self.unresolved |= other.unresolved
         self.assumptions |= other.assumptions

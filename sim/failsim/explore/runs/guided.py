@@ -24,7 +24,7 @@ MAGNITUDES = range(10, 27)
 """The distances, as powers of two of microseconds: about a millisecond to about two minutes."""
 
 
-def guided_source(
+def make_guided_source(
     scenario: Scenario, seed: int, *, policy: Policy | None = None, until: int | None = None
 ) -> ChoiceSource:
     """Return the choice source for a seed's guided run. Pinned choices keep their values."""

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 import msgspec
 
 from failsim.checkpoint.policy import Policy
-from failsim.explore.runs.guided import guided_source
+from failsim.explore.runs.guided import make_guided_source
 from failsim.explore.runs.rerun import RunResult, make_token, run_scenario
 from failsim.history.account import Entry
 from failsim.history.fates import Cause, Fate
@@ -31,7 +31,7 @@ class Outcome(msgspec.Struct, frozen=True, array_like=True):
     failures: tuple[str, ...] = ()
 
 
-class Batch(msgspec.Struct, frozen=True, array_like=True):
+class SeedBatch(msgspec.Struct, frozen=True, array_like=True):
     """The outcomes of consecutive seeds from `first`. `seeds`: for each, an index into `outcomes`.
 
     `unresolved`: the unresolved commands, each with its first seed; None in journals that did not store them.
@@ -68,7 +68,7 @@ class SweepJob(msgspec.Struct, frozen=True):
     def told(self, seed: int) -> RunResult:
         """The run of a seed: that of `failsim run --seed`, or the guided one."""
         if self.guided:
-            source = guided_source(self.scenario, seed, policy=self.policy, until=self.until)
+            source = make_guided_source(self.scenario, seed, policy=self.policy, until=self.until)
             return run_scenario(self.scenario, policy=self.policy, until=self.until, source=source)
         return run_scenario(self.scenario, seed=seed, policy=self.policy, until=self.until)
 
@@ -88,12 +88,12 @@ class SweepJob(msgspec.Struct, frozen=True):
         try:
             told = self.told(seed)
             verdict = Verdict(told.history, monitor=told.monitor)
-            return outcome_of(verdict), verdict.unresolved if self.scenario.scripted else ()
+            return summarize_outcome(verdict), verdict.unresolved if self.scenario.scripted else ()
         except AssertionError as broken:
             return Outcome(failures=(f"{BUG}: {broken}",)), ()
 
 
-def outcome_of(verdict: Verdict) -> Outcome:
+def summarize_outcome(verdict: Verdict) -> Outcome:
     writes = []
     for label, judged in verdict.fates.items():
         fates = {fate for fate, _ in judged}
@@ -103,7 +103,7 @@ def outcome_of(verdict: Verdict) -> Outcome:
     return Outcome(tuple(writes), tuple(anomalies), verdict.failures)
 
 
-def run_batch(work: SweepJob, first: int, end: int) -> Batch:
+def run_batch(work: SweepJob, first: int, end: int) -> SeedBatch:
     """Run the seeds from `first` up to `end`. This is the task that executors receive."""
     numbers: dict[Outcome, int] = {}
     unresolved: dict[Entry, int] = {}
@@ -113,4 +113,4 @@ def run_batch(work: SweepJob, first: int, end: int) -> Batch:
         seeds.append(numbers.setdefault(come_to, len(numbers)))
         for entry in entries:
             unresolved.setdefault(entry, seed)
-    return Batch(first, tuple(numbers), tuple(seeds), unresolved=tuple(unresolved.items()))
+    return SeedBatch(first, tuple(numbers), tuple(seeds), unresolved=tuple(unresolved.items()))

@@ -28,11 +28,11 @@ def inline_choices(document: Document, choices: Mapping[str, int], until: int) -
             time = left.pop(f"may/{number}/at/{each}", 0)
             steps.append(_step({"at": format_time(time), **fault}, len(steps) + 1, left))
     found = {key: each for key, each in document.items() if key not in ("steps", "may", "choices", "until", "expect")}
-    found |= {"steps": steps, "until": document.get("until", format_time(until)), **choices_section(left)}
+    found |= {"steps": steps, "until": document.get("until", format_time(until)), **build_choices_section(left)}
     return found | ({"expect": document["expect"]} if "expect" in document else {})
 
 
-def choices_section(choices: Mapping[str, int]) -> Document:
+def build_choices_section(choices: Mapping[str, int]) -> Document:
     """Return the `choices:` section for these choices, with times formatted and alternatives as numbers."""
     shown = {
         name: each if name.startswith(ALTERNATIVES) and "/at/" not in name else format_time(each)

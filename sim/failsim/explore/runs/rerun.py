@@ -53,10 +53,10 @@ def run_scenario(
     if departure is None and pinned is None:
         late = next((name for name in running.missed if name in scenario.choices), None)
         departure = late and f"choice '{late}' comes after the end of the run"
-    return RunResult(history=history, monitor=monitor_of(running.world), taken=choices.taken, departure=departure)
+    return RunResult(history=history, monitor=get_run_monitor(running.world), taken=choices.taken, departure=departure)
 
 
-def monitor_of(world: World) -> Monitor:
+def get_run_monitor(world: World) -> Monitor:
     """Return the monitor that judges the run as it progresses."""
     monitor = world.recorder.ledger
     assert isinstance(monitor, Monitor), "an explored run is judged as it goes"
@@ -97,7 +97,7 @@ def make_token(
     return encode_token(make_recipe(scenario, told, seed=seed, policy=policy, until=until))
 
 
-def scenario_of(found: ReplayRecipe) -> Scenario:
+def load_recipe_scenario(found: ReplayRecipe) -> Scenario:
     """Return a recipe's scenario. Raises TokenError if its file is missing, and ScenarioError."""
     if found.scenario is not None:
         return found.scenario
@@ -114,7 +114,7 @@ def replay_recipe(found: ReplayRecipe, scenario: Scenario) -> RunResult:
         scenario, seed=found.seed, policy=found.policy, until=found.until, source=source, pinned=found.choices
     )
     if told.departure is None and not _is_that(found, told.history):
-        changed = "the scenario" if is_other_scenario(found, scenario) else "failsim"
+        changed = "the scenario" if has_scenario_changed(found, scenario) else "failsim"
         departure = f"the run differs from the recorded one, because {changed} has changed"
         return msgspec.structs.replace(told, departure=departure)
     return told
@@ -134,6 +134,6 @@ def _as_named(found: ReplayRecipe, history: tuple[AnyEvent, ...]) -> tuple[AnyEv
     return (msgspec.structs.replace(begin, file=PureWindowsPath(found.file).name), *history[1:])
 
 
-def is_other_scenario(found: ReplayRecipe, scenario: Scenario) -> bool:
+def has_scenario_changed(found: ReplayRecipe, scenario: Scenario) -> bool:
     """Return whether the scenario's bytes differ from those that the token was made from."""
     return not scenario.sha256.startswith(found.sha256)

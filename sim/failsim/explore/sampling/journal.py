@@ -15,7 +15,7 @@ from pathlib import Path
 
 import msgspec
 
-from failsim.explore.runs.outcome import Batch
+from failsim.explore.runs.outcome import SeedBatch
 
 FORMAT = 1
 NAME = "sweep.log"
@@ -59,7 +59,7 @@ class SweepJournal:
         except OSError as error:
             raise JournalError(f"{folder}: cannot use this folder: {error.strerror}; choose another one") from None
         lines = list(_whole(data))
-        self.batches: list[Batch] = []
+        self.batches: list[SeedBatch] = []
         self._torn = bool(data) and not data.endswith(b"\n")
         if not lines:
             self._append(msgspec.json.encode(heading))
@@ -72,7 +72,7 @@ class SweepJournal:
             if not any(_overlap(batch, other) for other in self.batches):
                 self.batches.append(batch)
 
-    def append(self, batch: Batch) -> None:
+    def append(self, batch: SeedBatch) -> None:
         self.batches.append(batch)
         self._append(msgspec.json.encode(batch))
 
@@ -125,13 +125,13 @@ def _whole(data: bytes) -> Iterator[bytes]:
             yield content
 
 
-def _overlap(one: Batch, other: Batch) -> bool:
+def _overlap(one: SeedBatch, other: SeedBatch) -> bool:
     return one.first < other.end and other.first < one.end
 
 
-def _batch(line: bytes) -> Batch | None:
+def _batch(line: bytes) -> SeedBatch | None:
     """Decode a batch. Return None for a duplicate header from a concurrent sweep."""
     try:
-        return msgspec.json.decode(line, type=Batch)
+        return msgspec.json.decode(line, type=SeedBatch)
     except msgspec.MsgspecError:
         return None

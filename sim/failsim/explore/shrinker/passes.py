@@ -21,7 +21,7 @@ NICE = [f"{number}{unit}" for unit in ("s", "min") for number in (1, 2, 5, 10, 2
 """Round times."""
 
 
-def without_runs_of_steps(document: Document) -> list[Document]:
+def drop_step_ranges(document: Document) -> list[Document]:
     """Remove consecutive steps: half of them, a quarter, and so on down to one."""
     count = len(document["steps"])
     found: list[list[int]] = []
@@ -33,7 +33,7 @@ def without_runs_of_steps(document: Document) -> list[Document]:
     return [select_steps(document, kept) for kept in found]
 
 
-def without_pairs_of_steps(document: Document) -> list[Document]:
+def drop_step_pairs(document: Document) -> list[Document]:
     """Remove two steps that can only go together, such as a crash and the boot after it."""
     count = len(document["steps"])
     return [
@@ -43,7 +43,7 @@ def without_pairs_of_steps(document: Document) -> list[Document]:
     ]
 
 
-def without_a_node(document: Document) -> list[Document]:
+def drop_node(document: Document) -> list[Document]:
     """Remove a node and its steps, or replace it with another node."""
     nodes = document["cluster"]["nodes"]
     found = []
@@ -54,14 +54,14 @@ def without_a_node(document: Document) -> list[Document]:
     return found
 
 
-def without_an_entry(document: Document) -> list[Document]:
+def drop_entry(document: Document) -> list[Document]:
     """Remove one entry of any map or list, largest first."""
     places = [place for place in _places(document, ()) if not (place[0] == "steps" and len(place) == 2)]
     places.sort(key=lambda place: (-_size(_at(document, place)), str(place)))
     return [_without(document, place) for place in places]
 
 
-def one_registry(document: Document) -> list[Document]:
+def unify_registries(document: Document) -> list[Document]:
     """Give every node the registry of one node."""
     registry = document.get("registry") or {}
     return [
@@ -71,7 +71,7 @@ def one_registry(document: Document) -> list[Document]:
     ]
 
 
-def one_command(document: Document) -> list[Document]:
+def reduce_commands(document: Document) -> list[Document]:
     """Reduce a step with several commands to one of them, or remove one."""
     found = []
     for number, step in enumerate(document["steps"]):
@@ -85,7 +85,7 @@ def one_command(document: Document) -> list[Document]:
     return found
 
 
-def simple_times(document: Document) -> list[Document]:
+def simplify_times(document: Document) -> list[Document]:
     """Try round times for all steps at once, then for each time, then shorten the gaps between steps."""
     steps = document["steps"]
     found = []
@@ -127,7 +127,7 @@ def collapse_windows(document: Document) -> list[Document]:
     ]
 
 
-def simple_values(document: Document) -> list[Document]:
+def simplify_values(document: Document) -> list[Document]:
     """Use small numbers in registries and commands."""
     found = []
     for place in _places(document.get("registry") or {}, ("registry",)):
@@ -143,7 +143,7 @@ def simple_values(document: Document) -> list[Document]:
     return found
 
 
-def in_order(document: Document) -> list[Document]:
+def sort_steps_by_time(document: Document) -> list[Document]:
     """Sort the steps by time. A step without a time stays after its predecessor."""
     blocks: list[tuple[int, list[int]]] = []
     for number, step in enumerate(document["steps"]):
@@ -156,20 +156,20 @@ def in_order(document: Document) -> list[Document]:
 
 
 PASSES: tuple[ShrinkPass, ...] = (
-    without_runs_of_steps,
-    without_a_node,
-    without_an_entry,
-    one_registry,
-    one_command,
-    without_pairs_of_steps,
-    in_order,
+    drop_step_ranges,
+    drop_node,
+    drop_entry,
+    unify_registries,
+    reduce_commands,
+    drop_step_pairs,
+    sort_steps_by_time,
     collapse_windows,
-    simple_times,
-    simple_values,
+    simplify_times,
+    simplify_values,
 )
 
 
-def inversions(document: Document) -> int:
+def count_inversions(document: Document) -> int:
     """Count the pairs of steps that are out of time order."""
     times = [parse_time(step["at"]) for step in document["steps"] if _is_time(step.get("at"))]
     return sum(after < before for place, after in enumerate(times) for before in times[:place])

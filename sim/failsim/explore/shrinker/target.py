@@ -101,7 +101,7 @@ class AnomalyTarget(msgspec.Struct, frozen=True):
 ShrinkTarget = WriteTarget | FailureTarget | AnomalyTarget
 
 
-def step_of(verdict: Verdict, write: int) -> int:
+def find_step_index(verdict: Verdict, write: int) -> int:
     """The step (from 0) that made a write."""
     monitor = verdict.monitor
     return monitor.commands[monitor.courses[write].event.command].step - 1
@@ -152,7 +152,7 @@ def enumerate_labels(monitor: Monitor) -> list[tuple[int, str | None]]:
 def _of(verdict: Verdict, write: int) -> tuple[ShrinkTarget, int | None]:
     judged = judge(verdict.monitor, write)
     label = verdict.monitor.commands[verdict.monitor.courses[write].event.command].label
-    return WriteTarget(label or "write", judged.fate, judged.cause), step_of(verdict, write)
+    return WriteTarget(label or "write", judged.fate, judged.cause), find_step_index(verdict, write)
 
 
 def _first_story(verdict: Verdict) -> tuple[str, ...]:

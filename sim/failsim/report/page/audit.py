@@ -12,11 +12,11 @@ from failsim.inventory.audit import Audit, Coverage, Finding
 from failsim.registry import as_typed
 from failsim.report.audit import (
     KIND_DESCRIPTIONS,
-    audit_result,
+    decide_audit_result,
     describe_values,
-    fix_heading,
+    format_fix_heading,
     headline,
-    unchecked_items,
+    list_unchecked_items,
 )
 from failsim.report.page.document import fill_template, read_asset
 from failsim.report.page.escaping import escape_invisible
@@ -26,9 +26,9 @@ MAX_EXPANDED = 20
 """The findings of one kind start collapsed if there are more than this."""
 
 
-def audit_page(audit: Audit) -> str:
+def render_audit_page(audit: Audit) -> str:
     """Return the audit as one HTML file."""
-    passed, summary = audit_result(audit)
+    passed, summary = decide_audit_result(audit)
     return fill_template(
         "audit.html",
         read_asset("index.js"),
@@ -37,7 +37,7 @@ def audit_page(audit: Audit) -> str:
         headline=_text(f"{RESULT_WORDS[passed]}: {summary}"),
         findings="".join(_findings(audit)),
         coverage=_coverage(audit.coverage),
-        gaps=_gaps(unchecked_items(audit)),
+        gaps=_gaps(list_unchecked_items(audit)),
     )
 
 
@@ -59,7 +59,7 @@ def _card(finding: Finding, *, unfolded: bool) -> str:
     where = f" on {finding.node}" if finding.node else ""
     why = [finding.why] if finding.value is None else [finding.why, describe_values(finding)]
     lines = "".join(f"<code>{_text(line)}</code>" for line in finding.advice)
-    advice = f'<div class="advice"><p>{_text(fix_heading(finding))}</p><pre>{lines}</pre></div>' if lines else ""
+    advice = f'<div class="advice"><p>{_text(format_fix_heading(finding))}</p><pre>{lines}</pre></div>' if lines else ""
     return (
         f'<details class="card"{" open" if unfolded else ""}><summary><bdi class="label">{_path(what)}</bdi>'
         f'{_text(where)}</summary><div class="story"><ul class="why">{_items(why)}</ul>{advice}</div></details>\n'

@@ -22,11 +22,11 @@ from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_clock
 from failsim.report.page.escaping import escape_invisible
 from failsim.report.page.event_text import EventGroup, describe_event, event_group
-from failsim.report.page.exploration import exploration_data
-from failsim.report.page.interned import Interned
+from failsim.report.page.exploration import build_exploration_data
+from failsim.report.page.interned import InternTable
 from failsim.report.page.lanes import lanes
 from failsim.report.page.registries import registries
-from failsim.report.page.stories import stories
+from failsim.report.page.write_data import stories
 
 SCRIPTS = (
     "words",
@@ -78,7 +78,7 @@ def exploration(
     """
     content = {
         "title": escape_invisible(document["scenario"]),
-        "exploration": exploration_data(document, loss_map, list(runs)),
+        "exploration": build_exploration_data(document, loss_map, list(runs)),
         "runs": [_run("", verdict) for verdict in runs.values()],
     }
     return _document(document["scenario"], content)
@@ -112,8 +112,8 @@ def _settings(verdict: Verdict) -> list[str]:
 
 def _events(verdict: Verdict) -> JsonObject:
     """The events by column; `carried` are the writes that a save or a restore brought along."""
-    texts: Interned[str] = Interned()
-    kinds: Interned[str] = Interned()
+    texts: InternTable[str] = InternTable()
+    kinds: InternTable[str] = InternTable()
     nodes = ["", *verdict.begin.nodes]
     groups = list(EventGroup)
     history = verdict.history

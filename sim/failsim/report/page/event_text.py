@@ -7,7 +7,7 @@ from typing import assert_never
 
 from failsim.history import events
 from failsim.history.events import AnyEvent, Change
-from failsim.judge.explain import describe_misfit
+from failsim.judge.explain import describe_bad_value
 from failsim.registry import as_typed
 
 
@@ -90,7 +90,7 @@ def describe_event(event: AnyEvent) -> str:
             return f"The {resource} process starts and reads this node's registry"
         case events.ProcessEnded(resource=resource, reason=reason, misfit=misfit):
             ends = {"stopped": "stops", "died": "crashes", "killed": "is killed", "terminated": "is terminated"}[reason]
-            because = "" if misfit is None else f" because of {describe_misfit(misfit)}"
+            because = "" if misfit is None else f" because of {describe_bad_value(misfit)}"
             return f"The {resource} process {ends}{because}"
         case events.ResourceCreated(resource=resource, group=name):
             return f"{resource} is created in {name}"

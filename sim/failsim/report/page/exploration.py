@@ -14,12 +14,12 @@ from typing import Any
 from failsim.json_types import JsonObject
 from failsim.report.check import describe_bounds, summarize_fates
 from failsim.report.page.escaping import escape_invisible
-from failsim.report.regions import corners, describe_region, window_name
+from failsim.report.regions import compute_polygon, describe_region, format_window_name
 
 Document = Mapping[str, Any]
 
 
-def exploration_data(document: Document, loss_map: Document | None, runs: Sequence[str]) -> JsonObject:
+def build_exploration_data(document: Document, loss_map: Document | None, runs: Sequence[str]) -> JsonObject:
     """Return the page data. `runs` are the replay tokens of the included runs, in order."""
     numbers = {token: number for number, token in enumerate(runs)}
     writes = document["writes"].items()
@@ -95,7 +95,7 @@ def _outcomes(shares: Document, numbers: Mapping[str, int]) -> Iterator[JsonObje
 def _map(document: Document) -> JsonObject:
     windows = document["windows"]
     named = document if "axes" in document else None  # a map saved by an earlier release has no names for its axes
-    names = {name: named["axes"][name]["name"] if named else window_name(name) for name in windows}
+    names = {name: named["axes"][name]["name"] if named else format_window_name(name) for name in windows}
     return {
         "windows": [[escape_invisible(names[name]), *map(_micros, ends)] for name, ends in windows.items()],
         "complete": document["complete"],
@@ -106,7 +106,7 @@ def _map(document: Document) -> JsonObject:
                 "bounds": [[*map(_micros, region["bounds"][name])] for name in windows],
                 "difference": [*map(_micros, region.get("difference", ()))],
                 "sum": [*map(_micros, region.get("sum", ()))],
-                "outline": corners(region, [*windows]),
+                "outline": compute_polygon(region, [*windows]),
                 "words": escape_invisible(describe_region(region, named)),
             }
             for region in document["regions"]

@@ -8,7 +8,7 @@ from typing import Generic, TypeVar
 T = TypeVar("T", bound=Hashable)
 
 
-class Interned(Generic[T]):
+class InternTable(Generic[T]):
     """A table that numbers values in order of first use."""
 
     def __init__(self, *first: T) -> None:

@@ -15,14 +15,14 @@ from typing import NamedTuple
 from failsim.history.account import Entry, Location
 from failsim.history.fates import Fate
 from failsim.judge.conditions import OwnerCondition
-from failsim.judge.result import Result, combined
+from failsim.judge.result import Result, combine_results
 from failsim.judge.verdict import Verdict
 from failsim.report import account
 from failsim.report.ignored_sentences import NO_IGNORED_TEXT, IgnoredText
 from failsim.report.page import document
 from failsim.report.page.escaping import escape_invisible
-from failsim.report.result_lines import procedure_summary
-from failsim.report.runbook import without_advice
+from failsim.report.result_lines import summarize_procedure
+from failsim.report.runbook import strip_advice
 from failsim.report.summary import RESULT_WORDS
 
 
@@ -37,7 +37,7 @@ class _Mark(NamedTuple):
 _RANK = ("", "passed", "unclear", "failed")
 
 
-def procedure_page(
+def render_procedure_page(
     verdict: Verdict,
     text: str,
     corrected: str | None,
@@ -53,7 +53,7 @@ def procedure_page(
     `proved`: the combined result of the checks, if any. `conditions`: the owners on which a pass depends.
     `recommended`: what `--fix` does; it replaces each write's advice.
     """
-    verdict = without_advice(verdict) if recommended else verdict
+    verdict = strip_advice(verdict) if recommended else verdict
     lines = text.splitlines()
     told = _told(verdict)
     parts = [
@@ -68,7 +68,7 @@ def procedure_page(
             f'<section class="panel"><h2>Owner of {_text(each.role)}</h2>'
             f"<p>{_text(account.describe_condition(each))}</p>{guard}</section>\n"
         )
-    rests_on = [*rests_on, *account.assumption_lines(verdict.assumptions)]
+    rests_on = [*rests_on, *account.format_assumptions(verdict.assumptions)]
     if corrected is not None:
         made = "".join(_marked(lines, corrected.splitlines()))
         parts.append(
@@ -91,7 +91,7 @@ def procedure_page(
 
 def _headline(verdict: Verdict, conditions: Sequence[OwnerCondition], proved: Result) -> str:
     """The result that the exit code reports, with counts and any failures that are not about a single write."""
-    word = RESULT_WORDS[combined(verdict.passed, proved)]
+    word = RESULT_WORDS[combine_results(verdict.passed, proved)]
     counts = "".join(f"<li><b>{count:,}</b> {what}</li>" for what, count in _counts(verdict).items())
     others = "".join(f"<li>{_text(str(each))}</li>" for each in verdict.failed if each.write is None)
     return (
@@ -112,8 +112,8 @@ def _counts(verdict: Verdict) -> dict[str, int]:
 
 def _summary(verdict: Verdict, conditions: Sequence[OwnerCondition], proved: Result) -> str:
     """The terminal's summary of the run, unless a check found a worse result than this run has."""
-    if combined(verdict.passed, proved) is verdict.passed:
-        return procedure_summary(verdict, conditions)
+    if combine_results(verdict.passed, proved) is verdict.passed:
+        return summarize_procedure(verdict, conditions)
     if proved is False:
         return "the script fails with some timings or faults, although not in the run shown here."
     return "the run shown here passes, but not every timing could be checked."

@@ -21,7 +21,7 @@ from failsim.judge.history_index import HistoryIndex
 from failsim.judge.wording import format_clock
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value, as_typed, diff, physical, type_name, upcase
 from failsim.report.page.escaping import escape_invisible
-from failsim.report.page.interned import Interned
+from failsim.report.page.interned import InternTable
 
 ABSENT, PRESENT = 0, 1
 """The value numbers for a missing item and for an existing key."""
@@ -47,11 +47,11 @@ class _Fold:
         self.nodes = reading.begin.nodes
         self.images: list[ImageName] = list(dict.fromkeys((span.resource, span.key) for span in reading.spans))
         self.roots = relevant_roots(reading)
-        self.keys: Interned[str] = Interned()
+        self.keys: InternTable[str] = InternTable()
         self.cells: dict[tuple[tuple[str, ...], str | None], int] = {}
         self.rows: list[tuple[int, str | None, int]] = []
-        self.values: Interned[Value | int] = Interned(ABSENT, PRESENT)
-        self.standings: Interned[Standing] = Interned(())
+        self.values: InternTable[Value | int] = InternTable(ABSENT, PRESENT)
+        self.standings: InternTable[Standing] = InternTable(())
         self.deltas: list[tuple[int, int, int, int, int]] = []
         self.headings: list[tuple[int, int, str]] = []
 

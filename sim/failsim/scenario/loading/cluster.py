@@ -7,14 +7,14 @@ from failsim.cluster.application import Between, Need, OneOf, Reads
 from failsim.cluster.clocks import NodeClock
 from failsim.cluster.network import DEFAULT, Role
 from failsim.cluster.plan import ClusterPlan, GroupPlan, Policy, QuorumPlan, ResourcePlan, ResourceType
-from failsim.cluster.profile import COUNTS, PERIODS, Profile, Span, Window, release_of, timing
+from failsim.cluster.profile import COUNTS, PERIODS, Profile, Span, Window, resolve_release, timing
 from failsim.cluster.state import State
 from failsim.cluster.votes import Model
 from failsim.commands.arguments import find_name
 from failsim.registry import KeyPath, Value
-from failsim.scenario.loading.source import Source, duplicate, entries, one_or_more, pairs
-from failsim.scenario.schema import RELEASES, release_in
-from failsim.syntax.yaml_document import YamlNode, did_you_mean, one_of, quoted
+from failsim.scenario.loading.source import Source, as_item_list, describe_duplicate, entries, get_mapping_items
+from failsim.scenario.schema import RELEASES, find_release
+from failsim.syntax.yaml_document import YamlNode, did_you_mean, join_with_or, quoted
 
 
 def cluster(source: Source, item: YamlNode) -> ClusterPlan:
@@ -31,10 +31,10 @@ def cluster(source: Source, item: YamlNode) -> ClusterPlan:
         release=release,
         timing=timing(profile, release, _times(source, item.get("timing"))),
         stated_quorum=_quorum(source, item.get("quorum"), nodes),
-        defaults={name: each.value for name, each in pairs(item.get("defaults"))},
+        defaults={name: each.value for name, each in get_mapping_items(item.get("defaults"))},
         policy=Policy.OVERWRITE if policy_item is None else Policy(policy_item.value),
         starts_at=0 if clock_item is None else _time_of_day(clock_item.value),
-        stated_engine={name: each.value for name, each in pairs(item.get("engine"))},
+        stated_engine={name: each.value for name, each in get_mapping_items(item.get("engine"))},
         clocks=_clocks(source, item.get("clocks"), nodes),
         networks=_networks(source, item.get("networks")),
         collected=_collected(source, item.get("collected"), nodes),
@@ -47,7 +47,7 @@ def _collected(source: Source, item: YamlNode | None, nodes: tuple[str, ...]) ->
     if item is None:
         return {}
     found: dict[str, tuple[KeyPath, ...]] = dict.fromkeys(nodes, ())
-    for name, listed in pairs(item):
+    for name, listed in get_mapping_items(item):
         keys = tuple(source.hklm(each, each.value) for each in listed.value)
         for node in nodes if name == "all" else (source.known(item.keys[name], nodes, "node"),):
             found[node] += keys
@@ -60,24 +60,24 @@ def _groups(
     """Return the groups and the resources, each by name."""
     groups: dict[str, GroupPlan] = {}
     resources: dict[str, ResourcePlan] = {}
-    for name, group_item in pairs(item.get("groups")):
+    for name, group_item in get_mapping_items(item.get("groups")):
         place = item.value["groups"].keys[name]
         if find_name(name, groups) is not None:
-            raise source.fail(place, duplicate("group", name))
+            raise source.fail(place, describe_duplicate("group", name))
         members = None if group_item.value is None else group_item.get("resources")
-        for resource, resource_item in pairs(members):
+        for resource, resource_item in get_mapping_items(members):
             assert members is not None
             if find_name(resource, resources) is not None:
                 problem = f"duplicate resource {quoted(resource)}; resource names must be unique in the cluster"
                 raise source.fail(members.keys[resource], problem)
             resources[resource] = _resource(
-                source, resource, name, resource_item, [each for each, _ in pairs(members)], nodes
+                source, resource, name, resource_item, [each for each, _ in get_mapping_items(members)], nodes
             )
         stated = None if group_item.value is None else group_item.get("owner")
         groups[name] = GroupPlan(
             name=name,
             preferred_owners=_owners(source, group_item, nodes),
-            resources=tuple(each for each, _ in pairs(members)),
+            resources=tuple(each for each, _ in get_mapping_items(members)),
             properties={} if group_item.value is None else _properties(source, group_item, database.GROUP_COMMON),
             owner="" if stated is None else source.known(stated, nodes, "node"),
         )
@@ -200,7 +200,7 @@ def _checkpoint_key(source: Source, item: YamlNode) -> KeyPath:
 
 def _needs(source: Source, item: YamlNode | None) -> tuple[Need, ...]:
     found = []
-    for text, values in pairs(item):
+    for text, values in get_mapping_items(item):
         assert item is not None
         key = source.hklm(item.keys[text], text)
         for name, allowed in values.items():
@@ -210,7 +210,7 @@ def _needs(source: Source, item: YamlNode | None) -> tuple[Need, ...]:
 
 def _allowed(source: Source, item: YamlNode) -> Between | OneOf:
     if not isinstance(item.value, dict):
-        return OneOf(tuple(each.value for each in one_or_more(item)))
+        return OneOf(tuple(each.value for each in as_item_list(item)))
     low, high = (each.value for each in item.value["between"].value)
     if low > high:
         raise source.fail(item.value["between"], "the range is empty; put the smaller number first")
@@ -219,18 +219,18 @@ def _allowed(source: Source, item: YamlNode) -> Between | OneOf:
 
 def _properties(source: Source, item: YamlNode, known: dict[str, str]) -> dict[str, Value]:
     found = item.get("properties")
-    return {name: _prop(source, item, name, value, known) for name, value in pairs(found)}
+    return {name: _prop(source, item, name, value, known) for name, value in get_mapping_items(found)}
 
 
 def _with_parameters(source: Source, item: YamlNode, properties: dict[str, Value]) -> dict[str, Value]:
     """Return a resource's `properties`, followed by its `parameters` (private properties of any name)."""
     found = dict(properties)
-    for name, value in pairs(item.get("parameters")):
+    for name, value in get_mapping_items(item.get("parameters")):
         place = item.value["parameters"].keys[name]
         if find_name(name, database.COMMON) is not None:
             raise source.fail(place, f"{quoted(name)} is a common property; move it to 'properties'")
         if find_name(name, found) is not None:
-            raise source.fail(place, duplicate("parameter", name))
+            raise source.fail(place, describe_duplicate("parameter", name))
         found[name] = source.value(value)
     return found
 
@@ -251,7 +251,7 @@ def _quorum(source: Source, item: YamlNode | None, nodes: tuple[str, ...]) -> Qu
     """Load the quorum settings. An `nt4` scenario may include them for runs under `wsfc`."""
     if item is None:
         return QuorumPlan()
-    stated = dict(pairs(item))
+    stated = dict(get_mapping_items(item))
     model = None if "model" not in stated else Model(stated["model"].value)
     if model is Model.NODE_AND_SHARE and "witness" not in stated:
         raise source.fail(stated["model"], f"'{model}' requires a file share; add 'witness: \\\\SERVER\\SHARE'")
@@ -280,7 +280,7 @@ def _networks(source: Source, item: YamlNode | None) -> dict[str, Role]:
     found: dict[str, Role] = {}
     for name, each in item.items():
         if find_name(name, found) is not None:
-            raise source.fail(item.keys[name], duplicate("network", name))
+            raise source.fail(item.keys[name], describe_duplicate("network", name))
         found[name] = Role(each.value["role"].value)
     if not any(role.between_nodes for role in found.values()):
         raise source.fail(item, "no network connects the nodes; set one network's role to 'internal' or 'mixed'")
@@ -289,7 +289,7 @@ def _networks(source: Source, item: YamlNode | None) -> dict[str, Role]:
 
 def _clocks(source: Source, item: YamlNode | None, nodes: tuple[str, ...]) -> dict[str, NodeClock]:
     found: dict[str, NodeClock] = {}
-    for name, each in pairs(item):
+    for name, each in get_mapping_items(item):
         assert item is not None
         node = source.known(item.keys[name], nodes, "node")
         ahead, behind, drift = each.get("ahead"), each.get("behind"), each.get("drift")
@@ -304,11 +304,11 @@ def _version(source: Source, profile_item: YamlNode | None, release_item: YamlNo
     """Return the profile and the release. A release alone implies its profile."""
     stated = None if profile_item is None else Profile(profile_item.value)
     if release_item is None:
-        return stated or Profile.NT4, release_of(stated or Profile.NT4)
+        return stated or Profile.NT4, resolve_release(stated or Profile.NT4)
     release = str(release_item.value)
     if release not in RELEASES:
-        meant = release_in(release)
-        hint = f"did you mean '{meant}'?" if meant else f"must be {one_of(RELEASES)}"
+        meant = find_release(release)
+        hint = f"did you mean '{meant}'?" if meant else f"must be {join_with_or(RELEASES)}"
         raise source.fail(release_item, f"unknown release {quoted(release)}; {hint}")
     profile = RELEASES[release]
     if stated not in (None, profile):
@@ -318,7 +318,9 @@ def _version(source: Source, profile_item: YamlNode | None, release_item: YamlNo
 
 
 def _times(source: Source, item: YamlNode | None) -> dict[str, Span]:
-    return {name: each.value if name in COUNTS else _timer(source, name, each) for name, each in pairs(item)}
+    return {
+        name: each.value if name in COUNTS else _timer(source, name, each) for name, each in get_mapping_items(item)
+    }
 
 
 def _timer(source: Source, name: str, item: YamlNode) -> Span:

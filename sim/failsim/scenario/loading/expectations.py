@@ -10,22 +10,26 @@ from failsim.commands.arguments import find_name
 from failsim.history.expect import Expect, ExpectedResource, ExpectedValue, ExpectedWrite, Invariant
 from failsim.history.fates import AnomalyKind, Cause, Fate
 from failsim.registry import KeyPath, physical
-from failsim.scenario.loading.source import Source, invalid_key, one_or_more, pairs
-from failsim.scenario.loading.steps import Steps
+from failsim.scenario.loading.source import Source, as_item_list, describe_invalid_key, get_mapping_items
+from failsim.scenario.loading.steps import StepLoader
 from failsim.scenario.model import App, Do, Step
-from failsim.syntax.yaml_document import YamlNode, did_you_mean, one_line, quoted
+from failsim.syntax.yaml_document import YamlNode, did_you_mean, escape_to_one_line, quoted
 
 STATES = ("Online", "Offline", "Failed", "OnlinePending", "OfflinePending")
 
 
-def expect(source: Source, steps: Steps, item: YamlNode | None) -> Expect:
+def expect(source: Source, steps: StepLoader, item: YamlNode | None) -> Expect:
     if item is None:
         return Expect()
     anomalies, events, changes = item.get("anomalies"), item.get("events"), item.get("changes")
     return Expect(
-        writes={label: _expected_write(source, steps, item, label, each) for label, each in pairs(item.get("writes"))},
+        writes={
+            label: _expected_write(source, steps, item, label, each)
+            for label, each in get_mapping_items(item.get("writes"))
+        },
         resources=dict(
-            _expected_resource(source, steps, item, name, each) for name, each in pairs(item.get("resources"))
+            _expected_resource(source, steps, item, name, each)
+            for name, each in get_mapping_items(item.get("resources"))
         ),
         registry=tuple(_expected_values(source, steps, item.get("registry"))),
         events=None if events is None else tuple(each.value for each in events.value),
@@ -34,7 +38,7 @@ def expect(source: Source, steps: Steps, item: YamlNode | None) -> Expect:
     )
 
 
-def labelled(steps: tuple[Step, ...], expected: Expect) -> tuple[Step, ...]:
+def add_default_labels(steps: tuple[Step, ...], expected: Expect) -> tuple[Step, ...]:
     """Label each unlabelled command step if `changes` is expected, because results identify changes by label."""
     if expected.changes is None:
         return steps
@@ -44,16 +48,18 @@ def labelled(steps: tuple[Step, ...], expected: Expect) -> tuple[Step, ...]:
     )
 
 
-def _expected_write(source: Source, steps: Steps, item: YamlNode, label: str, each: YamlNode) -> ExpectedWrite:
+def _expected_write(source: Source, steps: StepLoader, item: YamlNode, label: str, each: YamlNode) -> ExpectedWrite:
     of_a_script = steps.scripts and re.match(r"lines? \d+", label)
     if label not in steps.labels and not of_a_script:
         place = item.value["writes"].keys[label]
-        hint = did_you_mean(label, steps.labels) if steps.labels else f"; add 'as: {one_line(label)}' to a step"
+        hint = (
+            did_you_mean(label, steps.labels) if steps.labels else f"; add 'as: {escape_to_one_line(label)}' to a step"
+        )
         raise source.fail(place, f"no step has the label {quoted(label)}{hint}")
     fate = each.value["fate"] if isinstance(each.value, dict) else each
     cause = each.get("cause") if isinstance(each.value, dict) else None
-    fates = tuple(Fate(word.value) for word in one_or_more(fate))
-    causes = () if cause is None else tuple(Cause(word.value) for word in one_or_more(cause))
+    fates = tuple(Fate(word.value) for word in as_item_list(fate))
+    causes = () if cause is None else tuple(Cause(word.value) for word in as_item_list(cause))
     if causes and not {Fate.LOST, Fate.STRANDED, Fate.UNKNOWN} & set(fates):
         assert cause is not None
         raise source.fail(
@@ -63,7 +69,7 @@ def _expected_write(source: Source, steps: Steps, item: YamlNode, label: str, ea
 
 
 def _expected_resource(
-    source: Source, steps: Steps, item: YamlNode, name: str, each: YamlNode
+    source: Source, steps: StepLoader, item: YamlNode, name: str, each: YamlNode
 ) -> tuple[str, ExpectedResource]:
     place = item.value["resources"].keys[name]
     found = find_name(name, steps.resources)
@@ -77,9 +83,9 @@ def _expected_resource(
     )
 
 
-def _expected_values(source: Source, steps: Steps, item: YamlNode | None) -> list[ExpectedValue]:
+def _expected_values(source: Source, steps: StepLoader, item: YamlNode | None) -> list[ExpectedValue]:
     found = []
-    for name, keys in pairs(item):
+    for name, keys in get_mapping_items(item):
         assert item is not None
         node = find_name(name, steps.plan.nodes)
         if node is None:
@@ -88,18 +94,20 @@ def _expected_values(source: Source, steps: Steps, item: YamlNode | None) -> lis
             try:
                 key = physical(KeyPath.parse_hklm(text))
             except ValueError:
-                raise source.fail(keys.keys[text], invalid_key(text)) from None
+                raise source.fail(keys.keys[text], describe_invalid_key(text)) from None
             found.append(ExpectedValue(node, key, None, present=values.value is not None))
             if values.value == {}:
                 continue
-            for value_name, value in pairs(None if values.value is None else values):
+            for value_name, value in get_mapping_items(None if values.value is None else values):
                 found.append(_expected_value(source, steps, node, key, value_name, value))
             if values.value is not None and all(each.value is None for _, each in values.items()):
                 found = [each for each in found if not (each.node == node and each.key == key and each.name is None)]
     return found
 
 
-def _expected_value(source: Source, steps: Steps, node: str, key: KeyPath, name: str, item: YamlNode) -> ExpectedValue:
+def _expected_value(
+    source: Source, steps: StepLoader, node: str, key: KeyPath, name: str, item: YamlNode
+) -> ExpectedValue:
     name = "" if name == "(default)" else name
     if item.value is None:
         return ExpectedValue(node, key, name, present=False)

@@ -8,7 +8,7 @@ from failsim.cluster.plan import ClusterPlan
 from failsim.commands.arguments import find_name
 from failsim.registry import EMPTY, HiveError, KeyPath, KeyTree, apply_reg, as_typed, in_view, physical, read_hive
 from failsim.registry.hive import SIGNATURE
-from failsim.scenario.loading.source import Source, duplicate, pairs
+from failsim.scenario.loading.source import Source, describe_duplicate, get_mapping_items
 from failsim.syntax.yaml_document import YamlNode, did_you_mean, quoted
 
 
@@ -17,7 +17,7 @@ def registry(source: Source, plan: ClusterPlan, item: YamlNode | None) -> dict[s
     trees = dict.fromkeys(plan.nodes, EMPTY)
     own: dict[str, YamlNode] = {}
     keys = list(dict.fromkeys(physical(key) for resource in plan.resources.values() for key in resource.checkpoints))
-    for name, each in pairs(item):
+    for name, each in get_mapping_items(item):
         assert item is not None
         if name == "all":
             for node in trees:
@@ -28,7 +28,7 @@ def registry(source: Source, plan: ClusterPlan, item: YamlNode | None) -> dict[s
                 hint = did_you_mean(name, ("all", *plan.nodes))
                 raise source.fail(item.keys[name], f"unknown node {quoted(name)}{hint}")
             if found in own:
-                raise source.fail(item.keys[name], duplicate("node", name))
+                raise source.fail(item.keys[name], describe_duplicate("node", name))
             own[found] = each
     for node, each in own.items():
         trees[node] = _keys(source, each, trees[node], keys)
@@ -92,7 +92,7 @@ def _keys(source: Source, item: YamlNode, tree: KeyTree, checkpointed: list[KeyP
             if name == "volatile" and isinstance(value.value, bool):
                 continue
             if find_name(name, names) is not None:
-                raise source.fail(each.keys[name], duplicate("value", name))
+                raise source.fail(each.keys[name], describe_duplicate("value", name))
             names.append(name)
             tree = tree.with_value(key, "" if name == "(default)" else name, source.value(value))
     return tree

@@ -55,7 +55,7 @@ class Source:
         names: list[str] = []
         for each in item.value:
             if find_name(each.value, names) is not None:
-                raise self.fail(each, duplicate(kind, each.value))
+                raise self.fail(each, describe_duplicate(kind, each.value))
             names.append(each.value)
         return tuple(names)
 
@@ -94,7 +94,7 @@ class Source:
         try:
             key = physical(KeyPath.parse_hklm(text))
         except ValueError:
-            raise self.fail(item, invalid_key(text)) from None
+            raise self.fail(item, describe_invalid_key(text)) from None
         if not key.names:
             raise self.fail(item, f"{quoted(text)} is the registry root; use a key such as 'HKLM\\SOFTWARE\\Contoso'")
         if database.ROOT.covers(key):
@@ -203,12 +203,12 @@ class Source:
         self.remarks += [line for line in lines if line not in self.remarks]
 
 
-def duplicate(kind: str, name: str) -> str:
+def describe_duplicate(kind: str, name: str) -> str:
     """Return the error message for a name that is used twice."""
     return f"duplicate {kind} {quoted(name)}; names must be unique and are not case-sensitive"
 
 
-def invalid_key(text: str) -> str:
+def describe_invalid_key(text: str) -> str:
     """Return the error message for text that is not a key under HKEY_LOCAL_MACHINE."""
     return f"invalid registry key {quoted(text)}; expected a path such as 'HKLM\\SOFTWARE\\Contoso'"
 
@@ -231,7 +231,7 @@ def alike(name: str, other: str) -> bool:
     return upcase(name) == upcase(other)
 
 
-class Beside(Source):
+class RunbookSource(Source):
     """The source of a runbook. It looks for files in the runbook's folder and ignores their stated directory."""
 
     kind = "script"
@@ -240,7 +240,7 @@ class Beside(Source):
         return super().beside(item, PureWindowsPath(name).name)
 
 
-def pairs(item: YamlNode | None) -> list[tuple[str, YamlNode]]:
+def get_mapping_items(item: YamlNode | None) -> list[tuple[str, YamlNode]]:
     """Return the items of an optional mapping."""
     return [] if item is None or item.value is None else list(item.items())
 
@@ -250,6 +250,6 @@ def entries(item: YamlNode | None) -> list[YamlNode]:
     return [] if item is None else list(item.value)
 
 
-def one_or_more(item: YamlNode) -> list[YamlNode]:
+def as_item_list(item: YamlNode) -> list[YamlNode]:
     """Return the items of a list, or a single item as a list."""
     return list(item.value) if isinstance(item.value, list) else [item]

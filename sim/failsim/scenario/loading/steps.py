@@ -27,10 +27,16 @@ from failsim.commands.requests import (
 from failsim.registry import HiveError, KeyTree, read_hive, upcase
 from failsim.registry.reg_text import RegFile
 from failsim.scenario.loading.faults import ABOUT_NETWORKS, fault
-from failsim.scenario.loading.source import Source, entries, one_or_more
+from failsim.scenario.loading.source import Source, as_item_list, entries
 from failsim.scenario.model import After, App, At, Do, Fault, May, Place, Script, Step
-from failsim.shells.environment import ScriptEnvironment, names_of
-from failsim.shells.input_validation import INPUT_KEYS, InputError, check_inputs_for_shell, validate_inputs, with_inputs
+from failsim.shells.environment import ScriptEnvironment, collect_cluster_names
+from failsim.shells.input_validation import (
+    INPUT_KEYS,
+    InputError,
+    check_inputs_for_shell,
+    join_text_and_inputs,
+    validate_inputs,
+)
 from failsim.shells.launch import SHELLS, start_script
 from failsim.syntax.errors import ParseError
 from failsim.syntax.yaml_document import ScenarioError, YamlNode, quoted
@@ -45,7 +51,7 @@ class _MoreThanPlainError(ScenarioError):
     """A line is not a plain command, but a shell may be able to run it."""
 
 
-class Steps:
+class StepLoader:
     """A loader that reads steps in order, so that a step can refer to objects that earlier steps create."""
 
     def __init__(self, source: Source, plan: ClusterPlan, *, stored: bool = False) -> None:
@@ -122,7 +128,7 @@ class Steps:
         text, on, shell, pace = item.value["script"], item.get("on"), item.get("shell"), item.get("pace")
         node = self.plan.nodes[0] if on is None else self._source.known(on, self.plan.nodes, "node")
         named = "powershell" if shell is None else self._source.known(shell, tuple(SHELLS), "shell")
-        around = ScriptEnvironment(names_of(self.plan), node)
+        around = ScriptEnvironment(collect_cluster_names(self.plan), node)
         try:
             inputs = validate_inputs(**{key: _as_written(item.value[key]) for key in INPUT_KEYS if key in item.value})
             check_inputs_for_shell(inputs, named, around)
@@ -136,13 +142,13 @@ class Steps:
         self.scripts = True
         self._scripts.append(text.value)
         length = 0 if pace is None else self._source.span(pace)
-        files = self._source.named_in(with_inputs(text.value, inputs))
+        files = self._source.named_in(join_text_and_inputs(text.value, inputs))
         whole = _lines_above(item) + text.value
         return Script(named, whole, node, "script", length, files, self._source.code_page, inputs)
 
     def _typed(self, item: YamlNode) -> Do | App | Script:
         """Load `do:` as plain commands, lowering the lines if necessary, or else as a script."""
-        there, lines = self._behind_prompts(one_or_more(item.value["do"]))
+        there, lines = self._behind_prompts(as_item_list(item.value["do"]))
         text = "\n".join(line.value for line in lines)
         alone = "app" not in item.value and "view" not in item.value
         try:
@@ -210,11 +216,11 @@ class Steps:
     def _known(self, item: YamlNode, shell: str, text: str, node: str) -> bool:
         """Return whether the shell can analyze the whole text. Raises ScenarioError."""
         from failsim.shells.lowering import is_analyzable  # noqa: PLC0415 - as above
-        from failsim.shells.powershell.self_contained import runs_alone  # noqa: PLC0415 - as above
+        from failsim.shells.powershell.self_contained import is_self_contained  # noqa: PLC0415 - as above
 
         around = ScriptEnvironment(self._names(), node, self._source.named_in(text))
         try:
-            return is_analyzable(shell, text, around) if shell == "cmd" else runs_alone(text)
+            return is_analyzable(shell, text, around) if shell == "cmd" else is_self_contained(text)
         except CommandError as error:
             raise self._source.fail(item.value["do"], error.problem, error.offset) from None
 
@@ -247,7 +253,7 @@ class Steps:
         return App(resource, tuple(commands))
 
     def _names(self) -> ClusterNames:
-        return replace(names_of(self.plan), groups=self.groups, resources=self.resources)
+        return replace(collect_cluster_names(self.plan), groups=self.groups, resources=self.resources)
 
     def _made(self, command: Command) -> None:
         """Record a created resource or group, so that later steps can refer to it."""

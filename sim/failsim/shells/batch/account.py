@@ -13,9 +13,9 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from failsim.history.account import Entry, Location, Status
-from failsim.shells.batch.command_sites import SiteIndex, classify_site, index_sites, numbers_in
-from failsim.shells.reasons import Reason, code_of, remedy_of
-from failsim.syntax.batch import For, Node, SimpleCommand, commands_in
+from failsim.shells.batch.command_sites import SiteIndex, classify_site, index_sites, site_numbers_in_mask
+from failsim.shells.reasons import Reason, get_reason_code, get_remedy
+from failsim.syntax.batch import For, Node, SimpleCommand, list_commands
 
 NO_EVIDENCE = "failsim did not run this command and could not determine why"
 ONLY_ROUTINES = Reason("the file defines subroutines but never calls them", "add a line that calls the subroutine")
@@ -43,7 +43,7 @@ class BatchSource(Struct, frozen=True):
         return 1 << numbers[min(command.order, len(numbers) - 1)] if numbers else 0
 
 
-class Evidence(Struct, frozen=True):
+class BatchCoverage(Struct, frozen=True):
     """The evidence for one source. Every field but `called_at` holds sets of points.
 
     `ahead`: changes neither read nor jumped over. `pending`: read, and still without evidence.
@@ -71,7 +71,7 @@ class BatchAccount:
 
     __slots__ = ("_evidence",)
 
-    def __init__(self, evidence: dict[BatchSource, Evidence] | None = None) -> None:
+    def __init__(self, evidence: dict[BatchSource, BatchCoverage] | None = None) -> None:
         self._evidence = evidence or {}
 
     def copy(self) -> BatchAccount:
@@ -91,7 +91,7 @@ class BatchAccount:
         """A text begins to run."""
         if changes := source.inventory.changes:
             self._evidence[source] = replace(
-                self._evidence.get(source, Evidence(0)), ahead=changes, called_at=called_at
+                self._evidence.get(source, BatchCoverage(0)), ahead=changes, called_at=called_at
             )
 
     def read(self, source: BatchSource, after: int, last: int, node: Node) -> None:
@@ -103,7 +103,7 @@ class BatchAccount:
         if not points:
             return
         self._evidence[source] = replace(found, ahead=found.ahead & ~points, pending=found.pending | points)
-        counts = Counter(command.line if source.line is None else 1 for command in commands_in(node))
+        counts = Counter(command.line if source.line is None else 1 for command in list_commands(node))
         for line in range(after + 1, last + 1):
             if line in inventory.unparsed and not counts[line]:
                 self._execute(source, inventory.between(line - 1, line))
@@ -124,15 +124,15 @@ class BatchAccount:
     def skip(self, source: BatchSource, nodes: Iterable[Node | None], why: str) -> None:
         """These commands did not run, and would not have run on the real cluster either."""
         if source in self._evidence:
-            self._skip(source, _points(source, (each for node in nodes for each in commands_in(node))), why)
+            self._skip(source, _points(source, (each for node in nodes for each in list_commands(node))), why)
 
     def _skip(self, source: BatchSource, points: int, why: str) -> None:
         found = self._skipped(source, points, why)
         self._evidence[source] = replace(found, pending=found.pending & ~points)
 
-    def _skipped(self, source: BatchSource, points: int, why: str) -> Evidence:
+    def _skipped(self, source: BatchSource, points: int, why: str) -> BatchCoverage:
         found, inventory = self._evidence[source], source.inventory
-        if code_of(why) == GUESSED:
+        if get_reason_code(why) == GUESSED:
             changes = (points | inventory.behind(points)) & inventory.changes
             return replace(found, doubted=_with(found.doubted, changes, why, found.called_at))
         return replace(found, skipped=_with(found.skipped, points, why, found.called_at))
@@ -142,7 +142,7 @@ class BatchAccount:
         if source not in self._evidence:
             return
         inventory = source.inventory
-        for command in (each for node in nodes for each in commands_in(node)):
+        for command in (each for node in nodes for each in list_commands(node)):
             points = source.points(command)
             if classify_site(command).kind == "change" or inventory.behind(points) & inventory.changes:
                 self.miss_points(source, points, why)
@@ -186,15 +186,15 @@ class BatchAccount:
         """The commands that are unresolved or were not reached."""
         for source, found in self._evidence.items():
             listed = source.inventory.changes | source.inventory.jumps | _union(found.missed)
-            for number in numbers_in(listed & ~found.reported):
+            for number in site_numbers_in_mask(listed & ~found.reported):
                 if (outcome := _outcome(source, found, number)) is not None:
                     status, why, called_at = outcome
                     point = source.inventory.points[number]
                     location = Location(source.line or point.line, source.file, called_at)
-                    yield Entry(status, location, point.text, str(why), remedy_of(why), code=code_of(why))
+                    yield Entry(status, location, point.text, str(why), get_remedy(why), code=get_reason_code(why))
 
 
-def _outcome(source: BatchSource, found: Evidence, number: int) -> tuple[Status, str, int] | None:
+def _outcome(source: BatchSource, found: BatchCoverage, number: int) -> tuple[Status, str, int] | None:
     """The status of a point, its reason and the calling line; None if the account need not list it."""
     inventory, point = source.inventory, 1 << number
     if (missed := _reason(found.missed, point)) is not None:

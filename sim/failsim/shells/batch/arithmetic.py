@@ -13,7 +13,7 @@ _TOKEN = re.compile(
     re.IGNORECASE,
 )
 _LEVELS = (("|",), ("^",), ("&",), ("<<", ">>"), ("+", "-"), ("*", "/", "%"))
-_DEEPEST = 50
+_MAX_DEPTH = 50
 
 
 class ExpressionError(ValueError):
@@ -109,7 +109,7 @@ class _Parser:
 
     def deeper(self, read: Callable[[], int]) -> int:
         self.depth += 1
-        if self.depth > _DEEPEST:
+        if self.depth > _MAX_DEPTH:
             raise ExpressionError("the expression is nested more than 50 levels deep")
         value = read()
         self.depth -= 1

@@ -22,16 +22,16 @@ from failsim.shells.batch.state import (
     LoopVariables,
     ScriptFrame,
     UnknownStatus,
-    call_words,
-    env_remedy,
     file_name,
-    words_of,
+    split_call_arguments,
+    split_quoted_words,
+    suggest_env_remedy,
 )
 from failsim.shells.environment import CONFIRMATION_PROMPT
 from failsim.shells.filesystem import WrittenFile
 from failsim.shells.protocol import Note, ShellRequest
-from failsim.shells.reasons import Reason, may_not_exist, prefix_reason, stopped_reason
-from failsim.syntax.batch import BLANK, DRIVE, If, IfCondition, SimpleCommand, label_of
+from failsim.shells.reasons import Reason, maybe_missing_reason, prefix_reason, stopped_reason
+from failsim.syntax.batch import BLANK, DRIVE, If, IfCondition, SimpleCommand, parse_label
 
 Builtin = Callable[[BatchState, str, int], "ShellRequest | None"]
 
@@ -40,7 +40,7 @@ def run(shell: BatchState, text: str, node: SimpleCommand) -> ShellRequest | Non
     """Run one command whose variables are already expanded."""
     text = text.lstrip(f"{BLANK}@")
     name = re.split(r"[\s.:/(]", text, maxsplit=1)[0]
-    tracing.record_invocation(name, shell.node, lambda: (unknowns.display_text(text), shell.out))
+    tracing.record_invocation(name, shell.node, lambda: (unknowns.format_with_unknowns(text), shell.out))
     asked = _run(shell, text, node) if text.strip() else None
     if shell.current is not None:
         shell.without_effect(harmless=not skipped.may_change_or_jump(shell, text.strip()))
@@ -48,8 +48,8 @@ def run(shell: BatchState, text: str, node: SimpleCommand) -> ShellRequest | Non
 
 
 def _run(shell: BatchState, text: str, node: SimpleCommand) -> ShellRequest | None:
-    if (reason := skipped.unknown_reason(shell, text)) and skipped.may_change_or_jump(shell, text):
-        return shell.pass_over(node.line, unknowns.display_text(text), prefix_reason("its effect", reason))
+    if (reason := skipped.explain_unknown_value(shell, text)) and skipped.may_change_or_jump(shell, text):
+        return shell.pass_over(node.line, unknowns.format_with_unknowns(text), prefix_reason("its effect", reason))
     found = BUILTIN_NAME.match(text)
     if found is not None:
         name, rest = found[1].lower(), text[found.end() :]
@@ -135,7 +135,7 @@ def _ask(shell: BatchState, text: str, line: int) -> ShellRequest | None:
         shell.set(name, "Y")
         shell.guess, shell.guess_kept = f"the user answers 'Y' on line {line}", True
         return None
-    why = Reason(f"it prompts the user for %{name}%, and the answer is unknown", env_remedy(name))
+    why = Reason(f"it prompts the user for %{name}%, and the answer is unknown", suggest_env_remedy(name))
     return shell.pass_over(line, f"set /p {text}", why)
 
 
@@ -176,13 +176,13 @@ def _endlocal(shell: BatchState, _: str, __: int) -> ShellRequest | None:
 def _find_label(lines: tuple[str, ...], label: str, after: int) -> int | None:
     """Return the index of the next line with this label, wrapping around to the start."""
     places = [
-        at for at, line in enumerate(lines) if line.lstrip(f"{BLANK}").startswith(":") and label_of(line) == label
+        at for at, line in enumerate(lines) if line.lstrip(f"{BLANK}").startswith(":") and parse_label(line) == label
     ]
     return next((at for at in places if at >= after), places[0] if places else None)
 
 
 def _goto(shell: BatchState, rest: str, line: int) -> ShellRequest | None:
-    label, text = label_of(rest), shell.text
+    label, text = parse_label(rest), shell.text
     if text is None:
         return None
     why = f"line {line} jumps to ':{label}'"
@@ -209,12 +209,12 @@ def _call(shell: BatchState, rest: str, line: int) -> ShellRequest | None:
     rest = rest.lstrip(BLANK)
     if script is not None:
         rest = expansion.expand_percent(rest, shell.look, script.arguments, batch=script.batch, given=script.given)
-    words, given = call_words(rest)
+    words, given = split_call_arguments(rest)
     if not words:
         shell.executed()
         return None
     if rest.startswith(":") and script is not None:
-        label = label_of(words[0])
+        label = parse_label(words[0])
         at = len(script.lines) if label == "eof" else _find_label(script.lines, label, 0)
         if at is None:
             shell.status = 1
@@ -239,7 +239,7 @@ def _exit(shell: BatchState, rest: str, line: int) -> ShellRequest | None:
     number = arithmetic.parse_integer(rest.lower().replace("/b", ""))
     shell.status = shell.status if number is None else number
     why = f"line {line} ends the script with exit code {shell.status}"
-    left = skipped.next_change(shell, stopped_reason(why), in_section=True) if shell.status else None
+    left = skipped.report_next_change(shell, stopped_reason(why), in_section=True) if shell.status else None
     ended = next(
         (task for task in reversed(shell.stack) if isinstance(task, ScriptFrame) and (only_this or task.shell)), None
     )
@@ -298,7 +298,7 @@ def _holds(shell: BatchState, test: IfCondition, left: str, right: str, *, alone
     if alone:
         left, right, value, status = (skipped.assume_closed_world(shell, text) for text in (left, right, value, status))
     if unknowns.UNKNOWN.search(left + right + value):
-        return skipped.placeholder_in(shell, left, right, value)
+        return skipped.find_placeholder(shell, left, right, value)
     match test.what:
         case "exist":
             return _exists(shell, unknowns.decode_assumed(left).strip('"'))
@@ -315,7 +315,7 @@ def _holds(shell: BatchState, test: IfCondition, left: str, right: str, *, alone
     same = unknowns.equal(left, right)
     if test.what == "==" and same is not None:
         return same
-    if mark := skipped.placeholder_in(shell, left, right):
+    if mark := skipped.find_placeholder(shell, left, right):
         return test.what == "neq" if same is False else mark
     one, other = arithmetic.parse_integer(left), arithmetic.parse_integer(right)
     order = (one > other) - (one < other) if one is not None and other is not None else (left > right) - (left < right)
@@ -328,7 +328,7 @@ def _exists(shell: BatchState, path: str) -> bool | str:
         return True
     found = shell.surroundings.has(path, shell.disks, shell.node)
     if found is None:
-        return shell.unknown(may_not_exist(path))
+        return shell.unknown(maybe_missing_reason(path))
     return found
 
 
@@ -336,7 +336,7 @@ def _exists(shell: BatchState, path: str) -> bool | str:
 
 
 def _type(shell: BatchState, rest: str, line: int) -> ShellRequest | None:
-    names = words_of(rest)
+    names = split_quoted_words(rest)
     texts = [text if (text := shell.content(name)) is not None else missing_file_text(shell, name) for name in names]
     there = [_exists(shell, unknowns.decode_assumed(name)) for name in names]
     shell.status = int(not there or False in there)
@@ -351,7 +351,7 @@ def _file_builtin(tool: str) -> Builtin:
     """Return the handler for `copy`, `move`, `ren`, `del` or a synonym."""
 
     def run(shell: BatchState, rest: str, _: int) -> None:
-        transfer_files(shell, tool, words_of(rest))
+        transfer_files(shell, tool, split_quoted_words(rest))
 
     return run
 
@@ -380,7 +380,7 @@ def _pop(shell: BatchState, _: str, __: int) -> ShellRequest | None:
 
 def _make_folder(shell: BatchState, rest: str, _: int) -> ShellRequest | None:
     shell.status = 0
-    for name in words_of(rest):
+    for name in split_quoted_words(rest):
         shell.disks = shell.disks.having(name, shell.node, WrittenFile(""))
     return None
 
@@ -425,10 +425,10 @@ def _version(shell: BatchState, rest: str, line: int) -> ShellRequest | None:
 
 def _directory(shell: BatchState, rest: str, line: int) -> ShellRequest | None:
     """Run `dir` or `vol`, which fail for a missing path. `dir /b *.reg` lists file names."""
-    words = words_of(rest)
+    words = split_quoted_words(rest)
     path = next((word for word in words if not word.startswith("/")), ".")
-    files = loops.matching_files(shell, path) if set("*?") & set(path) else []
-    there = skipped.placeholder_in(shell, *files) or (bool(files) if set("*?") & set(path) else _exists(shell, path))
+    files = loops.find_matching_files(shell, path) if set("*?") & set(path) else []
+    there = skipped.find_placeholder(shell, *files) or (bool(files) if set("*?") & set(path) else _exists(shell, path))
     shell.status = int(there is False)
     if isinstance(there, str):
         shell.unsure(there)

@@ -22,9 +22,9 @@ from failsim.syntax.batch import (
     If,
     Node,
     SimpleCommand,
-    commands_in,
-    label_of,
+    list_commands,
     parse_command,
+    parse_label,
 )
 
 SiteKind = Literal["change", "goto", "call", "exit", "harmless"]
@@ -52,7 +52,7 @@ class SiteIndex:
         self.on_line: dict[int, list[int]] = {}
         self.stops: set[int] = set()
         self.unparsed: set[int] = set()
-        self.labels = {line: label_of(text) for line, text in enumerate(lines, 1) if _LABEL.match(text)}
+        self.labels = {line: parse_label(text) for line, text in enumerate(lines, 1) if _LABEL.match(text)}
         at = 0
         while at < len(lines):
             at = self._read(at)
@@ -68,7 +68,7 @@ class SiteIndex:
             self._add(CommandSite(at + 1, self.lines[at].strip(), "change"))
             self.unparsed.add(at + 1)
             return at + 1
-        for command in commands_in(node):
+        for command in list_commands(node):
             self._add(classify_site(command))
         if _always_jumps(node):
             self.stops.add(after)
@@ -106,7 +106,7 @@ class SiteIndex:
     def behind(self, jumps: int) -> int:
         """The points that execution could reach through these jumps."""
         found = 0
-        for number in numbers_in(jumps & self.jumps):
+        for number in site_numbers_in_mask(jumps & self.jumps):
             for target in self._targets(number):
                 found |= self.reachable(target)
         return found
@@ -128,7 +128,7 @@ def index_sites(lines: tuple[str, ...]) -> SiteIndex:
     return SiteIndex(lines)
 
 
-def numbers_in(points: int) -> list[int]:
+def site_numbers_in_mask(points: int) -> list[int]:
     """The numbers of the points in a set."""
     return [number for number in range(points.bit_length()) if points >> number & 1]
 
@@ -162,7 +162,7 @@ def classify_site(command: SimpleCommand | For) -> CommandSite:
         return CommandSite(command.line, text, *_classify(_VARIABLE.sub(_ANY, text)))
     text = command.command.translate(_SHOW)
     try:
-        inner = commands_in(parse_command((text,), 0, _protected)[0])
+        inner = list_commands(parse_command((text,), 0, _protected)[0])
         changes = any(classify_site(each).kind == "change" for each in inner)
     except (BatchSyntaxError, RecursionError):
         changes = True
@@ -176,7 +176,7 @@ def _classify(text: str) -> tuple[SiteKind, str | None]:
     if builtin is None:
         return "harmless" if _is_harmless_program(text) else "change", None
     name, rest = builtin[1].lower(), text[builtin.end() :].lstrip(BLANK)
-    label = None if _ANY in label_of(rest) else label_of(rest)
+    label = None if _ANY in parse_label(rest) else parse_label(rest)
     if name == "goto":
         return "goto", label
     if name == "call":

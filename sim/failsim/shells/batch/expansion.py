@@ -89,7 +89,7 @@ def has_default(line: str, lines: tuple[str, ...]) -> bool:
     return any(empty.search(other) for other in lines)
 
 
-def tests_arguments(line: str) -> bool:
+def has_argument_check(line: str) -> bool:
     """Return whether a line compares an argument, and so works without one: `if "%~1"=="undo" goto undo`."""
     return _TEST.search(line) is not None
 
@@ -105,10 +105,10 @@ def _argument(found: re.Match[str], arguments: tuple[str, ...]) -> str:
         return " ".join(arguments[1:])
     digit = int(found["digit"])
     text = arguments[digit] if digit < len(arguments) else ""
-    return text if found["parts"] is None else path_parts(text, found["parts"])
+    return text if found["parts"] is None else apply_path_modifiers(text, found["parts"])
 
 
-def path_parts(text: str, wanted: str) -> str:
+def apply_path_modifiers(text: str, wanted: str) -> str:
     """Apply path modifiers, as in `%~dpnx1`. With none, only strip the quotes."""
     text = text.strip('"')
     wanted = wanted.lower()
@@ -170,7 +170,7 @@ def expand_loop_variables(text: str, values: Mapping[str, str]) -> str:
         while text[at : at + 1] == "~" and end > at + 1 and text[end : end + 1] not in values:
             end -= 1  # the last letter may be the loop's own
         if text[at : at + 1] == "~" and text[end : end + 1] in values:
-            built += path_parts(values[text[end]], text[at + 1 : end])
+            built += apply_path_modifiers(values[text[end]], text[at + 1 : end])
             at = end + 1
         else:
             built += "%"

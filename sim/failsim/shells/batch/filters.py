@@ -10,7 +10,7 @@ from collections.abc import Callable
 
 from failsim.shells.batch import skipped, unknowns
 from failsim.shells.batch.state import BatchState
-from failsim.shells.reasons import not_supplied
+from failsim.shells.reasons import not_supplied_reason
 from failsim.shells.safe_patterns import PatternLimitError, compile_bounded
 
 Filter = Callable[[BatchState, "list[str]"], "tuple[int, str]"]
@@ -36,7 +36,7 @@ def missing_file_text(shell: BatchState, file: str) -> str:
     """Return the text of a file that was not supplied: empty if it cannot exist, otherwise unknown."""
     file = unknowns.decode_assumed(file)
     there = shell.surroundings.has(file, shell.disks, shell.node)
-    return "" if there is False else shell.unknown(not_supplied(file))
+    return "" if there is False else shell.unknown(not_supplied_reason(file))
 
 
 def _find(shell: BatchState, words: list[str]) -> tuple[int, str]:
@@ -83,16 +83,18 @@ def _as_python(pattern: str) -> str:
 def _matching(shell: BatchState, pattern: str, letters: str, files: list[str]) -> tuple[int, str]:
     """Filter lines by a pattern (`/v` inverts). If a match is unknown, so is the rest of the output."""
     found: list[tuple[int, str]] = []
-    unsure = skipped.placeholder_in(shell, pattern)
+    unsure = skipped.find_placeholder(shell, pattern)
     for number, line in enumerate(_lines(shell, files), 1):
         try:
-            matches = unknowns.found_in(compile_bounded(pattern, re.IGNORECASE if "i" in letters else 0), line)
+            matches = unknowns.search_with_unknowns(
+                compile_bounded(pattern, re.IGNORECASE if "i" in letters else 0), line
+            )
         except PatternLimitError as limit:
             unsure = shell.unknown(f"depends on {limit}")
             shell.unsure(unsure)
             return shell.status, unsure
         if matches is None:
-            unsure = unsure or skipped.placeholder_in(shell, line)
+            unsure = unsure or skipped.find_placeholder(shell, line)
         elif matches != ("v" in letters):
             found.append((number, line))
     if unsure and (not found or unknowns.DOUBTFUL.search(pattern)):

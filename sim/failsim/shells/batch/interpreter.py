@@ -10,7 +10,7 @@ import re
 from msgspec.structs import replace
 
 from failsim.commands.requests import CANCELLED, UNANSWERED, CompareKeys, QueryKey
-from failsim.commands.side_effects import is_declared
+from failsim.commands.side_effects import is_declared_harmless
 from failsim.history.account import DECLARED, Entry, Location, Status
 from failsim.registry.placeholders import PLACEHOLDER
 from failsim.shells.accounting import UNACCOUNTED
@@ -35,16 +35,16 @@ from failsim.shells.batch.state import (
     ScriptFrame,
     UnknownStatus,
     merge_loop_variables,
-    words_of,
+    split_quoted_words,
 )
 from failsim.shells.protocol import (
     NOT_FOUND_ERROR,
     Answer,
-    End,
     Execute,
     Note,
     Print,
     Query,
+    ScriptEnd,
     ShellRequest,
     Skipped,
     relocate_request,
@@ -76,7 +76,7 @@ class BatchInterpreter(BatchState):
         self.current = SimpleCommand(text, line)
         first = programs.run_program(self, text, line)
         asks: tuple[ShellRequest, ...] = () if first is None else (first,)
-        if self.current is not None and programs.may_change(self, text):
+        if self.current is not None and programs.can_program_change_state(self, text):
             asks = (*asks, Note(Entry(Status.UNRESOLVED, Location(line), text, NO_EVIDENCE)))
         self.current, self.waiting = None, (*asks, *self.waiting)
 
@@ -86,7 +86,7 @@ class BatchInterpreter(BatchState):
             asked = self._declared(self._next(answer))
             if isinstance(asked, Skipped) and asked.location is not None:
                 self.account.report(asked.location)
-            if not isinstance(asked, End):
+            if not isinstance(asked, ScriptEnd):
                 return asked
             notes = (self._declared(Note(entry)) for entry in self.account.entries())
             self.closing = (*notes, replace(asked, accounted=True))
@@ -101,8 +101,8 @@ class BatchInterpreter(BatchState):
             text, location = asked.entry.text, asked.entry.location
         else:
             return asked
-        name = next((word for word in words_of(text) if word.lower() != "call"), "")
-        if is_declared(name, self.surroundings.inputs.harmless):
+        name = next((word for word in split_quoted_words(text) if word.lower() != "call"), "")
+        if is_declared_harmless(name, self.surroundings.inputs.harmless):
             return Note(Entry(Status.ASSUMED, location, text, DECLARED))
         return asked
 
@@ -113,7 +113,7 @@ class BatchInterpreter(BatchState):
             self.untold = None
             job = next((task.job for task in self.stack if isinstance(task, SavedShell) and task.job), 0)
             asked = replace(asked, job=job or asked.job)
-        elif isinstance(asked, End) and self.untold is not None:
+        elif isinstance(asked, ScriptEnd) and self.untold is not None:
             told, self.untold, self.waiting = self.untold, None, (asked,)
             return told
         return asked
@@ -134,7 +134,7 @@ class BatchInterpreter(BatchState):
                 if self.inner is not None:
                     asked = self._inner(self.inner)
                 elif not self.stack:
-                    return End(self.status)
+                    return ScriptEnd(self.status)
                 else:
                     asked = self._go_on(self.stack.pop())
                 if asked is not None:
@@ -142,7 +142,7 @@ class BatchInterpreter(BatchState):
         except batch.BatchSyntaxError as problem:
             text, line = self.text, self.line
             asked = self.end(255, f"the script stops at a syntax error on line {line}: {problem}")
-            if not isinstance(asked, End) or text is None:
+            if not isinstance(asked, ScriptEnd) or text is None:
                 return asked
             self.waiting = (asked,)
             return Skipped(line, text.lines[text.at - 1].strip(), asked.why, text.location(line))
@@ -248,7 +248,7 @@ class BatchInterpreter(BatchState):
         for at in range(text.at, min(after, len(text.lines))):
             line = text.line or at + 1
             told = Skipped(line, text.lines[at].strip(), _NO_ARGUMENTS, text.location(line))
-            asks = expansion.tests_arguments(text.lines[at]) or expansion.has_default(text.lines[at], text.lines)
+            asks = expansion.has_argument_check(text.lines[at]) or expansion.has_default(text.lines[at], text.lines)
             if expansion.needs_arguments(text.lines[at]) and not expansion.has_default(text.lines[at], text.lines):
                 self.waiting = (*self.waiting, told)
                 self.stack[-1] = replace(text, at=after, arguments=(*text.arguments, ""))
@@ -272,7 +272,7 @@ class BatchInterpreter(BatchState):
         self.disks = machine.disks
         label = self.label(self.inner_line)
         match asked:
-            case End(status=status, why=why, accounted=accounted):
+            case ScriptEnd(status=status, why=why, accounted=accounted):
                 if not accounted:
                     entry = Entry(Status.UNRESOLVED, self.location(self.inner_line), "powershell", UNACCOUNTED)
                     self.waiting = (*self.waiting, Note(entry))

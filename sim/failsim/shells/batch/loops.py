@@ -11,7 +11,7 @@ import re
 from failsim.shells.batch import skipped, unknowns
 from failsim.shells.batch.arithmetic import parse_integer
 from failsim.shells.batch.filters import missing_file_text
-from failsim.shells.batch.state import BatchState, ForCountTask, LoopVariables, empty_loop_reason, words_of
+from failsim.shells.batch.state import BatchState, ForCountTask, LoopVariables, empty_loop_reason, split_quoted_words
 from failsim.shells.protocol import ShellRequest
 from failsim.shells.reasons import SUPPLY_FILE, Reason
 from failsim.syntax.batch import For
@@ -23,9 +23,9 @@ def start_loop(shell: BatchState, loop: For, letters: LoopVariables) -> ShellReq
     over = shell.expand(loop.over, letters)
     match loop.kind:
         case "l" if unknowns.DOUBTFUL.search(over):
-            skipped.skip_branch(shell, skipped.placeholder_in(shell, over), loop.body)
+            skipped.skip_branch(shell, skipped.find_placeholder(shell, over), loop.body)
         case "l":
-            start, step, last = ([parse_integer(part) or 0 for part in words_of(over)] + [0, 0, 0])[:3]
+            start, step, last = ([parse_integer(part) or 0 for part in split_quoted_words(over)] + [0, 0, 0])[:3]
             if (start > last) if step >= 0 else (start < last):
                 shell.miss(empty_loop_reason(loop), loop.body)
             shell.stack.append(ForCountTask(loop, start, step, last, letters))
@@ -47,11 +47,11 @@ def start_loop(shell: BatchState, loop: For, letters: LoopVariables) -> ShellReq
 
 def _items(shell: BatchState, over: str) -> list[str]:
     """Return the loop's items, with wildcards expanded to file names."""
-    words = words_of(over)
-    return [item for word in words for item in (matching_files(shell, word) if set("*?") & set(word) else [word])]
+    words = split_quoted_words(over)
+    return [item for word in words for item in (find_matching_files(shell, word) if set("*?") & set(word) else [word])]
 
 
-def matching_files(shell: BatchState, path: str) -> list[str]:
+def find_matching_files(shell: BatchState, path: str) -> list[str]:
     path = unknowns.decode_assumed(path)
     pattern = path.strip('"').replace("/", "\\").rpartition("\\")[2].lower()
     files = {*shell.surroundings.files, *map(str.lower, shell.disks.below(path, shell.node))}
@@ -70,14 +70,14 @@ def _over_lines(shell: BatchState, loop: For, letters: LoopVariables, over: str)
     elif quote == ("'" if back else '"'):
         loop_over_text(shell, loop, text, letters)
     else:
-        contents = [shell.content(name) for name in words_of(over)]
+        contents = [shell.content(name) for name in split_quoted_words(over)]
         shell.status = 1 if None in contents else shell.status
         texts = [
             missing_file_text(shell, name) if text is None else text
-            for name, text in zip(words_of(over), contents, strict=True)
+            for name, text in zip(split_quoted_words(over), contents, strict=True)
         ]
         if None in contents and not any(texts):
-            absent = unknowns.decode_assumed(words_of(over)[contents.index(None)]).strip('"')
+            absent = unknowns.decode_assumed(split_quoted_words(over)[contents.index(None)]).strip('"')
             shell.miss(Reason(f"input file {absent} not found", SUPPLY_FILE), loop.body)
         loop_over_text(shell, loop, "\n".join(texts), letters)
 

@@ -25,7 +25,7 @@ from failsim.commands.arguments import (
     find_name,
     split_arguments,
 )
-from failsim.commands.parse import PROGRAMS, parse_program, tool_of
+from failsim.commands.parse import PROGRAMS, normalize_program_name, parse_program
 from failsim.commands.requests import (
     CANCELLED,
     FOREVER,
@@ -56,28 +56,30 @@ from failsim.shells.batch.filters import FILTERS
 from failsim.shells.batch.state import CONSOLE, BatchState, ResultTask
 from failsim.shells.file_commands import FILE_TOOLS, run_file_command
 from failsim.shells.protocol import Pause, Query, ShellRequest
-from failsim.shells.reasons import CORRECT_NAME, Reason, needs_edit, rejected_reason
+from failsim.shells.reasons import CORRECT_NAME, Reason, needs_edit_reason, rejected_reason
 from failsim.shells.restarts import BOOT_TIME
-from failsim.shells.windows_defaults import UNSUPPORTED_32_BIT, has_users_key
+from failsim.shells.windows_defaults import UNSUPPORTED_32_BIT, has_non_hklm_key
 
 
 def run_program(shell: BatchState, text: str, line: int) -> ShellRequest | None:
     """Run a command that is not built into cmd.exe."""
-    marked, text = text, unknowns.display_text(text)
+    marked, text = text, unknowns.format_with_unknowns(text)
     try:
         words = split_arguments(text)
     except CommandError as error:
         return shell.pass_over(line, text, error.problem, 1)
     if not words:
         return None
-    tool = tool_of(words[0]).removesuffix(".com")
+    tool = normalize_program_name(words[0]).removesuffix(".com")
     path = unknowns.decode_assumed(shell.look("path") or "")
     if tool in PROGRAMS and "\\" not in words[0].text and "system32" not in path.lower():
         fix = "use a variable name other than PATH"
-        why = needs_edit(f"{tool} is not found because the script sets PATH to '{path}'", fix)
+        why = needs_edit_reason(f"{tool} is not found because the script sets PATH to '{path}'", fix)
         return shell.pass_over(line, text, why, 1)
     if tool == "sc" and words[-1].text.lower() == "cluster service":
-        why = needs_edit("sc does not accept the display name 'Cluster Service'", "use the service name, clussvc")
+        why = needs_edit_reason(
+            "sc does not accept the display name 'Cluster Service'", "use the service name, clussvc"
+        )
         return shell.pass_over(line, text, why, 1060)
     if tool in ("cmd", "powershell") and "\\syswow64\\" in words[0].text.lower():
         return shell.pass_over(line, text, UNSUPPORTED_32_BIT)
@@ -87,7 +89,7 @@ def run_program(shell: BatchState, text: str, line: int) -> ShellRequest | None:
         return PROGRAM_HANDLERS[tool](shell, text, words[1:], line)
     if tool == "find" and '"' not in text:
         return shell.pass_over(
-            line, text, needs_edit("find requires quotes around the search text", 'write find "TEXT"'), 2
+            line, text, needs_edit_reason("find requires quotes around the search text", 'write find "TEXT"'), 2
         )
     if tool in FILTERS:
         shell.status, output = FILTERS[tool](shell, [word.text for word in split_arguments(marked)[1:]])
@@ -113,7 +115,7 @@ def transfer_files(shell: BatchState, tool: str, words: list[str]) -> None:
 
 def _unsupported(text: str, why: str = "") -> Reason:
     """The reason for a program that failsim does not model. `why` replaces the general reason."""
-    tool = tool_of(split_arguments(text)[0])
+    tool = normalize_program_name(split_arguments(text)[0])
     general, remedy = explain_unsupported(tool, f"the program '{tool}' is not supported")
     return Reason(why or general, remedy)
 
@@ -137,14 +139,14 @@ def _assume_unmodelled(shell: BatchState, tool: str, *, asks: bool = False) -> N
         shell.unsure(mark)
 
 
-def may_change(shell: BatchState, text: str) -> bool:
+def can_program_change_state(shell: BatchState, text: str) -> bool:
     """Whether a program may change a registry, a service or the cluster."""
     words: list[Word] = []
     try:
-        words = split_arguments(unknowns.display_text(text))
+        words = split_arguments(unknowns.format_with_unknowns(text))
         if not words:
             return False
-        tool = tool_of(words[0]).removesuffix(".com")
+        tool = normalize_program_name(words[0]).removesuffix(".com")
         if tool in PROGRAMS:
             return not is_read_only(parse_program(text, words, shell.surroundings.names, _files(shell), answered=True))
     except CommandError as error:
@@ -155,8 +157,8 @@ def may_change(shell: BatchState, text: str) -> bool:
 def parse_request(shell: BatchState, text: str) -> Request | None:
     """Parse a command of a modelled program; return None for another program or invalid syntax."""
     try:
-        words = split_arguments(unknowns.display_text(text))
-        known = tool_of(words[0]) in PROGRAMS
+        words = split_arguments(unknowns.format_with_unknowns(text))
+        known = normalize_program_name(words[0]) in PROGRAMS
         return parse_program(text, words, shell.surroundings.names, _files(shell)).request if known else None
     except CommandError:
         return None
@@ -178,8 +180,12 @@ def _queries_unlisted(words: list[Word], error: CommandError) -> bool:
 def _ask_elsewhere(shell: BatchState, words: list[Word]) -> None:
     """Run `sc query` for an unlisted service, or `reg query` for a user key."""
     texts = [word.text for word in words]
-    key = next((text for text in texts[2:3] if tool_of(words[0]) == "reg"), "")
-    _assume_unmodelled(shell, " ".join((tool_of(words[0]), *texts[1:3])), asks=not has_users_key(key) or "/v" in texts)
+    key = next((text for text in texts[2:3] if normalize_program_name(words[0]) == "reg"), "")
+    _assume_unmodelled(
+        shell,
+        " ".join((normalize_program_name(words[0]), *texts[1:3])),
+        asks=not has_non_hklm_key(key) or "/v" in texts,
+    )
 
 
 def _run_modelled(shell: BatchState, text: str, words: list[Word], line: int) -> ShellRequest | None:
@@ -202,7 +208,7 @@ def _run_modelled(shell: BatchState, text: str, words: list[Word], line: int) ->
         why = shell.surroundings.missing(command.request.file, shell.disks, shell.node)
         return shell.pass_over(line, text, why, 1)
     if isinstance(command.request, Nothing):
-        if tool_of(words[0]) == "net":
+        if normalize_program_name(words[0]) == "net":
             given = [word.text for word in words[1:]]
             shell.disks, _ = run_file_command("net", given, shell.surroundings, shell.disks, shell.node)
         if command.request.output == CANCELLED and not (shell.read or "").strip().lower().startswith("n"):
@@ -212,7 +218,9 @@ def _run_modelled(shell: BatchState, text: str, words: list[Word], line: int) ->
         if command.request.output:
             return shell.say(command.request.output, line, text)
         _assume_unmodelled(
-            shell, f"{tool_of(words[0])} {words[1].text}", asks=_asks_for_one([word.text for word in words], names)
+            shell,
+            f"{normalize_program_name(words[0])} {words[1].text}",
+            asks=_asks_for_one([word.text for word in words], names),
         )
         return None
     if shell.out != CONSOLE and is_read_only(command) and not isinstance(command.request, ExportKey | SaveKey):
@@ -227,7 +235,7 @@ def _run_modelled(shell: BatchState, text: str, words: list[Word], line: int) ->
 
 def _asks_for_one(words: list[str], names: ClusterNames) -> bool:
     """Whether `net user NAME`, `sc qc SERVICE` and their like look for something that may not be there."""
-    if tool_of(Word(words[0], 0)) == "sc":
+    if normalize_program_name(Word(words[0], 0)) == "sc":
         return len(words) > 2 and find_name(words[-1], ("clussvc", *names.services)) is None
     names_one = len(words) == 3 and not words[2].startswith("/")
     return names_one and words[1].lower() in ("user", "localgroup", "group", "view", "use")
@@ -397,7 +405,7 @@ def _shut_down_here(shell: BatchState, stop: Command, line: int, *, restarts: bo
     """The script ends with the node that it runs on."""
     node, here = shell.node, shell.location(line)
     why = f"the script shuts down its own node, {node}, so the remaining commands do not run"
-    left = skipped.next_change(shell, why)
+    left = skipped.report_next_change(shell, why)
     shell.executed()
     shell.end(0, why)
     start = Command(f"{node} starts again", Tool.NET, OnNode(NodeVerb.START, node, FOREVER))
@@ -460,7 +468,7 @@ def _iisreset(shell: BatchState, text: str, _: list[Word], line: int) -> ShellRe
     service = next((name for name in _IIS if find_name(name, shell.surroundings.names.services) is not None), None)
     if service is not None and not _is_allowed(shell, text):
         why = f"iisreset is not supported when {service} is a cluster resource"
-        return shell.pass_over(line, text, needs_edit(why, "stop and start it with 'cluster resource'"))
+        return shell.pass_over(line, text, needs_edit_reason(why, "stop and start it with 'cluster resource'"))
     _assume_unmodelled(shell, "iisreset")
     shell.executed()
     return None

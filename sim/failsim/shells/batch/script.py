@@ -6,7 +6,7 @@ from collections.abc import Iterable
 
 from failsim.shells.batch import skipped
 from failsim.shells.batch.interpreter import BatchInterpreter
-from failsim.shells.batch.state import lines_of
+from failsim.shells.batch.state import split_script_lines
 from failsim.shells.environment import ScriptEnvironment
 
 
@@ -17,4 +17,4 @@ def script(text: str, surroundings: ScriptEnvironment) -> BatchInterpreter:
 
 def changes(text: str, surroundings: ScriptEnvironment) -> Iterable[tuple[int, str]]:
     """Return the line number and text of each command that could change something, reachable or not."""
-    return skipped.changes(BatchInterpreter(text, surroundings), lines_of(text))
+    return skipped.changes(BatchInterpreter(text, surroundings), split_script_lines(text))

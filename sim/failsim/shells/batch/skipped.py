@@ -13,28 +13,28 @@ from failsim.shells.batch import unknowns
 from failsim.shells.batch.state import BatchState, ScriptFrame
 from failsim.shells.protocol import Skipped
 from failsim.shells.reasons import prefix_reason
-from failsim.syntax.batch import BLANK, DRIVE, BatchSyntaxError, Node, SimpleCommand, commands_in, parse_command
+from failsim.syntax.batch import BLANK, DRIVE, BatchSyntaxError, Node, SimpleCommand, list_commands, parse_command
 
 _SETS = re.compile(r'set\s+(?:/[ap]\s+)?"?([^=\s"]+)\s*[-+*/%&^|<>]*=', re.IGNORECASE)
 
 
-def unknown_reason(shell: BatchState, text: str) -> str:
+def explain_unknown_value(shell: BatchState, text: str) -> str:
     """Return the reason for the first unknown value in a text; empty if there is none."""
     found = unknowns.UNKNOWN.search(text)
-    return "" if found is None else shell.unknowns[unknowns.number_of(found[0])].why
+    return "" if found is None else shell.unknowns[unknowns.decode_placeholder_index(found[0])].why
 
 
-def placeholder_in(shell: BatchState, *texts: str) -> str:
+def find_placeholder(shell: BatchState, *texts: str) -> str:
     """Return a placeholder for the first unknown or assumed value in the texts; empty if there is none."""
     found = unknowns.DOUBTFUL.search("".join(texts))
-    return "" if found is None else unknowns.unknown(unknowns.number_of(found[0]))
+    return "" if found is None else unknowns.unknown(unknowns.decode_placeholder_index(found[0]))
 
 
 def assume_closed_world(shell: BatchState, text: str) -> str:
     """Replace placeholders, where possible, with their values if only what the scenario lists exists."""
 
     def put_in(found: re.Match[str]) -> str:
-        known = shell.unknowns[unknowns.number_of(found[0])].alone
+        known = shell.unknowns[unknowns.decode_placeholder_index(found[0])].alone
         return found[0] if known is None else known
 
     return unknowns.UNKNOWN.sub(put_in, text)
@@ -45,7 +45,7 @@ def only_creates_key(shell: BatchState, mark: str, chosen: Node | None, *others:
 
     Both branches then end in the same state, so they run as if only what the scenario lists exists.
     """
-    about = shell.unknowns[unknowns.number_of(mark)].about
+    about = shell.unknowns[unknowns.decode_placeholder_index(mark)].about
     texts = [each.text.strip(f"{BLANK}@") for each in _plain(chosen)]
     left = [each.text.strip(f"{BLANK}@") for other in others for each in _plain(other)]
     if any(_SETS.match(text) for text in (*texts, *left)) or any(may_change_or_jump(shell, text) for text in left):
@@ -64,7 +64,7 @@ def _makes(shell: BatchState, text: str, about: str) -> bool:
 
 def skip_branch(shell: BatchState, mark: str, *nodes: Node | None) -> None:
     """Skip these commands, and report each that changes something."""
-    reason, mark = prefix_reason("whether it runs", unknown_reason(shell, mark)), placeholder_in(shell, mark)
+    reason, mark = prefix_reason("whether it runs", explain_unknown_value(shell, mark)), find_placeholder(shell, mark)
     shell.miss(reason, *nodes)
     for node in nodes:
         for each in _plain(node):
@@ -77,13 +77,13 @@ def skip_branch(shell: BatchState, mark: str, *nodes: Node | None) -> None:
                 ):
                     shell.set(sets[1], mark)
             elif may_change_or_jump(shell, text):
-                told = Skipped(each.line, unknowns.display_text(text), reason, shell.location(each.line))
+                told = Skipped(each.line, unknowns.format_with_unknowns(text), reason, shell.location(each.line))
                 shell.waiting = (*shell.waiting, told)
 
 
 def _plain(node: Node | None) -> list[SimpleCommand]:
     """The commands within a command."""
-    return [command for command in commands_in(node) if isinstance(command, SimpleCommand)]
+    return [command for command in list_commands(node) if isinstance(command, SimpleCommand)]
 
 
 def may_change_or_jump(shell: BatchState, text: str) -> bool:
@@ -93,13 +93,15 @@ def may_change_or_jump(shell: BatchState, text: str) -> bool:
     found = builtins.BUILTIN_NAME.match(text)
     if found is not None:
         return found[1].lower() in ("goto", "call", "exit")
-    return DRIVE.fullmatch(text) is None and bool(text) and programs.may_change(shell, text)
+    return DRIVE.fullmatch(text) is None and bool(text) and programs.can_program_change_state(shell, text)
 
 
 _TALKS = re.compile(r"(?:echo|rem|exit|goto|call|endlocal|pause|timeout|title|cls)\b", re.IGNORECASE)
 
 
-def next_change(shell: BatchState, reason: str, *, in_section: bool = False, here: bool = False) -> Skipped | None:
+def report_next_change(
+    shell: BatchState, reason: str, *, in_section: bool = False, here: bool = False
+) -> Skipped | None:
     """Return a report of the first change that is not reached if the script ends now.
 
     `in_section`: search only up to the next label. `here`: do not search the calling scripts.

@@ -20,12 +20,19 @@ from failsim.history.account import Entry, Location, Status
 from failsim.shells.batch import expansion, unknowns, variables
 from failsim.shells.batch.account import GUESSED, NO_EVIDENCE, BatchAccount, BatchSource
 from failsim.shells.environment import ScriptEnvironment
-from failsim.shells.filesystem import MAX_WRITTEN_CHARS, FileSystem, SuppliedFile, WrittenFile, text_of, unreadable_file
+from failsim.shells.filesystem import (
+    MAX_WRITTEN_CHARS,
+    FileSystem,
+    SuppliedFile,
+    WrittenFile,
+    get_file_text,
+    make_undecodable_text,
+)
 from failsim.shells.inputs import Inputs
-from failsim.shells.protocol import Answer, End, Execute, Note, Print, ScriptMachine, ShellRequest, Skipped
+from failsim.shells.protocol import Answer, Execute, Note, Print, ScriptEnd, ScriptMachine, ShellRequest, Skipped
 from failsim.shells.reasons import DESCRIBE_INPUT, Reason, stopped_reason
 from failsim.syntax.batch import BLANK, For, Node, SimpleCommand
-from failsim.syntax.batch_encoding import console_text
+from failsim.syntax.batch_encoding import decode_console_text
 from failsim.text import TextError
 
 MAX_CALL_DEPTH = 200
@@ -248,7 +255,14 @@ class BatchState:
         inputs = surroundings.inputs
         given = "" if typed else " ".join(map(_quoted, inputs.arguments))
         script = ScriptFrame(
-            lines_of(text), 0, (name, *words_of(given)), 0, line, batch=not typed, shell=True, given=given
+            split_script_lines(text),
+            0,
+            (name, *split_quoted_words(given)),
+            0,
+            line,
+            batch=not typed,
+            shell=True,
+            given=given,
         )
         self.stack: list[BatchTask] = [script]
         self.account = BatchAccount()
@@ -314,23 +328,23 @@ class BatchState:
 
     def end(self, status: int, why: str = "") -> ShellRequest:
         """End the script, possibly early. The first change that it does not reach is reported first."""
-        from failsim.shells.batch.skipped import next_change  # noqa: PLC0415 - it needs this
+        from failsim.shells.batch.skipped import report_next_change  # noqa: PLC0415 - it needs this
 
         reason = stopped_reason(why)
-        left = next_change(self, reason) if status else None
+        left = report_next_change(self, reason) if status else None
         self.current = None
         self.fail(reason)
         while self.stack:
             self._give_up(self.stack.pop(), reason, failed=True)
-        self.waiting = () if left is None else (End(status, why),)
+        self.waiting = () if left is None else (ScriptEnd(status, why),)
         self.inner = None
-        return End(status, why) if left is None else left
+        return ScriptEnd(status, why) if left is None else left
 
     def cut_off(self, status: int, why: str) -> ShellRequest:
         """End a script that has reached a limit of the interpreter. It is unresolved even if no change follows."""
         text, line = self.text, self.line
         asked = self.end(status, why)
-        if not isinstance(asked, End) or text is None:
+        if not isinstance(asked, ScriptEnd) or text is None:
             return asked
         self.waiting = (asked,)
         return Note(Entry(Status.UNRESOLVED, text.location(line), text.lines[text.at - 1].strip(), why))
@@ -429,12 +443,12 @@ class BatchState:
             return self.node
         if folded in variables.ASSUMED:
             value, why = variables.ASSUMED[folded]
-            return unknowns.assumed(value, self._number(unknowns.UnknownOrigin(Reason(why, env_remedy(name)))))
+            return unknowns.assumed(value, self._number(unknowns.UnknownOrigin(Reason(why, suggest_env_remedy(name)))))
         known = variables.KNOWN.get(folded)
         scripts = tuple(task.lines for task in self.stack if isinstance(task, ScriptFrame))
         if known is not None or variables.is_set_by_script(folded, scripts) or _NAME.fullmatch(folded) is None:
             return known
-        why = Reason(f"depends on %{name}%, which the script does not set", env_remedy(name))
+        why = Reason(f"depends on %{name}%, which the script does not set", suggest_env_remedy(name))
         return unknowns.unset_placeholder(self._number(unknowns.UnknownOrigin(why, "")))
 
     def set(self, name: str, value: str) -> None:
@@ -555,7 +569,7 @@ class BatchState:
 
     def call_file(self, command: str, line: int, *, comes_back: bool = True) -> bool:
         """Call a supplied batch file; return whether it exists. Without `call`, the caller never resumes."""
-        words, given = call_words(command)
+        words, given = split_call_arguments(command)
         path = unknowns.decode_assumed(words[0]).strip('"') if words else ""
         for each in [path] if path.lower().endswith((".cmd", ".bat")) else [f"{path}.cmd", f"{path}.bat"]:
             content = self.content(each)
@@ -564,7 +578,7 @@ class BatchState:
                 if not comes_back:
                     self._leave_behind(path)
                 called = ScriptFrame(
-                    lines_of(content), 0, (each, *words[1:]), len(self.locals), prefix=prefix, given=given
+                    split_script_lines(content), 0, (each, *words[1:]), len(self.locals), prefix=prefix, given=given
                 )
                 self.call(replace(called, file=PureWindowsPath(each).name, called_at=self.location(line).main_line))
                 return True
@@ -572,14 +586,14 @@ class BatchState:
 
     def _leave_behind(self, started: str) -> None:
         """Abandon the current batch file, if any, and report its next change."""
-        from failsim.shells.batch.skipped import next_change  # noqa: PLC0415 - it needs this
+        from failsim.shells.batch.skipped import report_next_change  # noqa: PLC0415 - it needs this
 
         at = next((at for at in reversed(range(len(self.stack))) if isinstance(self.stack[at], ScriptFrame)), None)
         script = None if at is None else self.stack[at]
         if at is None or not isinstance(script, ScriptFrame) or not script.batch:
             return
         why = f"{started} is started without 'call', so cmd never returns to this script; write 'call {started}'"
-        left = next_change(self, why, here=True, in_section=script.routine)
+        left = report_next_change(self, why, here=True, in_section=script.routine)
         self._give_up(script, why, failed=True)
         self.stack[at] = replace(script, at=len(script.lines))
         if left is not None:
@@ -610,7 +624,9 @@ class BatchState:
     def say(self, text: str, line: int, command: str) -> ShellRequest | None:
         """Print a line."""
         if self.out == CONSOLE:
-            return Print(unknowns.display_text(command.strip()), unknowns.display_text(text), self.label(line))
+            return Print(
+                unknowns.format_with_unknowns(command.strip()), unknowns.format_with_unknowns(text), self.label(line)
+            )
         self.write(text, self.out)
         return None
 
@@ -626,12 +642,12 @@ class BatchState:
 
     def keep(self, name: str, text: str, *, adds: bool = False) -> None:
         """Write a file, or append to it if `adds`."""
-        from failsim.shells.batch.skipped import unknown_reason  # noqa: PLC0415 - it needs this
+        from failsim.shells.batch.skipped import explain_unknown_value  # noqa: PLC0415 - it needs this
 
-        held = text_of(self.surroundings.held(name, self.disks, self.node)) if adds else None
+        held = get_file_text(self.surroundings.held(name, self.disks, self.node)) if adds else None
         before = held or WrittenFile("")
         written = WrittenFile(
-            before.text + unknowns.decode_assumed(text), before.unknown or str(unknown_reason(self, text))
+            before.text + unknowns.decode_assumed(text), before.unknown or str(explain_unknown_value(self, text))
         )
         self.disks = self.disks.having(name, self.node, written)
 
@@ -639,13 +655,13 @@ class BatchState:
         """Return the text of a written or supplied file, a placeholder if unreadable, or None if missing."""
         name = unknowns.decode_assumed(name)
         held = self.surroundings.held(name, self.disks, self.node)
-        text = text_of(held)
+        text = get_file_text(held)
         if isinstance(held, SuppliedFile) and not name.strip('"').lower().endswith(".ps1"):
             above = [line for task in self.stack if isinstance(task, ScriptFrame) for line in task.lines[: task.at]]
             try:
-                text = WrittenFile(console_text(held.data, name.strip('"'), held.code_page, above))
+                text = WrittenFile(decode_console_text(held.data, name.strip('"'), held.code_page, above))
             except TextError as error:
-                text = unreadable_file(error)
+                text = make_undecodable_text(error)
         if text is None:
             return None if held is None else self.unknown(f"depends on {name}, which is not a text file")
         return self.unknown(text.unknown) if text.unknown else text.text
@@ -691,7 +707,7 @@ def empty_loop_reason(loop: For) -> str:
     return Reason(f"the loop on line {loop.line} ran zero times", DESCRIBE_INPUT)
 
 
-def env_remedy(variable: str) -> str:
+def suggest_env_remedy(variable: str) -> str:
     """The remedy for a variable whose value is not known."""
     return f"set it with --env {variable.upper()}=VALUE"
 
@@ -699,14 +715,14 @@ def env_remedy(variable: str) -> str:
 _WORD = re.compile(rf'(?:"[^"]*"?|[^{re.escape(BLANK)}"])+')
 
 
-def words_of(text: str) -> list[str]:
+def split_quoted_words(text: str) -> list[str]:
     """The words of an argument list, with their quotes."""
     return _WORD.findall(text)
 
 
-def call_words(command: str) -> tuple[list[str], str]:
+def split_call_arguments(command: str) -> tuple[list[str], str]:
     """The words of a call, and its arguments as they are written."""
-    words = words_of(command)
+    words = split_quoted_words(command)
     return words, command.partition(words[0])[2].strip() if words else ""
 
 
@@ -715,7 +731,7 @@ def _quoted(argument: str) -> str:
     return f'"{argument}"' if not argument or (re.search(r"[\s&|<>]", argument) and '"' not in argument) else argument
 
 
-def lines_of(text: str) -> tuple[str, ...]:
+def split_script_lines(text: str) -> tuple[str, ...]:
     """Split a script into lines. Ctrl+Z ends the file."""
     return tuple(text.partition("\x1a")[0].replace("\r\n", "\n").replace("\r", "\n").split("\n"))
 

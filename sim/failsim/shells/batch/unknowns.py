@@ -29,7 +29,7 @@ class UnknownOrigin(Struct, frozen=True):
 
 
 _UNKNOWN, _NOTHING, _ASSUMED = 0xE000, 0xE100, 0xF0000
-_MOST = 255
+_MAX_PLACEHOLDER = 255
 
 UNKNOWN = re.compile("[\ue000-\ue1ff]")
 """Placeholders that cannot be used."""
@@ -39,17 +39,19 @@ DOUBTFUL = re.compile("[\ue000-\ue1ff\U000f0000-\U000fffff]")
 
 def unknown(number: int) -> str:
     """Return the placeholder for an unknown value."""
-    return chr(_UNKNOWN + min(number, _MOST))
+    return chr(_UNKNOWN + min(number, _MAX_PLACEHOLDER))
 
 
 def unset_placeholder(number: int) -> str:
     """Return the placeholder for a variable that is unset as far as is known."""
-    return chr(_NOTHING + min(number, _MOST))
+    return chr(_NOTHING + min(number, _MAX_PLACEHOLDER))
 
 
 def assumed(text: str, number: int) -> str:
     """Encode a text as an assumed value."""
-    return "".join(chr(_ASSUMED + (min(number, _MOST) << 8) + (ord(char) & 0xFF)) for char in decode_assumed(text))
+    return "".join(
+        chr(_ASSUMED + (min(number, _MAX_PLACEHOLDER) << 8) + (ord(char) & 0xFF)) for char in decode_assumed(text)
+    )
 
 
 def is_only_assumed(text: str) -> bool:
@@ -59,10 +61,14 @@ def is_only_assumed(text: str) -> bool:
 
 def derive_placeholder(mark: str, text: str) -> str:
     """Encode `text` as derived from `mark`: unknown or assumed, as `mark` is."""
-    return unknown(number_of(mark)) if UNKNOWN.match(mark) else assumed(text, number_of(mark))
+    return (
+        unknown(decode_placeholder_index(mark))
+        if UNKNOWN.match(mark)
+        else assumed(text, decode_placeholder_index(mark))
+    )
 
 
-def number_of(mark: str) -> int:
+def decode_placeholder_index(mark: str) -> int:
     """Return the index that a placeholder encodes."""
     code = ord(mark)
     return (code - _ASSUMED) >> 8 if code >= _ASSUMED else (code - _UNKNOWN) & 0xFF
@@ -73,7 +79,7 @@ def decode_assumed(text: str) -> str:
     return text if text.isascii() else _LETTER.sub(lambda found: chr(ord(found[0]) & 0xFF), text)
 
 
-def display_text(text: str) -> str:
+def format_with_unknowns(text: str) -> str:
     """Format a text for display, with `?` for unknown values."""
     return (
         text
@@ -97,7 +103,7 @@ def equal(one: str, other: str) -> bool | None:
     return None
 
 
-def found_in(pattern: Pattern, line: str) -> bool | None:
+def search_with_unknowns(pattern: Pattern, line: str) -> bool | None:
     """Return whether a pattern matches in a line; None if unknown. Raises PatternLimitError."""
     if any(DOUBTFUL.search(match[0]) is None for match in pattern.finditer(line)):
         return True

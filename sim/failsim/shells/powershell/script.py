@@ -8,16 +8,16 @@ from failsim.shells.environment import ScriptEnvironment
 from failsim.shells.powershell.library import skipped
 from failsim.shells.powershell.runtime.compiler import Compiler
 from failsim.shells.powershell.runtime.frames import Continuation, deep_copy, state_key
-from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import Unknown, text_of
+from failsim.shells.powershell.runtime.state import PSState
+from failsim.shells.powershell.runtime.values import Unknown, to_ps_string
 from failsim.shells.powershell.vm.interpreter import PowerShellVM
 from failsim.shells.powershell.vm.startup import launch
 from failsim.shells.protocol import Answer, ScriptMachine, ShellRequest, Skipped
-from failsim.shells.reasons import needs_edit
+from failsim.shells.reasons import needs_edit_reason
 from failsim.syntax.powershell.parser import Parser, required_version
 
 
-class Script:
+class PowerShellScript:
     """A resumable script whose state is copy-on-write."""
 
     __slots__ = ("_key", "_shared", "_state", "disks")
@@ -43,9 +43,9 @@ class Script:
         """The current line number."""
         return self._state.line()
 
-    def copy(self) -> Script:
+    def copy(self) -> PowerShellScript:
         self._shared = True
-        other = Script(self._state)
+        other = PowerShellScript(self._state)
         other._shared, other._key, other.disks = True, self._key, self.disks
         return other
 
@@ -53,7 +53,7 @@ class Script:
         """Return a state key that covers everything that affects the script's future behavior."""
         if self._key is None:
             state = self._state
-            counted = tuple(getattr(state, name) for name in Shell.__slots__ if name not in _NOT_COUNTED)
+            counted = tuple(getattr(state, name) for name in PSState.__slots__ if name not in _NOT_COUNTED)
             own, *others = state.evidence.values()
             evidence = own.key(), tuple((each.source.identity, each.key()) for each in others if each.is_open())
             self._key = state_key((counted, evidence), {}, _leaf)
@@ -61,7 +61,7 @@ class Script:
 
     def follow(self, before: ScriptMachine) -> None:
         """Inherit the variables and functions of an earlier script in the same console."""
-        assert isinstance(before, Script)
+        assert isinstance(before, PowerShellScript)
         ended, state = deep_copy(before._state, {}), self._state
         for name in ("variables", "kinds", "functions"):
             getattr(state.root, name).update(getattr(ended.root, name))
@@ -71,7 +71,7 @@ class Script:
     def written(self) -> str:
         """Return the collected output, one object per line."""
         known = [item for item in self._state.result or () if type(item) is not Unknown]
-        return "\n".join([*map(text_of, known), *self._state.said])
+        return "\n".join([*map(to_ps_string, known), *self._state.said])
 
     def hidden(self) -> str:
         """Return why part of the output is unknown, or "" if all of it is known."""
@@ -91,16 +91,18 @@ def _leaf(value: Any) -> Any:
     return value
 
 
-def script(text: str, surroundings: ScriptEnvironment, *, collects: bool = False) -> Script:
+def script(text: str, surroundings: ScriptEnvironment, *, collects: bool = False) -> PowerShellScript:
     """Compile a script and prepare it to run. Raises ParseError."""
     reader, compiler = Parser(text), Compiler(text)
     shell = PowerShellVM(compiler.script(reader.whole()), surroundings, collects=collects)
     launch(shell)
     if reader.newer is not None and required_version(text) < 7:
         line = compiler.line(reader.newer[1])
-        told = Skipped(line, text.split("\n")[line - 1].strip(), needs_edit(_NEWER.format(reader.newer[0]), _REQUIRE_7))
+        told = Skipped(
+            line, text.split("\n")[line - 1].strip(), needs_edit_reason(_NEWER.format(reader.newer[0]), _REQUIRE_7)
+        )
         shell.frames.append(Continuation("nothing", [], told))
-    return Script(shell)
+    return PowerShellScript(shell)
 
 
 def changes(text: str, surroundings: ScriptEnvironment) -> list[tuple[int, str]]:

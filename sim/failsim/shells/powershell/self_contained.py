@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from failsim.commands.arguments import CommandError, Word
 from failsim.commands.cmdlet_specs import ALIASES
-from failsim.commands.parse import PROGRAMS, tool_of
+from failsim.commands.parse import PROGRAMS, normalize_program_name
 from failsim.shells.powershell.library.table import CMDLETS
 from failsim.shells.powershell.runtime.automatic import AUTOMATIC, default_env_var
 from failsim.syntax.errors import ParseError
@@ -13,7 +13,7 @@ from failsim.syntax.powershell.nodes import Node
 from failsim.syntax.powershell.parser import parse_script
 
 
-def knows(text: str) -> bool:
+def has_only_known_commands(text: str) -> bool:
     """Return whether a text parses as a script with only known commands, which rules out prose."""
     try:
         script = parse_script(text)
@@ -24,9 +24,9 @@ def knows(text: str) -> bool:
     return found.known
 
 
-def runs_alone(text: str) -> bool:
+def is_self_contained(text: str) -> bool:
     """Return whether a known script sets no state for later lines. Raises CommandError for an unset variable."""
-    if not knows(text):
+    if not has_only_known_commands(text):
         return False
     script = parse_script(text)
     found = _Found()
@@ -91,4 +91,4 @@ class _Found:
             return
         called = ast.constant_name(name)
         known = ALIASES.get(called, called).lower() in CMDLETS or called in self.functions
-        self.known = self.known and (known or tool_of(Word(called, 0)) in PROGRAMS)
+        self.known = self.known and (known or normalize_program_name(Word(called, 0)) in PROGRAMS)

@@ -31,7 +31,7 @@ _TYPES = (
 )
 
 
-def short_names(namespace: str) -> dict[str, str]:
+def list_namespace_types(namespace: str) -> dict[str, str]:
     """The modelled types that `using namespace` makes available, by their short names in lowercase."""
     split = (name.rpartition(".") for name in _TYPES)
     return {name.lower(): f"{space}.{name}" for space, _, name in split if space.lower() == namespace.lower()}

@@ -89,7 +89,7 @@ class ExpressionParser(Scanner):
                     break
                 self.breaks()
                 rest.append((operator, self.binary(current + 1, one=one)))
-            left = chain_node(ast.Logical if current == 0 else ast.Binary, begin, left, rest)
+            left = make_operator_chain(ast.Logical if current == 0 else ast.Binary, begin, left, rest)
         return left
 
     def _operator(self, level: int) -> str | None:
@@ -140,7 +140,7 @@ class ExpressionParser(Scanner):
         for change in ("++", "--"):
             if self.takes(change):
                 self.blank()
-                return ast.Increment(begin, as_target(self.unary()), 1 if change == "++" else -1, False)
+                return ast.Increment(begin, to_assignment_target(self.unary()), 1 if change == "++" else -1, False)
         if self.takes("!"):
             self.blank()
             return ast.Unary(begin, "not", self.unary())
@@ -226,7 +226,7 @@ class ExpressionParser(Scanner):
                 not in_command and isinstance(value, INCREMENTABLE) and (change := INCREMENT.match(self.text, self.at))
             ):
                 self.at = change.end()
-                return ast.Increment(begin, as_target(value), 1 if change[1] == "++" else -1, True)
+                return ast.Increment(begin, to_assignment_target(value), 1 if change[1] == "++" else -1, True)
             else:
                 return value
         return value
@@ -366,7 +366,7 @@ class ExpressionParser(Scanner):
         raise NotImplementedError
 
 
-def chain_node(kind: type[ast.Operation], begin: int, first: Node, rest: Sequence[tuple[str, Node]]) -> Node:
+def make_operator_chain(kind: type[ast.Operation], begin: int, first: Node, rest: Sequence[tuple[str, Node]]) -> Node:
     """Build one flat node for `a + b - c`. `rest`: each operator with its right operand."""
     if not rest:
         return first
@@ -379,11 +379,11 @@ def has_calls(node: Node) -> bool:
     return any(isinstance(each, ast.Command | ast.MethodCall) for each in node.walk())
 
 
-def as_target(value: Node) -> Node:
+def to_assignment_target(value: Node) -> Node:
     """An assignment target. A parameterized property becomes an index: `$x.Item(1)` is `$x[1]`."""
     match value:
         case ast.Array(at, items):
-            return ast.Array(at, tuple(map(as_target, items)))
+            return ast.Array(at, tuple(map(to_assignment_target, items)))
         case ast.MethodCall(at, of, name, given, static):
             if static or ast.constant_name(name) != "item":
                 of = ast.Member(at, of, name, static)

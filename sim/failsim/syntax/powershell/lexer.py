@@ -66,7 +66,7 @@ TOO_DEEP = "this statement is nested too deeply to analyze; split it into severa
 _ENUM = re.compile(r"(?:^|[];}])[ \t]*enum\s+(\w+)\s*(?::\s*\w+\s*)?\{([^{}]*)(?=\})", re.IGNORECASE | re.MULTILINE)
 
 
-def defined_enums(text: str) -> Iterator[tuple[str, str]]:
+def find_defined_enums(text: str) -> Iterator[tuple[str, str]]:
     """Yield the enums that a script defines, in the form `enumerations` expects. They exist before it starts."""
     for name, body in _ENUM.findall(text):
         members = re.sub(r"#.*|[^\S\n]", "", body).replace(";", "\n").split()
@@ -82,7 +82,7 @@ class Scanner:
         self.depth = 0
         self.newer: tuple[str, int] | None = None
         self.to_file: ast.Command | None = None
-        self.kinds = dict(defined_enums(text))
+        self.kinds = dict(find_defined_enums(text))
         self.not_run: list[Node] = []  # `Unsupported` nodes for the enclosing body
         self.within = ""  # the keyword of the enclosing function, workflow or configuration
 
@@ -174,7 +174,7 @@ class Scanner:
                 raise self.problem("missing closing quote (')", begin)
             self.at = found.end()
             return ast.Constant(begin, re.sub(f"([{SINGLE}])[{SINGLE}]", r"\1", found[1]))
-        return string_node(begin, self._expandable(begin))
+        return make_string_node(begin, self._expandable(begin))
 
     def _lines(self, begin: int, here: re.Match[str]) -> Node:
         """Scan a here-string. The first and last line breaks are not part of its value."""
@@ -185,7 +185,7 @@ class Scanner:
             self.at = empty.end()
             return ast.Constant(begin, "")
         if here[1] in DOUBLE:
-            return string_node(begin, self._expandable(begin, closes))
+            return make_string_node(begin, self._expandable(begin, closes))
         end = closes.search(self.text, start)
         if end is None:
             raise self.problem(NEVER_CLOSED, begin)
@@ -246,7 +246,7 @@ def walk_tree(tree: Node) -> Iterator[tuple[Node, int]]:
             waiting += ((each, depth + 1) for each in part)
 
 
-def string_node(begin: int, parts: Sequence[str | Node]) -> Node:
+def make_string_node(begin: int, parts: Sequence[str | Node]) -> Node:
     """Build a string node from parts. Without variables, it is a constant."""
     kept: list[str | Node] = []
     for part in parts:

@@ -15,8 +15,8 @@ import re
 from msgspec.structs import replace
 
 from failsim.syntax.powershell import nodes as ast
-from failsim.syntax.powershell.declarations import DeclarationParser, short_names
-from failsim.syntax.powershell.expressions import as_target, chain_node, has_calls
+from failsim.syntax.powershell.declarations import DeclarationParser, list_namespace_types
+from failsim.syntax.powershell.expressions import has_calls, make_operator_chain, to_assignment_target
 from failsim.syntax.powershell.lexer import (
     AFTER_VARIABLE,
     ASSIGNS,
@@ -36,7 +36,7 @@ from failsim.syntax.powershell.lexer import (
     TOO_DEEP,
     UNARY,
     VARIABLE,
-    string_node,
+    make_string_node,
     walk_tree,
 )
 from failsim.syntax.powershell.nodes import Node, Nodes
@@ -392,7 +392,7 @@ class Parser(DeclarationParser):
         self.blank()
         name = self.argument()
         if kind == "namespace" and isinstance(name, ast.Constant):
-            self.kinds = short_names(ast.constant_name(name)) | self.kinds
+            self.kinds = list_namespace_types(ast.constant_name(name)) | self.kinds
         if kind != "module":
             return ast.Empty(begin)
         command = ast.Command(
@@ -412,7 +412,7 @@ class Parser(DeclarationParser):
             operator = next((each for each in ("&&", "||") if self.sees(each)), None)
             if operator is None:
                 self.at = back
-                return chain_node(ast.Chain, begin, first, rest)
+                return make_operator_chain(ast.Chain, begin, first, rest)
             self.is_newer(f"'{operator}'")
             self.at += 2
             self.breaks()
@@ -478,7 +478,7 @@ class Parser(DeclarationParser):
                 block = ast.ScriptBlock(begin, ast.Script(begin, (), (), (), (value,), ()), self.text[begin:start])
                 return ast.Command(begin, ".", block, (), back)
             return value
-        value = as_target(value)
+        value = to_assignment_target(value)
         if not _is_assignable(value):
             raise self.problem("invalid assignment; the left side must be a variable, property or index", begin)
         self.at = assigned.end()
@@ -637,7 +637,7 @@ class Parser(DeclarationParser):
         if self.at == begin:
             found = repr(self.text[self.at]) if self.at < len(self.text) else "the end of the input"
             raise self.problem(f"expected a command or an argument, found {found}")
-        return string_node(begin, parts)
+        return make_string_node(begin, parts)
 
 
 def _is_assignable(value: Node) -> bool:

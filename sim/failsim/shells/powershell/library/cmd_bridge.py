@@ -12,13 +12,13 @@ from failsim.shells.batch import unknowns
 from failsim.shells.batch.interpreter import BatchInterpreter
 from failsim.shells.batch.state import UnknownStatus
 from failsim.shells.powershell.library.native import handle_failure, is_confirmed
-from failsim.shells.powershell.runtime.frames import Continuation, Stage
-from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import Assumed, Unknown, text_of
-from failsim.shells.protocol import End, Execute, Print, Skipped, relocate_request
+from failsim.shells.powershell.runtime.frames import Continuation, PipelineStage
+from failsim.shells.powershell.runtime.state import PSState
+from failsim.shells.powershell.runtime.values import Assumed, Unknown, to_ps_string
+from failsim.shells.protocol import Execute, Print, ScriptEnd, Skipped, relocate_request
 
 
-def start(shell: Shell, stage: Stage, text: str) -> None:
+def start(shell: PSState, stage: PipelineStage, text: str) -> None:
     """Start a program with the pipeline input as its stdin."""
     line = stage.call.line
     known = {name: value for name, value in shell.process.environment.items() if type(value) is str}
@@ -28,17 +28,17 @@ def start(shell: Shell, stage: Stage, text: str) -> None:
     machine.disks = shell.disks
     machine.texts, machine.out = ("",), "text 0"
     if stage.kept:
-        read = (machine.unknown(item.why) if type(item) is Unknown else text_of(item) for item in stage.kept)
+        read = (machine.unknown(item.why) if type(item) is Unknown else to_ps_string(item) for item in stage.kept)
         machine.read = "".join(f"{item}\n" for item in read)
     machine.program(text, line)
     shell.frames.append(Continuation("inner", [stage, machine, False]))
 
 
-def resume(shell: Shell, stage: Stage, machine: BatchInterpreter, begun: bool) -> None:
+def resume(shell: PSState, stage: PipelineStage, machine: BatchInterpreter, begun: bool) -> None:
     machine.disks = shell.disks
     asked = machine.resume(shell.answer if begun else None)
     shell.disks = machine.disks
-    if isinstance(asked, End):
+    if isinstance(asked, ScriptEnd):
         if asked.accounted:
             shell.prove()
         _ended(shell, stage, machine)
@@ -61,7 +61,7 @@ def resume(shell: Shell, stage: Stage, machine: BatchInterpreter, begun: bool) -
     shell.frames.append(Continuation("inner", [stage, machine, True], asked))
 
 
-def _ended(shell: Shell, stage: Stage, machine: BatchInterpreter) -> None:
+def _ended(shell: PSState, stage: PipelineStage, machine: BatchInterpreter) -> None:
     """Store the program's exit code and write its output line by line."""
     status = machine.status
     unsure = _unknown(machine, status) if isinstance(status, UnknownStatus) else None
@@ -78,12 +78,12 @@ def _line(machine: BatchInterpreter, line: str) -> str | Unknown:
     found = unknowns.UNKNOWN.search(line) or unknowns.DOUBTFUL.search(line)
     if found is None:
         return line
-    why = machine.unknowns[unknowns.number_of(found[0])].why
+    why = machine.unknowns[unknowns.decode_placeholder_index(found[0])].why
     return Unknown(why) if unknowns.UNKNOWN.match(found[0]) else Assumed(unknowns.decode_assumed(line), why)
 
 
 def _unknown(machine: BatchInterpreter, status: UnknownStatus) -> Unknown:
-    doubtful = machine.unknowns[unknowns.number_of(status.mark)]
+    doubtful = machine.unknowns[unknowns.decode_placeholder_index(status.mark)]
     alone = () if doubtful.alone is None else (int(doubtful.alone or 0), 0)
     return Unknown(doubtful.why, among=alone, about=doubtful.about)
 

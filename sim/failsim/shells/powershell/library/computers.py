@@ -13,9 +13,9 @@ from failsim.commands.requests import FOREVER, Command, NodeVerb, OnNode, Shutdo
 from failsim.commands.requests import Shell as Tool
 from failsim.shells.powershell.library import failover
 from failsim.shells.powershell.runtime.binding import cmdlet
-from failsim.shells.powershell.runtime.frames import Stage
-from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import NOTHING, PSValue, as_number, text_of, unroll
+from failsim.shells.powershell.runtime.frames import PipelineStage
+from failsim.shells.powershell.runtime.state import PSState
+from failsim.shells.powershell.runtime.values import NOTHING, PSValue, as_number, to_ps_string, unroll
 from failsim.shells.restarts import BOOT_TIME
 
 DELAY = 10 * SECOND
@@ -29,11 +29,13 @@ CMDLETS = (
 )
 
 
-def _shut_down(shell: Shell, stage: Stage, item: PSValue) -> None:
+def _shut_down(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     from failsim.shells.powershell.library import skipped  # noqa: PLC0415 - it needs all cmdlets
 
     line, text, here = stage.call.line, stage.call.text, shell.surroundings.node
-    named = [text_of(one) for one in unroll(stage.given.get("ComputerName", shell.here if item is NOTHING else item))]
+    named = [
+        to_ps_string(one) for one in unroll(stage.given.get("ComputerName", shell.here if item is NOTHING else item))
+    ]
     nodes = {name: shell.disks.machine(name, shell.here) if name else None for name in named}
     if here in nodes.values():
         skipped.stop_script(shell, f"the script shuts down its own node, {here}, so the remaining commands do not run")
@@ -50,4 +52,4 @@ def _shut_down(shell: Shell, stage: Stage, item: PSValue) -> None:
         last = False
 
 
-TAKE: dict[str, Callable[[Shell, Stage, PSValue], None]] = {known.name: _shut_down for known in CMDLETS}
+TAKE: dict[str, Callable[[PSState, PipelineStage, PSValue], None]] = {known.name: _shut_down for known in CMDLETS}

@@ -13,10 +13,10 @@ from typing import Any
 
 from failsim.shells.powershell.library import files
 from failsim.shells.powershell.runtime.binding import cmdlet
-from failsim.shells.powershell.runtime.frames import Stage
+from failsim.shells.powershell.runtime.frames import PipelineStage
 from failsim.shells.powershell.runtime.operators import regex_search
-from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.statics import match_object
+from failsim.shells.powershell.runtime.state import PSState
+from failsim.shells.powershell.runtime.statics import to_dotnet_match
 from failsim.shells.powershell.runtime.values import (
     CUSTOM,
     NOTHING,
@@ -28,7 +28,7 @@ from failsim.shells.powershell.runtime.values import (
     ScriptError,
     Unknown,
     UnknownValueError,
-    text_of,
+    to_ps_string,
     unroll,
 )
 
@@ -47,17 +47,19 @@ CMDLETS = (
 )
 
 
-def _take(_: Shell, stage: Stage, item: PSValue) -> None:
+def _take(_: PSState, stage: PipelineStage, item: PSValue) -> None:
     given = stage.given.get("InputObject", stage.given.get("StringData")) if item is NOTHING else item
-    stage.kept += [one if type(one) is Unknown else text_of(one) for one in unroll(given)] if given is not None else []
+    stage.kept += (
+        [one if type(one) is Unknown else to_ps_string(one) for one in unroll(given)] if given is not None else []
+    )
 
 
-def _keep(_: Shell, stage: Stage, item: PSValue) -> None:
+def _keep(_: PSState, stage: PipelineStage, item: PSValue) -> None:
     stage.kept += [stage.given.pop("*")] if "*" in stage.given else []
     stage.kept.append(stage.given.get("InputObject") if item is NOTHING else item)
 
 
-def _joined_input(shell: Shell, stage: Stage) -> str | None:
+def _joined_input(shell: PSState, stage: PipelineStage) -> str | None:
     """Return the buffered input as one string. If any of it is unknown, output Unknown and return None."""
     unknown = next((one for one in stage.kept if type(one) is Unknown), None)
     if unknown is not None:
@@ -66,35 +68,35 @@ def _joined_input(shell: Shell, stage: Stage) -> str | None:
     return "\n".join(stage.kept)
 
 
-def _import(shell: Shell, stage: Stage, item: PSValue) -> None:
+def _import(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Run `Import-Csv` on a file in the script's folder."""
     path = stage.given.get("Path", stage.given.get("LiteralPath", None if item is NOTHING else item))
     for name in unroll(path):
-        text = files.read(shell, stage, text_of(name))
+        text = files.read(shell, stage, to_ps_string(name))
         if type(text) is Unknown:
             shell.write([text], stage.out)
         elif text is not None:
             _write_rows(shell, stage, text)
 
 
-def _end_csv(shell: Shell, stage: Stage) -> None:
+def _end_csv(shell: PSState, stage: PipelineStage) -> None:
     text = _joined_input(shell, stage)
     if text is not None:
         _write_rows(shell, stage, text)
 
 
-def _write_rows(shell: Shell, stage: Stage, text: str) -> None:
-    delimiter = text_of(stage.given.get("Delimiter")) or ","
+def _write_rows(shell: PSState, stage: PipelineStage, text: str) -> None:
+    delimiter = to_ps_string(stage.given.get("Delimiter")) or ","
     lines = [line for line in text.splitlines(keepends=True) if line.strip() and not line.startswith("#TYPE")]
     cells = csv.reader(lines, delimiter=delimiter[0], skipinitialspace=True)
     rows = [[cell.strip(" ") for cell in row] for row in cells]
-    header = [text_of(name) for name in unroll(stage.given.get("Header"))] if "Header" in stage.given else None
+    header = [to_ps_string(name) for name in unroll(stage.given.get("Header"))] if "Header" in stage.given else None
     names = header or (rows.pop(0) if rows else [])
     things = [PSObject(CUSTOM, zip(names, [*row, *[None] * len(names)], strict=False)) for row in rows]
     shell.write(things, stage.out)
 
 
-def _end_json(shell: Shell, stage: Stage) -> None:
+def _end_json(shell: PSState, stage: PipelineStage) -> None:
     text = _joined_input(shell, stage)
     if text is None:
         return
@@ -105,7 +107,7 @@ def _end_json(shell: Shell, stage: Stage) -> None:
     shell.write([_of_json(found)], stage.out)
 
 
-def _end_to_json(shell: Shell, stage: Stage) -> None:
+def _end_to_json(shell: PSState, stage: PipelineStage) -> None:
     """Output one object as JSON, or several as an array. Objects nested deeper than `-Depth` become strings."""
     if not stage.kept:
         return
@@ -135,10 +137,10 @@ def _as_json(value: PSValue, depth: int) -> object:
         case list() if depth >= 0:
             return [_as_json(one, depth - 1) for one in value]
         case Hashtable() if depth >= 0:
-            return {text_of(key): _as_json(held, depth - 1) for key, held in value.pairs()}
+            return {to_ps_string(key): _as_json(held, depth - 1) for key, held in value.pairs()}
         case PSObject() if depth >= 0:
             return {name: _as_json(held, depth - 1) for name, held in value.pairs()}
-    return text_of(value)
+    return to_ps_string(value)
 
 
 def _of_json(found: Any) -> PSValue:
@@ -151,7 +153,7 @@ def _of_json(found: Any) -> PSValue:
     return found
 
 
-def _end_data(shell: Shell, stage: Stage) -> None:
+def _end_data(shell: PSState, stage: PipelineStage) -> None:
     """Parse one `Name = Value` per line, with backslash escapes."""
     for text in stage.kept if _joined_input(shell, stage) is not None else ():
         lines = [line.strip() for line in text.splitlines() if line.strip() and not line.lstrip().startswith("#")]
@@ -159,19 +161,19 @@ def _end_data(shell: Shell, stage: Stage) -> None:
         shell.write([Hashtable((name.strip(), _unescaped(value.strip())) for name, value in pairs)], stage.out)
 
 
-def _select_string(shell: Shell, stage: Stage, item: PSValue) -> None:
+def _select_string(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Run `Select-String` on pipeline input or on files."""
     given = stage.given
     lines = [given.get("InputObject")] if item is NOTHING else [item]
     if item is NOTHING and (paths := given.get("Path", given.get("LiteralPath"))) is not None:
-        texts = [files.read(shell, stage, text_of(path)) for path in unroll(paths)]
+        texts = [files.read(shell, stage, to_ps_string(path)) for path in unroll(paths)]
         lines = [
             line
             for text in texts
             if text is not None
             for line in ([text] if type(text) is Unknown else text.splitlines())
         ]
-    patterns = [text_of(one) for one in unroll(given.get("Pattern"))]
+    patterns = [to_ps_string(one) for one in unroll(given.get("Pattern"))]
     if given.get("SimpleMatch"):
         patterns = list(map(re.escape, patterns))
     for line in lines:
@@ -183,12 +185,16 @@ def _select_string(shell: Shell, stage: Stage, item: PSValue) -> None:
         )
         if (found is None) == bool(given.get("NotMatch")) and not (given.get("Quiet") and stage.kept):
             stage.kept.append(True)
-            said = (("Line", text_of(line)), ("Pattern", patterns[0]), ("Matches", Array([match_object(found)])))
-            info = PSObject("Microsoft.PowerShell.Commands.MatchInfo", said, text_of(line))
+            said = (
+                ("Line", to_ps_string(line)),
+                ("Pattern", patterns[0]),
+                ("Matches", Array([to_dotnet_match(found)])),
+            )
+            info = PSObject("Microsoft.PowerShell.Commands.MatchInfo", said, to_ps_string(line))
             shell.write([True if given.get("Quiet") else info], stage.out)
 
 
-def _end_find(shell: Shell, stage: Stage) -> None:
+def _end_find(shell: PSState, stage: PipelineStage) -> None:
     if stage.given.get("Quiet") and not stage.kept:
         shell.write([False], stage.out)
 
@@ -197,13 +203,13 @@ def _unescaped(text: str) -> str:
     return re.sub(r"\\(.)", lambda found: {"n": "\n", "t": "\t", "r": "\r"}.get(found[1], found[1]), text)
 
 
-TAKE: dict[str, Callable[[Shell, Stage, PSValue], None]] = {
+TAKE: dict[str, Callable[[PSState, PipelineStage, PSValue], None]] = {
     "Import-Csv": _import,
     "Select-String": _select_string,
     "ConvertTo-Json": _keep,
     **dict.fromkeys(("ConvertFrom-Csv", "ConvertFrom-Json", "ConvertFrom-StringData"), _take),
 }
-FINISH: dict[str, Callable[[Shell, Stage], None]] = {
+FINISH: dict[str, Callable[[PSState, PipelineStage], None]] = {
     "ConvertTo-Json": _end_to_json,
     "Select-String": _end_find,
     "ConvertFrom-Csv": _end_csv,

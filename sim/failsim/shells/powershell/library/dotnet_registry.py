@@ -11,34 +11,42 @@ from failsim.commands.requests import CreateKey, DeleteKey, DeleteValue, Listing
 from failsim.registry import NATIVE, WOW, KeyPath, physical
 from failsim.shells import protocol
 from failsim.shells.powershell.library.paths import (
-    environment_on,
+    get_node_environment,
     is_placeholder_key,
+    make_unknown_key_content,
     normalize_key,
     peek_key,
     target,
-    undescribed,
     unlisted_key_exists,
 )
 from failsim.shells.powershell.library.registry_values import (
     KINDS,
     infer_value,
-    key_object,
+    make_key_object,
     to_ps_data,
     to_registry_type,
 )
-from failsim.shells.powershell.library.remoting import node_of
+from failsim.shells.powershell.library.remoting import resolve_node_name
 from failsim.shells.powershell.library.requests import send_change, send_query
 from failsim.shells.powershell.runtime import builtin_methods, members
-from failsim.shells.powershell.runtime.frames import CallFrame, Stage
-from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import NOTHING, PSObject, PSValue, ScriptError, Unknown, text_of, truth
+from failsim.shells.powershell.runtime.frames import CallFrame, PipelineStage
+from failsim.shells.powershell.runtime.state import PSState
+from failsim.shells.powershell.runtime.values import (
+    NOTHING,
+    PSObject,
+    PSValue,
+    ScriptError,
+    Unknown,
+    to_ps_string,
+    truth,
+)
 from failsim.shells.protocol import NOT_FOUND_ERROR
 from failsim.shells.reasons import MARK_HARMLESS, Reason
 
 
-def registry_call(shell: Shell, frame: CallFrame, name: str, given: list[PSValue], text: str) -> None:
+def call_registry_static(shell: PSState, frame: CallFrame, name: str, given: list[PSValue], text: str) -> None:
     """Call `[Microsoft.Win32.Registry]::SetValue(KEY, NAME, DATA, KIND)` or `GetValue`. Raises ScriptError."""
-    key = text_of(given[0]) if given else ""
+    key = to_ps_string(given[0]) if given else ""
     if not key.lower().startswith("hkey_"):
         text = "Registry key name must start with a valid base key name."
         raise ScriptError("ArgumentException", text, "System.ArgumentException")
@@ -49,7 +57,7 @@ def registry_call(shell: Shell, frame: CallFrame, name: str, given: list[PSValue
             shell.pass_over(shell.line(), text, f"its effect {why}")  # these roots are views of the machine's keys
         return
     path = normalize_key(key.partition("\\")[2])
-    value_name = text_of(given[1]) if len(given) > 1 else ""
+    value_name = to_ps_string(given[1]) if len(given) > 1 else ""
     if name.lower() == "setvalue" and len(given) > 2:
         _write_value(shell, path, value_name, given[2:], text)
         frame.values.append(NOTHING)
@@ -63,12 +71,12 @@ def registry_call(shell: Shell, frame: CallFrame, name: str, given: list[PSValue
 
 
 def _write_value(
-    shell: Shell, key: KeyPath, name: str, given: list[PSValue], text: str, node: str | None = None
+    shell: PSState, key: KeyPath, name: str, given: list[PSValue], text: str, node: str | None = None
 ) -> None:
     if not given:
         overload = 'Cannot find an overload for "SetValue" and the argument count: "1".'
         raise ScriptError("MethodCountCouldNotFindBest", overload, "System.Management.Automation.MethodException")
-    kind = KINDS.get(text_of(given[1]).lower()) if len(given) > 1 else None
+    kind = KINDS.get(to_ps_string(given[1]).lower()) if len(given) > 1 else None
     value = infer_value(given[0]) if kind is None else to_registry_type(given[0], None, kind)
     if value is None:
         raise ScriptError(
@@ -76,34 +84,34 @@ def _write_value(
             "The type of the value object did not match the specified RegistryValueKind.",
             "System.ArgumentException",
         )
-    stage = Stage(None, None)
+    stage = PipelineStage(None, None)
     send_change(shell, text, SetValue(target(key, node), name, value), shell.line(), "done", [stage, None])
 
 
-def _value_of_then(shell: Shell, frame: CallFrame, key: KeyPath, name: str, default: PSValue) -> None:
+def _value_of_then(shell: PSState, frame: CallFrame, key: KeyPath, name: str, default: PSValue) -> None:
     answer = shell.answer
     if answer is not None and (
-        environment_on(shell).has_more(key) if answer.things else unlisted_key_exists(shell, key)
+        get_node_environment(shell).has_more(key) if answer.things else unlisted_key_exists(shell, key)
     ):
-        default = undescribed(shell, key, name)
+        default = make_unknown_key_content(shell, key, name)
     found = answer.things[0].properties["Values"] if answer is not None and answer.things else None
     held = {} if found is None else {each_name.lower(): value for each_name, value in found.items()}
     nothing = default if type(default) is Unknown or found is not None else None
     frame.values.append(to_ps_data(held[name.lower()]) if name.lower() in held else nothing)
 
 
-def open_base_key(shell: Shell, name: str, given: list[PSValue]) -> PSObject:
+def open_base_key(shell: PSState, name: str, given: list[PSValue]) -> PSObject:
     """Call `RegistryKey.OpenRemoteBaseKey(HIVE, MACHINE)` or `OpenBaseKey(HIVE, VIEW)`. Raises ScriptError."""
-    words = [text_of(each_one).lower() for each_one in given]
+    words = [to_ps_string(each_one).lower() for each_one in given]
     elsewhere = name.lower() == "openremotebasekey"
     if name.lower() not in ("openremotebasekey", "openbasekey") or words[:1] != ["localmachine"]:
         why = f"method {name}() is not supported with these arguments"
         raise ScriptError("MethodNotFound", f"{name}() is not supported with these arguments.", why=why)
-    node = node_of(shell, words[1]) if elsewhere and len(words) > 1 else None
+    node = resolve_node_name(shell, words[1]) if elsewhere and len(words) > 1 else None
     if elsewhere and node is None:
-        why = shell.surroundings.astray(text_of(given[1])) if len(given) > 1 else ""
+        why = shell.surroundings.astray(to_ps_string(given[1])) if len(given) > 1 else ""
         raise ScriptError("IOException", "The network path was not found.", "System.IO.IOException", why)
-    return members.base_key(node, WOW if "registry32" in words else NATIVE)
+    return members.make_hklm_key(node, WOW if "registry32" in words else NATIVE)
 
 
 _READS = ("getvalue", "getvaluekind", "getvaluenames", "getsubkeynames")
@@ -122,17 +130,19 @@ def needs_registry(of: PSObject, method: str) -> bool:
     )
 
 
-def key_call(shell: Shell, frame: CallFrame, of: PSObject, method: str, given: list[PSValue], text: str) -> None:
+def call_key_method(
+    shell: PSState, frame: CallFrame, of: PSObject, method: str, given: list[PSValue], text: str
+) -> None:
     """Call a method of an open key, such as `$key.SetValue(NAME, DATA, KIND)`. Raises ScriptError."""
-    key, node = normalize_key(text_of(of.get("Name")).partition("\\")[2]), of.get(members.NODE)
-    name = text_of(given[0]) if given else ""
+    key, node = normalize_key(to_ps_string(of.get("Name")).partition("\\")[2]), of.get(members.NODE)
+    name = to_ps_string(given[0]) if given else ""
     under = physical(KeyPath((*key.names, *normalize_key(name).names)), of.get(members.VIEW) or NATIVE)
     if method in _READS:
         frame.values.append(None)
         send_query(shell, QueryKey(target(key, node), listing=Listing.VALUES), "read anew", [frame, of, method, given])
         return
     if method == "opensubkey":
-        writable = len(given) > 1 and text_of(given[1]).lower() in ("true", "1", "2", "readwritesubtree")
+        writable = len(given) > 1 and to_ps_string(given[1]).lower() in ("true", "1", "2", "readwritesubtree")
         frame.values.append(None)
         send_query(
             shell, QueryKey(target(under, node), listing=Listing.VALUES), "opened", [frame, under, node, writable]
@@ -154,36 +164,36 @@ def key_call(shell: Shell, frame: CallFrame, of: PSObject, method: str, given: l
     if isinstance(request, DeleteValue | DeleteKey) and len(given) > 1 and not truth(given[1]):
         peek_key(shell, request.target, "delete if there", [text, request])
     else:
-        send_change(shell, text, request, shell.line(), "done", [Stage(None, None), None])
+        send_change(shell, text, request, shell.line(), "done", [PipelineStage(None, None), None])
 
 
-def _delete_if_there_then(shell: Shell, text: str, request: DeleteValue | DeleteKey) -> None:
+def _delete_if_there_then(shell: PSState, text: str, request: DeleteValue | DeleteKey) -> None:
     """Delete with `throwOnMissing` false. A missing name is no error, but is unresolved: it may be a typo."""
     answer, at = shell.answer, request.target
     assert answer is not None
     there = answer.error != NOT_FOUND_ERROR
     if answer.things and isinstance(request, DeleteValue):
         there = request.name.lower() in map(str.lower, answer.things[0].properties["Values"])
-    if there or environment_on(shell, at.node).has_more(at.key):
-        send_change(shell, text, request, shell.line(), "done", [Stage(None, None), None])
+    if there or get_node_environment(shell, at.node).has_more(at.key):
+        send_change(shell, text, request, shell.line(), "done", [PipelineStage(None, None), None])
     else:
         shell.pass_over(shell.line(), text, Reason("the key or value to delete does not exist", MARK_HARMLESS))
 
 
-def _opened_then(shell: Shell, frame: CallFrame, key: KeyPath, node: str | None, writable: bool) -> None:
+def _opened_then(shell: PSState, frame: CallFrame, key: KeyPath, node: str | None, writable: bool) -> None:
     answer = shell.answer
     assert answer is not None
     if answer.error is not None and answer.error != NOT_FOUND_ERROR:
         raise ScriptError("IOException", answer.output or str(answer.error), "System.IO.IOException")
-    known = environment_on(shell, node)
+    known = get_node_environment(shell, node)
     if answer.things and not is_placeholder_key(shell, answer.things[0], node):
-        frame.values[-1] = key_object(answer.things[0], known, node)
+        frame.values[-1] = make_key_object(answer.things[0], known, node)
         frame.values[-1].put(members.WRITABLE, writable)
     elif answer.things or unlisted_key_exists(shell, key, node):
-        frame.values[-1] = unknown = undescribed(shell, key, node=node)
+        frame.values[-1] = unknown = make_unknown_key_content(shell, key, node=node)
         if writable and (answer.things or known.described().is_left_out(key)):
             empty = protocol.CmdletObject("RegistryKey", {"Path": str(key), "Values": {}, "Keys": ()})
-            unknown.among = None, key_object(empty, known, node)
+            unknown.among = None, make_key_object(empty, known, node)
             unknown.among[1].put(members.WRITABLE, writable)
     else:
         frame.values[-1] = None
@@ -196,10 +206,10 @@ def resolve_receiver(of: PSValue, method: str) -> PSValue:
     return of
 
 
-def _reread_then(shell: Shell, frame: CallFrame, of: PSObject, method: str, given: list[PSValue]) -> None:
+def _reread_then(shell: PSState, frame: CallFrame, of: PSObject, method: str, given: list[PSValue]) -> None:
     """Read from an open key, which reflects the current state of the registry."""
     things = shell.answer.things if shell.answer is not None else ()
-    now = key_object(things[0], environment_on(shell, of.get(members.NODE))) if things else of
+    now = make_key_object(things[0], get_node_environment(shell, of.get(members.NODE))) if things else of
     frame.values[-1] = builtin_methods.call(now, method, given)
 
 

@@ -15,8 +15,8 @@ from failsim.shells.environment import OTHER_PROVIDER
 from failsim.shells.powershell.library import files
 from failsim.shells.powershell.library.paths import ABSOLUTE, NOT_FOUND, is_other_root, resolve_key, unknown_drive_item
 from failsim.shells.powershell.library.wildcards import has_wildcards
-from failsim.shells.powershell.runtime.frames import Stage
-from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.frames import PipelineStage
+from failsim.shells.powershell.runtime.state import PSState
 from failsim.shells.powershell.runtime.values import (
     Assumed,
     PSObject,
@@ -24,7 +24,7 @@ from failsim.shells.powershell.runtime.values import (
     ScriptError,
     Unknown,
     UnknownValueError,
-    text_of,
+    to_ps_string,
 )
 from failsim.shells.reasons import MARK_HARMLESS, Reason, prefix_reason
 
@@ -44,16 +44,16 @@ r"""Matches a likely mistyped key: `HKLM\SOFTWARE` without the colon, or a drive
 _USER_ROOT = re.compile(r"(?:[\w.]+\\)?(?:registry::)?(?:HKCU|HKU|HKEY_CURRENT_USER|HKEY_USERS)\b", re.IGNORECASE)
 
 
-def _full_path(shell: Shell, path: PSValue) -> str:
+def _full_path(shell: PSState, path: PSValue) -> str:
     """Return a path as text, joined to the current location unless that is a folder. Raises UnknownValueError."""
-    text = text_of(path.get("PSPath") or path if isinstance(path, PSObject) else path)
+    text = to_ps_string(path.get("PSPath") or path if isinstance(path, PSObject) else path)
     here = shell.process.location[-1]
     if type(here) is Assumed and not ABSOLUTE.match(text):
         raise UnknownValueError(Unknown(here.why))
     return f"{here}\\{text}" if OTHER_PROVIDER.match(here) and not ABSOLUTE.match(text) else text
 
 
-def exists(shell: Shell, path: PSValue) -> bool | Unknown:
+def exists(shell: PSState, path: PSValue) -> bool | Unknown:
     """Return whether a path outside HKLM exists, or Unknown."""
     text = _full_path(shell, path)
     if is_other_root(text):
@@ -69,7 +69,7 @@ def exists(shell: Shell, path: PSValue) -> bool | Unknown:
     return found if type(found) is Unknown else found is not None
 
 
-def test_path(shell: Shell, path: PSValue, kind: str) -> bool | Unknown:
+def test_path(shell: PSState, path: PSValue, kind: str) -> bool | Unknown:
     """Run `Test-Path`. `kind` is `any`, `container` or `leaf`."""
     there, text = exists(shell, path), _full_path(shell, path)
     if there is not True or kind == "any":
@@ -81,7 +81,7 @@ def test_path(shell: Shell, path: PSValue, kind: str) -> bool | Unknown:
     return Unknown(f"depends on whether {text} is a file or a folder, which is unknown")
 
 
-def _is_file(shell: Shell, path: str) -> bool:
+def _is_file(shell: PSState, path: str) -> bool:
     """Return whether the path is a file that the script wrote, or one in the script's folder."""
     return bool(PureWindowsPath(path).suffix) and shell.surroundings.held(path, shell.disks, shell.here) is not None
 
@@ -90,7 +90,7 @@ def _variable(own: re.Match[str]) -> str:
     return f"env:{own[2]}" if own[1].lower() == "env" else own[2]
 
 
-def read_item(shell: Shell, stage: Stage, path: PSValue) -> None:
+def read_item(shell: PSState, stage: PipelineStage, path: PSValue) -> None:
     """Run `Get-Item`, `Get-ChildItem`, `Get-ItemProperty` or `Get-ItemPropertyValue`."""
     text, there = _full_path(shell, path), exists(shell, path)
     own = _SCRIPT_ITEM.match(text)
@@ -112,12 +112,14 @@ def _not_found(path: str) -> str:
     return f"Cannot find path '{path}' because it does not exist."
 
 
-def change_item(shell: Shell, stage: Stage, path: PSValue) -> None:
+def change_item(shell: PSState, stage: PipelineStage, path: PSValue) -> None:
     """Run a cmdlet that changes an item or property. Raises ScriptError if an HKLM key was probably intended."""
     text, given = _full_path(shell, path), stage.given
     on_file = not OTHER_PROVIDER.match(text) and not is_other_root(text)
     of_key = (
-        on_file and stage.does.endswith("-ItemProperty") and text_of(given.get("Name")).lower() not in _FILE_PROPERTIES
+        on_file
+        and stage.does.endswith("-ItemProperty")
+        and to_ps_string(given.get("Name")).lower() not in _FILE_PROPERTIES
     )
     if of_key or _MISTYPED_KEY.match(text):
         raise ScriptError("NoKeysPath", _not_found(text), NOT_FOUND)
@@ -141,16 +143,16 @@ def change_item(shell: Shell, stage: Stage, path: PSValue) -> None:
 _SET_VARIABLES = ("Set-Item", "New-Item", "Remove-Item", "Clear-Item")
 
 
-def _has_output(stage: Stage) -> bool:
+def _has_output(stage: PipelineStage) -> bool:
     return stage.does.startswith("New-") or bool(stage.given.get("PassThru"))
 
 
-def _change_file(shell: Shell, stage: Stage, path: str) -> None:
+def _change_file(shell: PSState, stage: PipelineStage, path: str) -> None:
     if stage.given.get("WhatIf"):
         return
     if stage.does == "New-Item":
         name = stage.given.get("Name")
-        path = path if name is None else f"{path.rstrip(chr(92))}\\{text_of(name)}"
+        path = path if name is None else f"{path.rstrip(chr(92))}\\{to_ps_string(name)}"
         files.mark_unknown(shell, path)
     elif stage.does in ("Copy-Item", "Move-Item", "Rename-Item", "Remove-Item"):
         files.transfer(shell, stage, path)
@@ -161,7 +163,7 @@ def _change_file(shell: Shell, stage: Stage, path: str) -> None:
         shell.write([Unknown(f"depends on the properties of {path}, which are unknown")], stage.out)
 
 
-def _unresolved(shell: Shell, stage: Stage, unknown: Unknown) -> None:
+def _unresolved(shell: PSState, stage: PipelineStage, unknown: Unknown) -> None:
     if not stage.given.get("WhatIf"):
         shell.write([unknown] if _has_output(stage) else [], stage.out)
         shell.pass_over(

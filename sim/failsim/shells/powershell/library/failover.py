@@ -27,7 +27,7 @@ from failsim.commands.arguments import (
     resolve_name,
     show,
 )
-from failsim.commands.cluster_exe import property_value
+from failsim.commands.cluster_exe import parse_property_value
 from failsim.commands.cluster_names import OTHER_CLUSTER_REMEDY, PLACEHOLDER
 from failsim.commands.cmdlet_specs import SUPPORTED_CMDLETS, cluster_cmdlet
 from failsim.commands.requests import (
@@ -55,8 +55,8 @@ from failsim.shells.powershell.library.registry_values import to_ps_data
 from failsim.shells.powershell.library.requests import format_command
 from failsim.shells.powershell.runtime import enumerations, members, operators
 from failsim.shells.powershell.runtime.binding import BINDING, Cmdlet, cmdlet
-from failsim.shells.powershell.runtime.frames import CallFrame, Continuation, Stage
-from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.frames import CallFrame, Continuation, PipelineStage
+from failsim.shells.powershell.runtime.state import PSState
 from failsim.shells.powershell.runtime.values import (
     NOTHING,
     Array,
@@ -67,11 +67,11 @@ from failsim.shells.powershell.runtime.values import (
     ScriptError,
     Unknown,
     UnknownValueError,
-    text_of,
+    to_ps_string,
     unroll,
 )
 from failsim.shells.protocol import Execute, Query
-from failsim.shells.reasons import Reason, needs_edit, prefix_reason, rejected_reason
+from failsim.shells.reasons import Reason, needs_edit_reason, prefix_reason, rejected_reason
 
 NAMESPACE = "Microsoft.FailoverClusters.PowerShell"
 
@@ -153,7 +153,7 @@ def _unclear(what: str) -> UnknownValueError:
     return UnknownValueError(Unknown(f"depends on {what}, which is not supported"))
 
 
-def process_input(shell: Shell, stage: Stage, item: PSValue) -> None:
+def process_input(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Run the cmdlet for a piped object, each `-InputObject`, or no input. Raises ScriptError and UnknownValueError."""
     for name, value in stage.given.items():
         if name not in _MAY_BE_NULL and value in (None, "", []):
@@ -177,17 +177,17 @@ def _with_input(name: str, given: dict[str, PSValue], item: PSValue) -> tuple[di
     if kind == "Cluster" and name in _TAKE_A_CLUSTER:
         return given, None
     if (name, kind) in _FILTERS:
-        return given, (_FILTERS[name, kind], text_of(item))
+        return given, (_FILTERS[name, kind], to_ps_string(item))
     if kind == noun == "ClusterCheckpoint" and not name.startswith("Add-"):
-        return {**given, "ResourceName": text_of(item.get("Resource")), "CheckpointName": item.get("Name")}, None
+        return {**given, "ResourceName": to_ps_string(item.get("Resource")), "CheckpointName": item.get("Name")}, None
     parameter = _PIPED.get((name, kind)) or _PIPED.get((noun, kind))
     if parameter is None or parameter in given:
-        raise _unclear(f"piping {f'a {kind} object' if kind else show(text_of(item))} to {name}")
-    return {**given, parameter: text_of(item)}, None
+        raise _unclear(f"piping {f'a {kind} object' if kind else show(to_ps_string(item))} to {name}")
+    return {**given, parameter: to_ps_string(item)}, None
 
 
 def _command(text: str, request: Request, given: dict[str, PSValue]) -> Command:
-    return Command(text, Tool.POWERSHELL, request, text_of(given.get("Cluster")))
+    return Command(text, Tool.POWERSHELL, request, to_ps_string(given.get("Cluster")))
 
 
 def _failure(name: str, text: str) -> ScriptError:
@@ -197,7 +197,7 @@ def _failure(name: str, text: str) -> ScriptError:
 # --- queries ---
 
 
-def _look(shell: Shell, stage: Stage, given: dict[str, PSValue], only: Filter) -> None:
+def _look(shell: PSState, stage: PipelineStage, given: dict[str, PSValue], only: Filter) -> None:
     """Query all objects of a kind, to be filtered by name afterwards. Raises ScriptError and UnknownValueError."""
     wanted = given.get("Name")
     match stage.does.partition("-")[2]:
@@ -218,9 +218,9 @@ def _look(shell: Shell, stage: Stage, given: dict[str, PSValue], only: Filter) -
             asked = [_query(shell, stage, {**given, subject: resource}) for resource in resources]
         case _:
             asked = [_query(shell, stage, given)]
-    if has_wildcards(text_of(given.get("Cluster"))):
+    if has_wildcards(to_ps_string(given.get("Cluster"))):
         raise _unclear("a wildcard in a cluster name")
-    patterns = None if wanted is None else [text_of(name) for name in unroll(wanted)]
+    patterns = None if wanted is None else [to_ps_string(name) for name in unroll(wanted)]
     for request in reversed(asked):
         shell.frames.append(
             Continuation("looked", [stage, patterns, only], Query(_command("", request, given), shell.node))
@@ -230,12 +230,12 @@ def _look(shell: Shell, stage: Stage, given: dict[str, PSValue], only: Filter) -
 def _expanded(patterns: PSValue, known: tuple[str, ...]) -> list[str]:
     """Replace each pattern with the known names that it matches."""
     found: list[str] = []
-    for pattern in map(text_of, unroll(patterns)):
+    for pattern in map(to_ps_string, unroll(patterns)):
         found += filter(operators.wildcard(pattern).fullmatch, known) if has_wildcards(pattern) else [pattern]
     return found
 
 
-def _query(shell: Shell, stage: Stage, given: dict[str, PSValue]) -> Request:
+def _query(shell: PSState, stage: PipelineStage, given: dict[str, PSValue]) -> Request:
     """Return the request for a read-only cmdlet. Raises ScriptError and UnknownValueError."""
     try:
         return _request(stage.does, given, shell.surroundings.names)
@@ -248,7 +248,7 @@ def _query(shell: Shell, stage: Stage, given: dict[str, PSValue]) -> Request:
 _NOUNS = {"ClusterResource": "resource", "ClusterGroup": "group", "ClusterNode": "node"}
 
 
-def _looked_then(shell: Shell, stage: Stage, patterns: list[str] | None, only: Filter) -> None:
+def _looked_then(shell: PSState, stage: PipelineStage, patterns: list[str] | None, only: Filter) -> None:
     answer, noun = shell.answer, stage.does.partition("-")[2]
     assert answer is not None
     if answer.error == OTHER_CLUSTER:
@@ -264,13 +264,15 @@ def _looked_then(shell: Shell, stage: Stage, patterns: list[str] | None, only: F
         for thing in things:
             thing.put(members.WHOLE, True)
     if only is not None:
-        things = [thing for thing in things if text_of(thing.get(only[0])).lower() == only[1].lower()]
+        things = [thing for thing in things if to_ps_string(thing.get(only[0])).lower() == only[1].lower()]
         if not things and only[1].lower() in CORE_OBJECTS:
             raise _unclear(f"a query for the resources of {show(only[1])}")
     found: list[PSValue] = things if patterns is None else []
     for pattern in patterns or ():
         matches = operators.wildcard(pattern).fullmatch
-        here = [thing for thing in things if matches(text_of(thing)) or text_of(thing).lower() == pattern.lower()]
+        here = [
+            thing for thing in things if matches(to_ps_string(thing)) or to_ps_string(thing).lower() == pattern.lower()
+        ]
         found += here
         if noun == "ClusterParameter":
             if (not here or has_wildcards(pattern)) and not whole:  # a scenario need not list all parameters
@@ -302,24 +304,24 @@ def _request(name: str, given: dict[str, PSValue], names: ClusterNames) -> Reque
 
 
 def _written(value: PSValue) -> str:
-    return ",".join(map(text_of, value)) if isinstance(value, list) else text_of(value)
+    return ",".join(map(to_ps_string, value)) if isinstance(value, list) else to_ps_string(value)
 
 
-def _change_each(shell: Shell, stage: Stage, given: dict[str, PSValue]) -> None:
+def _change_each(shell: PSState, stage: PipelineStage, given: dict[str, PSValue]) -> None:
     """Make one change per name in a list, or per entry of `Set-ClusterParameter -Multiple`."""
     table = given.get("Multiple", given.get("Name"))
     if stage.does == "Set-ClusterParameter" and isinstance(table, Hashtable):
         others = {name: value for name, value in given.items() if name != "Multiple"}
-        changes = [{**others, "Name": text_of(key), "Value": value} for key, value in table.pairs()]
+        changes = [{**others, "Name": to_ps_string(key), "Value": value} for key, value in table.pairs()]
     else:
         changes = [{**given, "Name": name} for name in unroll(given["Name"])] if "Name" in given else [given]
     for arguments in reversed(changes):
         change(shell, stage, arguments)
 
 
-def _remove_checkpoint(shell: Shell, stage: Stage, given: dict[str, PSValue]) -> None:
+def _remove_checkpoint(shell: PSState, stage: PipelineStage, given: dict[str, PSValue]) -> None:
     """Run `Remove-ClusterCheckpoint`; without -ResourceName, search by name. Raises UnknownValueError."""
-    key = text_of(given.get("CheckpointName"))
+    key = to_ps_string(given.get("CheckpointName"))
     if "*" in key or "?" in key:
         raise _unclear("a wildcard in -CheckpointName")
     if not key or "ResourceName" in given:
@@ -329,17 +331,17 @@ def _remove_checkpoint(shell: Shell, stage: Stage, given: dict[str, PSValue]) ->
     shell.frames.append(Continuation("checkpoint to remove", [stage, given], Query(query, shell.node, instant=True)))
 
 
-def _remove_checkpoint_then(shell: Shell, stage: Stage, given: dict[str, PSValue]) -> None:
+def _remove_checkpoint_then(shell: PSState, stage: PipelineStage, given: dict[str, PSValue]) -> None:
     answer = shell.answer
     assert answer is not None
     if len(answer.things) == 1:
         change(shell, stage, _with_input(stage.does, given, to_ps_value(answer.things[0]))[0])
         return
-    why = needs_edit(f"{len(answer.things)} resources have a checkpoint with this name", "add -ResourceName")
+    why = needs_edit_reason(f"{len(answer.things)} resources have a checkpoint with this name", "add -ResourceName")
     report_skipped(shell, stage.call.text, answer.output if answer.error else why, stage.call.line)
 
 
-def change(shell: Shell, stage: Stage, given: dict[str, PSValue], *, writes: bool = True) -> None:
+def change(shell: PSState, stage: PipelineStage, given: dict[str, PSValue], *, writes: bool = True) -> None:
     """Send the change that a cmdlet requests with these arguments. `writes`: output the changed object."""
     if given.get("WhatIf"):
         return
@@ -358,7 +360,7 @@ def change(shell: Shell, stage: Stage, given: dict[str, PSValue], *, writes: boo
     send_command(shell, stage, _command(text, request, given), writes=writes)
 
 
-def send_command(shell: Shell, stage: Stage, command: Command, *, writes: bool = True) -> None:
+def send_command(shell: PSState, stage: PipelineStage, command: Command, *, writes: bool = True) -> None:
     """Send a command. `writes`: output the changed object afterwards."""
     node, line = shell.node, stage.call.line
     label = f"line {line}" + (f" on {node}" if node else "")
@@ -367,7 +369,7 @@ def send_command(shell: Shell, stage: Stage, command: Command, *, writes: bool =
     )
 
 
-def _changed_then(shell: Shell, stage: Stage, command: Command, writes: bool) -> None:
+def _changed_then(shell: PSState, stage: PipelineStage, command: Command, writes: bool) -> None:
     """Output the current state of the object that the command changed."""
     answer = shell.answer
     assert answer is not None
@@ -400,19 +402,19 @@ def _changed_then(shell: Shell, stage: Stage, command: Command, writes: bool) ->
 # --- whole clusters and roles -------------------------------------------------------------------------------
 
 
-def _cluster(shell: Shell, stage: Stage, given: dict[str, PSValue]) -> None:
+def _cluster(shell: PSState, stage: PipelineStage, given: dict[str, PSValue]) -> None:
     """Stop or start the cluster service on every node."""
     verb = NodeVerb.STOP if stage.does == "Stop-Cluster" else NodeVerb.START
     for node in reversed(shell.surroundings.names.nodes):
         send_command(shell, stage, _command(f"{stage.does} ({node})", OnNode(verb, node, FOREVER), given))
 
 
-def _role(shell: Shell, stage: Stage, given: dict[str, PSValue]) -> None:
+def _role(shell: PSState, stage: PipelineStage, given: dict[str, PSValue]) -> None:
     """Run `Add-ClusterGenericServiceRole`: create a group with the service as its resource, and bring it online."""
     if "ServiceName" not in given:
         raise ScriptError("MissingMandatoryParameter", f"{stage.does} requires -ServiceName.", BINDING)
-    service = text_of(given["ServiceName"])
-    group = text_of(given.get("Name") or service)
+    service = to_ps_string(given["ServiceName"])
+    group = to_ps_string(given.get("Name") or service)
     keys = given.get("CheckpointKey")
     names = shell.surroundings.names
     names = replace(names, services={**names.services, service: service}, running={**names.running, service: True})
@@ -421,7 +423,7 @@ def _role(shell: Shell, stage: Stage, given: dict[str, PSValue]) -> None:
         Reconfigure(CreateGroup(group)),
         Reconfigure(CreateResource(service, group, ResourceType.GENERIC_SERVICE)),
         SetParameters(service, (("ServiceName", Value.sz(service)),)),
-        *([AddCheckpoints(service, tuple(map(text_of, unroll(keys))))] if keys is not None else []),
+        *([AddCheckpoints(service, tuple(map(to_ps_string, unroll(keys))))] if keys is not None else []),
         OnGroup(GroupVerb.ONLINE, group, wait=FOREVER),
     ]
     for request in reversed(steps):
@@ -439,18 +441,18 @@ _CHANGES = {
 # --- properties fetched on demand ---
 
 
-def fetch_property(shell: Shell, frame: CallFrame, of: PSValue, name: str) -> bool:
+def fetch_property(shell: PSState, frame: CallFrame, of: PSValue, name: str) -> bool:
     """Query the cluster for a property that the object's snapshot lacks. Return False if no query is sent."""
     if not isinstance(of, PSObject) or not of.kind.startswith(NAMESPACE) or of.has(name):
         return False
     kind, names = of.kind.rpartition(".")[2], shell.surroundings.names
     common = find_name(name, tuple(COMMON))
-    if kind == "ClusterResource" and common not in (None, "Description") and text_of(of) in names.resources:
-        request: Request = OnResource(ResourceVerb.COMMON, text_of(of), name=common)
-    elif kind == "ClusterGroup" and text_of(of) in names.groups and not of.has("State"):
-        request = OnGroup(GroupVerb.STATUS, text_of(of))
-    elif kind == "ClusterNode" and text_of(of) in names.nodes and not of.has("State"):
-        request = OnNode(NodeVerb.STATUS, text_of(of))
+    if kind == "ClusterResource" and common not in (None, "Description") and to_ps_string(of) in names.resources:
+        request: Request = OnResource(ResourceVerb.COMMON, to_ps_string(of), name=common)
+    elif kind == "ClusterGroup" and to_ps_string(of) in names.groups and not of.has("State"):
+        request = OnGroup(GroupVerb.STATUS, to_ps_string(of))
+    elif kind == "ClusterNode" and to_ps_string(of) in names.nodes and not of.has("State"):
+        request = OnNode(NodeVerb.STATUS, to_ps_string(of))
     else:
         return False
     frame.values.append(None)
@@ -459,7 +461,7 @@ def fetch_property(shell: Shell, frame: CallFrame, of: PSValue, name: str) -> bo
     return True
 
 
-def _property_then(shell: Shell, frame: CallFrame, name: str) -> None:
+def _property_then(shell: PSState, frame: CallFrame, name: str) -> None:
     answer = shell.answer
     assert answer is not None
     if not answer.things:
@@ -482,7 +484,7 @@ _BUILTIN_PROPERTIES = frozenset(
 )
 
 
-def set_property(shell: Shell, of: PSObject, name: str, value: PSValue, text: str) -> None:
+def set_property(shell: PSState, of: PSObject, name: str, value: PSValue, text: str) -> None:
     """Change a common property of a node, a resource or the cluster; any other is unresolved."""
     kind, names = _kind(of), shell.surroundings.names
     known = find_name(name, _SETTABLE.get(kind, ()))
@@ -494,10 +496,10 @@ def set_property(shell: Shell, of: PSObject, name: str, value: PSValue, text: st
         )
         shell.pass_over(shell.line(), text, prefix_reason("its effect", why))
         return
-    word, subject = Word(text_of(value), 0), Word(text_of(of), 0)
+    word, subject = Word(to_ps_string(value), 0), Word(to_ps_string(of), 0)
     try:
         if kind == "ClusterResource":
-            values = ((known, property_value(known, word, COMMON)),)
+            values = ((known, parse_property_value(known, word, COMMON)),)
             request: Request = SetParameters(resolve_name(subject, names.resources, "resource"), values, common=True)
         else:
             request = requests.parse_assignment(subject.text if kind == "ClusterNode" else None, known, word, names)
@@ -508,7 +510,7 @@ def set_property(shell: Shell, of: PSObject, name: str, value: PSValue, text: st
         of.put(known, value)
     command = Command(text, Tool.POWERSHELL, request)
     ask = Execute(command, f"line {shell.line()}", shell.node)
-    shell.frames.append(Continuation("changed", [Stage(None, None), command, False], ask))
+    shell.frames.append(Continuation("changed", [PipelineStage(None, None), command, False], ask))
 
 
 _SETTABLE = {
@@ -517,7 +519,7 @@ _SETTABLE = {
     "Cluster": ("DynamicQuorum", "LowerQuorumPriorityNodeID"),
 }
 
-TAKE: dict[str, Callable[[Shell, Stage, PSValue], None]] = {known.name: process_input for known in CMDLETS}
+TAKE: dict[str, Callable[[PSState, PipelineStage, PSValue], None]] = {known.name: process_input for known in CMDLETS}
 THEN: dict[str, Callable[..., None]] = {
     "looked": _looked_then,
     "changed": _changed_then,

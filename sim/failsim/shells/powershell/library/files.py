@@ -15,8 +15,8 @@ from failsim.shells import filesystem
 from failsim.shells.file_commands import copy_files, remove_files
 from failsim.shells.powershell.runtime import values
 from failsim.shells.powershell.runtime.binding import cmdlet
-from failsim.shells.powershell.runtime.frames import Stage
-from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.frames import PipelineStage
+from failsim.shells.powershell.runtime.state import PSState
 from failsim.shells.powershell.runtime.values import (
     NOTHING,
     OPAQUE,
@@ -27,10 +27,10 @@ from failsim.shells.powershell.runtime.values import (
     ScriptError,
     Unknown,
     UnknownValueError,
-    text_of,
+    to_ps_string,
     unroll,
 )
-from failsim.shells.reasons import may_not_exist, not_supplied
+from failsim.shells.reasons import maybe_missing_reason, not_supplied_reason
 
 _CONTENT = "Path LiteralPath Value Encoding Credential"
 CMDLETS = (
@@ -52,20 +52,20 @@ CMDLETS = (
 )
 
 
-def file_text(shell: Shell, name: str) -> PSValue:
+def read_file_text(shell: PSState, name: str) -> PSValue:
     """Return a file's text on the current node, Unknown if it is not known, or None if there is no such file."""
     held = shell.surroundings.held(name, shell.disks, shell.here)
-    found = filesystem.text_of(held)
+    found = filesystem.get_file_text(held)
     if found is None:
         return None if held is None else Unknown(f"depends on {name}, which is not a text file")
     return Unknown(found.unknown) if found.unknown else found.text
 
 
-def read(shell: Shell, stage: Stage, name: str) -> PSValue:
+def read(shell: PSState, stage: PipelineStage, name: str) -> PSValue:
     """Return a file's text for a cmdlet, or Unknown. If the file is known to be gone, report it and return None."""
-    found = file_text(shell, name)
+    found = read_file_text(shell, name)
     if found is None and not shell.disks.is_gone(name, shell.here):
-        return Unknown(not_supplied(name))
+        return Unknown(not_supplied_reason(name))
     if found is None:
         said = f"Cannot find path '{name}' because it does not exist."
         shell.complain(
@@ -74,32 +74,33 @@ def read(shell: Shell, stage: Stage, name: str) -> PSValue:
     return found
 
 
-def readers(shell: Shell) -> FileReaders:
+def make_file_readers(shell: PSState) -> FileReaders:
     """Return the file readers for the current node."""
     return shell.surroundings.readers(shell.disks, shell.here)
 
 
-def mark_unknown(shell: Shell, name: PSValue, there: bool = True) -> None:
+def mark_unknown(shell: PSState, name: PSValue, there: bool = True) -> None:
     """Record that the script created a file or folder with unknown contents, or removed it (`there=False`)."""
     content = (
         filesystem.WrittenFile(
-            "", f"depends on the contents of {text_of(name)}, which the script creates but failsim does not simulate"
+            "",
+            f"depends on the contents of {to_ps_string(name)}, which the script creates but failsim does not simulate",
         )
         if there
         else None
     )
-    shell.disks = shell.disks.having(text_of(name), shell.here, content)
+    shell.disks = shell.disks.having(to_ps_string(name), shell.here, content)
 
 
-def exists(shell: Shell, name: PSValue) -> bool | Unknown:
+def exists(shell: PSState, name: PSValue) -> bool | Unknown:
     """Return whether a file or folder exists on the current node, or Unknown."""
-    path = text_of(name)
+    path = to_ps_string(name)
     found = shell.surroundings.has(path, shell.disks, shell.here)
-    why = may_not_exist(path)
+    why = maybe_missing_reason(path)
     return Unknown(why) if found is None else found
 
 
-def process_input(shell: Shell, stage: Stage, item: PSValue) -> None:
+def process_input(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Buffer content from the pipeline or the arguments. An unmodelled parameter makes the file unknown."""
     given = stage.given.get("Value", stage.given.get("InputObject")) if item is NOTHING else item
     items = unroll(given) if given is not None else []
@@ -111,35 +112,35 @@ def process_input(shell: Shell, stage: Stage, item: PSValue) -> None:
 _OTHER_DRIVE = re.compile(r"(?:env|variable|function|alias|hklm|hkcu):|(?:[\w.]+\\)?registry::", re.IGNORECASE)
 
 
-def _paths(stage: Stage) -> list[str]:
+def _paths(stage: PipelineStage) -> list[str]:
     """Return the known paths that a cmdlet writes. Raises ScriptError for a path that is not a file."""
     given = stage.given
     paths = unroll(given.get("FilePath", given.get("Path", given.get("LiteralPath"))))
-    if any(_OTHER_DRIVE.match(path.begins if type(path) is Unknown else text_of(path)) for path in paths):
+    if any(_OTHER_DRIVE.match(path.begins if type(path) is Unknown else to_ps_string(path)) for path in paths):
         raise ScriptError("NotFollowed", f"{stage.does} is supported only for files")
-    return [] if given.get("WhatIf") else [text_of(path) for path in paths if type(path) is not Unknown]
+    return [] if given.get("WhatIf") else [to_ps_string(path) for path in paths if type(path) is not Unknown]
 
 
-def finish(shell: Shell, stage: Stage) -> None:
+def write_buffered_file(shell: PSState, stage: PipelineStage) -> None:
     """Write the buffered content to the file."""
     given = stage.given
     unknown = next((one for one in stage.kept if type(one) is Unknown), None)
     objects = [one for one in stage.kept if isinstance(one, PSObject | Hashtable)]
     if unknown is None and objects and (stage.does == "Out-File" or any(one.has(OPAQUE) for one in objects)):
         unknown = Unknown("depends on how PowerShell formats objects as text, which is not simulated")
-    lines = [] if unknown is not None else list(map(text_of, stage.kept))
+    lines = [] if unknown is not None else list(map(to_ps_string, stage.kept))
     text = ("" if given.get("NoNewline") else "\n").join([*lines, ""])
     for name in _paths(stage):
         held = shell.surroundings.held(name, shell.disks, shell.here)
         adds = given.get("Append") or stage.does == "Add-Content"
-        before = (filesystem.text_of(held) if adds else None) or filesystem.WrittenFile("")
+        before = (filesystem.get_file_text(held) if adds else None) or filesystem.WrittenFile("")
         why = before.unknown or (unknown.why if unknown is not None else "")
         shell.disks = shell.disks.having(name, shell.here, filesystem.WrittenFile(before.text + text, why))
 
 
-def call_static(shell: Shell, name: str, given: list[PSValue]) -> PSValue:
+def call_static(shell: PSState, name: str, given: list[PSValue]) -> PSValue:
     """Call a static method such as `[IO.File]::WriteAllText(PATH, TEXT)`. Raises ScriptError."""
-    path, value = (text_of(given[0]) if given else ""), (given[1] if len(given) > 1 else None)
+    path, value = (to_ps_string(given[0]) if given else ""), (given[1] if len(given) > 1 else None)
     if name == "exists":
         return exists(shell, path)
     if name.startswith(("get", "enumerate", "readallbytes")):
@@ -148,27 +149,31 @@ def call_static(shell: Shell, name: str, given: list[PSValue]) -> PSValue:
         mark_unknown(shell, path)
         return Unknown(f"depends on the folder {path}, which is not simulated")
     if name in ("readalltext", "readalllines") and path:
-        found = file_text(shell, path)
+        found = read_file_text(shell, path)
         if found is None and shell.disks.is_gone(path, shell.here):
             raise ScriptError(
                 "FileNotFoundException", f"Could not find file '{path}'.", "System.IO.FileNotFoundException"
             )
         if found is None:
-            return Unknown(not_supplied(path))
+            return Unknown(not_supplied_reason(path))
         return Array(found.splitlines()) if name == "readalllines" and type(found) is not Unknown else found
     if name == "delete":
         shell.disks = remove_files(path, shell.disks, shell.here)
     elif name in ("copy", "move") and value is not None:
-        done = copy_files(path, text_of(value), shell.surroundings, shell.disks, shell.here)
+        done = copy_files(path, to_ps_string(value), shell.surroundings, shell.disks, shell.here)
         if done is None:
             raise ScriptError(
                 "FileNotFoundException", f"Could not find file '{path}'.", "System.IO.FileNotFoundException"
             )
         shell.disks = remove_files(path, done, shell.here) if name == "move" else done
     elif name in ("writealltext", "appendalltext", "writealllines", "appendalllines") and len(given) > 1:
-        lines = "".join(f"{text_of(one)}\n" for one in unroll(value)) if name.endswith("lines") else text_of(value)
+        lines = (
+            "".join(f"{to_ps_string(one)}\n" for one in unroll(value))
+            if name.endswith("lines")
+            else to_ps_string(value)
+        )
         held = shell.surroundings.held(path, shell.disks, shell.here) if name.startswith("append") else None
-        before = filesystem.text_of(held) or filesystem.WrittenFile("")
+        before = filesystem.get_file_text(held) or filesystem.WrittenFile("")
         shell.disks = shell.disks.having(path, shell.here, filesystem.WrittenFile(before.text + lines, before.unknown))
     else:
         why = f"file method {name}() is not supported with these arguments"
@@ -176,17 +181,17 @@ def call_static(shell: Shell, name: str, given: list[PSValue]) -> PSValue:
     return NOTHING
 
 
-def transfer(shell: Shell, stage: Stage, path: str) -> None:
+def transfer(shell: PSState, stage: PipelineStage, path: str) -> None:
     """Copy, move, rename or remove files. Supports `-ToSession` and `-FromSession`."""
     given, here = stage.given, shell.here
     goal = given.get("Destination", "." if stage.does == "Copy-Item" else None)
     if given.get("NewName") is not None:
-        goal = ntpath.join(ntpath.dirname(path), text_of(given["NewName"]))
+        goal = ntpath.join(ntpath.dirname(path), to_ps_string(given["NewName"]))
     there, source = (_node_of(shell, given.get(name)) for name in ("ToSession", "FromSession"))
     found: filesystem.FileSystem | None = shell.disks
     if goal is not None:
         folder = bool(given.get("Recurse"))
-        found = copy_files(path, text_of(goal), shell.surroundings, shell.disks, source, there, folder=folder)
+        found = copy_files(path, to_ps_string(goal), shell.surroundings, shell.disks, source, there, folder=folder)
     if found is None:
         said = f"Cannot find path '{path}' because it does not exist."
         trouble = ScriptError("PathNotFound", said, "System.Management.Automation.ItemNotFoundException")
@@ -195,23 +200,23 @@ def transfer(shell: Shell, stage: Stage, path: str) -> None:
     shell.disks = found if stage.does == "Copy-Item" else remove_files(path, found, here)
 
 
-def _node_of(shell: Shell, session: PSValue) -> str:
+def _node_of(shell: PSState, session: PSValue) -> str:
     """Return the node of a session, or the current node if there is no session."""
-    name = text_of(session.get("ComputerName")) if isinstance(session, PSObject) else "."
+    name = to_ps_string(session.get("ComputerName")) if isinstance(session, PSObject) else "."
     return shell.disks.machine(name, shell.here) or name
 
 
 # --- objects in files -----------------------------------------------------------------------------------------
 
 
-def _export(shell: Shell, stage: Stage) -> None:
+def _export(shell: PSState, stage: PipelineStage) -> None:
     """Write a snapshot of the objects for `Export-Clixml` or `Export-Csv`."""
     given, written = stage.given, filesystem.WrittenFile("")
     try:
         if stage.does == "Export-Clixml":
             written = filesystem.WrittenFile("", objects=tuple(map(_serialize, stage.kept)))
         else:
-            written = filesystem.WrittenFile(_table(stage.kept, text_of(given.get("Delimiter")) or ","))
+            written = filesystem.WrittenFile(_table(stage.kept, to_ps_string(given.get("Delimiter")) or ","))
     except UnknownValueError as unclear:
         written = filesystem.WrittenFile("", unclear.value.why)
     for name in _paths(stage):
@@ -229,7 +234,7 @@ def _table(items: list[PSValue], delimiter: str) -> str:
             )
         )
     names = [name for name, _ in things[0].pairs()] if things else []
-    rows = [names, *([text_of(thing.get(name)) for name in names] for thing in things)]
+    rows = [names, *([to_ps_string(thing.get(name)) for name in names] for thing in things)]
     return "".join(delimiter.join(f'"{cell.replace(chr(34), chr(34) * 2)}"' for cell in row) + "\n" for row in rows)
 
 
@@ -239,7 +244,7 @@ def _serialize(value: PSValue) -> object:
         return value
     match value:
         case PSObject():
-            members = tuple((name, _serialize(values.or_null(held))) for name, held in value.members.values())
+            members = tuple((name, _serialize(values.nothing_to_null(held))) for name, held in value.members.values())
             return "thing", value.kind, members, value.text
         case Hashtable():
             return "table", tuple((_serialize(key), _serialize(held)) for key, held in value.pairs())
@@ -273,26 +278,26 @@ def _deserialize(data: Any) -> PSValue:
     return data
 
 
-def _import(shell: Shell, stage: Stage, item: PSValue) -> None:
+def _import(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Run `Import-Clixml` on a file that was exported on this node."""
     for path in unroll(stage.given.get("Path", stage.given.get("LiteralPath", None if item is NOTHING else item))):
-        held = shell.surroundings.held(text_of(path), shell.disks, shell.here)
+        held = shell.surroundings.held(to_ps_string(path), shell.disks, shell.here)
         if isinstance(held, filesystem.WrittenFile) and held.objects:
             shell.write([_deserialize(one) for one in held.objects], stage.out)
-        elif (found := read(shell, stage, text_of(path))) is not None:
+        elif (found := read(shell, stage, to_ps_string(path))) is not None:
             unknown = (
                 found
                 if type(found) is Unknown
-                else Unknown(f"depends on the file {text_of(path)}, which failsim cannot import")
+                else Unknown(f"depends on the file {to_ps_string(path)}, which failsim cannot import")
             )
             shell.write([unknown], stage.out)
 
 
-TAKE: dict[str, Callable[[Shell, Stage, PSValue], None]] = {
+TAKE: dict[str, Callable[[PSState, PipelineStage, PSValue], None]] = {
     **{known.name: process_input for known in CMDLETS},
     "Import-Clixml": _import,
 }
-FINISH: dict[str, Callable[[Shell, Stage], None]] = {
-    **dict.fromkeys(("Out-File", "Set-Content", "Add-Content"), finish),
+FINISH: dict[str, Callable[[PSState, PipelineStage], None]] = {
+    **dict.fromkeys(("Out-File", "Set-Content", "Add-Content"), write_buffered_file),
     **dict.fromkeys(("Export-Clixml", "Export-Csv"), _export),
 }

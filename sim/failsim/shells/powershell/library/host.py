@@ -14,9 +14,9 @@ from failsim.shells.environment import CONFIRMATION_PROMPT
 from failsim.shells.powershell.library import native
 from failsim.shells.powershell.runtime import dates, opaque_types, operators
 from failsim.shells.powershell.runtime.binding import BINDING, COMMON, COMMON_SWITCHES, cmdlet, expand_arguments
-from failsim.shells.powershell.runtime.frames import Continuation, PipelineFrame, Stage
+from failsim.shells.powershell.runtime.frames import Continuation, PipelineFrame, PipelineStage
 from failsim.shells.powershell.runtime.members import get
-from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.state import PSState
 from failsim.shells.powershell.runtime.statics import STOPWATCH
 from failsim.shells.powershell.runtime.values import (
     NOTHING,
@@ -30,15 +30,15 @@ from failsim.shells.powershell.runtime.values import (
     Unknown,
     UnknownValueError,
     convert,
-    text_of,
+    to_ps_string,
     truth,
     unroll,
 )
-from failsim.shells.protocol import Clock, Note, Pause
-from failsim.shells.reasons import needs_edit
+from failsim.shells.protocol import Note, Pause, TimeQuery
+from failsim.shells.reasons import needs_edit_reason
 
 
-def _write_output(shell: Shell, stage: Stage, item: PSValue) -> None:
+def _write_output(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     if item is not NOTHING:
         shell.write([item], stage.out)
         return
@@ -46,7 +46,7 @@ def _write_output(shell: Shell, stage: Stage, item: PSValue) -> None:
     shell.write(unroll(given), stage.out)
 
 
-def _begin_output(shell: Shell, stage: Stage) -> None:
+def _begin_output(shell: PSState, stage: PipelineStage) -> None:
     """Collect the arguments of `Write-Output`. Unrecognized parameters are output too."""
     given = list(expand_arguments(shell, stage.call))
     loose: list[PSValue] = []
@@ -66,7 +66,7 @@ def _begin_output(shell: Shell, stage: Stage) -> None:
     stage.given = {"InputObject": Array(loose[0] if len(loose) == 1 and isinstance(loose[0], list) else loose)}
 
 
-def _begin_host(shell: Shell, stage: Stage) -> None:
+def _begin_host(shell: PSState, stage: PipelineStage) -> None:
     words = []
     rest = list(expand_arguments(shell, stage.call))
     while rest:
@@ -78,22 +78,22 @@ def _begin_host(shell: Shell, stage: Stage) -> None:
     stage.given = {"InputObject": words}
 
 
-def _write_host(shell: Shell, stage: Stage, item: PSValue) -> None:
+def _write_host(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     _merge(shell, stage)
     if shell.result is not None:
         words = stage.given["InputObject"] if item is NOTHING else [item]
-        shell.said.append(" ".join(text_of(word) for word in words))
+        shell.said.append(" ".join(to_ps_string(word) for word in words))
 
 
 def _message(value: PSValue) -> str:
     """Return an error's text, or a placeholder if it is unknown, so that the error is still raised."""
     try:
-        return text_of(value)
+        return to_ps_string(value)
     except UnknownValueError as unclear:
         return Assumed("(unknown message)", unclear.value.why)
 
 
-def _write_error(shell: Shell, stage: Stage, item: PSValue) -> None:
+def _write_error(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     text = _message(
         next((stage.given[name] for name in ("Message", "Exception", "ErrorRecord") if name in stage.given), item)
     )
@@ -104,7 +104,7 @@ def _write_error(shell: Shell, stage: Stage, item: PSValue) -> None:
 _STREAMS = {"Write-Warning": 3, "Write-Verbose": 4, "Write-Debug": 5, "Write-Information": 6, "Write-Host": 6}
 
 
-def _merge(shell: Shell, stage: Stage, _: object = None) -> None:
+def _merge(shell: PSState, stage: PipelineStage, _: object = None) -> None:
     """Apply a redirection such as `3>&1`: the message becomes output of the innermost command that has it."""
     merges = re.compile(rf"\s[{_STREAMS[stage.does]}*]>&1[^}}]*\Z")
     stages = (one for frame in reversed(shell.frames) if type(frame) is PipelineFrame for one in reversed(frame.stages))
@@ -113,17 +113,17 @@ def _merge(shell: Shell, stage: Stage, _: object = None) -> None:
         shell.write([Unknown(f"depends on the redirected output of {stage.does}, which is not simulated")], into.out)
 
 
-def _write_warning(shell: Shell, stage: Stage, _: object) -> None:
+def _write_warning(shell: PSState, stage: PipelineStage, _: object) -> None:
     _merge(shell, stage)
     given = re.search(r"\s-(?:WarningAction|wa)\W+(\w+)", stage.call.text, re.IGNORECASE)
-    if (given[1] if given else text_of(shell.variable("warningpreference"))).lower() == "stop":
+    if (given[1] if given else to_ps_string(shell.variable("warningpreference"))).lower() == "stop":
         shell.complain(
             ScriptError("ActionPreferenceStop", "The command stopped because the warning action is set to Stop."),
             "stop",
         )
 
 
-def _sleep(shell: Shell, stage: Stage, _: object) -> None:
+def _sleep(shell: PSState, stage: PipelineStage, _: object) -> None:
     length = 0.0
     for name, unit in (("Seconds", 1_000_000), ("Milliseconds", 1000), ("Duration", 1_000_000)):
         value = stage.given.get(name)
@@ -136,28 +136,28 @@ def _sleep(shell: Shell, stage: Stage, _: object) -> None:
     shell.frames.append(Continuation("nothing", [], Pause(round(length))))
 
 
-def _date(shell: Shell, stage: Stage, _: object) -> None:
+def _date(shell: PSState, stage: PipelineStage, _: object) -> None:
     if stage.given.get("Date") is not None:
         shell.write([_in_form(convert("datetime", stage.given["Date"]), stage)], stage.out)
         return
-    shell.frames.append(Continuation("date", [stage], Clock()))
+    shell.frames.append(Continuation("date", [stage], TimeQuery()))
 
 
-def _date_then(shell: Shell, stage: Stage) -> None:
+def _date_then(shell: PSState, stage: PipelineStage) -> None:
     assert shell.answer is not None
-    if re.fullmatch(r"HH?(?::?mm)?", text_of(stage.given.get("Format"))):
+    if re.fullmatch(r"HH?(?::?mm)?", to_ps_string(stage.given.get("Format"))):
         shell.reads_time()
     shell.write([_in_form(Date(shell.answer.now), stage)], stage.out)
 
 
-def _in_form(date: Date, stage: Stage) -> Date | str | Unknown:
+def _in_form(date: Date, stage: PipelineStage) -> Date | str | Unknown:
     form = stage.given.get("Format")
-    if "UFormat" in stage.given and (form := dates.from_unix(text_of(stage.given["UFormat"]))) is None:
+    if "UFormat" in stage.given and (form := dates.convert_uformat(to_ps_string(stage.given["UFormat"]))) is None:
         return Unknown(dates.UNKNOWN_DATE)
-    return date if form is None else dates.format_assumed(date, text_of(form))
+    return date if form is None else dates.format_assumed(date, to_ps_string(form))
 
 
-def _now_then(shell: Shell, which: str, of: Any = None) -> None:
+def _now_then(shell: PSState, which: str, of: Any = None) -> None:
     """Evaluate `[datetime]::Now`, start a stopwatch, or read its elapsed time."""
     assert shell.answer is not None
     now = shell.answer.now
@@ -170,33 +170,33 @@ def _now_then(shell: Shell, which: str, of: Any = None) -> None:
     shell.run_frame().values[-1] = found
 
 
-def _new_span(shell: Shell, stage: Stage, _: object) -> None:
+def _new_span(shell: PSState, stage: PipelineStage, _: object) -> None:
     given = stage.given
     if given.get("Start") is not None or given.get("End") is not None:
         both = given.get("Start") is not None and given.get("End") is not None
-        shell.frames.append(Continuation("span", [stage], None if both else Clock()))
+        shell.frames.append(Continuation("span", [stage], None if both else TimeQuery()))
         return
     units = {"Days": 86_400_000_000, "Hours": 3_600_000_000, "Minutes": 60_000_000, "Seconds": 1_000_000}
     length = sum(convert("double", given[name]) * unit for name, unit in units.items() if given.get(name) is not None)
     shell.write([TimeSpan(round(length))], stage.out)
 
 
-def _span_then(shell: Shell, stage: Stage) -> None:
+def _span_then(shell: PSState, stage: PipelineStage) -> None:
     """Compute the time span. A missing start or end defaults to now."""
     now = Date(shell.answer.now if shell.answer is not None else 0)
     start, end = (convert("datetime", stage.given.get(name) or now) for name in ("Start", "End"))
     shell.write([operators.subtract(end, start)], stage.out)
 
 
-def _random(shell: Shell, stage: Stage, _: object) -> None:
+def _random(shell: PSState, stage: PipelineStage, _: object) -> None:
     """Output an Unknown that may be any of the input objects."""
     items = unroll(stage.given["InputObject"]) if stage.given.get("InputObject") is not None else []
     shell.write([Unknown("depends on the result of Get-Random", among=tuple(items))], stage.out)
 
 
-def _read_host(shell: Shell, stage: Stage, _: object) -> None:
+def _read_host(shell: PSState, stage: PipelineStage, _: object) -> None:
     """Assume that the user answers yes to a confirmation. Any other answer is unknown."""
-    prompt = text_of(stage.given.get("Prompt"))
+    prompt = to_ps_string(stage.given.get("Prompt"))
     if stage.given.get("AsSecureString"):
         shell.write([opaque_types.create("SecureString", [])], stage.out)
         return
@@ -204,7 +204,7 @@ def _read_host(shell: Shell, stage: Stage, _: object) -> None:
         shell.write([Unknown("depends on the user's answer to Read-Host, which is unknown")], stage.out)
         return
     if stage.out is not None and not CONFIRMATION_PROMPT.search(prompt):
-        why = needs_edit(
+        why = needs_edit_reason(
             "Read-Host prompts the user, and the answer is unknown",
             "replace the prompt with a parameter, and pass its value after '--'",
         )
@@ -231,8 +231,8 @@ CMDLETS = (
     cmdlet("Get-Random", "InputObject Maximum Minimum SetSeed", "", "Maximum"),
     cmdlet("Read-Host", "Prompt", "AsSecureString MaskInput", "Prompt"),
 )
-BEGIN: dict[str, Callable[[Shell, Stage], None]] = {"Write-Output": _begin_output, "Write-Host": _begin_host}
-TAKE: dict[str, Callable[[Shell, Stage, PSValue], None]] = {
+BEGIN: dict[str, Callable[[PSState, PipelineStage], None]] = {"Write-Output": _begin_output, "Write-Host": _begin_host}
+TAKE: dict[str, Callable[[PSState, PipelineStage, PSValue], None]] = {
     "Write-Output": _write_output,
     "Write-Host": _write_host,
     "Write-Error": _write_error,

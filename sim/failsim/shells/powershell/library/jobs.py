@@ -13,18 +13,18 @@ from collections.abc import Callable
 from msgspec.structs import replace
 
 from failsim.shells.powershell.runtime.binding import cmdlet, expand_arguments
-from failsim.shells.powershell.runtime.frames import Continuation, Stage
-from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import NOTHING, Array, PSObject, PSValue, Unknown, text_of, unroll
+from failsim.shells.powershell.runtime.frames import Continuation, PipelineStage
+from failsim.shells.powershell.runtime.state import PSState
+from failsim.shells.powershell.runtime.values import NOTHING, Array, PSObject, PSValue, Unknown, to_ps_string, unroll
 from failsim.shells.protocol import Execute
 
 JOB = "System.Management.Automation.PSRemotingJob"
 
 
-def start_job(shell: Shell, stage: Stage, *, listed: bool = True) -> Array:
+def start_job(shell: PSState, stage: PipelineStage, *, listed: bool = True) -> Array:
     """Run the frames pushed next as a job, and return its output buffer. `listed`: the script gets a job object."""
     number, output = len(shell.jobs) + 1, Array()
-    name = text_of(stage.given.get("Name") or stage.given.get("JobName") or f"Job{number}")
+    name = to_ps_string(stage.given.get("Name") or stage.given.get("JobName") or f"Job{number}")
     job = PSObject(JOB, (("Name", name), ("Id", number), ("State", "Completed"), ("*output", output)), name)
     job.put("*listed", listed)
     shell.jobs.append(job)
@@ -33,21 +33,23 @@ def start_job(shell: Shell, stage: Stage, *, listed: bool = True) -> Array:
     return output
 
 
-def tag_with_job(shell: Shell, asked: Execute) -> Execute:
+def tag_with_job(shell: PSState, asked: Execute) -> Execute:
     """Tag a command with the job that runs it and the jobs that have been awaited."""
     number = next((frame.given[0] for frame in shell.frames if type(frame) is Continuation and frame.name == "job"), 0)
     awaited = tuple(job.get("Id") for job in shell.jobs if job.get("*awaited"))
     return replace(asked, job=number or asked.job, awaited=awaited)
 
 
-def _selected_jobs(shell: Shell, stage: Stage, item: PSValue) -> list[PSObject]:
+def _selected_jobs(shell: PSState, stage: PipelineStage, item: PSValue) -> list[PSObject]:
     """Return the jobs that the arguments or the pipeline input select."""
     given = next((stage.given[name] for name in ("Job", "Id", "Name") if name in stage.given), "*")
-    named = {text_of(one).lower() for one in unroll(given if item is NOTHING else item)}
-    return [job for job in shell.jobs if job.get("*listed") and named & {"*", text_of(job).lower(), str(job.get("Id"))}]
+    named = {to_ps_string(one).lower() for one in unroll(given if item is NOTHING else item)}
+    return [
+        job for job in shell.jobs if job.get("*listed") and named & {"*", to_ps_string(job).lower(), str(job.get("Id"))}
+    ]
 
 
-def _of_job(shell: Shell, stage: Stage, item: PSValue) -> None:
+def _of_job(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Output the job's results for `Receive-Job`, or the job itself for the other cmdlets."""
     found: list[PSValue] = []
     waits = (stage.does == "Wait-Job" or stage.given.get("Wait")) and not {"Any", "Timeout"} & stage.given.keys()
@@ -62,7 +64,7 @@ def _of_job(shell: Shell, stage: Stage, item: PSValue) -> None:
     shell.write(found if known else [Unknown("depends on a background job whose state is unknown")], stage.out)
 
 
-def _remove(shell: Shell, stage: Stage, item: PSValue) -> None:
+def _remove(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     given = [one for _, _, value, _ in expand_arguments(shell, stage.call) for one in unroll(value) if one is not None]
     for job in _selected_jobs(shell, stage, Array(given) if item is NOTHING else item):
         job.put("*listed", False)
@@ -73,6 +75,6 @@ CMDLETS = (
     cmdlet("Receive-Job", "Job Id Name", "Keep Wait AutoRemoveJob", "Job", "Job"),
     cmdlet("Wait-Job", "Job Id Name Timeout State", "Any Force", "Job", "Job"),
 )
-TAKE: dict[str, Callable[[Shell, Stage, PSValue], None]] = {one.name: _of_job for one in CMDLETS} | {
+TAKE: dict[str, Callable[[PSState, PipelineStage, PSValue], None]] = {one.name: _of_job for one in CMDLETS} | {
     "Remove-Job": _remove
 }

@@ -12,7 +12,7 @@ from failsim.commands import harmless_methods
 from failsim.shells.powershell.library import dotnet_registry, files, native
 from failsim.shells.powershell.runtime import builtin_methods, members, opaque_types, process, statics
 from failsim.shells.powershell.runtime.frames import CallFrame, Continuation
-from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.state import PSState
 from failsim.shells.powershell.runtime.values import (
     CMDLET,
     CUSTOM,
@@ -30,15 +30,15 @@ from failsim.shells.powershell.runtime.values import (
     Unknown,
     collected,
     convert,
-    text_of,
+    to_ps_string,
     truth,
     unroll,
 )
-from failsim.shells.protocol import Clock, Pause
+from failsim.shells.protocol import Pause, TimeQuery
 
 
 def call_method(
-    shell: Shell, frame: CallFrame, of: PSValue, name: str, given: list[PSValue], static: bool, text: str
+    shell: PSState, frame: CallFrame, of: PSValue, name: str, given: list[PSValue], static: bool, text: str
 ) -> None:
     """Call a method and push its result onto the frame's stack. Raises ScriptError."""
     from failsim.shells.powershell.library import scripts, skipped  # noqa: PLC0415 - they need all cmdlets
@@ -46,14 +46,14 @@ def call_method(
     low = name.lower()
     of = dotnet_registry.resolve_receiver(of, low)
     unknown = next((one for one in (of, *given) if type(one) is Unknown), None)
-    kind = text_of(of).lower().removeprefix("system.") if static and isinstance(of, TypeLiteral) else ""
+    kind = to_ps_string(of).lower().removeprefix("system.") if static and isinstance(of, TypeLiteral) else ""
     if opaque_types.is_harmless(of, low):
         frame.values.append(opaque_types.method_result(of.kind, name, given))
         return
     if kind and low == "new" and (made := opaque_types.create(kind, given)) is not None:
         frame.values.append(made)
         return
-    if unknown is not None and harmless_methods.is_static(kind, low):
+    if unknown is not None and harmless_methods.is_harmless_static(kind, low):
         found = opaque_types.method_result(kind, name, given)
         frame.values.append(found if found is NOTHING else Unknown(unknown.why))
         return
@@ -78,21 +78,21 @@ def call_method(
         shell.frames.append(Continuation("nothing", [], Pause(length)))
     elif kind.endswith("diagnostics.stopwatch") and low == "startnew":
         frame.values.append(None)
-        shell.frames.append(Continuation("now", ["watch"], Clock()))
+        shell.frames.append(Continuation("now", ["watch"], TimeQuery()))
     elif static and isinstance(of, TypeLiteral):
         own = process.find_method(of, name, given)
         if own is not None:
             frame.values.append(builtin_methods.apply_method(own, name, given, shell))
-        elif low == "create" and text_of(of).lower().endswith("scriptblock"):
-            frame.values.append(scripts.compile_block(text_of(given[0]) if given else "", shell.line()))
-        elif text_of(of).lower().endswith("win32.registry"):
-            dotnet_registry.registry_call(shell, frame, name, given, text)
-        elif text_of(of).lower().endswith("win32.registrykey"):
+        elif low == "create" and to_ps_string(of).lower().endswith("scriptblock"):
+            frame.values.append(scripts.compile_block(to_ps_string(given[0]) if given else "", shell.line()))
+        elif to_ps_string(of).lower().endswith("win32.registry"):
+            dotnet_registry.call_registry_static(shell, frame, name, given, text)
+        elif to_ps_string(of).lower().endswith("win32.registrykey"):
             frame.values.append(dotnet_registry.open_base_key(shell, name, given))
         elif kind in ("io.file", "io.directory"):
             frame.values.append(files.call_static(shell, low, given))
         else:
-            frame.values.append(statics.static_call(of, name, given))
+            frame.values.append(statics.call_static_method(of, name, given))
     elif isinstance(of, PSObject) and of.kind == CMDLET:
         frame.values.append(_call_pscmdlet(shell, low))
     elif (
@@ -106,14 +106,14 @@ def call_method(
             Continuation("call method", [frame, item, name, given, text, results]) for item in reversed(of)
         ]
     elif isinstance(of, PSObject) and dotnet_registry.needs_registry(of, low):
-        dotnet_registry.key_call(shell, frame, of, low, given, text)
+        dotnet_registry.call_key_method(shell, frame, of, low, given, text)
     elif isinstance(of, PSObject) and of.kind != members.KEY:
         frame.values.append(_call_unmodelled(shell, of, name, given, text))
     else:
         frame.values.append(builtin_methods.call(of, name, given))
 
 
-def _call_pscmdlet(shell: Shell, name: str) -> bool | Nothing | Unknown:
+def _call_pscmdlet(shell: PSState, name: str) -> bool | Nothing | Unknown:
     """Call a `$PSCmdlet` method. `ShouldProcess` is true unless -WhatIf is set. Raises ScriptError."""
     if name in ("shouldprocess", "shouldcontinue"):
         return not truth(shell.variable("whatifpreference"))
@@ -124,7 +124,7 @@ def _call_pscmdlet(shell: Shell, name: str) -> bool | Nothing | Unknown:
     raise ScriptError("NotFollowed", f"$PSCmdlet.{name}() is not supported; use 'throw', Write-Error or Write-Output")
 
 
-def _call_unmodelled(shell: Shell, of: PSObject, name: str, given: list[PSValue], text: str) -> PSValue:
+def _call_unmodelled(shell: PSState, of: PSObject, name: str, given: list[PSValue], text: str) -> PSValue:
     """Call a method of an object that is not modelled. Unsupported methods are reported as skipped."""
     if name.lower() in ("tostring", "gettype", "equals", "compareto", "gethashcode", "isinrole") or of.kind == CUSTOM:
         return builtin_methods.call(of, name, given)
@@ -139,7 +139,7 @@ def _call_unmodelled(shell: Shell, of: PSObject, name: str, given: list[PSValue]
     return Unknown(f"depends on method .{name}() of [{of.kind}], which is not supported")
 
 
-def _invoke(shell: Shell, frame: CallFrame, what: str, block: ScriptBlock, given: list[PSValue]) -> None:
+def _invoke(shell: PSState, frame: CallFrame, what: str, block: ScriptBlock, given: list[PSValue]) -> None:
     """`$block.Invoke(1)`, `$list.Where({ ... })`, `$list.ForEach({ ... })`."""
     found: list[PSValue] = []
     shell.frames.append(Continuation("invoked", [frame, found]))
@@ -155,12 +155,12 @@ def _invoke(shell: Shell, frame: CallFrame, what: str, block: ScriptBlock, given
             shell.frames.append(Continuation("call block", [block, item, test]))
 
 
-def _invoked_then(_: Shell, frame: CallFrame, found: list[PSValue]) -> None:
+def _invoked_then(_: PSState, frame: CallFrame, found: list[PSValue]) -> None:
     frame.values.append(Array(found))
 
 
 def _call_method_then(
-    shell: Shell, frame: CallFrame, of: PSValue, name: str, given: list[PSValue], text: str, out: Any
+    shell: PSState, frame: CallFrame, of: PSValue, name: str, given: list[PSValue], text: str, out: Any
 ) -> None:
     """Call a method of one of several objects, and write its result."""
     depth = len(frame.values)
@@ -168,16 +168,16 @@ def _call_method_then(
     call_method(shell, frame, of, name, given, False, text)
 
 
-def _method_result_then(shell: Shell, frame: CallFrame, depth: int, out: Any) -> None:
+def _method_result_then(shell: PSState, frame: CallFrame, depth: int, out: Any) -> None:
     results, frame.values[depth:] = frame.values[depth:], []
     shell.write([item for result in results for item in unroll(result)], out)
 
 
-def _call_block_then(shell: Shell, block: ScriptBlock, item: PSValue, out: list[PSValue]) -> None:
+def _call_block_then(shell: PSState, block: ScriptBlock, item: PSValue, out: list[PSValue]) -> None:
     shell.call_block(block, item, out)
 
 
-def _keep_if_then(_: Shell, item: PSValue, found: list[PSValue], test: list[PSValue]) -> None:
+def _keep_if_then(_: PSState, item: PSValue, found: list[PSValue], test: list[PSValue]) -> None:
     if truth(test if len(test) > 1 else test[0] if test else None):
         found.append(item)
 

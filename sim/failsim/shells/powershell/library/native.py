@@ -13,7 +13,7 @@ from typing import Any
 
 from failsim.commands import side_effects
 from failsim.commands.arguments import CommandError, Word, split_arguments
-from failsim.commands.parse import PROGRAMS, parse_program, tool_of
+from failsim.commands.parse import PROGRAMS, normalize_program_name, parse_program
 from failsim.commands.requests import (
     CANCELLED,
     QUORUM,
@@ -29,8 +29,8 @@ from failsim.commands.requests import (
 from failsim.commands.unsupported import explain_unsupported
 from failsim.shells.powershell.library import files, jobs, output
 from failsim.shells.powershell.runtime.binding import bind, cmdlet, expand_arguments
-from failsim.shells.powershell.runtime.frames import Continuation, Stage
-from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.frames import Continuation, PipelineStage
+from failsim.shells.powershell.runtime.state import PSState
 from failsim.shells.powershell.runtime.values import (
     NOTHING,
     PSObject,
@@ -38,11 +38,11 @@ from failsim.shells.powershell.runtime.values import (
     Unknown,
     UnknownValueError,
     convert,
-    text_of,
+    to_ps_string,
     unroll,
 )
 from failsim.shells.protocol import Execute, Skipped
-from failsim.shells.reasons import Reason, needs_edit, prefix_reason, rejected_reason
+from failsim.shells.reasons import Reason, needs_edit_reason, prefix_reason, rejected_reason
 
 _CMDLET = re.compile(r"(?:\w+\\)?[A-Za-z]+-\w+")
 r"""Matches a Verb-Noun name such as `Get-Acl` or `Module\Get-Acl`, which is unlikely to be a program."""
@@ -51,7 +51,7 @@ _DELEGATED = (Nothing, QueryKey, CompareKeys, OnCluster)
 """Requests whose results depend on more than a scenario lists. The cmd.exe interpreter handles them."""
 
 
-def begin(shell: Shell, stage: Stage, name: str, piped: bool) -> None:
+def begin(shell: PSState, stage: PipelineStage, name: str, piped: bool) -> None:
     """Build the program's command line. Raises ScriptError if the name is not a program."""
     words = [name]
     unknown: Unknown | None = None
@@ -62,31 +62,31 @@ def begin(shell: Shell, stage: Stage, name: str, piped: bool) -> None:
             doubtful[len(words)] = held
         match kind:
             case "value":
-                words += [written] if written is not None else [text_of(item) for item in unroll(value)]
+                words += [written] if written is not None else [to_ps_string(item) for item in unroll(value)]
             case "parameter":
                 words.append(f"-{typed}")
             case "named":
-                words.append(f"-{typed}:{written if written is not None else text_of(value)}")
+                words.append(f"-{typed}:{written if written is not None else to_ps_string(value)}")
             case _:
                 words += [word.text for word in split_arguments(typed)]
     known = [doubtful.get(place, word) for place, word in enumerate(words)]
     stage.given = {"Words": words, "Known": known, "Unknown": unknown, "Reads": piped}
 
 
-def process_input(shell: Shell, stage: Stage, item: PSValue) -> None:
+def process_input(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Buffer piped input, or run the program if it has none."""
     if item is NOTHING:
         _begin(shell, stage)
     else:
-        stage.kept.append(output.display_text(item))
+        stage.kept.append(output.format_for_console(item))
 
 
-def finish(shell: Shell, stage: Stage) -> None:
+def run_with_piped_input(shell: PSState, stage: PipelineStage) -> None:
     """Run the program once all piped input has arrived."""
     _begin(shell, stage)
 
 
-def _begin(shell: Shell, stage: Stage) -> None:
+def _begin(shell: PSState, stage: PipelineStage) -> None:
     words, unknown = stage.given["Words"], stage.given["Unknown"]
     if unknown is None or not may_change_state(shell, stage.given["Known"], piped=stage.given["Reads"]):
         run(shell, stage, words)
@@ -96,15 +96,17 @@ def _begin(shell: Shell, stage: Stage) -> None:
     shell.write([unknown], stage.out)
 
 
-def run(shell: Shell, stage: Stage, given: Sequence[str]) -> None:
+def run(shell: PSState, stage: PipelineStage, given: Sequence[str]) -> None:
     words = [Word(word, 0, bare=" " not in word) for word in given]
     line = " ".join(_quoted(word) for word in given)
-    tool = tool_of(words[0])
+    tool = normalize_program_name(words[0])
     names = shell.surroundings.names
     command: Command | None = None
     if tool in PROGRAMS:
         try:
-            command = parse_program(line, words, names, files.readers(shell), answered=is_confirmed(shell, stage))
+            command = parse_program(
+                line, words, names, files.make_file_readers(shell), answered=is_confirmed(shell, stage)
+            )
         except CommandError as error:
             if not side_effects.is_query(tool, given[1:]):
                 shell.status = 1
@@ -128,11 +130,11 @@ def run(shell: Shell, stage: Stage, given: Sequence[str]) -> None:
         cmd_bridge.start(shell, stage, line)
 
 
-def is_confirmed(shell: Shell, stage: Stage) -> bool:
+def is_confirmed(shell: PSState, stage: PipelineStage) -> bool:
     """Return whether a confirmation prompt gets a yes: from piped input, or else from the user (only locally)."""
     if not stage.kept:
         return shell.node is None
-    return type(stage.kept[0]) is not Unknown and text_of(stage.kept[0]).lower().startswith("y")
+    return type(stage.kept[0]) is not Unknown and to_ps_string(stage.kept[0]).lower().startswith("y")
 
 
 def unknown_output(name: str) -> Unknown:
@@ -140,28 +142,32 @@ def unknown_output(name: str) -> Unknown:
     return Unknown(f"depends on the result of {name}, which is unknown")
 
 
-def may_change_state(shell: Shell, words: Sequence[PSValue], *, piped: bool) -> bool:
+def may_change_state(shell: PSState, words: Sequence[PSValue], *, piped: bool) -> bool:
     """Return whether a program may change a registry, service or cluster. An Unknown word may be anything."""
-    texts = [word.begins if type(word) is Unknown else text_of(word) for word in words]
-    tool = tool_of(Word(texts[0], 0))
+    texts = [word.begins if type(word) is Unknown else to_ps_string(word) for word in words]
+    tool = normalize_program_name(Word(texts[0], 0))
     if tool not in PROGRAMS:
         known = [None if type(word) is Unknown else text for word, text in zip(words[1:], texts[1:], strict=True)]
         return not side_effects.is_harmless(texts[0], known, piped=piped, declared=shell.surroundings.inputs.harmless)
     parts = [Word(text or "0", 0, bare=" " not in text) for text in texts]
     try:
-        command = parse_program(" ".join(texts), parts, shell.surroundings.names, files.readers(shell), answered=False)
+        command = parse_program(
+            " ".join(texts), parts, shell.surroundings.names, files.make_file_readers(shell), answered=False
+        )
     except CommandError:
         return True
     return not side_effects.is_read_only(command)
 
 
-def _start(shell: Shell, stage: Stage, _: object) -> None:
+def _start(shell: PSState, stage: PipelineStage, _: object) -> None:
     """Run `Start-Process FILE ARGUMENTS`. Output is discarded; `-PassThru` provides the exit code."""
     given = stage.given
-    if text_of(given.get("Verb", "open")).lower() not in ("open", "runas", "runasuser"):
+    if to_ps_string(given.get("Verb", "open")).lower() not in ("open", "runas", "runasuser"):
         raise UnknownValueError(Unknown("depends on the -Verb value passed to Start-Process, which is not supported"))
-    texts = [text_of(word) for word in unroll(given["ArgumentList"])] if given.get("ArgumentList") is not None else []
-    words = [text_of(given.get("FilePath")), *(word.text for text in texts for word in split_arguments(text))]
+    texts = (
+        [to_ps_string(word) for word in unroll(given["ArgumentList"])] if given.get("ArgumentList") is not None else []
+    )
+    words = [to_ps_string(given.get("FilePath")), *(word.text for text in texts for word in split_arguments(text))]
     shell.frames.append(Continuation("status", [shell.status]))
     for name in sorted(given.keys() & {"RedirectStandardOutput", "RedirectStandardError"}):
         files.mark_unknown(shell, given[name])
@@ -169,18 +175,20 @@ def _start(shell: Shell, stage: Stage, _: object) -> None:
         shell.frames.append(Continuation("started", [stage]))
     if not given.get("Wait"):
         jobs.start_job(shell, stage, listed=False)
-    shell.frames.append(Continuation("program", [Stage(stage.call, None), words]))
+    shell.frames.append(Continuation("program", [PipelineStage(stage.call, None), words]))
 
 
-def _started_then(shell: Shell, stage: Stage) -> None:
+def _started_then(shell: PSState, stage: PipelineStage) -> None:
     said = (("ExitCode", shell.status), ("HasExited", True), ("Id", 4711))
     shell.write([PSObject("System.Diagnostics.Process", said)], stage.out)
 
 
-def _configure(shell: Shell, stage: Stage, _: object) -> None:
+def _configure(shell: PSState, stage: PipelineStage, _: object) -> None:
     """Skip `Start-DscConfiguration`, which applies settings on each node now and possibly again later."""
     fix = "make the change with 'Invoke-Command NODE { Set-ItemProperty ... }' instead"
-    report_skipped(shell, stage.call.text, needs_edit("DSC configurations are not analyzed", fix), stage.call.line)
+    report_skipped(
+        shell, stage.call.text, needs_edit_reason("DSC configurations are not analyzed", fix), stage.call.line
+    )
 
 
 CMDLETS = (
@@ -195,7 +203,7 @@ CMDLETS = (
         "Start-DscConfiguration", "Path ComputerName CimSession Credential JobName", "Wait Force UseExisting", "Path"
     ),
 )
-TAKE: dict[str, Callable[[Shell, Stage, PSValue], None]] = {
+TAKE: dict[str, Callable[[PSState, PipelineStage, PSValue], None]] = {
     "Start-Process": _start,
     "Start-DscConfiguration": _configure,
 }
@@ -205,7 +213,7 @@ def _quoted(word: str) -> str:
     return f'"{word}"' if not word or (any(char in " \t" for char in word) and not word.startswith('"')) else word
 
 
-def _enter(shell: Shell, stage: Stage, command: Command) -> None:
+def _enter(shell: PSState, stage: PipelineStage, command: Command) -> None:
     node = shell.node
     if isinstance(command.request, ImportFile | RestoreKey) and not command.request.file.upper().startswith(QUORUM):
         missing = shell.surroundings.missing(command.request.file, shell.disks, shell.here)
@@ -218,7 +226,7 @@ def _enter(shell: Shell, stage: Stage, command: Command) -> None:
     shell.frames.append(Continuation("returned", [stage], Execute(command, label, node)))
 
 
-def _returned_then(shell: Shell, stage: Stage) -> None:
+def _returned_then(shell: PSState, stage: PipelineStage) -> None:
     answer = shell.answer
     assert answer is not None
     shell.status = answer.status
@@ -233,17 +241,17 @@ def _returned_then(shell: Shell, stage: Stage) -> None:
 _REDIRECTS_ERRORS = re.compile(r"\b(?:reg|net)(?:\.exe)?\s.*\s[2*]>", re.IGNORECASE | re.DOTALL)
 
 
-def handle_failure(shell: Shell, stage: Stage) -> None:
+def handle_failure(shell: PSState, stage: PipelineStage) -> None:
     """Handle a failed program: before 7.2, redirected stderr is a PowerShell error (about_Preference_Variables)."""
     if _REDIRECTS_ERRORS.search(stage.call.text) and shell.preference() == "stop":
-        why = needs_edit(
+        why = needs_edit_reason(
             "in Windows PowerShell, redirected error output stops the script when $ErrorActionPreference is 'Stop'",
             "remove the '2>' redirection",
         )
         shell.pass_over(stage.call.line, stage.call.text, why)
 
 
-def report_skipped(shell: Shell, text: str, why: str, line: int | None = None) -> None:
+def report_skipped(shell: PSState, text: str, why: str, line: int | None = None) -> None:
     """Report a skipped command that could change a registry, a service or the cluster."""
     shell.frames.append(Continuation("nothing", [], Skipped(shell.line() if line is None else line, text, why)))
 
@@ -251,13 +259,13 @@ def report_skipped(shell: Shell, text: str, why: str, line: int | None = None) -
 _GET_CONTENT = cmdlet("Get-Content", "Path LiteralPath Encoding TotalCount|First|Head Tail|Last", "Raw Force", "Path")
 
 
-def get_content(shell: Shell, stage: Stage, item: PSValue) -> None:
+def get_content(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Run `Get-Content`, for example on a file in the script's folder."""
     given = bind(shell, stage.call, _GET_CONTENT)
     if "*" in given:
         raise UnknownValueError(given["*"])
     for name in unroll(given.get("Path", given.get("LiteralPath", None if item is NOTHING else item))):
-        text = files.read(shell, stage, text_of(name))
+        text = files.read(shell, stage, to_ps_string(name))
         lines = [] if text is None else [text] if given.get("Raw") or type(text) is Unknown else text.splitlines()
         if "Tail" in given:
             lines = lines[max(0, len(lines) - convert("int", given["Tail"])) :]
@@ -266,7 +274,7 @@ def get_content(shell: Shell, stage: Stage, item: PSValue) -> None:
     shell.write(lines, stage.out)
 
 
-def _inner_then(shell: Shell, *given: Any) -> None:
+def _inner_then(shell: PSState, *given: Any) -> None:
     from failsim.shells.powershell.library import cmd_bridge  # noqa: PLC0415 - as above
 
     cmd_bridge.resume(shell, *given)

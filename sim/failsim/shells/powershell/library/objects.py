@@ -11,8 +11,8 @@ from typing import Any
 
 from failsim.shells.powershell.runtime import builtin_methods, members, operators, values
 from failsim.shells.powershell.runtime.binding import BINDING, COMMON, COMMON_SWITCHES, cmdlet, expand_arguments
-from failsim.shells.powershell.runtime.frames import CallFrame, Continuation, PipelineFrame, Stage
-from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.frames import CallFrame, Continuation, PipelineFrame, PipelineStage
+from failsim.shells.powershell.runtime.state import PSState
 from failsim.shells.powershell.runtime.values import (
     CUSTOM,
     NOTHING,
@@ -26,7 +26,7 @@ from failsim.shells.powershell.runtime.values import (
     UnknownValueError,
     as_number,
     convert,
-    text_of,
+    to_ps_string,
     truth,
     unroll,
 )
@@ -34,7 +34,7 @@ from failsim.shells.powershell.runtime.values import (
 # --- each object --------------------------------------------------------------------------------------------
 
 
-def _begin_for_each(shell: Shell, stage: Stage) -> None:
+def _begin_for_each(shell: PSState, stage: PipelineStage) -> None:
     given = stage.given
     for name in sorted(given.keys() & {"Parallel", "InputObject"}):
         raise ScriptError("NotFollowed", f"ForEach-Object -{name} is not supported")
@@ -57,19 +57,19 @@ def _begin_for_each(shell: Shell, stage: Stage) -> None:
         shell.call_block(given["Begin"], NOTHING, stage.out)
 
 
-def _for_each(shell: Shell, stage: Stage, item: PSValue) -> None:
+def _for_each(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     process = stage.given["Process"]
     if isinstance(process, ScriptBlock):
         shell.call_block(process, None if item is NOTHING else item, stage.out)
     elif process is not None and item is not NOTHING and item is not None and not stage.given.get("WhatIf"):
-        _member_of(shell, stage, item, text_of(process))
+        _member_of(shell, stage, item, to_ps_string(process))
 
 
 def _is_method(name: str) -> bool:
     return name.lower() in builtin_methods.PURE or name.lower() in builtin_methods.MUTATING
 
 
-def _member_of(shell: Shell, stage: Stage, item: PSValue, name: str) -> None:
+def _member_of(shell: PSState, stage: PipelineStage, item: PSValue, name: str) -> None:
     """Run `ForEach-Object NAME`, which reads a property or calls a method."""
     given = stage.given.get("ArgumentList")
     value = members.get(item, name)
@@ -88,7 +88,7 @@ def _member_of(shell: Shell, stage: Stage, item: PSValue, name: str) -> None:
     shell.frames.append(Continuation("call method", call))
 
 
-def _end_for_each(shell: Shell, stage: Stage) -> None:
+def _end_for_each(shell: PSState, stage: PipelineStage) -> None:
     if isinstance(stage.given.get("End"), ScriptBlock):
         shell.call_block(stage.given["End"], NOTHING, stage.out)
 
@@ -115,7 +115,7 @@ _TESTS = frozenset(
 ) | {"is", "isnot"}
 
 
-def _begin_where(shell: Shell, stage: Stage) -> None:
+def _begin_where(shell: PSState, stage: PipelineStage) -> None:
     """Bind either form of `Where-Object`: `{ $_.State -eq 'Online' }` or `State -eq Online`."""
     loose: list[PSValue] = []
     named: dict[str, PSValue] = {}
@@ -144,7 +144,7 @@ def _begin_where(shell: Shell, stage: Stage) -> None:
     stage.given = {"What": loose[0], "Test": test, "Value": loose[1] if test else None}
 
 
-def _where(shell: Shell, stage: Stage, item: PSValue) -> None:
+def _where(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     if item is NOTHING:
         return
     what = stage.given["What"]
@@ -153,13 +153,13 @@ def _where(shell: Shell, stage: Stage, item: PSValue) -> None:
         shell.frames.append(Continuation("where", [stage, item, found]))
         shell.call_block(what, item, found)
         return
-    value = members.get(item, text_of(what))
+    value = members.get(item, to_ps_string(what))
     test = stage.given["Test"]
     if truth(operators.binary(test, value, stage.given["Value"]) if test else value):
         shell.write([item], stage.out)
 
 
-def _where_then(shell: Shell, stage: Stage, item: PSValue, found: list[PSValue]) -> None:
+def _where_then(shell: PSState, stage: PipelineStage, item: PSValue, found: list[PSValue]) -> None:
     if truth(found if len(found) > 1 else found[0] if found else None):
         shell.write([item], stage.out)
 
@@ -167,7 +167,7 @@ def _where_then(shell: Shell, stage: Stage, item: PSValue, found: list[PSValue])
 # --- collections --------------------------------------------------------------------------------------------
 
 
-def _keep(_: Shell, stage: Stage, item: PSValue) -> None:
+def _keep(_: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Buffer an object until the input ends."""
     if item is not NOTHING and item is not None:
         stage.kept.append(item)
@@ -175,7 +175,7 @@ def _keep(_: Shell, stage: Stage, item: PSValue) -> None:
             raise operators.SizeLimitError
 
 
-def _select(shell: Shell, stage: Stage, item: PSValue) -> None:
+def _select(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     if item is NOTHING or item is None:
         return
     given = stage.given
@@ -195,7 +195,7 @@ def _select(shell: Shell, stage: Stage, item: PSValue) -> None:
         _selected(shell, stage, [item])
 
 
-def _stop_upstream_then(shell: Shell, stage: Stage) -> None:
+def _stop_upstream_then(shell: PSState, stage: PipelineStage) -> None:
     """Stop the commands before a satisfied `Select-Object -First`, without running their `end` blocks."""
     at = next(
         (at for at, frame in enumerate(shell.frames) if type(frame) is PipelineFrame and stage in frame.stages), None
@@ -210,7 +210,7 @@ def _stop_upstream_then(shell: Shell, stage: Stage) -> None:
         shell.leave(("stop", running))
 
 
-def _end_select(shell: Shell, stage: Stage) -> None:
+def _end_select(shell: PSState, stage: PipelineStage) -> None:
     given = stage.given
     if not ("Last" in given or "Unique" in given or "Index" in given or "SkipLast" in given):
         return
@@ -238,7 +238,7 @@ def _end_select(shell: Shell, stage: Stage) -> None:
     _selected(shell, stage, items)
 
 
-def _unique_then(shell: Shell, stage: Stage, chosen: list[PSValue], out: Any) -> None:
+def _unique_then(shell: PSState, stage: PipelineStage, chosen: list[PSValue], out: Any) -> None:
     """Apply `-Unique`, which compares the selected properties rather than the input."""
     stage.out = out
     shell.write(
@@ -253,15 +253,15 @@ def _unique_then(shell: Shell, stage: Stage, chosen: list[PSValue], out: Any) ->
 
 def _same(one: PSValue, other: PSValue, *, whole: bool) -> bool:
     if isinstance(one, PSObject) and isinstance(other, PSObject):
-        return text_of(one) == text_of(other) if whole else one.text == other.text
+        return to_ps_string(one) == to_ps_string(other) if whole else one.text == other.text
     return type(one) is type(other) and operators.equal(one, other, True)
 
 
-def _selected(shell: Shell, stage: Stage, items: list[PSValue]) -> None:
+def _selected(shell: PSState, stage: PipelineStage, items: list[PSValue]) -> None:
     """Output whole objects, some of their properties, or the value of `-ExpandProperty`."""
     given = stage.given
     if "ExpandProperty" in given:
-        name = text_of(given["ExpandProperty"])
+        name = to_ps_string(given["ExpandProperty"])
         if "Property" in given or "*" in name:
             raise UnknownValueError(
                 Unknown("depends on -ExpandProperty with -Property or a wildcard, which is not supported")
@@ -287,25 +287,25 @@ def _selected(shell: Shell, stage: Stage, items: list[PSValue]) -> None:
     made += [_with_properties(shell, item, wanted) for item in items]
 
 
-def _with_properties(shell: Shell, item: PSValue, wanted: list[PSValue]) -> PSObject:
+def _with_properties(shell: PSState, item: PSValue, wanted: list[PSValue]) -> PSObject:
     made = PSObject(CUSTOM)
     for name in wanted:
         if isinstance(name, Hashtable | ScriptBlock):
             label, what = _calculated(name)
-            made.put(label, None if isinstance(what, ScriptBlock) else members.get(item, text_of(what)))
+            made.put(label, None if isinstance(what, ScriptBlock) else members.get(item, to_ps_string(what)))
             if isinstance(what, ScriptBlock):
                 found: list[PSValue] = []
                 shell.frames.append(Continuation("property", [made, label, found]))
                 shell.call_block(what, item, found, own=True)
                 # An error ends only the expression.
                 shell.frames[-1].open.append(("try", len(shell.frames[-1].code.steps), 0, 1, None))
-        elif "*" not in text_of(name):
-            made.put(text_of(name), members.get(item, text_of(name)))
+        elif "*" not in to_ps_string(name):
+            made.put(to_ps_string(name), members.get(item, to_ps_string(name)))
         else:
             for known, value in item.pairs() if isinstance(item, PSObject) else ():
-                if operators.wildcard(text_of(name)).fullmatch(known):
+                if operators.wildcard(to_ps_string(name)).fullmatch(known):
                     made.put(known, value)
-            if not (isinstance(item, PSObject) and members.lacks(item, text_of(name))):
+            if not (isinstance(item, PSObject) and members.is_property_absent(item, to_ps_string(name))):
                 made.put(
                     members.MORE, (isinstance(item, PSObject) and item.get(members.MORE)) or values.type_name(item)
                 )
@@ -315,15 +315,15 @@ def _with_properties(shell: Shell, item: PSValue, wanted: list[PSValue]) -> PSOb
 def _calculated(wanted: Hashtable | ScriptBlock) -> tuple[str, PSValue]:
     """Return the name and expression of a calculated property. Its keys may be abbreviated."""
     pairs = wanted.pairs() if isinstance(wanted, Hashtable) else [("e", wanted)]
-    parts = {text_of(key).lower()[:1]: value for key, value in pairs}
-    return text_of(parts.get("n", parts.get("l", parts.get("e")))), parts.get("e")
+    parts = {to_ps_string(key).lower()[:1]: value for key, value in pairs}
+    return to_ps_string(parts.get("n", parts.get("l", parts.get("e")))), parts.get("e")
 
 
-def _property_then(_: Shell, made: PSObject, name: str, found: list[PSValue]) -> None:
+def _property_then(_: PSState, made: PSObject, name: str, found: list[PSValue]) -> None:
     made.put(name, values.collected(found) if found else None)
 
 
-def _end_measure(shell: Shell, stage: Stage) -> None:
+def _end_measure(shell: PSState, stage: PipelineStage) -> None:
     try:
         found = PSObject("Microsoft.PowerShell.Commands.GenericMeasureInfo", _measured(stage.kept, stage.given))
     except UnknownValueError as unclear:
@@ -335,11 +335,11 @@ def _end_measure(shell: Shell, stage: Stage) -> None:
 def _measured(items: list[PSValue], given: dict[str, PSValue]) -> list[tuple[str, PSValue]]:
     """Raises ScriptError and UnknownValueError."""
     name = given.get("Property")
-    if isinstance(name, list | ScriptBlock) or "*" in text_of(name):
+    if isinstance(name, list | ScriptBlock) or "*" in to_ps_string(name):
         raise UnknownValueError(
             Unknown("depends on a list, script block or wildcard in Measure-Object -Property, which is not supported")
         )
-    items = items if name is None else [members.get(item, text_of(name)) for item in items]
+    items = items if name is None else [members.get(item, to_ps_string(name)) for item in items]
     items = [item for item in items if item is not None]
     result: list[tuple[str, PSValue]] = [("Count", len(items))]
     if any(given.get(each) for each in ("Sum", "Average", "Maximum", "Minimum")):
@@ -373,14 +373,17 @@ CMDLETS = (
     ),
     cmdlet("Measure-Object", "Property", "Sum Average Maximum Minimum", "Property"),
 )
-BEGIN: dict[str, Callable[[Shell, Stage], None]] = {"ForEach-Object": _begin_for_each, "Where-Object": _begin_where}
-TAKE: dict[str, Callable[[Shell, Stage, PSValue], None]] = {
+BEGIN: dict[str, Callable[[PSState, PipelineStage], None]] = {
+    "ForEach-Object": _begin_for_each,
+    "Where-Object": _begin_where,
+}
+TAKE: dict[str, Callable[[PSState, PipelineStage, PSValue], None]] = {
     "ForEach-Object": _for_each,
     "Where-Object": _where,
     "Select-Object": _select,
     **dict.fromkeys(("Sort-Object", "Measure-Object", "Group-Object", "Compare-Object"), _keep),
 }
-FINISH: dict[str, Callable[[Shell, Stage], None]] = {
+FINISH: dict[str, Callable[[PSState, PipelineStage], None]] = {
     "ForEach-Object": _end_for_each,
     "Select-Object": _end_select,
     "Measure-Object": _end_measure,

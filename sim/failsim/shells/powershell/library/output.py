@@ -9,8 +9,8 @@ from collections.abc import Callable
 
 from failsim.shells.powershell.library import files
 from failsim.shells.powershell.runtime.binding import expand_arguments
-from failsim.shells.powershell.runtime.frames import Stage
-from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.frames import PipelineStage
+from failsim.shells.powershell.runtime.state import PSState
 from failsim.shells.powershell.runtime.values import (
     NOTHING,
     Hashtable,
@@ -18,7 +18,7 @@ from failsim.shells.powershell.runtime.values import (
     PSValue,
     Unknown,
     collected,
-    text_of,
+    to_ps_string,
     unroll,
 )
 from failsim.shells.reasons import Reason
@@ -29,16 +29,16 @@ _LAYOUT = Reason(
 )
 
 
-def display_text(item: PSValue) -> str | Unknown:
+def format_for_console(item: PSValue) -> str | Unknown:
     """Return the text that the console would show for an object, or Unknown."""
     if isinstance(item, Hashtable) or (
         isinstance(item, PSObject) and not item.kind.endswith(("MatchInfo", "ErrorRecord"))
     ):
         return Unknown(_LAYOUT)
-    return item if type(item) is Unknown else text_of(item)
+    return item if type(item) is Unknown else to_ps_string(item)
 
 
-def _given(shell: Shell, stage: Stage, name: str) -> list[PSValue]:
+def _given(shell: PSState, stage: PipelineStage, name: str) -> list[PSValue]:
     """Return a parameter's value in a list, which is empty if it is absent. An empty name means position 0."""
     given = [*expand_arguments(shell, stage.call), ("", "", None, None)]
     for at, (kind, typed, value, _) in enumerate(given):
@@ -47,7 +47,7 @@ def _given(shell: Shell, stage: Stage, name: str) -> list[PSValue]:
     return []
 
 
-def _keep(shell: Shell, stage: Stage, item: PSValue) -> None:
+def _keep(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     items = (
         [item] if item is not NOTHING else [one for all_ in _given(shell, stage, "inputobject") for one in unroll(all_)]
     )
@@ -55,31 +55,31 @@ def _keep(shell: Shell, stage: Stage, item: PSValue) -> None:
     shell.write(items if stage.does == "Tee-Object" else [], stage.out)
 
 
-def _grid(shell: Shell, stage: Stage) -> None:
+def _grid(shell: PSState, stage: PipelineStage) -> None:
     if _given(shell, stage, "passthru") or _given(shell, stage, "outputmode"):
         shell.write([Unknown("depends on the user's selection in Out-GridView, which is unknown")], stage.out)
 
 
-def _out_string(shell: Shell, stage: Stage) -> None:
-    lines = [display_text(item) for item in stage.kept if item is not None]
+def _out_string(shell: PSState, stage: PipelineStage) -> None:
+    lines = [format_for_console(item) for item in stage.kept if item is not None]
     unknown = [line for line in lines if type(line) is Unknown]
     streams = any(name.lower().startswith("s") for _, name, _, _ in expand_arguments(shell, stage.call))
     shell.write(unknown[:1] or (lines if streams else ["".join(f"{line}\r\n" for line in lines)]), stage.out)
 
 
-def _format(shell: Shell, stage: Stage) -> None:
-    shell.write([display_text(item) for item in stage.kept], stage.out)
+def _format(shell: PSState, stage: PipelineStage) -> None:
+    shell.write([format_for_console(item) for item in stage.kept], stage.out)
 
 
-def _tee(shell: Shell, stage: Stage) -> None:
+def _tee(shell: PSState, stage: PipelineStage) -> None:
     for name in _given(shell, stage, "variable"):
-        shell.assign(text_of(name), collected(stage.kept))
+        shell.assign(to_ps_string(name), collected(stage.kept))
     for path in (one for name in ("", "filepath", "literalpath") for one in _given(shell, stage, name)):
         if type(path) is not Unknown:
             files.mark_unknown(shell, path)
 
 
-FINISH: dict[str, Callable[[Shell, Stage], None]] = {
+FINISH: dict[str, Callable[[PSState, PipelineStage], None]] = {
     **dict.fromkeys(("Format-Table", "Format-List", "Format-Wide", "Format-Custom"), _format),
     "Out-String": _out_string,
     "Tee-Object": _tee,

@@ -20,8 +20,8 @@ from failsim.shells.environment import OTHER_PROVIDER, ScriptEnvironment
 from failsim.shells.powershell.library.requests import send_query
 from failsim.shells.powershell.library.wildcards import is_pattern, query
 from failsim.shells.powershell.runtime.binding import cmdlet
-from failsim.shells.powershell.runtime.frames import Continuation, Stage
-from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.frames import Continuation, PipelineStage
+from failsim.shells.powershell.runtime.state import PSState
 from failsim.shells.powershell.runtime.values import (
     NOTHING,
     Assumed,
@@ -30,7 +30,7 @@ from failsim.shells.powershell.runtime.values import (
     ScriptError,
     Unknown,
     UnknownValueError,
-    text_of,
+    to_ps_string,
     unroll,
 )
 from failsim.shells.protocol import Query
@@ -54,11 +54,11 @@ _OTHER_ROOTS = (
 # --- paths --------------------------------------------------------------------------------------------------
 
 
-def resolve_key(shell: Shell, path: PSValue) -> KeyPath | None:
+def resolve_key(shell: PSState, path: PSValue) -> KeyPath | None:
     """Return the key below HKEY_LOCAL_MACHINE that a path names, or None for a file or another root."""
     if isinstance(path, PSObject):
         path = path.get("PSPath") or path.get("Name")
-    text = text_of(path).replace("/", "\\").strip()
+    text = to_ps_string(path).replace("/", "\\").strip()
     for prefix in ("microsoft.powershell.core\\registry::", "registry::"):
         if text.lower().startswith(prefix):
             text = text[len(prefix) :]
@@ -93,7 +93,7 @@ def normalize_key(text: str) -> KeyPath:
 
 def is_other_root(path: PSValue) -> bool:
     """Return whether a path is under a registry root other than HKLM, such as HKCU."""
-    text = text_of(path).lower().removeprefix("microsoft.powershell.core\\").removeprefix("registry::")
+    text = to_ps_string(path).lower().removeprefix("microsoft.powershell.core\\").removeprefix("registry::")
     return text.startswith(_OTHER_ROOTS)
 
 
@@ -101,28 +101,28 @@ def target(key: KeyPath, node: str | None = None) -> Target:
     return Target(physical(key), node)
 
 
-def unlisted_key_exists(shell: Shell, key: KeyPath, node: str | None = None) -> bool | Unknown:
+def unlisted_key_exists(shell: PSState, key: KeyPath, node: str | None = None) -> bool | Unknown:
     """Return whether a real server has this key, which the simulated registry lacks; Unknown if we cannot tell."""
     found = shell.surroundings.has_key(key, node or shell.here)
     if found is None:
-        return Unknown(undescribed(shell, key, node=node).why, among=(False, True), about=str(key).lower())
+        return Unknown(make_unknown_key_content(shell, key, node=node).why, among=(False, True), about=str(key).lower())
     return found
 
 
-def is_placeholder_key(shell: Shell, found: protocol.CmdletObject, node: str | None = None) -> bool:
+def is_placeholder_key(shell: PSState, found: protocol.CmdletObject, node: str | None = None) -> bool:
     """Return whether the real node may lack a key that the simulated one has."""
     key, values = KeyPath.parse(found.properties["Path"]), found.properties["Values"].values()
-    return all(value.plain() == NOT_COLLECTED for value in values) and environment_on(shell, node).described().may_lack(
-        key
-    )
+    return all(value.plain() == NOT_COLLECTED for value in values) and get_node_environment(
+        shell, node
+    ).described().may_lack(key)
 
 
-def undescribed(shell: Shell, key: KeyPath, name: str = "", node: str | None = None) -> Unknown:
+def make_unknown_key_content(shell: PSState, key: KeyPath, name: str = "", node: str | None = None) -> Unknown:
     """Return an Unknown for the parts of a key, or for one value, that the scenario does not describe."""
-    return Unknown(environment_on(shell, node).described().reason(physical(key), name))
+    return Unknown(get_node_environment(shell, node).described().reason(physical(key), name))
 
 
-def environment_on(shell: Shell, node: str | None = None) -> ScriptEnvironment:
+def get_node_environment(shell: PSState, node: str | None = None) -> ScriptEnvironment:
     """Return the script's environment on a node (default: the node where commands currently run)."""
     return replace(shell.surroundings, node=node or shell.here)
 
@@ -132,13 +132,13 @@ def unknown_drive_item(path: str) -> Unknown:
     return Unknown(f"depends on {path}, which is on a PowerShell drive that is not simulated")
 
 
-def peek_key(shell: Shell, at: Target, then: str, given: list[Any]) -> None:
+def peek_key(shell: PSState, at: Target, then: str, given: list[Any]) -> None:
     """Query a key in zero simulated time, then run the continuation `then`."""
     command = Command("", Tool.POWERSHELL, QueryKey(at, listing=Listing.VALUES))
     shell.frames.append(Continuation(then, given, Query(command, shell.node, instant=True)))
 
 
-def paths_of(stage: Stage, item: PSValue) -> list[PSValue]:
+def get_cmdlet_paths(stage: PipelineStage, item: PSValue) -> list[PSValue]:
     """Return a cmdlet's paths, from its arguments or from the pipeline."""
     given = stage.given.get("LiteralPath", stage.given.get("Path"))
     if given is None and ("LiteralPath" in stage.given or "Path" in stage.given):
@@ -154,24 +154,25 @@ def paths_of(stage: Stage, item: PSValue) -> list[PSValue]:
 # --- path and location cmdlets ---
 
 
-def _join_path(shell: Shell, stage: Stage, item: PSValue) -> None:
+def _join_path(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     parts = [
-        text_of(part) for part in (stage.given.get("ChildPath"), *unroll(stage.given.get("AdditionalChildPath") or []))
+        to_ps_string(part)
+        for part in (stage.given.get("ChildPath"), *unroll(stage.given.get("AdditionalChildPath") or []))
     ]
-    for path in paths_of(stage, item):
-        joined = text_of(path)
+    for path in get_cmdlet_paths(stage, item):
+        joined = to_ps_string(path)
         for part in parts:
             joined = f"{joined.rstrip(chr(92))}\\{part.lstrip(chr(92))}"
         shell.write([joined], stage.out)
 
 
-def _split_path(shell: Shell, stage: Stage, item: PSValue) -> None:
-    for path in paths_of(stage, item):
-        parent, _, leaf = text_of(path).rstrip("\\").rpartition("\\")
+def _split_path(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
+    for path in get_cmdlet_paths(stage, item):
+        parent, _, leaf = to_ps_string(path).rstrip("\\").rpartition("\\")
         if stage.given.get("Qualifier"):
-            shell.write([text_of(path).partition("\\")[0]], stage.out)
+            shell.write([to_ps_string(path).partition("\\")[0]], stage.out)
         elif stage.given.get("NoQualifier"):
-            shell.write(["\\" + text_of(path).partition("\\")[2]], stage.out)
+            shell.write(["\\" + to_ps_string(path).partition("\\")[2]], stage.out)
         else:
             shell.write([leaf if stage.given.get("Leaf") else parent], stage.out)
 
@@ -179,23 +180,23 @@ def _split_path(shell: Shell, stage: Stage, item: PSValue) -> None:
 LOCATION_CMDLETS = ("Set-Location", "Push-Location", "Pop-Location")
 
 
-def is_in_registry(shell: Shell) -> bool:
+def is_in_registry(shell: PSState) -> bool:
     """Return whether the current location, or one on a location stack, is a registry key."""
     process = shell.process
     places = (*process.location, *(place for stack in process.stacks.values() for place in stack))
     return any(place.startswith("HKLM:") for place in places)
 
 
-def forget_location(shell: Shell, why: str) -> None:
+def forget_location(shell: PSState, why: str) -> None:
     """Mark the location as unknown after a skipped change of location, until the script uses a full path."""
     process, unknown = shell.process, Assumed(SCRIPT_FOLDER, why)
     process.location = [unknown] * len(process.location)
     process.stacks = {name: (unknown,) * len(stack) for name, stack in process.stacks.items()}
 
 
-def _move(shell: Shell, stage: Stage, item: PSValue) -> None:
+def _move(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Run `Set-Location` or `Push-Location`, checking first that a key exists. Raises UnknownValueError."""
-    paths = paths_of(stage, item)
+    paths = get_cmdlet_paths(stage, item)
     key = resolve_key(shell, paths[0]) if paths else None
     if key is None:
         _location(shell, stage, item)
@@ -205,24 +206,24 @@ def _move(shell: Shell, stage: Stage, item: PSValue) -> None:
         peek_key(shell, target(key), "move", [stage, item, key])
 
 
-def _move_then(shell: Shell, stage: Stage, item: PSValue, key: KeyPath) -> None:
+def _move_then(shell: PSState, stage: PipelineStage, item: PSValue, key: KeyPath) -> None:
     if (
         shell.answer is not None
         and shell.answer.error == protocol.NOT_FOUND_ERROR
         and unlisted_key_exists(shell, key) is False
     ):
-        shell.complain(path_not_found(key), stage.action)
+        shell.complain(path_not_found_error(key), stage.action)
     else:
         _location(shell, stage, item)
 
 
-def path_not_found(key: KeyPath) -> ScriptError:
+def path_not_found_error(key: KeyPath) -> ScriptError:
     return ScriptError("PathNotFound", f"Cannot find path 'HKLM:\\{key}' because it does not exist.", NOT_FOUND)
 
 
-def _location(shell: Shell, stage: Stage, item: PSValue) -> None:
-    paths, process = paths_of(stage, item), shell.process
-    name = text_of(stage.given.get("StackName", process.stack)).lower()
+def _location(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
+    paths, process = get_cmdlet_paths(stage, item), shell.process
+    name = to_ps_string(stage.given.get("StackName", process.stack)).lower()
     saved = process.stacks.get(name, ())
     match stage.does:
         case "Pop-Location" | "Set-Location" if name and not saved and "StackName" in stage.given:
@@ -236,7 +237,7 @@ def _location(shell: Shell, stage: Stage, item: PSValue) -> None:
             process.stacks = {**process.stacks, name: (*saved, process.location[-1])}
             process.location[-1] = _full_path(shell, paths[0]) if paths else process.location[-1]
         case "Get-Location":
-            shell.write([path_info(shell.process.location[-1])], stage.out)
+            shell.write([make_path_info(shell.process.location[-1])], stage.out)
         case "Pop-Location":
             if len(shell.process.location) > 1:
                 shell.process.location.pop()
@@ -245,18 +246,18 @@ def _location(shell: Shell, stage: Stage, item: PSValue) -> None:
         case _:
             shell.process.location[-1] = _full_path(shell, paths[0]) if paths else shell.process.location[-1]
     if stage.given.get("PassThru"):
-        shell.write([path_info(shell.process.location[-1])], stage.out)
+        shell.write([make_path_info(shell.process.location[-1])], stage.out)
 
 
-def _full_path(shell: Shell, path: PSValue) -> str:
+def _full_path(shell: PSState, path: PSValue) -> str:
     key, here = resolve_key(shell, path), shell.process.location[-1]
-    if type(here) is Assumed and not ABSOLUTE.match(text_of(path)):
+    if type(here) is Assumed and not ABSOLUTE.match(to_ps_string(path)):
         return here
-    return text_of(path) if key is None else f"HKLM:\\{key}"
+    return to_ps_string(path) if key is None else f"HKLM:\\{key}"
 
 
-def _resolve_path(shell: Shell, stage: Stage, item: PSValue) -> None:
-    for path in reversed(paths_of(stage, item)):
+def _resolve_path(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
+    for path in reversed(get_cmdlet_paths(stage, item)):
         key = resolve_key(shell, path)
         if key is not None and is_pattern(stage, path, key):
             send_query(shell, query(key), "wildcard", [stage, key, "resolved"])
@@ -264,29 +265,30 @@ def _resolve_path(shell: Shell, stage: Stage, item: PSValue) -> None:
         if key is not None:
             peek_key(shell, target(key), "resolved", [stage, key, None])
             continue
-        text = text_of(path)
-        found = unknown_drive_item(text) if OTHER_PROVIDER.match(text) else path_info(text)
+        text = to_ps_string(path)
+        found = unknown_drive_item(text) if OTHER_PROVIDER.match(text) else make_path_info(text)
         shell.frames.append(Continuation("write", [[found], stage.out]))
 
 
-def path_info(path: str) -> PSObject:
+def make_path_info(path: str) -> PSObject:
     """Return the object that `Resolve-Path` and `Get-Location` output."""
     return PSObject("PathInfo", (("Path", path), ("ProviderPath", path)), path)
 
 
-def _drive(shell: Shell, stage: Stage, item: PSValue) -> None:
+def _drive(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     r"""Add or remove a drive, as in `New-PSDrive App -PSProvider Registry -Root HKLM:\SOFTWARE\App`."""
     for name in unroll(stage.given.get("Name", None if item is NOTHING else item)):
-        share = text_of(stage.given.get("Root"))
-        bare = ":" not in share and text_of(stage.given.get("PSProvider")).lower().endswith("registry")
+        share = to_ps_string(stage.given.get("Root"))
+        bare = ":" not in share and to_ps_string(stage.given.get("PSProvider")).lower().endswith("registry")
         root = None if stage.does == "Remove-PSDrive" else resolve_key(shell, f"Registry::{share}" if bare else share)
-        drives = {known: key for known, key in shell.process.drives.items() if known != text_of(name).lower()}
+        drives = {known: key for known, key in shell.process.drives.items() if known != to_ps_string(name).lower()}
         if root is None and share.startswith("\\\\"):
-            shell.disks = shell.disks.connected(f"{text_of(name)}:", share, shell.here)
-        shell.process.drives = drives if root is None else {**drives, text_of(name).lower(): str(root)}
+            shell.disks = shell.disks.connected(f"{to_ps_string(name)}:", share, shell.here)
+        shell.process.drives = drives if root is None else {**drives, to_ps_string(name).lower(): str(root)}
         if stage.does == "New-PSDrive":
             shell.write(
-                [PSObject("PSDriveInfo", (("Name", name), ("Root", stage.given.get("Root"))), text_of(name))], stage.out
+                [PSObject("PSDriveInfo", (("Name", name), ("Root", stage.given.get("Root"))), to_ps_string(name))],
+                stage.out,
             )
 
 
@@ -302,7 +304,7 @@ CMDLETS = (
     cmdlet("Pop-Location", "StackName", "PassThru"),
     cmdlet("Get-Location"),
 )
-TAKE: dict[str, Callable[[Shell, Stage, PSValue], None]] = {
+TAKE: dict[str, Callable[[PSState, PipelineStage, PSValue], None]] = {
     "Join-Path": _join_path,
     "Split-Path": _split_path,
     **dict.fromkeys(("New-PSDrive", "Remove-PSDrive"), _drive),

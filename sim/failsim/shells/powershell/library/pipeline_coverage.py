@@ -1,7 +1,7 @@
 """Coverage tracking for the commands of a pipeline.
 
 For each input object, a cmdlet that can change something must prove that it was modelled: it sends a command, reports
-that it was skipped, runs its script block, or finds that its target is harmless. See `Shell.prove`.
+that it was skipped, runs its script block, or finds that its target is harmless. See `PSState.prove`.
 """
 
 from __future__ import annotations
@@ -12,8 +12,8 @@ from failsim.shells.powershell.library import side_effects
 from failsim.shells.powershell.library.requests import NO_TARGET
 from failsim.shells.powershell.runtime.binding import expand_arguments
 from failsim.shells.powershell.runtime.compiler import Code
-from failsim.shells.powershell.runtime.frames import Continuation, Stage
-from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.frames import Continuation, PipelineStage
+from failsim.shells.powershell.runtime.state import PSState
 from failsim.shells.powershell.runtime.values import Hashtable, ScriptBlock, unroll
 from failsim.shells.reasons import DESCRIBE_INPUT, Reason
 
@@ -21,12 +21,12 @@ NO_INPUT = Reason("the command received no pipeline input", DESCRIBE_INPUT)
 _RUNS_EACH_BLOCK = ("ForEach-Object", "Where-Object", *side_effects.RUNS_BLOCKS)
 
 
-def begin(shell: Shell, stage: Stage) -> None:
+def begin(shell: PSState, stage: PipelineStage) -> None:
     """Record the script blocks that a command is expected to run. A function is expected to run only its own body."""
     stage.waiting = _blocks(shell, stage)
 
 
-def _blocks(shell: Shell, stage: Stage) -> tuple[Code, ...]:
+def _blocks(shell: PSState, stage: PipelineStage) -> tuple[Code, ...]:
     values = (one for _, _, value, _ in expand_arguments(shell, stage.call) for one in unroll(value))
     # A hashtable may be a calculated property, as in `Format-Table @{ Expression = { ... } }`.
     inner = (
@@ -35,52 +35,52 @@ def _blocks(shell: Shell, stage: Stage) -> tuple[Code, ...]:
     return tuple(value.code for value in inner if isinstance(value, ScriptBlock))
 
 
-def expect_proof(shell: Shell, stage: Stage) -> None:
+def require_modelled_effect(shell: PSState, stage: PipelineStage) -> None:
     """Require the frames pushed next to prove that the command was modelled."""
     stage.proved, stage.harmless, stage.failed = False, False, ""
     shell.frames.append(Continuation("settle", [stage]))
 
 
-def _settle(shell: Shell, stage: Stage) -> None:
+def _settle(shell: PSState, stage: PipelineStage) -> None:
     evidence, point = shell.evidence[stage.call.source], stage.call.point
     if stage.harmless or (stage.proved and not stage.failed):
         evidence.execute(point)
     elif stage.failed:
         why = Reason(f"the command fails: {stage.failed}", DESCRIBE_INPUT)
         evidence.miss(point, why)
-        miss_blocks(shell, stage, _blocks(shell, stage), why)
+        record_unrun_blocks(shell, stage, _blocks(shell, stage), why)
     elif stage.given.get("WhatIf"):
         evidence.skip(point, "-WhatIf is in effect")
     else:
         evidence.miss(point, NO_TARGET)
 
 
-def miss_blocks(shell: Shell, stage: Stage, codes: tuple[Code, ...], why: str) -> None:
+def record_unrun_blocks(shell: PSState, stage: PipelineStage, codes: tuple[Code, ...], why: str) -> None:
     """Record that a command does not run these script blocks."""
     for code in codes:
         shell.evidence_of(code.whole.source).miss(code.whole.points, why)
     stage.waiting = ()
 
 
-def finish(shell: Shell, stage: Stage) -> None:
+def record_command_end(shell: PSState, stage: PipelineStage) -> None:
     """Account for the command at the end of its input, after the frames pushed next have run."""
     shell.frames.append(Continuation("finished", [stage]))
 
 
-def _finished(shell: Shell, stage: Stage) -> None:
+def _finished(shell: PSState, stage: PipelineStage) -> None:
     evidence, point = shell.evidence[stage.call.source], stage.call.point
     if stage.where is not None:
         process = stage.where.named.get("process")
         if not stage.took and process is not None:
             evidence.miss(point, NO_INPUT)
-            miss_blocks(shell, stage, (process,), NO_INPUT)
+            record_unrun_blocks(shell, stage, (process,), NO_INPUT)
         elif stage.waiting:
             evidence.miss(point, "failsim did not run the function")
     elif stage.does != "program" and not stage.took:
         evidence.miss(point, NO_INPUT)
-        miss_blocks(shell, stage, stage.waiting, NO_INPUT)
+        record_unrun_blocks(shell, stage, stage.waiting, NO_INPUT)
     else:
-        if stage.does != "program" and not side_effects.needs_proof(stage.does):
+        if stage.does != "program" and not side_effects.can_cmdlet_change_state(stage.does):
             evidence.execute(point)
         for code in stage.waiting:
             owner = shell.evidence_of(code.whole.source)

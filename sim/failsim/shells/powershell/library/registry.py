@@ -29,30 +29,30 @@ from failsim.shells import protocol
 from failsim.shells.powershell.library import drives, wildcards
 from failsim.shells.powershell.library.paths import (
     NOT_FOUND,
-    environment_on,
+    get_cmdlet_paths,
+    get_node_environment,
     is_placeholder_key,
+    make_path_info,
+    make_unknown_key_content,
     normalize_key,
-    path_info,
-    path_not_found,
-    paths_of,
+    path_not_found_error,
     resolve_key,
     target,
-    undescribed,
     unlisted_key_exists,
 )
 from failsim.shells.powershell.library.registry_values import (
     NAMES,
     infer_value,
-    key_object,
-    name_of,
+    make_key_object,
+    make_properties_object,
+    normalize_value_name,
     to_ps_data,
     value_from_args,
-    values_object,
 )
 from failsim.shells.powershell.library.requests import (
     format_command,
     is_what_if,
-    miss_target,
+    report_missing_target,
     report_result,
     send_change,
     send_query,
@@ -60,9 +60,9 @@ from failsim.shells.powershell.library.requests import (
 from failsim.shells.powershell.library.wildcards import has_wildcards
 from failsim.shells.powershell.runtime import operators
 from failsim.shells.powershell.runtime.binding import cmdlet
-from failsim.shells.powershell.runtime.frames import Continuation, Stage
+from failsim.shells.powershell.runtime.frames import Continuation, PipelineStage
 from failsim.shells.powershell.runtime.members import MORE
-from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.state import PSState
 from failsim.shells.powershell.runtime.values import (
     CUSTOM,
     NOTHING,
@@ -71,10 +71,10 @@ from failsim.shells.powershell.runtime.values import (
     ScriptError,
     Unknown,
     UnknownValueError,
-    text_of,
+    to_ps_string,
     unroll,
 )
-from failsim.shells.reasons import Reason, prefix_reason, remedy_of
+from failsim.shells.reasons import Reason, get_remedy, prefix_reason
 
 CMDLETS = (
     *(known for name, known in SUPPORTED_CMDLETS.items() if "Item" in name),
@@ -86,9 +86,9 @@ CMDLETS = (
 # --- the cmdlets on values ----------------------------------------------------------------------------------
 
 
-def _at_keys(shell: Shell, stage: Stage, item: PSValue, then: str) -> None:
+def _at_keys(shell: PSState, stage: PipelineStage, item: PSValue, then: str) -> None:
     """Query each named key, expanding wildcards, and run the continuation `then` for it."""
-    for path in reversed(paths_of(stage, item)):
+    for path in reversed(get_cmdlet_paths(stage, item)):
         key = _key(shell, stage, path)
         if key is None:
             (drives.read_item if _reads(stage) else drives.change_item)(shell, stage, path)
@@ -102,7 +102,7 @@ _NOT_ON_KEYS = ("Filter", "ToSession", "FromSession", "Container")
 """Parameters that the registry provider refuses, or that are not modelled for it."""
 
 
-def _key(shell: Shell, stage: Stage, path: PSValue) -> KeyPath | None:
+def _key(shell: PSState, stage: PipelineStage, path: PSValue) -> KeyPath | None:
     """Return the key that a path names. Raises UnknownValueError for arguments that are not modelled for keys."""
     key, given = resolve_key(shell, path), stage.given
     if key is None:
@@ -119,42 +119,42 @@ def _key(shell: Shell, stage: Stage, path: PSValue) -> KeyPath | None:
     return key
 
 
-def _reads(stage: Stage) -> bool:
+def _reads(stage: PipelineStage) -> bool:
     return stage.does.startswith(("Get-", "Test-", "Resolve-", "Convert-"))
 
 
-def _undescribed(shell: Shell, stage: Stage, key: KeyPath) -> None:
+def _undescribed(shell: PSState, stage: PipelineStage, key: KeyPath) -> None:
     """Handle a wildcard that may match more in this key than the scenario describes."""
-    unknown = undescribed(shell, key)
+    unknown = make_unknown_key_content(shell, key)
     if _reads(stage):
         shell.frames.append(Continuation("write", [[unknown], stage.out]))
     elif not is_what_if(stage):
         shell.pass_over(stage.call.line, stage.call.text, prefix_reason("its effect", unknown.why))
 
 
-def _wildcard_then(shell: Shell, stage: Stage, pattern: KeyPath, then: str) -> None:
-    found, more = wildcards.matching_keys(shell, pattern)
+def _wildcard_then(shell: PSState, stage: PipelineStage, pattern: KeyPath, then: str) -> None:
+    found, more = wildcards.find_matching_keys(shell, pattern)
     if more is not None:
         _undescribed(shell, stage, more)
     elif not found and not _reads(stage) and not is_what_if(stage):
-        miss_target(shell, stage)
+        report_missing_target(shell, stage)
     for thing in reversed(found):
         shell.frames.append(Continuation(then, [stage, KeyPath.parse(thing.properties["Path"]), thing]))
 
 
-def _resolved_then(shell: Shell, stage: Stage, key: KeyPath, thing: protocol.CmdletObject | None) -> None:
+def _resolved_then(shell: PSState, stage: PipelineStage, key: KeyPath, thing: protocol.CmdletObject | None) -> None:
     if _found(shell, key, thing, stage) is not None:
-        shell.write([path_info(f"HKLM:\\{key}")], stage.out)
+        shell.write([make_path_info(f"HKLM:\\{key}")], stage.out)
 
 
-def _queried_key(shell: Shell, thing: protocol.CmdletObject | None) -> protocol.CmdletObject | None:
+def _queried_key(shell: PSState, thing: protocol.CmdletObject | None) -> protocol.CmdletObject | None:
     """Return the key that a wildcard matched, or else the queried key; None if it does not exist."""
     answer = shell.answer
     return thing or (answer.things[0] if answer is not None and answer.things else None)
 
 
 def _found(
-    shell: Shell, key: KeyPath, thing: protocol.CmdletObject | None, stage: Stage
+    shell: PSState, key: KeyPath, thing: protocol.CmdletObject | None, stage: PipelineStage
 ) -> protocol.CmdletObject | None:
     """Return the key that a cmdlet reads. If it is missing, report an error or output Unknown, and return None."""
     found, answer = _queried_key(shell, thing), shell.answer
@@ -162,12 +162,12 @@ def _found(
         return found
     said = answer.output if answer is not None and answer.error not in (None, protocol.NOT_FOUND_ERROR) else ""
     if not said and (there := unlisted_key_exists(shell, key)):
-        why = undescribed(shell, key).why
-        more = PSObject(CUSTOM, ((MORE, Reason(as_typed(physical(key)), remedy_of(why))),))
+        why = make_unknown_key_content(shell, key).why
+        more = PSObject(CUSTOM, ((MORE, Reason(as_typed(physical(key)), get_remedy(why))),))
         among = (None, more) if type(there) is Unknown else ()
         shell.write([Unknown(why, among=among, about=str(key).lower())], stage.out)
         return None
-    shell.complain(ScriptError("PathNotFound", said, NOT_FOUND) if said else path_not_found(key), stage.action)
+    shell.complain(ScriptError("PathNotFound", said, NOT_FOUND) if said else path_not_found_error(key), stage.action)
     return None
 
 
@@ -176,16 +176,16 @@ def _no_property(key: KeyPath, name: str) -> ScriptError:
     return ScriptError("PSArgumentException", text, "System.Management.Automation.PSArgumentException")
 
 
-def _is_silenced_removal(shell: Shell, stage: Stage, key: KeyPath) -> bool:
+def _is_silenced_removal(shell: PSState, stage: PipelineStage, key: KeyPath) -> bool:
     """Return whether a removal suppresses its error and its missing target is certainly absent.
 
     It may be a cleanup with nothing left to do, or a misspelled name, so it is not run and stays unresolved.
     """
     silent = stage.does.startswith("Remove-") and stage.action in ("silentlycontinue", "ignore")
-    return silent and not environment_on(shell).has_more(key)
+    return silent and not get_node_environment(shell).has_more(key)
 
 
-def _changed_then(shell: Shell, stage: Stage, key: KeyPath, missing: tuple[str, ...]) -> None:
+def _changed_then(shell: PSState, stage: PipelineStage, key: KeyPath, missing: tuple[str, ...]) -> None:
     """Handle the result of a change. `missing` is the error to report if the key or value was not found."""
     if missing and shell.answer is not None and shell.answer.error == protocol.NOT_FOUND_ERROR:
         shell.complain(ScriptError(*missing), stage.action, shown=True)
@@ -194,7 +194,7 @@ def _changed_then(shell: Shell, stage: Stage, key: KeyPath, missing: tuple[str, 
     report_result(shell, stage, Unknown(why) if stage.given.get("PassThru") else None)
 
 
-def _set_property(shell: Shell, stage: Stage, item: PSValue) -> None:
+def _set_property(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     given = stage.given
     if "Name" not in given:
         source = given.get("InputObject", None if item is NOTHING else item)
@@ -219,14 +219,14 @@ def _set_property(shell: Shell, stage: Stage, item: PSValue) -> None:
     _at_keys(shell, stage, item if "Path" not in given and "LiteralPath" not in given else NOTHING, "set property")
 
 
-def _new_property(shell: Shell, stage: Stage, item: PSValue) -> None:
+def _new_property(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     if "Name" not in stage.given:
         kind = "System.Management.Automation.ParameterBindingException"
         raise ScriptError("MissingMandatoryParameter", "New-ItemProperty requires -Name.", kind)
     _at_keys(shell, stage, item, "set property")
 
 
-def _set_property_then(shell: Shell, stage: Stage, key: KeyPath, thing: protocol.CmdletObject | None) -> None:
+def _set_property_then(shell: PSState, stage: PipelineStage, key: KeyPath, thing: protocol.CmdletObject | None) -> None:
     known = _queried_key(shell, thing)
     held = {} if known is None else {name.lower(): value for name, value in known.properties["Values"].items()}
     if stage.kept and "Name" not in stage.given:
@@ -234,7 +234,7 @@ def _set_property_then(shell: Shell, stage: Stage, key: KeyPath, thing: protocol
             (name, infer_value(value)) for name, value in stage.kept[0].members.values() if not name.startswith("PS")
         ]
     else:
-        name = name_of(stage.given["Name"])
+        name = normalize_value_name(stage.given["Name"])
         before = held.get(name.lower())
         try:
             changes = [(name, value_from_args(stage, before))]
@@ -265,11 +265,11 @@ def _set_property_then(shell: Shell, stage: Stage, key: KeyPath, thing: protocol
         send_change(shell, text, request, stage.call.line, "done", [stage, result])
 
 
-def _names(stage: Stage) -> list[str]:
-    return [text_of(name) for name in unroll(stage.given["Name"])] if stage.given.get("Name") is not None else []
+def _names(stage: PipelineStage) -> list[str]:
+    return [to_ps_string(name) for name in unroll(stage.given["Name"])] if stage.given.get("Name") is not None else []
 
 
-def _on_property_then(shell: Shell, stage: Stage, key: KeyPath, thing: protocol.CmdletObject | None) -> None:
+def _on_property_then(shell: PSState, stage: PipelineStage, key: KeyPath, thing: protocol.CmdletObject | None) -> None:
     """Remove, clear, rename, copy or move values by name. A missing value is attempted too, and fails."""
     found = _queried_key(shell, thing)
     if is_what_if(stage):
@@ -281,17 +281,20 @@ def _on_property_then(shell: Shell, stage: Stage, key: KeyPath, thing: protocol.
         names = [name for name in held if pattern.fullmatch(name or "(default)")]
         missing = None
         if found is not None and has_wildcards(wanted):
-            if environment_on(shell).has_more(key):
+            if get_node_environment(shell).has_more(key):
                 _undescribed(shell, stage, key)
             elif not names:
-                miss_target(shell, stage)
+                report_missing_target(shell, stage)
         elif not names:
-            names, missing = [name_of(wanted)], path_not_found(key) if found is None else _no_property(key, wanted)
+            names, missing = (
+                [normalize_value_name(wanted)],
+                path_not_found_error(key) if found is None else _no_property(key, wanted),
+            )
             if _is_silenced_removal(shell, stage, key):
-                miss_target(shell, stage, missing.text)
+                report_missing_target(shell, stage, missing.text)
                 shell.complain(missing, stage.action)
                 continue
-        more = [(name, text_of(stage.given[name])) for name in ("NewName", "Destination") if name in stage.given]
+        more = [(name, to_ps_string(stage.given[name])) for name in ("NewName", "Destination") if name in stage.given]
         for name in reversed(names):
             text = format_command(stage.does, ("Path", f"HKLM:\\{key}"), ("Name", name or "(default)"), *more)
             request = _property_request(shell, stage, target(key), name)
@@ -304,28 +307,30 @@ def _parts(trouble: ScriptError | None) -> tuple[str, ...]:
     return () if trouble is None else (trouble.name, trouble.text, trouble.kind)
 
 
-def _property_request(shell: Shell, stage: Stage, at: Target, name: str) -> Request | None:
+def _property_request(shell: PSState, stage: PipelineStage, at: Target, name: str) -> Request | None:
     match stage.does:
         case "Remove-ItemProperty":
             return DeleteValue(at, name)
         case "Clear-ItemProperty":
             return ClearValue(at, name)
         case "Rename-ItemProperty":
-            return CopyValue(at, name, at, name_of(stage.given.get("NewName")), moves=True)
+            return CopyValue(at, name, at, normalize_value_name(stage.given.get("NewName")), moves=True)
     goal = resolve_key(shell, stage.given.get("Destination"))
     return None if goal is None else CopyValue(at, name, target(goal), name, moves=stage.does == "Move-ItemProperty")
 
 
-def _get_property_then(shell: Shell, stage: Stage, key: KeyPath, thing: protocol.CmdletObject | None) -> None:
+def _get_property_then(shell: PSState, stage: PipelineStage, key: KeyPath, thing: protocol.CmdletObject | None) -> None:
     found = _found(shell, key, thing, stage)
     if found is None:
         return
-    names, known = _names(stage), environment_on(shell)
-    result = values_object(found, known, names)
-    missing = [name for name in names if not has_wildcards(name) and values_object(found, known, [name]) is None]
+    names, known = _names(stage), get_node_environment(shell)
+    result = make_properties_object(found, known, names)
+    missing = [
+        name for name in names if not has_wildcards(name) and make_properties_object(found, known, [name]) is None
+    ]
     unlisted = missing or [name for name in names if has_wildcards(name)]
     if unlisted and known.has_more(key):
-        shell.write([undescribed(shell, key, unlisted[0])], stage.out)
+        shell.write([make_unknown_key_content(shell, key, unlisted[0])], stage.out)
         return
     for name in missing:
         trouble = _no_property(key, name)
@@ -343,17 +348,17 @@ def _get_property_then(shell: Shell, stage: Stage, key: KeyPath, thing: protocol
 # --- the cmdlets on keys ------------------------------------------------------------------------------------
 
 
-def _get_item_then(shell: Shell, stage: Stage, key: KeyPath, thing: protocol.CmdletObject | None) -> None:
+def _get_item_then(shell: PSState, stage: PipelineStage, key: KeyPath, thing: protocol.CmdletObject | None) -> None:
     found = _found(shell, key, thing, stage)
     if found is not None and _reads(stage) and is_placeholder_key(shell, found):
-        shell.write([undescribed(shell, key)], stage.out)
+        shell.write([make_unknown_key_content(shell, key)], stage.out)
     elif found is not None:
-        shell.write([key_object(found, environment_on(shell))], stage.out)
+        shell.write([make_key_object(found, get_node_environment(shell))], stage.out)
 
 
-def _children(shell: Shell, stage: Stage, item: PSValue) -> None:
+def _children(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     recurse = bool(stage.given.get("Recurse"))
-    for path in reversed(paths_of(stage, item) or [shell.process.location[-1]]):
+    for path in reversed(get_cmdlet_paths(stage, item) or [shell.process.location[-1]]):
         key = _key(shell, stage, path)
         if key is None:
             drives.read_item(shell, stage, path)
@@ -369,19 +374,19 @@ def _children(shell: Shell, stage: Stage, item: PSValue) -> None:
             )
 
 
-def _children_then(shell: Shell, stage: Stage, key: KeyPath) -> None:
+def _children_then(shell: PSState, stage: PipelineStage, key: KeyPath) -> None:
     answer = shell.answer
     assert answer is not None
     if answer.error:
         _found(shell, key, None, stage)
     else:
-        _list(shell, stage, answer.things, len(key), key if environment_on(shell).has_more(key) else None)
+        _list(shell, stage, answer.things, len(key), key if get_node_environment(shell).has_more(key) else None)
 
 
-def _matching_children_then(shell: Shell, stage: Stage, pattern: KeyPath) -> None:
+def _matching_children_then(shell: PSState, stage: PipelineStage, pattern: KeyPath) -> None:
     """List the keys that match a wildcard or, with `-Recurse`, the keys below them."""
     assert shell.answer is not None
-    found, more = wildcards.matching_keys(shell, pattern)
+    found, more = wildcards.find_matching_keys(shell, pattern)
     if not stage.given.get("Recurse"):
         _list(shell, stage, found, len(pattern) - 1, more)
         return
@@ -392,27 +397,29 @@ def _matching_children_then(shell: Shell, stage: Stage, pattern: KeyPath) -> Non
     tops = [KeyPath.parse(thing.properties["Path"]) for thing in found]
     keys = ((KeyPath.parse(thing.properties["Path"]), thing) for thing in shell.answer.things)
     inside = [thing for key, thing in keys if len(key) > len(pattern) and any(top.covers(key) for top in tops)]
-    _list(shell, stage, inside, len(pattern), more or next(filter(environment_on(shell).has_more, tops), None))
+    _list(shell, stage, inside, len(pattern), more or next(filter(get_node_environment(shell).has_more, tops), None))
 
 
-def _list(shell: Shell, stage: Stage, found: Iterable[protocol.CmdletObject], depth: int, more: KeyPath | None) -> None:
+def _list(
+    shell: PSState, stage: PipelineStage, found: Iterable[protocol.CmdletObject], depth: int, more: KeyPath | None
+) -> None:
     """Output keys or, with `-Name`, their paths below `depth`. `more` is a key that may have unlisted subkeys."""
-    wanted = [operators.wildcard(text_of(pattern)) for pattern in unroll(stage.given.get("Include") or "*")]
-    known, listed = environment_on(shell), []
+    wanted = [operators.wildcard(to_ps_string(pattern)) for pattern in unroll(stage.given.get("Include") or "*")]
+    known, listed = get_node_environment(shell), []
     for thing in found:
         names = thing.properties["Path"].split("\\")
         if any(pattern.fullmatch(names[-1]) for pattern in wanted):
-            listed.append("\\".join(names[depth:]) if stage.given.get("Name") else key_object(thing, known))
-    shell.write(listed if more is None else [*listed, undescribed(shell, more)], stage.out)
+            listed.append("\\".join(names[depth:]) if stage.given.get("Name") else make_key_object(thing, known))
+    shell.write(listed if more is None else [*listed, make_unknown_key_content(shell, more)], stage.out)
 
 
-def _test_path(shell: Shell, stage: Stage, item: PSValue) -> None:
-    kind = text_of(stage.given.get("PathType", "Any")).lower()
+def _test_path(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
+    kind = to_ps_string(stage.given.get("PathType", "Any")).lower()
     kinds = [name for number, name in enumerate(_PATH_TYPES) if name.startswith(kind) or kind == str(number)]
     if len(kinds) != 1:
         raise UnknownValueError(Unknown("depends on the -PathType value passed to Test-Path, which is not supported"))
-    for path in reversed(paths_of(stage, item)):
-        if path is None or text_of(path) == "":
+    for path in reversed(get_cmdlet_paths(stage, item)):
+        if path is None or to_ps_string(path) == "":
             raise ScriptError(
                 "ParameterArgumentValidationErrorNullNotAllowed",
                 "Cannot bind argument to parameter 'Path' because it is null.",
@@ -429,26 +436,26 @@ def _test_path(shell: Shell, stage: Stage, item: PSValue) -> None:
 _PATH_TYPES = ("any", "container", "leaf")
 
 
-def _tested_then(shell: Shell, stage: Stage, key: KeyPath, is_pattern: bool, kind: str) -> None:
+def _tested_then(shell: PSState, stage: PipelineStage, key: KeyPath, is_pattern: bool, kind: str) -> None:
     answer = shell.answer
     assert answer is not None
     there: bool | Unknown = not answer.error
     if kind == "leaf" or answer.error not in (None, protocol.NOT_FOUND_ERROR):  # every key is a container
         there = False
     elif is_pattern:
-        found, more = wildcards.matching_keys(shell, key)
+        found, more = wildcards.find_matching_keys(shell, key)
         real = [thing for thing in found if not is_placeholder_key(shell, thing)]
-        more = wildcards.root_of(key) if found else more
-        there = bool(real) or (more is not None and undescribed(shell, more))
+        more = wildcards.get_wildcard_root(key) if found else more
+        there = bool(real) or (more is not None and make_unknown_key_content(shell, more))
     elif not there:
         there = unlisted_key_exists(shell, key)
     elif answer.things and is_placeholder_key(shell, answer.things[0]):
-        there = undescribed(shell, key)
+        there = make_unknown_key_content(shell, key)
     shell.write([there], stage.out)
 
 
-def _new_item(shell: Shell, stage: Stage, item: PSValue) -> None:
-    for path in reversed(paths_of(stage, item) or [shell.process.location[-1]]):
+def _new_item(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
+    for path in reversed(get_cmdlet_paths(stage, item) or [shell.process.location[-1]]):
         key = _key(shell, stage, path)
         if key is None:
             drives.change_item(shell, stage, path)
@@ -459,10 +466,10 @@ def _new_item(shell: Shell, stage: Stage, item: PSValue) -> None:
             _new_key(shell, stage, key, None)
 
 
-def _new_key(shell: Shell, stage: Stage, key: KeyPath, _: protocol.CmdletObject | None) -> None:
+def _new_key(shell: PSState, stage: PipelineStage, key: KeyPath, _: protocol.CmdletObject | None) -> None:
     given = stage.given
     if given.get("Name") is not None:
-        key = KeyPath((*key.names, *normalize_key(text_of(given["Name"])).names))
+        key = KeyPath((*key.names, *normalize_key(to_ps_string(given["Name"])).names))
     force = bool(given.get("Force"))
     default = infer_value(given["Value"]) if given.get("Value") is not None else None
     if is_what_if(stage):
@@ -477,7 +484,7 @@ def _new_key(shell: Shell, stage: Stage, key: KeyPath, _: protocol.CmdletObject 
         send_change(shell, text, request, stage.call.line, "made", [stage, key])
 
 
-def _make_sure_then(shell: Shell, stage: Stage, text: str, request: CreateKey) -> None:
+def _make_sure_then(shell: PSState, stage: PipelineStage, text: str, request: CreateKey) -> None:
     """Run `New-Item KEY -ErrorAction ...`. The script expects the error, so an existing key is harmless."""
     if shell.answer is not None and shell.answer.things:
         stage.harmless = True
@@ -488,7 +495,7 @@ def _make_sure_then(shell: Shell, stage: Stage, text: str, request: CreateKey) -
         send_change(shell, text, request, stage.call.line, "made", [stage, request.target.key])
 
 
-def _made_then(shell: Shell, stage: Stage, key: KeyPath) -> None:
+def _made_then(shell: PSState, stage: PipelineStage, key: KeyPath) -> None:
     answer = shell.answer
     assert answer is not None
     if answer.error or stage.out is None:
@@ -497,14 +504,14 @@ def _made_then(shell: Shell, stage: Stage, key: KeyPath) -> None:
         send_query(shell, QueryKey(target(key), listing=Listing.VALUES), "get item", [stage, key, None])
 
 
-def _on_item_then(shell: Shell, stage: Stage, key: KeyPath, thing: protocol.CmdletObject | None) -> None:
+def _on_item_then(shell: PSState, stage: PipelineStage, key: KeyPath, thing: protocol.CmdletObject | None) -> None:
     """Remove, clear, set, copy, move or rename a key."""
-    missing = path_not_found(key) if _queried_key(shell, thing) is None else None
+    missing = path_not_found_error(key) if _queried_key(shell, thing) is None else None
     if is_what_if(stage):
         _found(shell, key, thing, stage)
         return
     if missing is not None and _is_silenced_removal(shell, stage, key):
-        miss_target(shell, stage, missing.text)
+        report_missing_target(shell, stage, missing.text)
         shell.complain(missing, stage.action)
         return
     if not key.names and stage.does in ("Rename-Item", "Copy-Item", "Move-Item"):
@@ -523,7 +530,7 @@ def _on_item_then(shell: Shell, stage: Stage, key: KeyPath, thing: protocol.Cmdl
             request = SetValue(at, "", infer_value(given.get("Value")), creates_key=False)
         case "Rename-Item":
             request = CopyItem(
-                at, Target(at.key.parent / text_of(given.get("NewName"))), recurse=True, moves=True, renames=True
+                at, Target(at.key.parent / to_ps_string(given.get("NewName"))), recurse=True, moves=True, renames=True
             )
         case "Copy-Item" | "Move-Item":
             goal = resolve_key(shell, given.get("Destination"))
@@ -537,7 +544,7 @@ def _on_item_then(shell: Shell, stage: Stage, key: KeyPath, thing: protocol.Cmdl
     send_change(shell, text, request, stage.call.line, "item changed", [stage, key, _parts(missing)])
 
 
-TAKE: dict[str, Callable[[Shell, Stage, PSValue], None]] = {
+TAKE: dict[str, Callable[[PSState, PipelineStage, PSValue], None]] = {
     "Set-ItemProperty": _set_property,
     "New-ItemProperty": _new_property,
     **dict.fromkeys(

@@ -12,7 +12,7 @@ from failsim.shells import protocol
 from failsim.shells.environment import ScriptEnvironment
 from failsim.shells.known_keys import HIDDEN_DATA
 from failsim.shells.powershell.runtime import members, operators
-from failsim.shells.powershell.runtime.frames import Stage
+from failsim.shells.powershell.runtime.frames import PipelineStage
 from failsim.shells.powershell.runtime.values import (
     CUSTOM,
     Array,
@@ -25,10 +25,10 @@ from failsim.shells.powershell.runtime.values import (
     Unknown,
     as_number,
     convert,
-    text_of,
+    to_ps_string,
     unroll,
 )
-from failsim.shells.reasons import Reason, remedy_of
+from failsim.shells.reasons import Reason, get_remedy
 from failsim.shells.windows_defaults import ENVIRONMENT
 
 KINDS = {name.lower(): kind for name, kind in TYPES.items()}
@@ -65,7 +65,7 @@ def to_ps_data(value: Value) -> PSValue:
     return Array((Byte(byte) for byte in value.data), "byte")
 
 
-def key_object(found: protocol.CmdletObject, around: ScriptEnvironment, node: str | None = None) -> PSObject:
+def make_key_object(found: protocol.CmdletObject, around: ScriptEnvironment, node: str | None = None) -> PSObject:
     """Return the object that `Get-Item` outputs for a key."""
     path = found.properties["Path"]
     held = found.properties["Values"]
@@ -90,7 +90,7 @@ def key_object(found: protocol.CmdletObject, around: ScriptEnvironment, node: st
         ("*kinds", Hashtable((each_name, NAMES.get(value.type, "Unknown")) for each_name, value in held.items())),
         ("*raw", Hashtable((each_name, _unexpanded(value)) for each_name, value in held.items())),
         ("*keys", all_of(Array(found.properties["Keys"], "string"))),
-        *([(members.MORE, Reason(path, remedy_of(more)))] if more else []),
+        *([(members.MORE, Reason(path, get_remedy(more)))] if more else []),
         (members.NODE, node),
         ("Handle", PSObject("Microsoft.Win32.SafeHandles.SafeRegistryHandle", ((members.NODE, node),), full)),
     )
@@ -103,7 +103,9 @@ def _unexpanded(value: Value) -> PSValue:
     return plain if value.type == Type.EXPAND_SZ and plain is not None else to_ps_data(value)
 
 
-def values_object(found: protocol.CmdletObject, around: ScriptEnvironment, names: list[str]) -> PSObject | None:
+def make_properties_object(
+    found: protocol.CmdletObject, around: ScriptEnvironment, names: list[str]
+) -> PSObject | None:
     """Return the object that `Get-ItemProperty` outputs, or None if the key has none of these names."""
     held = found.properties["Values"]
     wanted = [
@@ -113,10 +115,12 @@ def values_object(found: protocol.CmdletObject, around: ScriptEnvironment, names
     ]
     if names and not wanted:
         return None
-    key = key_object(found, around)
+    key = make_key_object(found, around)
     places = [(name, key.get(name)) for name in ("PSPath", "PSParentPath", "PSChildName")]
     drive = [("PSDrive", "HKLM"), ("PSProvider", "Microsoft.PowerShell.Core\\Registry")]
-    more = [(members.MORE, Reason(text_of(key), remedy_of(key.get(members.MORE))))] if key.has(members.MORE) else []
+    more = (
+        [(members.MORE, Reason(to_ps_string(key), get_remedy(key.get(members.MORE))))] if key.has(members.MORE) else []
+    )
     return PSObject(CUSTOM, [*((name, to_ps_data(value)) for name, value in wanted), *places, *drive, *more])
 
 
@@ -130,16 +134,16 @@ def to_registry_type(value: PSValue, written: str | None, kind: int) -> Value | 
     try:
         match kind:
             case Type.SZ:
-                return Value.sz(written if written is not None else text_of(value))
+                return Value.sz(written if written is not None else to_ps_string(value))
             case Type.EXPAND_SZ:
-                return Value.expand_sz(written if written is not None else text_of(value))
+                return Value.expand_sz(written if written is not None else to_ps_string(value))
             case Type.MULTI_SZ:
                 texts = (
                     [written]
                     if written is not None
                     else []
                     if value is None
-                    else [text_of(item) for item in unroll(value)]
+                    else [to_ps_string(item) for item in unroll(value)]
                 )
                 return Value.multi_sz(texts)
             case Type.DWORD:
@@ -170,7 +174,7 @@ def _whole(value: PSValue) -> int:
 def infer_value(value: PSValue) -> Value:
     """Convert a value to registry data, inferring the type (fact 184). Raises ScriptError."""
     if isinstance(value, bool) or value is None:
-        return Value.sz(text_of(value))
+        return Value.sz(to_ps_string(value))
     if isinstance(value, Int64):
         return Value.qword(int(value) % 2**64)
     if type(value) is int:
@@ -180,20 +184,20 @@ def infer_value(value: PSValue) -> Value:
         if kind == "byte":
             return Value.binary(bytes(value))
         if kind == "string":
-            return Value.multi_sz([text_of(item) for item in value])
+            return Value.multi_sz([to_ps_string(item) for item in value])
         text = "The type of the value object did not match the specified RegistryValueKind."
         raise ScriptError("ArgumentException", text, "System.ArgumentException")
-    return Value.sz(text_of(value))
+    return Value.sz(to_ps_string(value))
 
 
-def value_from_args(stage: Stage, before: Value | None) -> Value:
+def value_from_args(stage: PipelineStage, before: Value | None) -> Value:
     """Convert `-Value` and `-Type` to registry data. `before` is the existing value, if any. Raises ScriptError."""
     value, written = stage.given.get("Value"), stage.given.get("*Value")
     named = stage.given.get("Type", stage.given.get("PropertyType"))
-    if named is not None and text_of(named).lower() != "unknown":
-        kind = KINDS.get(text_of(named).lower())
+    if named is not None and to_ps_string(named).lower() != "unknown":
+        kind = KINDS.get(to_ps_string(named).lower())
         if kind is None:
-            text = f'Cannot convert value "{text_of(named)}" to type "Microsoft.Win32.RegistryValueKind".'
+            text = f'Cannot convert value "{to_ps_string(named)}" to type "Microsoft.Win32.RegistryValueKind".'
             raise ScriptError(
                 "CannotConvertArgumentNoMessage", text, "System.Management.Automation.ParameterBindingException"
             )
@@ -201,7 +205,7 @@ def value_from_args(stage: Stage, before: Value | None) -> Value:
         if found is None:
             raise ScriptError(
                 "PSInvalidCastException",
-                f'Cannot convert value "{text_of(value)}" to type {text_of(named)}.',
+                f'Cannot convert value "{to_ps_string(value)}" to type {to_ps_string(named)}.',
                 _INVALID_CAST,
             )
         return found
@@ -212,7 +216,7 @@ def value_from_args(stage: Stage, before: Value | None) -> Value:
     return infer_value(value)
 
 
-def name_of(name: PSValue) -> str:
+def normalize_value_name(name: PSValue) -> str:
     """Return a value's name, or "" for `(default)`."""
-    text = text_of(name)
+    text = to_ps_string(name)
     return "" if text.lower() == "(default)" else text

@@ -19,13 +19,13 @@ from failsim.shells.powershell.runtime.frames import (
     CallFrame,
     Continuation,
     PipelineFrame,
-    Process,
+    PipelineStage,
     Scope,
-    Stage,
+    ShellProcess,
     deep_copy,
 )
 from failsim.shells.powershell.runtime.parameters import bind_parameters
-from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.state import PSState
 from failsim.shells.powershell.runtime.values import (
     NOTHING,
     PSObject,
@@ -33,11 +33,11 @@ from failsim.shells.powershell.runtime.values import (
     ScriptBlock,
     ScriptError,
     Unknown,
-    text_of,
+    to_ps_string,
     unroll,
 )
 from failsim.shells.protocol import Query
-from failsim.shells.reasons import needs_edit
+from failsim.shells.reasons import needs_edit_reason
 from failsim.shells.windows_defaults import UNSUPPORTED_32_BIT
 
 SESSION = "System.Management.Automation.Runspaces.PSSession"
@@ -47,7 +47,7 @@ def _machines(given: dict[str, PSValue]) -> list[tuple[str, int | None]]:
     """Return the name and session id of each computer in `-ComputerName` and `-Session`."""
     sessions = (one for one in _given(given, "Session") if isinstance(one, PSObject))
     return [
-        (text_of(one.get("ComputerName")), one.get("Id")) if _is_session(one) else (text_of(one), None)
+        (to_ps_string(one.get("ComputerName")), one.get("Id")) if _is_session(one) else (to_ps_string(one), None)
         for one in (*_given(given, "ComputerName"), *sessions)
     ]
 
@@ -60,25 +60,25 @@ def _given(given: dict[str, PSValue], name: str) -> list[PSValue]:
     return [] if given.get(name) is None else unroll(given[name])
 
 
-def node_of(shell: Shell, name: str) -> str | None:
+def resolve_node_name(shell: PSState, name: str) -> str | None:
     """Return the node with this name, with or without its domain, or None if it is not a simulated node."""
     return shell.disks.machine(name, shell.here)
 
 
-def new_session(shell: Shell, stage: Stage, item: PSValue) -> None:
+def new_session(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Run `New-PSSession`."""
     if _is_other_endpoint(shell, stage):
         return
     opened = []
-    for name, _ in _machines(stage.given) or [(shell.here if item is NOTHING else text_of(item), None)]:
+    for name, _ in _machines(stage.given) or [(shell.here if item is NOTHING else to_ps_string(item), None)]:
         number = len(shell.processes)
-        shell.processes[number] = Process()
+        shell.processes[number] = ShellProcess()
         said = (("Id", number), ("ComputerName", name), ("State", "Opened"), ("Name", stage.given.get("Name", name)))
         opened.append(PSObject(SESSION, said, name))
     shell.write(opened, stage.out)
 
 
-def _close(shell: Shell, stage: Stage, item: PSValue) -> None:
+def _close(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Run `Remove-PSSession`. If the session is unknown, treat all sessions as closed."""
     values = [value for kind, _, value, _ in expand_arguments(shell, stage.call) if kind == "value"]
     given = [one for value in (item, *values) for one in unroll(value) if one is not None]
@@ -87,17 +87,17 @@ def _close(shell: Shell, stage: Stage, item: PSValue) -> None:
         process.closed = process.closed or (number in named if named else bool(given))
 
 
-def _import(shell: Shell, stage: Stage, _: object) -> None:
-    why = needs_edit("importing commands from a remote session is not supported", "run them with Invoke-Command")
+def _import(shell: PSState, stage: PipelineStage, _: object) -> None:
+    why = needs_edit_reason("importing commands from a remote session is not supported", "run them with Invoke-Command")
     report_skipped(shell, stage.call.text, why, stage.call.line)
 
 
 _DEFAULT_ENDPOINT = re.compile(r"(?:microsoft\.powershell|powershell\.\d[\d.]*)?", re.IGNORECASE)
 
 
-def _is_other_endpoint(shell: Shell, stage: Stage) -> bool:
+def _is_other_endpoint(shell: PSState, stage: PipelineStage) -> bool:
     """Return whether -ConfigurationName selects a 32-bit or custom endpoint, and report it as unresolved."""
-    name = text_of(stage.given.get("ConfigurationName"))
+    name = to_ps_string(stage.given.get("ConfigurationName"))
     if _DEFAULT_ENDPOINT.fullmatch(name):
         return False
     why = UNSUPPORTED_32_BIT if name.endswith("32") else f"the session configuration {name} is not supported"
@@ -105,13 +105,13 @@ def _is_other_endpoint(shell: Shell, stage: Stage) -> bool:
     return True
 
 
-def invoke_command(shell: Shell, stage: Stage, item: PSValue) -> None:
+def invoke_command(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Run the block on each computer in turn. Raises ScriptError."""
     from failsim.shells.powershell.library import scripts, skipped  # noqa: PLC0415 - they need all cmdlets
 
     block = stage.given.get("ScriptBlock")
     if "FilePath" in stage.given:
-        block = scripts.script(shell, text_of(stage.given["FilePath"]), stage.call.line, ".ps1")
+        block = scripts.script(shell, to_ps_string(stage.given["FilePath"]), stage.call.line, ".ps1")
     machines = [(name, number) for name, number in _machines(stage.given) if name.strip()]
     somewhere = "ComputerName" in stage.given or "Session" in stage.given
     if not isinstance(block, ScriptBlock) or (somewhere and not machines):
@@ -129,13 +129,15 @@ def invoke_command(shell: Shell, stage: Stage, item: PSValue) -> None:
     if _is_other_endpoint(shell, stage):
         return
     if item is not NOTHING:
-        why = needs_edit("piping input to a remote computer is not supported", "pass the input with -ArgumentList")
+        why = needs_edit_reason(
+            "piping input to a remote computer is not supported", "pass the input with -ArgumentList"
+        )
         report_skipped(shell, stage.call.text, why, stage.call.line)
         return
     if stage.given.get("AsJob"):
         stage.out, stage.action = jobs.start_job(shell, stage), "job"
     for name, number in reversed(machines):
-        node = node_of(shell, name)
+        node = resolve_node_name(shell, name)
         if node is None:
             text = f"[{name}] Connecting to remote server {name} failed: {shell.surroundings.astray(name)}."
             changes = bool(skipped.EffectAnalysis(shell, shell.run_frame().scope).of(block.code.whole).changes)
@@ -146,26 +148,28 @@ def invoke_command(shell: Shell, stage: Stage, item: PSValue) -> None:
         shell.frames.append(Continuation("remote", [stage, block, given, node, number], _reach(node)))
 
 
-def enter_session(shell: Shell, stage: Stage, item: PSValue) -> None:
+def enter_session(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Handle `Enter-PSSession` in a script, where the following lines still run locally."""
     from failsim.shells.powershell.library import skipped  # noqa: PLC0415 - it needs all cmdlets
 
-    if skipped.next_change(shell, stage.call.line) is not None:
-        there = next((name for name, _ in _machines(stage.given)), text_of(item) if item is not NOTHING else "NODE")
+    if skipped.find_next_change(shell, stage.call.line) is not None:
+        there = next(
+            (name for name, _ in _machines(stage.given)), to_ps_string(item) if item is not NOTHING else "NODE"
+        )
         fix = f"put them in 'Invoke-Command {there} {{ ... }}'"
-        why = needs_edit(
+        why = needs_edit_reason(
             f"Enter-PSSession is for interactive use; the next lines of a script still run on {shell.here}", fix
         )
         report_skipped(shell, stage.call.text, why, stage.call.line)
 
 
-def test_connection(shell: Shell, stage: Stage, item: PSValue) -> None:
+def test_connection(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Run `Test-Connection`, `Test-NetConnection` or `Test-WSMan`. Only cluster nodes give a known result."""
     named = _given(stage.given, "ComputerName") or ([] if item is NOTHING else [item]) or ["."]
     for name in reversed(named):
-        node = node_of(shell, text_of(name))
+        node = resolve_node_name(shell, to_ps_string(name))
         if node is None:
-            shell.write([Unknown(f"depends on whether {text_of(name)} is reachable, which is unknown")], stage.out)
+            shell.write([Unknown(f"depends on whether {to_ps_string(name)} is reachable, which is unknown")], stage.out)
         else:
             shell.frames.append(Continuation("tested node", [stage, node], _reach(node)))
 
@@ -174,14 +178,18 @@ _OPEN_PORTS = ("", "135", "445", "5985")
 """No port, RPC, SMB and WinRM: the services that remote commands are assumed to reach on every node."""
 
 
-def _tested_then(shell: Shell, stage: Stage, node: str) -> None:
+def _tested_then(shell: PSState, stage: PipelineStage, node: str) -> None:
     answers = shell.answer is None or not shell.answer.error
-    if answers and text_of(stage.given.get("Port")) not in _OPEN_PORTS:
+    if answers and to_ps_string(stage.given.get("Port")) not in _OPEN_PORTS:
         shell.write(
-            [Unknown(f"depends on whether port {text_of(stage.given['Port'])} is open on {node}, which is unknown")],
+            [
+                Unknown(
+                    f"depends on whether port {to_ps_string(stage.given['Port'])} is open on {node}, which is unknown"
+                )
+            ],
             stage.out,
         )
-    elif stage.given.get("Quiet") or text_of(stage.given.get("InformationLevel")).lower().startswith("q"):
+    elif stage.given.get("Quiet") or to_ps_string(stage.given.get("InformationLevel")).lower().startswith("q"):
         shell.write([answers], stage.out)
     elif answers or stage.does == "Test-NetConnection":
         said = (("ComputerName", node), ("Address", node), ("PingSucceeded", answers), ("TcpTestSucceeded", answers))
@@ -201,7 +209,7 @@ def _reach(node: str) -> Query:
     return Query(Command("", Tool.POWERSHELL, Nothing()), node)
 
 
-def remote_scope(shell: Shell) -> Scope:
+def make_remote_scope(shell: PSState) -> Scope:
     """Return the scope for a remote block, with copies of the script's variables as `$using:NAME`."""
     scope = Scope(None)
     outer: Scope | None = shell.run_frame().scope
@@ -214,26 +222,26 @@ def remote_scope(shell: Shell) -> Scope:
 
 
 def _remote_then(
-    shell: Shell, stage: Stage, block: ScriptBlock, given: list[PSValue], node: str, number: int | None
+    shell: PSState, stage: PipelineStage, block: ScriptBlock, given: list[PSValue], node: str, number: int | None
 ) -> None:
     answer = shell.answer
     if answer is not None and answer.error:
         text = f"[{node}] Connecting to remote server {node} failed."
         shell.complain(ScriptError("NetworkPathNotFound,PSSessionStateBroken", text), stage.action)
         return
-    process = Process() if number is None else shell.processes.setdefault(number, Process())
+    process = ShellProcess() if number is None else shell.processes.setdefault(number, ShellProcess())
     if process.closed:
         report_skipped(shell, stage.call.text, "the remote session is already closed", stage.call.line)
         return
     scope = process.scope
     anew = {parameter.name.lower() for parameter in block.code.parameters}
     kept = {name: value for name, value in scope.variables.items() if not (name in anew or name.startswith("using:"))}
-    scope.variables = kept | remote_scope(shell).variables
+    scope.variables = kept | make_remote_scope(shell).variables
     bind_parameters(scope, block.code, deep_copy(given, {}), {})
-    run_in(shell, process, block.code, scope, stage.out, shell.preference(stage.action)).node = node
+    run_in_process(shell, process, block.code, scope, stage.out, shell.preference(stage.action)).node = node
 
 
-def run_in(shell: Shell, process: Process, code: Code, scope: Scope, out: Any, action: str) -> CallFrame:
+def run_in_process(shell: PSState, process: ShellProcess, code: Code, scope: Scope, out: Any, action: str) -> CallFrame:
     """Run code in another PowerShell process, with separate exit codes. `action`: the caller's error action."""
     shell.frames.append(Continuation("status", [shell.status]))
     frame = shell.call(code, scope, out)
@@ -242,7 +250,7 @@ def run_in(shell: Shell, process: Process, code: Code, scope: Scope, out: Any, a
     return frame
 
 
-def _error_then(shell: Shell, record: PSObject) -> None:
+def _error_then(shell: PSState, record: PSObject) -> None:
     """Treat a remote error as an error of `Invoke-Command`, which may stop because of it."""
     from failsim.shells.powershell.library import skipped  # noqa: PLC0415 - it needs all cmdlets
 
@@ -286,7 +294,7 @@ CMDLETS = (
     ),
 )
 _TESTS = ("Test-Connection", "Test-NetConnection", "Test-WSMan")
-TAKE: dict[str, Callable[[Shell, Stage, PSValue], None]] = {
+TAKE: dict[str, Callable[[PSState, PipelineStage, PSValue], None]] = {
     "Invoke-Command": invoke_command,
     "New-PSSession": new_session,
     "Enter-PSSession": enter_session,

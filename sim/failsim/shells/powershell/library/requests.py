@@ -6,9 +6,9 @@ from typing import Any
 
 from failsim.commands.requests import Command, Request
 from failsim.commands.requests import Shell as Tool
-from failsim.shells.powershell.runtime.frames import Continuation, Stage
-from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import PSValue, ScriptError, text_of
+from failsim.shells.powershell.runtime.frames import Continuation, PipelineStage
+from failsim.shells.powershell.runtime.state import PSState
+from failsim.shells.powershell.runtime.values import PSValue, ScriptError, to_ps_string
 from failsim.shells.protocol import NOT_FOUND_ERROR, Execute, Query
 from failsim.shells.reasons import DESCRIBE_INPUT, Reason
 from failsim.syntax.quoting import quote_powershell
@@ -17,13 +17,13 @@ ALREADY_EXISTS = "ERROR_ALREADY_EXISTS"
 NO_TARGET = Reason("the command found nothing to change", DESCRIBE_INPUT)
 
 
-def send_query(shell: Shell, request: Request, then: str, given: list[Any]) -> None:
+def send_query(shell: PSState, request: Request, then: str, given: list[Any]) -> None:
     """Send a read-only request, then run the continuation `then`."""
     command = Command("", Tool.POWERSHELL, request)
     shell.frames.append(Continuation(then, given, Query(command, shell.node)))
 
 
-def send_change(shell: Shell, text: str, request: Request, line: int, then: str, given: list[Any]) -> None:
+def send_change(shell: PSState, text: str, request: Request, line: int, then: str, given: list[Any]) -> None:
     """Send a request that changes state, then run the continuation `then`."""
     node = shell.node
     label = f"line {line}" + (f" on {node}" if node else "")
@@ -48,7 +48,7 @@ def format_argument(value: PSValue) -> str:
         return ",".join(map(format_argument, value)) or "@()"
     if isinstance(value, bool):
         return f"${str(value).lower()}"
-    text = text_of(value)
+    text = to_ps_string(value)
     if isinstance(value, str) and (
         not text or not all(char.isalnum() or char in "\\:._-/%*" for char in text) or text[0] in "-%"
     ):
@@ -58,12 +58,12 @@ def format_argument(value: PSValue) -> str:
     return text
 
 
-def report_result(shell: Shell, stage: Stage, hands_on: PSValue = None) -> None:
+def report_result(shell: PSState, stage: PipelineStage, hands_on: PSValue = None) -> None:
     """Report the error of a completed change, or output `hands_on` if it succeeded."""
     answer = shell.answer
     assert answer is not None
     if answer.status or answer.error:
-        text = answer.output.splitlines()[-1] if answer.output else text_of(answer.error)
+        text = answer.output.splitlines()[-1] if answer.output else to_ps_string(answer.error)
         name = {ALREADY_EXISTS: "IOException", NOT_FOUND_ERROR: "PathNotFound"}.get(answer.error or "", "CommandFailed")
         kind = (
             "System.Management.Automation.ItemNotFoundException" if name == "PathNotFound" else "System.IO.IOException"
@@ -73,11 +73,11 @@ def report_result(shell: Shell, stage: Stage, hands_on: PSValue = None) -> None:
         shell.write([hands_on], stage.out)
 
 
-def miss_target(shell: Shell, stage: Stage, error: str = "") -> None:
+def report_missing_target(shell: PSState, stage: PipelineStage, error: str = "") -> None:
     """Mark the command as unresolved because one target does not exist, even if its other targets do."""
     why = Reason(f"the command fails: {error}", DESCRIBE_INPUT) if error else NO_TARGET
     shell.evidence[stage.call.source].miss(stage.call.point, why)
 
 
-def is_what_if(stage: Stage) -> bool:
+def is_what_if(stage: PipelineStage) -> bool:
     return bool(stage.given.get("WhatIf"))

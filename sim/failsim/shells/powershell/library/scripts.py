@@ -12,16 +12,16 @@ from failsim.shells.powershell.library import files, jobs, remoting
 from failsim.shells.powershell.library.native import report_skipped
 from failsim.shells.powershell.runtime.binding import cmdlet
 from failsim.shells.powershell.runtime.compiler import Compiler
-from failsim.shells.powershell.runtime.frames import Continuation, Process, Stage, deep_copy
+from failsim.shells.powershell.runtime.frames import Continuation, PipelineStage, ShellProcess, deep_copy
 from failsim.shells.powershell.runtime.parameters import bind_parameters
-from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.state import PSState
 from failsim.shells.powershell.runtime.values import (
     NOTHING,
     PSValue,
     ScriptBlock,
     ScriptError,
     Unknown,
-    text_of,
+    to_ps_string,
     unroll,
 )
 from failsim.shells.reasons import SUPPLY_FILE, Reason
@@ -48,13 +48,13 @@ CMDLETS = (
 )
 
 
-def script(shell: Shell, name: str, line: int, *ends: str) -> ScriptBlock | None:
+def script(shell: PSState, name: str, line: int, *ends: str) -> ScriptBlock | None:
     """Load and compile a script file, trying each extension in `ends`. Return None if it is not available.
 
     A file with a syntax error is reported as skipped, and loads as an empty block.
     """
     for path in (name, *(f"{name}{end}" for end in ends)):
-        text = files.file_text(shell, path) if path.lower().endswith(ends) else None
+        text = files.read_file_text(shell, path) if path.lower().endswith(ends) else None
         if not isinstance(text, str):
             continue
         try:
@@ -69,17 +69,17 @@ def script(shell: Shell, name: str, line: int, *ends: str) -> ScriptBlock | None
     return None
 
 
-def _import(shell: Shell, stage: Stage, item: PSValue) -> None:
+def _import(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Run a module from the script's folder to define its functions. The contents of other modules are unknown.
 
     Assumed: loading an installed module changes nothing.
     """
     for name in reversed(unroll(stage.given.get("Name") if item is NOTHING else item)):
-        found = script(shell, text_of(name), stage.call.line, ".psm1", ".ps1")
+        found = script(shell, to_ps_string(name), stage.call.line, ".psm1", ".ps1")
         if found is not None:
             shell.call(found.code, shell.root, None)
         elif is_module_path(name):
-            why = Reason(f"module {text_of(name)} not found in the script's folder", SUPPLY_FILE)
+            why = Reason(f"module {to_ps_string(name)} not found in the script's folder", SUPPLY_FILE)
             report_skipped(shell, stage.call.text, why, stage.call.line)
         else:
             stage.harmless = True
@@ -87,7 +87,7 @@ def _import(shell: Shell, stage: Stage, item: PSValue) -> None:
 
 def is_module_path(name: PSValue) -> bool:
     """Return whether a module name may be a script file, whose code runs on import."""
-    return type(name) is Unknown or text_of(name).lower().endswith((".psm1", ".ps1"))
+    return type(name) is Unknown or to_ps_string(name).lower().endswith((".psm1", ".ps1"))
 
 
 def compile_block(text: str, line: int) -> ScriptBlock:
@@ -98,12 +98,12 @@ def compile_block(text: str, line: int) -> ScriptBlock:
         raise ScriptError("ParseException", problem.problem, "System.Management.Automation.ParseException") from None
 
 
-def _evaluate(shell: Shell, stage: Stage, item: PSValue) -> None:
+def _evaluate(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     given = stage.given.get("Command") if item is NOTHING else item
     if isinstance(given, Unknown):
         report_skipped(shell, stage.call.text, "the string passed to Invoke-Expression is unknown", stage.call.line)
         return
-    text = text_of(given)
+    text = to_ps_string(given)
     try:
         code = Compiler(text, inside=stage.call.line).script(parse_script(text))
     except ParseError as problem:
@@ -114,27 +114,27 @@ def _evaluate(shell: Shell, stage: Stage, item: PSValue) -> None:
     shell.call_block(ScriptBlock(code, text), NOTHING, stage.out)
 
 
-def _start_job(shell: Shell, stage: Stage, _: PSValue) -> None:
+def _start_job(shell: PSState, stage: PipelineStage, _: PSValue) -> None:
     """Run a job in its own PowerShell process."""
     if stage.given.get("RunAs32"):
         report_skipped(shell, stage.call.text, UNSUPPORTED_32_BIT, stage.call.line)
         return
     found = stage.given.get("ScriptBlock")
     if "FilePath" in stage.given:
-        found = script(shell, text_of(stage.given["FilePath"]), stage.call.line, ".ps1")
+        found = script(shell, to_ps_string(stage.given["FilePath"]), stage.call.line, ".ps1")
     if not isinstance(found, ScriptBlock) or {"InitializationScript", "InputObject"} & stage.given.keys():
         report_skipped(shell, stage.call.text, f"{stage.does} is not supported with these arguments", stage.call.line)
         return
     given = stage.given.get("ArgumentList")
     output = jobs.start_job(shell, stage)
-    scope = remoting.remote_scope(shell)
+    scope = remoting.make_remote_scope(shell)
     bind_parameters(scope, found.code, [] if given is None else deep_copy(unroll(given), {}), {})
-    process = Process()
+    process = ShellProcess()
     process.environment.update(shell.process.environment)
-    remoting.run_in(shell, process, found.code, scope, output, "job")
+    remoting.run_in_process(shell, process, found.code, scope, output, "job")
 
 
-def _measure(shell: Shell, stage: Stage, item: PSValue) -> None:
+def _measure(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Run the block and discard its output. The duration is unknown."""
     block = stage.given.get("Expression")
     if not isinstance(block, ScriptBlock):
@@ -145,7 +145,7 @@ def _measure(shell: Shell, stage: Stage, item: PSValue) -> None:
     shell.call_block(block, item, None)
 
 
-TAKE: dict[str, Callable[[Shell, Stage, PSValue], None]] = {
+TAKE: dict[str, Callable[[PSState, PipelineStage, PSValue], None]] = {
     "Invoke-Expression": _evaluate,
     "Measure-Command": _measure,
     "Import-Module": _import,

@@ -17,10 +17,18 @@ from failsim.shells.powershell.library import failover
 from failsim.shells.powershell.library.requests import send_query
 from failsim.shells.powershell.runtime import enumerations, operators
 from failsim.shells.powershell.runtime.binding import BINDING, cmdlet
-from failsim.shells.powershell.runtime.frames import Continuation, Stage
-from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import NOTHING, PSObject, PSValue, ScriptError, Unknown, text_of, unroll
-from failsim.shells.reasons import needs_edit
+from failsim.shells.powershell.runtime.frames import Continuation, PipelineStage
+from failsim.shells.powershell.runtime.state import PSState
+from failsim.shells.powershell.runtime.values import (
+    NOTHING,
+    PSObject,
+    PSValue,
+    ScriptError,
+    Unknown,
+    to_ps_string,
+    unroll,
+)
+from failsim.shells.reasons import needs_edit_reason
 
 CMDLETS = (
     *(known for name, known in SUPPORTED_CMDLETS.items() if name.endswith("-Service")),
@@ -42,21 +50,21 @@ class _Selected(Struct, frozen=True):
     machine: str
 
 
-def _selected(shell: Shell, stage: Stage, item: PSValue) -> list[_Selected]:
+def _selected(shell: PSState, stage: PipelineStage, item: PSValue) -> list[_Selected]:
     """Return the services that a cmdlet targets. Raises ScriptError."""
     display = "DisplayName" in stage.given
     default = "*" if stage.does == "Get-Service" else None
     given = next((stage.given[name] for name in ("Name", "DisplayName", "InputObject") if name in stage.given), item)
     named = unroll(default if given is NOTHING else given)
-    if not named or not all(map(text_of, named)):
+    if not named or not all(map(to_ps_string, named)):
         raise ScriptError("ParameterArgumentValidationError", f"{stage.does} requires a service name.", BINDING)
     return [_resolved(shell, one, display=display) for one in named]
 
 
-def _resolved(shell: Shell, given: PSValue, *, display: bool) -> _Selected:
+def _resolved(shell: PSState, given: PSValue, *, display: bool) -> _Selected:
     names, is_object = shell.surroundings.names, isinstance(given, PSObject)
-    name = text_of(given.get("Name") if is_object and given.has("Name") else given)
-    machine = text_of(given.get("MachineName")) if is_object else ""
+    name = to_ps_string(given.get("Name") if is_object and given.has("Name") else given)
+    machine = to_ps_string(given.get("MachineName")) if is_object else ""
     matches = operators.wildcard(name).fullmatch
     if has_wildcards(name):
         services = match_services(matches, names, display=display)
@@ -67,7 +75,7 @@ def _resolved(shell: Shell, given: PSValue, *, display: bool) -> _Selected:
     return _Selected(name, services, explain_uncertainty(name, matches, names, display=display), machine)
 
 
-def _can_model(shell: Shell, stage: Stage, selected: _Selected) -> bool:
+def _can_model(shell: PSState, stage: PipelineStage, selected: _Selected) -> bool:
     """Return whether a change to these services can be modelled. If not, or if more may match, it is unresolved."""
     line, text = stage.call.line, stage.call.text
     if selected.doubt:
@@ -75,7 +83,7 @@ def _can_model(shell: Shell, stage: Stage, selected: _Selected) -> bool:
     elif not selected.services:
         stage.harmless = True
     elif shell.disks.machine(selected.machine or ".", shell.here) != shell.here:
-        why = needs_edit(
+        why = needs_edit_reason(
             f"{stage.does} is not supported for a service on another computer",
             f"use 'Invoke-Command {selected.machine} {{ ... }}'",
         )
@@ -84,7 +92,7 @@ def _can_model(shell: Shell, stage: Stage, selected: _Selected) -> bool:
     return bool(selected.services)
 
 
-def _change(shell: Shell, stage: Stage, item: PSValue) -> None:
+def _change(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """`Start-Service`, `Stop-Service`, `Restart-Service`."""
     for selected in reversed(_selected(shell, stage, item)):
         if stage.given.get("PassThru"):
@@ -99,9 +107,9 @@ _START_TYPES = {"automatic": "auto", "automaticdelayedstart": "delayed-auto", "m
 _VERBS = {"running": "start", "stopped": "stop"}
 
 
-def _set(shell: Shell, stage: Stage, item: PSValue) -> None:
+def _set(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Run `Set-Service` as the equivalent `sc config` and `net` commands."""
-    start, status = (text_of(stage.given.get(name)).lower() for name in ("StartupType", "Status"))
+    start, status = (to_ps_string(stage.given.get(name)).lower() for name in ("StartupType", "Status"))
     for selected in reversed(_selected(shell, stage, item)):
         elsewhere = shell.disks.machine(selected.machine or ".", shell.here) != shell.here
         if has_wildcards(selected.name) or elsewhere or (status and status not in _VERBS):
@@ -115,13 +123,13 @@ def _set(shell: Shell, stage: Stage, item: PSValue) -> None:
             shell.frames.append(Continuation("program", [stage, words]))
 
 
-def _get(shell: Shell, stage: Stage, item: PSValue) -> None:
+def _get(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     for machine in reversed(unroll(stage.given.get("ComputerName") or "")):
         for selected in reversed(_selected(shell, stage, item)):
-            _write(shell, stage, selected, text_of(machine) or selected.machine or ".")
+            _write(shell, stage, selected, to_ps_string(machine) or selected.machine or ".")
 
 
-def _write(shell: Shell, stage: Stage, selected: _Selected, machine: str) -> None:
+def _write(shell: PSState, stage: PipelineStage, selected: _Selected, machine: str) -> None:
     """Output the services' state on a computer. Only clustered services are known."""
     node, pattern = shell.disks.machine(machine, shell.here), has_wildcards(selected.name)
     if node is None or pattern or not selected.services:
@@ -141,7 +149,7 @@ def _service_object(name: str, status: PSValue, machine: str) -> PSObject:
     return PSObject("System.ServiceProcess.ServiceController.Service", properties, name)
 
 
-def _service_then(shell: Shell, stage: Stage, name: str, node: str) -> None:
+def _service_then(shell: PSState, stage: PipelineStage, name: str, node: str) -> None:
     found = shell.answer.things[0] if shell.answer is not None and shell.answer.things else None
     if found is not None and found.kind == "ClusterNode":
         runs = found.get("State") != "Down"
@@ -151,7 +159,7 @@ def _service_then(shell: Shell, stage: Stage, name: str, node: str) -> None:
     shell.write([_service_object(name, status, "." if node == shell.here else node)], stage.out)
 
 
-TAKE: dict[str, Callable[[Shell, Stage, PSValue], None]] = {
+TAKE: dict[str, Callable[[PSState, PipelineStage, PSValue], None]] = {
     **{known.name: _change for known in CMDLETS},
     "Get-Service": _get,
     "Set-Service": _set,

@@ -19,8 +19,8 @@ from failsim.shells.powershell.library.table import CMDLETS
 from failsim.shells.powershell.runtime import builtin_methods
 from failsim.shells.powershell.runtime.command_sites import COMMAND, METHOD, STATEMENT, Site
 from failsim.shells.powershell.runtime.compiler import Compiler
-from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import PSValue, TypeLiteral, Unknown, text_of
+from failsim.shells.powershell.runtime.state import PSState
+from failsim.shells.powershell.runtime.values import PSValue, TypeLiteral, Unknown, to_ps_string
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.nodes import Node
 
@@ -42,12 +42,12 @@ def cmdlet_name(name: str) -> str:
     return "" if known is None else known.name
 
 
-def needs_proof(cmdlet: str) -> bool:
+def can_cmdlet_change_state(cmdlet: str) -> bool:
     """Return whether a supported cmdlet can change something, directly or through code that it runs."""
-    return side_effects.may_change(cmdlet) or cmdlet in (*RUNS_BLOCKS, "Invoke-Expression", "Import-Module")
+    return side_effects.can_change_state(cmdlet) or cmdlet in (*RUNS_BLOCKS, "Invoke-Expression", "Import-Module")
 
 
-def command_may_change(shell: Shell, name: str, arguments: Sequence[tuple[str, PSValue]], *, piped: bool) -> bool:
+def command_may_change(shell: PSState, name: str, arguments: Sequence[tuple[str, PSValue]], *, piped: bool) -> bool:
     """Return whether a command could change something. `arguments`: (parameter name or "", value) pairs."""
     cmdlet = cmdlet_name(name)
     if not cmdlet:
@@ -55,7 +55,7 @@ def command_may_change(shell: Shell, name: str, arguments: Sequence[tuple[str, P
         return native.may_change_state(shell, [name, *words], piped=piped)
     if cmdlet == "Import-Module":
         return piped or any(is_module_path(each) for each in _targets(arguments, "Name"))
-    if not needs_proof(cmdlet):
+    if not can_cmdlet_change_state(cmdlet):
         return False
     if cmdlet.endswith("-Item"):
         kinds = [value for parameter, value in arguments if _abbreviates(parameter, "ItemType", "Type")]
@@ -91,14 +91,14 @@ r"""Matches the start of a path outside HKEY_LOCAL_MACHINE, such as `D:\Logs`.""
 _CHANGES_LOCATION = ("cd", "chdir", "sl", "set-location", "pushd", "push-location")
 
 
-def may_move_to_key(shell: Shell, cmdlet: str, paths: Sequence[PSValue]) -> bool:
+def can_move_registry_location(shell: PSState, cmdlet: str, paths: Sequence[PSValue]) -> bool:
     """Return whether a command may change the current location to or from a key."""
-    texts = (path.begins if type(path) is Unknown else text_of(path) for path in paths)
+    texts = (path.begins if type(path) is Unknown else to_ps_string(path) for path in paths)
     return cmdlet in LOCATION_CMDLETS and (is_in_registry(shell) or not all(map(_FILE.match, texts)))
 
 
-def _may_be_key(shell: Shell, path: PSValue) -> bool:
-    text = path.begins if type(path) is Unknown else text_of(path)
+def _may_be_key(shell: PSState, path: PSValue) -> bool:
+    text = path.begins if type(path) is Unknown else to_ps_string(path)
     if _FILE.match(text):
         return False
     if type(path) is Unknown or ":" in text or resolve_key(shell, text) is not None:
@@ -106,10 +106,10 @@ def _may_be_key(shell: Shell, path: PSValue) -> bool:
     return any(name in each.source.inventory.uses for each in shell.evidence.values() for name in _CHANGES_LOCATION)
 
 
-def _may_be_clustered(shell: Shell, name: PSValue) -> bool:
-    if type(name) is Unknown or any(mark in text_of(name) for mark in "*?[ "):
+def _may_be_clustered(shell: PSState, name: PSValue) -> bool:
+    if type(name) is Unknown or any(mark in to_ps_string(name) for mark in "*?[ "):
         return True
-    names, text = shell.surroundings.names, text_of(name)
+    names, text = shell.surroundings.names, to_ps_string(name)
     is_it = text.lower().__eq__
     return bool(
         text.lower() in services.CLUSTER_SERVICE
@@ -121,7 +121,7 @@ def _may_be_clustered(shell: Shell, name: PSValue) -> bool:
 # --- from the syntax tree -----------------------------------------------------------------------------------
 
 
-def static_value(node: Node, lookup: Lookup) -> PSValue:
+def evaluate_statically(node: Node, lookup: Lookup) -> PSValue:
     """Evaluate an argument statically, as text or Unknown."""
     match node:
         case ast.Constant():
@@ -134,10 +134,10 @@ def static_value(node: Node, lookup: Lookup) -> PSValue:
         case ast.ExpandableString(pieces=parts):
             begins = ""
             for part in parts:
-                value = part if isinstance(part, str) else static_value(part, lookup)
+                value = part if isinstance(part, str) else evaluate_statically(part, lookup)
                 if type(value) is Unknown:
                     return Unknown(value.why, begins + value.begins)
-                begins += text_of(value)
+                begins += to_ps_string(value)
             return begins
     return ANYTHING
 
@@ -147,44 +147,44 @@ def _arguments(given: Sequence[ast.Argument], lookup: Lookup) -> list[tuple[str,
     found: list[tuple[str, PSValue]] = []
     for each in given:
         if isinstance(each, ast.NamedArgument):
-            found.append((each.name, None if each.value is None else static_value(each.value, lookup)))
+            found.append((each.name, None if each.value is None else evaluate_statically(each.value, lookup)))
         elif not isinstance(each, ast.ValueArgument):
             found.append(("", ANYTHING))
         elif found and found[-1][1] is None:
-            found[-1] = found[-1][0], static_value(each.value, lookup)
+            found[-1] = found[-1][0], evaluate_statically(each.value, lookup)
         else:
-            found.append(("", static_value(each.value, lookup)))
+            found.append(("", evaluate_statically(each.value, lookup)))
     return found
 
 
-def node_may_change(shell: Shell, node: ast.Command, lookup: Lookup, *, piped: bool) -> bool:
+def can_ast_change_state(shell: PSState, node: ast.Command, lookup: Lookup, *, piped: bool) -> bool:
     """Return whether a command node could change something, not counting the script blocks in it."""
     if isinstance(node.name, ast.ScriptBlock):
         return False
-    called = static_value(node.name, lookup)
+    called = evaluate_statically(node.name, lookup)
     if type(called) is Unknown:
         return True
-    cmdlet = cmdlet_name(text_of(called))
+    cmdlet = cmdlet_name(to_ps_string(called))
     parts = node.values
     if cmdlet in RUNS_BLOCKS:
         return not any(isinstance(part, ast.ScriptBlock) for part in parts)
     if cmdlet == "ForEach-Object":  # its argument may be a script block in a variable, or the name of a method
-        names = [static_value(part, lookup) for part in parts if not isinstance(part, ast.ScriptBlock)]
+        names = [evaluate_statically(part, lookup) for part in parts if not isinstance(part, ast.ScriptBlock)]
         methods = names[:1] if len(names) == len(parts) else []
         return any(type(each) is Unknown for each in names) or any(map(builtin_methods.may_be_changing_method, methods))
-    return command_may_change(shell, text_of(called), _arguments(node.arguments, lookup), piped=piped)
+    return command_may_change(shell, to_ps_string(called), _arguments(node.arguments, lookup), piped=piped)
 
 
 def method_may_change(node: ast.MethodCall) -> bool:
     of, called = node.receiver, ast.constant_name(node.name)
     if called == "foreach":  # its argument may be the name of a method
         return not node.arguments or not isinstance(node.arguments[0], ast.ScriptBlock)
-    kind = text_of(TypeLiteral(of.name)) if node.static and isinstance(of, ast.TypeName) else ""
+    kind = to_ps_string(TypeLiteral(of.name)) if node.static and isinstance(of, ast.TypeName) else ""
     return not (
         called in builtin_methods.MUTATING
         or called in builtin_methods.PURE
         or called in _ON_OPEN_KEYS
-        or harmless_methods.is_static(kind, called)
+        or harmless_methods.is_harmless_static(kind, called)
     )
 
 
@@ -200,29 +200,29 @@ def assigns_cluster_property(node: Node) -> bool:
     return False
 
 
-def point_may_change(shell: Shell, point: Site, lookup: Lookup) -> bool:
+def can_site_change_state(shell: PSState, point: Site, lookup: Lookup) -> bool:
     """Return whether a coverage point could itself change something."""
     if isinstance(point.node, ast.Command):
-        return node_may_change(shell, point.node, lookup, piped=point.piped)
+        return can_ast_change_state(shell, point.node, lookup, piped=point.piped)
     if point.kind == METHOD and isinstance(point.node, ast.MethodCall):
         return method_may_change(point.node)
     return point.kind == STATEMENT and assigns_cluster_property(point.node)
 
 
-def called_name(node: Node) -> str:
+def get_called_name(node: Node) -> str:
     """Return a command's name in lower case, or "" if it is computed at run time."""
     return ast.constant_name(node.name) if isinstance(node, ast.Command) else ""
 
 
-def changing_points(shell: Shell, sources: Sequence[Compiler], lookup: Lookup) -> list[int]:
+def find_changing_sites(shell: PSState, sources: Sequence[Compiler], lookup: Lookup) -> list[int]:
     """Return a bit mask per source of the points that could change something, including by calling a function."""
     functions = {each.name for source in sources for each in source.inventory.points if each.name[:1] not in ("", "$")}
     found = [
         sum(
             1 << number
             for number, point in enumerate(source.inventory.points)
-            if not (point.kind == COMMAND and called_name(point.node) in functions and not _is_modelled(point.node))
-            and point_may_change(shell, point, lookup)
+            if not (point.kind == COMMAND and get_called_name(point.node) in functions and not _is_modelled(point.node))
+            and can_site_change_state(shell, point, lookup)
         )
         for source in sources
     ]
@@ -241,7 +241,7 @@ def changing_points(shell: Shell, sources: Sequence[Compiler], lookup: Lookup) -
 
 def _is_modelled(node: Node) -> bool:
     """Return whether the command is built in. A script may define such a function only as a fallback."""
-    return bool(cmdlet_name(called_name(node))) or called_name(node) in PROGRAMS
+    return bool(cmdlet_name(get_called_name(node))) or get_called_name(node) in PROGRAMS
 
 
 _STATEMENT = re.compile(r"(?:'[^'\n]*'|\"[^\"\n]*\"|\([^()\n]*\)|\{[^{}\n]*\}|[^;}\n])*")

@@ -20,9 +20,9 @@ from failsim.shells.powershell.library.paths import forget_location, resolve_key
 from failsim.shells.powershell.library.table import QUIET
 from failsim.shells.powershell.runtime import builtin_methods, values
 from failsim.shells.powershell.runtime.compiler import Code, Compiler, SkippedBranch
-from failsim.shells.powershell.runtime.frames import CallFrame, Scope, Stage
-from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import NOTHING, PSValue, ScriptBlock, Unknown, text_of
+from failsim.shells.powershell.runtime.frames import CallFrame, PipelineStage, Scope
+from failsim.shells.powershell.runtime.state import PSState
+from failsim.shells.powershell.runtime.values import NOTHING, PSValue, ScriptBlock, Unknown, to_ps_string
 from failsim.shells.reasons import prefix_reason, stopped_reason
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.nodes import Node
@@ -51,7 +51,7 @@ class EffectAnalysis:
     `jumps`: statements that exit a loop, a function or the script.
     """
 
-    def __init__(self, shell: Shell, scope: Scope, seen: frozenset[int] = frozenset(), about: str = "") -> None:
+    def __init__(self, shell: PSState, scope: Scope, seen: frozenset[int] = frozenset(), about: str = "") -> None:
         """Changes to the key `about`, or below it, are ignored."""
         self.shell = shell
         self.about = about
@@ -187,8 +187,8 @@ class EffectAnalysis:
 
     def _command(self, node: ast.Command, *, hands: bool, piped: bool) -> None:
         name, parts = node.name, node.values
-        called = side_effects.static_value(name, self._variable)
-        own = None if type(called) is Unknown else self.scope.function(text_of(called).lower())
+        called = side_effects.evaluate_statically(name, self._variable)
+        own = None if type(called) is Unknown else self.scope.function(to_ps_string(called).lower())
         if own is not None and self._depth > _MAX_DEPTH:  # not analyzed, so it may change anything
             self._change(node)
             self.hands = self.hands or hands
@@ -197,13 +197,13 @@ class EffectAnalysis:
         elif isinstance(name, ast.ScriptBlock):
             self._walk(name, hands=hands)
         else:
-            known = "" if type(called) is Unknown else text_of(called)
-            words = [side_effects.static_value(part, self._variable) for part in parts]
-            if side_effects.node_may_change(self.shell, node, self._variable, piped=piped) and not self._is_about(
+            known = "" if type(called) is Unknown else to_ps_string(called)
+            words = [side_effects.evaluate_statically(part, self._variable) for part in parts]
+            if side_effects.can_ast_change_state(self.shell, node, self._variable, piped=piped) and not self._is_about(
                 words
             ):
                 self._change(node)
-            if side_effects.may_move_to_key(self.shell, side_effects.cmdlet_name(known), words):
+            if side_effects.can_move_registry_location(self.shell, side_effects.cmdlet_name(known), words):
                 self.sets.add(_LOCATION)
             self.hands = self.hands or (hands and ALIASES.get(known.lower(), known) not in _SILENT)
         self._each(parts, hands=hands)
@@ -243,7 +243,7 @@ class EffectAnalysis:
 def text_or_unknown(value: PSValue) -> PSValue:
     """Return a value as text, or the first Unknown in it."""
     held = find_unknown(value)
-    return held if held is not None else text_of(value)
+    return held if held is not None else to_ps_string(value)
 
 
 def find_unknown(value: PSValue) -> Unknown | None:
@@ -256,20 +256,20 @@ def find_unknown(value: PSValue) -> Unknown | None:
 # --- skipping statements ---
 
 
-def skip_branch(shell: Shell, frame: CallFrame, unknown: Unknown, doubt: SkippedBranch, after: int | None) -> None:
+def skip_branch(shell: PSState, frame: CallFrame, unknown: Unknown, doubt: SkippedBranch, after: int | None) -> None:
     """Skip these statements and continue at `after`."""
     if after is not None:
         _hand_over(shell, frame, after)
     _skip_statements(shell, frame, unknown, doubt, frame.outs[-1])
 
 
-def _hand_over(shell: Shell, frame: CallFrame, to: int) -> None:
+def _hand_over(shell: PSState, frame: CallFrame, to: int) -> None:
     """Jump over instructions whose effects have been analyzed."""
     shell.evidence_of(frame.code.whole.source).hand_over(frame.points_before(to))
     frame.at = to
 
 
-def is_create_if_missing(shell: Shell, frame: CallFrame, unknown: Unknown, doubt: SkippedBranch) -> bool:
+def is_create_if_missing(shell: PSState, frame: CallFrame, unknown: Unknown, doubt: SkippedBranch) -> bool:
     """Return whether statements only create a missing key: `if (!(Test-Path KEY)) { New-Item KEY }`.
 
     Both branches then have the same result, so they run as if only the keys in the scenario existed.
@@ -289,7 +289,7 @@ def is_create_if_missing(shell: Shell, frame: CallFrame, unknown: Unknown, doubt
 
 
 def _skip_statements(
-    shell: Shell, frame: CallFrame, unknown: Unknown, doubt: SkippedBranch, out: Any, own: Code | None = None
+    shell: PSState, frame: CallFrame, unknown: Unknown, doubt: SkippedBranch, out: Any, own: Code | None = None
 ) -> None:
     """Skip statements. `own` is the function or block that contains them; its parameters may be anything."""
     unknown = Unknown(unknown.why)
@@ -308,7 +308,7 @@ def _skip_statements(
         shell.pass_over(line, text, prefix_reason("whether it runs", unknown.why), places[line, text])
 
 
-def _forget(shell: Shell, frame: CallFrame, found: EffectAnalysis, unknown: Unknown) -> None:
+def _forget(shell: PSState, frame: CallFrame, found: EffectAnalysis, unknown: Unknown) -> None:
     """Mark the variables that the skipped statements could set as unknown."""
     for name in sorted(found.sets - {_LOCATION}):
         frame.scope.variables[name.rpartition(":")[2]] = unknown
@@ -316,7 +316,7 @@ def _forget(shell: Shell, frame: CallFrame, found: EffectAnalysis, unknown: Unkn
         forget_location(shell, unknown.why)
 
 
-def _jump(shell: Shell, frame: CallFrame, unknown: Unknown, what: str) -> bool:
+def _jump(shell: PSState, frame: CallFrame, unknown: Unknown, what: str) -> bool:
     """Exit a loop or function that changes nothing, making its results unknown. Return False if it may change state."""
     if what == "loop":
         place = next((at for at in reversed(range(len(frame.open))) if frame.open[at][0] == "loop"), None)
@@ -345,35 +345,35 @@ def _jump(shell: Shell, frame: CallFrame, unknown: Unknown, what: str) -> bool:
     return True
 
 
-def stop_script(shell: Shell, why: str) -> None:
+def stop_script(shell: PSState, why: str) -> None:
     """Stop the script, and report the first change that it no longer reaches."""
-    left = next_change(shell, shell.line())
+    left = find_next_change(shell, shell.line())
     shell.prove()  # the command that shuts the node down
     shell.abandon_all(why)
     if left is not None:
         shell.pass_over(*left, why)
 
 
-def next_change(shell: Shell, line: int) -> tuple[int, str] | None:
+def find_next_change(shell: PSState, line: int) -> tuple[int, str] | None:
     """Return the line number and text of the first change after `line`."""
     later = [place for place in EffectAnalysis(shell, shell.root).of(shell.code.whole).changes if place[0] > line]
     return min(later, default=None)
 
 
-def first_unreached(shell: Shell, frame: CallFrame) -> tuple[int, str] | None:
+def find_unreached_change(shell: PSState, frame: CallFrame) -> tuple[int, str] | None:
     """Return the first change among the statements that a frame has not reached."""
     return min(_later(shell, frame), default=None)
 
 
-def _later(shell: Shell, frame: CallFrame) -> dict[tuple[int, str], Location]:
+def _later(shell: PSState, frame: CallFrame) -> dict[tuple[int, str], Location]:
     source, offset = frame.code.whole.source, frame.code.offsets[frame.at - 1]
     later = [node for node in frame.code.whole.nodes if node.at > offset]
     return EffectAnalysis(shell, frame.scope).of(SkippedBranch(source, later)).changes
 
 
-def report_unreached(shell: Shell, frame: CallFrame, why: str = "") -> None:
+def report_unreached(shell: PSState, frame: CallFrame, why: str = "") -> None:
     """Report the first change that a called script did not reach because it failed."""
-    left = first_unreached(shell, frame)
+    left = find_unreached_change(shell, frame)
     if left is not None:
         why = why or f"the called script exits with code {shell.status} before it reaches this command"
         shell.pass_over(*left, stopped_reason(why), _later(shell, frame)[left])
@@ -382,7 +382,7 @@ def report_unreached(shell: Shell, frame: CallFrame, why: str = "") -> None:
 # --- commands -----------------------------------------------------------------------------------------------
 
 
-def unknown_argument(stage: Stage, item: PSValue) -> Unknown | None:
+def find_unknown_argument(stage: PipelineStage, item: PSValue) -> Unknown | None:
     """Return the first Unknown in a command's input or in the arguments that affect it."""
     if type(item) is Unknown:
         return item
@@ -390,10 +390,10 @@ def unknown_argument(stage: Stage, item: PSValue) -> Unknown | None:
     return next((found for value in given if (found := find_unknown(value)) is not None), None)
 
 
-def skip_command(shell: Shell, stage: Stage, unknown: Unknown, item: PSValue) -> None:
+def skip_command(shell: PSState, stage: PipelineStage, unknown: Unknown, item: PSValue) -> None:
     """Skip a command whose effect depends on an unknown value. Its output is unknown too."""
     paths = [stage.given[name] for name in ("Path", "LiteralPath") if name in stage.given]
-    if side_effects.may_move_to_key(shell, stage.does, paths or [unknown]):
+    if side_effects.can_move_registry_location(shell, stage.does, paths or [unknown]):
         forget_location(shell, unknown.why)
     unknown = Unknown(unknown.why)
     why = prefix_reason("its effect", unknown.why)
@@ -417,12 +417,12 @@ def skip_command(shell: Shell, stage: Stage, unknown: Unknown, item: PSValue) ->
         shell.pass_over(stage.call.line, stage.call.text, why)
     else:
         stage.harmless = True
-    pipeline_coverage.miss_blocks(shell, stage, stage.waiting, prefix_reason("whether it runs", unknown.why))
+    pipeline_coverage.record_unrun_blocks(shell, stage, stage.waiting, prefix_reason("whether it runs", unknown.why))
     if stage.does not in _SILENT:
         shell.write([unknown], stage.out)
 
 
-def _may_change(shell: Shell, stage: Stage, item: PSValue, blocks: Sequence[Code]) -> bool:
+def _may_change(shell: PSState, stage: PipelineStage, item: PSValue, blocks: Sequence[Code]) -> bool:
     """Return whether a cmdlet with an unknown argument could change something."""
     if stage.does in side_effects.RUNS_BLOCKS and blocks:
         return any(code.whole.points & shell.evidence_of(code.whole.source).suspects for code in blocks)
@@ -433,7 +433,7 @@ def _may_change(shell: Shell, stage: Stage, item: PSValue, blocks: Sequence[Code
     return side_effects.command_may_change(shell, stage.does, [*piped, *given], piped=False)
 
 
-def skip_method(shell: Shell, unknown: Unknown, name: str, given: Sequence[PSValue], text: str) -> PSValue:
+def skip_method(shell: PSState, unknown: Unknown, name: str, given: Sequence[PSValue], text: str) -> PSValue:
     """Skip a method call whose object or argument is unknown."""
     unknown = Unknown(unknown.why)
     blocks = [value for value in given if isinstance(value, ScriptBlock)]

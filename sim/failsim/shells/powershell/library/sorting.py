@@ -10,8 +10,8 @@ from collections.abc import Callable
 
 from failsim.shells.powershell.runtime import members, operators, values
 from failsim.shells.powershell.runtime.binding import BINDING, cmdlet
-from failsim.shells.powershell.runtime.frames import Continuation, Stage
-from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.frames import Continuation, PipelineStage
+from failsim.shells.powershell.runtime.state import PSState
 from failsim.shells.powershell.runtime.values import (
     CUSTOM,
     Array,
@@ -20,17 +20,17 @@ from failsim.shells.powershell.runtime.values import (
     PSValue,
     ScriptBlock,
     ScriptError,
-    text_of,
+    to_ps_string,
     truth,
     unroll,
 )
 
 
-def _wanted(stage: Stage) -> list[PSValue]:
+def _wanted(stage: PipelineStage) -> list[PSValue]:
     return [] if stage.given.get("Property") is None else unroll(stage.given["Property"])
 
 
-def _with_keys(shell: Shell, stage: Stage) -> None:
+def _with_keys(shell: PSState, stage: PipelineStage) -> None:
     """Evaluate `-Property` for each object, which may run script blocks, then sort or group."""
     keys: list[list[list[PSValue]]] = []
     blocks = []
@@ -42,18 +42,18 @@ def _with_keys(shell: Shell, stage: Stage) -> None:
             if isinstance(name, ScriptBlock):
                 blocks.append(Continuation("call block", [name, item, found]))
             else:
-                found.append(item if name is None else members.get(item, text_of(name)))
+                found.append(item if name is None else members.get(item, to_ps_string(name)))
             keys[-1].append(found)
     shell.frames += [Continuation("keyed", [stage, keys]), *reversed(blocks)]
 
 
-def _keyed_then(shell: Shell, stage: Stage, keys: list[list[list[PSValue]]]) -> None:
+def _keyed_then(shell: PSState, stage: PipelineStage, keys: list[list[list[PSValue]]]) -> None:
     plain = ([values.collected(found) if found else None for found in key] for key in keys)
     rows = list(zip(plain, stage.kept, strict=True))
     shell.write((_sorted if stage.does == "Sort-Object" else _grouped)(stage, rows), stage.out)
 
 
-def _sorted(stage: Stage, rows: list[tuple[list[PSValue], PSValue]]) -> list[PSValue]:
+def _sorted(stage: PipelineStage, rows: list[tuple[list[PSValue], PSValue]]) -> list[PSValue]:
     signs = [-1 if _descends(one, stage) else 1 for one in _wanted(stage) or [None]]
 
     def compare(one: tuple[list[PSValue], PSValue], other: tuple[list[PSValue], PSValue]) -> int:
@@ -66,10 +66,10 @@ def _sorted(stage: Stage, rows: list[tuple[list[PSValue], PSValue]]) -> list[PSV
     ]
 
 
-def _descends(wanted: PSValue, stage: Stage) -> bool:
+def _descends(wanted: PSValue, stage: PipelineStage) -> bool:
     for key, value in wanted.pairs() if isinstance(wanted, Hashtable) else ():
-        if text_of(key).lower().startswith(("a", "d")):
-            return truth(value) is text_of(key).lower().startswith("d")
+        if to_ps_string(key).lower().startswith(("a", "d")):
+            return truth(value) is to_ps_string(key).lower().startswith("d")
     return bool(stage.given.get("Descending"))
 
 
@@ -77,13 +77,13 @@ def _order(one: PSValue, other: PSValue) -> int:
     try:
         return -operators.order(other, one)  # the earlier operand determines the type of the comparison
     except ScriptError:
-        return operators.order_texts(values.nested_text(one), values.nested_text(other))
+        return operators.compare_strings(values.format_nested_value(one), values.format_nested_value(other))
 
 
-def _grouped(stage: Stage, rows: list[tuple[list[PSValue], PSValue]]) -> list[PSValue]:
+def _grouped(stage: PipelineStage, rows: list[tuple[list[PSValue], PSValue]]) -> list[PSValue]:
     groups = Hashtable()
     for key, item in rows:
-        name = ", ".join(map(text_of, key))
+        name = ", ".join(map(to_ps_string, key))
         if not groups.has(name):
             groups.put(name, (key, Array()))
         groups.get(name)[1].append(item)
@@ -105,11 +105,11 @@ def _grouped(stage: Stage, rows: list[tuple[list[PSValue], PSValue]]) -> list[PS
     ]
 
 
-def _compare(shell: Shell, stage: Stage) -> None:
+def _compare(shell: PSState, stage: PipelineStage) -> None:
     """Output the objects that only one side has; each object matches at most once. Raises ScriptError."""
     if any(isinstance(name, ScriptBlock | Hashtable) for name in _wanted(stage)):
         raise ScriptError("NotFollowed", "calculated properties in Compare-Object are not supported")
-    given, names = stage.given, [text_of(name) for name in _wanted(stage)]
+    given, names = stage.given, [to_ps_string(name) for name in _wanted(stage)]
     sides = given.get("ReferenceObject"), given.get("DifferenceObject", stage.kept)
     if any(side is None for side in sides):
         raise ScriptError("ParameterArgumentValidationError", "Cannot bind argument because it is null.", BINDING)
@@ -119,7 +119,8 @@ def _compare(shell: Shell, stage: Stage) -> None:
 
     def key(item: PSValue) -> list[str]:
         return [
-            "" if isinstance(one, PSObject) and one.kind == CUSTOM else text_of(one).lower() for _, one in said(item)
+            "" if isinstance(one, PSObject) and one.kind == CUSTOM else to_ps_string(one).lower()
+            for _, one in said(item)
         ]
 
     left, equal, right = unroll(sides[0]), [], []
@@ -146,7 +147,7 @@ CMDLETS = (
         "ReferenceObject DifferenceObject",
     ),
 )
-FINISH: dict[str, Callable[[Shell, Stage], None]] = {
+FINISH: dict[str, Callable[[PSState, PipelineStage], None]] = {
     "Sort-Object": _with_keys,
     "Group-Object": _with_keys,
     "Compare-Object": _compare,

@@ -12,7 +12,7 @@ from collections.abc import Callable
 from functools import partial
 
 from failsim.commands.harmless_cmdlets import QUIET, UNSIMULATED_READS
-from failsim.commands.side_effects import is_harmless, may_change
+from failsim.commands.side_effects import can_change_state, is_harmless
 from failsim.commands.unsupported import explain_unsupported
 from failsim.shells.powershell.library import (
     computers,
@@ -36,9 +36,9 @@ from failsim.shells.powershell.library import (
     variables,
 )
 from failsim.shells.powershell.runtime.binding import Cmdlet, expand_arguments
-from failsim.shells.powershell.runtime.frames import Stage
-from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import PSValue, ScriptError, Unknown, text_of, unroll
+from failsim.shells.powershell.runtime.frames import PipelineStage
+from failsim.shells.powershell.runtime.state import PSState
+from failsim.shells.powershell.runtime.values import PSValue, ScriptError, Unknown, to_ps_string, unroll
 from failsim.shells.reasons import Reason
 
 __all__ = ["BEGIN", "CMDLETS", "FINISH", "OWN_BINDING", "QUIET", "TAKE", "THEN", "UNSIMULATED_READS"]
@@ -69,16 +69,16 @@ CMDLETS: dict[str, Cmdlet] = {
 }
 
 
-Take = Callable[[Shell, Stage, PSValue], None]
+Take = Callable[[PSState, PipelineStage, PSValue], None]
 
 
-def _if_allowed(take: Take, shell: Shell, stage: Stage, item: PSValue) -> None:
+def _if_allowed(take: Take, shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Run a cmdlet that is harmless only with some arguments, and report it if it has others."""
     words: list[str | None] = []
     for kind, name, value, _ in expand_arguments(shell, stage.call):
         words += [f"-{name}"] if kind in ("parameter", "named") else []
         if kind != "parameter":
-            words.append(None if any(type(item) is Unknown for item in unroll(value)) else text_of(value))
+            words.append(None if any(type(item) is Unknown for item in unroll(value)) else to_ps_string(value))
     stage.harmless = is_harmless(stage.does, words, declared=shell.surroundings.inputs.harmless)
     if stage.harmless:
         take(shell, stage, item)
@@ -89,11 +89,11 @@ def _if_allowed(take: Take, shell: Shell, stage: Stage, item: PSValue) -> None:
     _look_up(shell, stage, item)
 
 
-def _swallow(_: Shell, __: Stage, ___: object) -> None:
+def _swallow(_: PSState, __: PipelineStage, ___: object) -> None:
     """Discard output that goes to the screen, to a file or nowhere."""
 
 
-def _look_up(shell: Shell, stage: Stage, _: object) -> None:
+def _look_up(shell: PSState, stage: PipelineStage, _: object) -> None:
     """Output one Unknown in place of any number of results."""
     if not stage.kept:
         stage.kept = [True]
@@ -121,7 +121,7 @@ TAKE: dict[str, Take] = {
     **services.TAKE,
     **computers.TAKE,
 }
-TAKE |= {name: partial(_if_allowed, TAKE[name]) for name in (*QUIET, *UNSIMULATED_READS) if may_change(name)}
+TAKE |= {name: partial(_if_allowed, TAKE[name]) for name in (*QUIET, *UNSIMULATED_READS) if can_change_state(name)}
 FINISH = {**objects.FINISH, **sorting.FINISH, **files.FINISH, **conversion.FINISH, **output.FINISH}
 THEN: dict[str, Callable[..., None]] = {
     "nothing": lambda _: None,

@@ -14,7 +14,7 @@ from failsim.shells.powershell.runtime.binding import BINDING
 from failsim.shells.powershell.runtime.compiler import Parameter
 from failsim.shells.powershell.runtime.frames import CallFrame, Continuation
 from failsim.shells.powershell.runtime.parameters import binding_error
-from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.state import PSState
 from failsim.shells.powershell.runtime.values import (
     Assumed,
     PSValue,
@@ -41,7 +41,7 @@ _ATTRIBUTE = re.compile(
 )
 
 
-def validate(shell: Shell, parameter: Parameter, value: PSValue, line: int) -> None:
+def validate(shell: PSState, parameter: Parameter, value: PSValue, line: int) -> None:
     """Validate a value before the frames already on the stack run. Raises ScriptError."""
     said = "".join(parameter.attributes).lower()
     items = unroll(value)
@@ -65,7 +65,7 @@ def validate(shell: Shell, parameter: Parameter, value: PSValue, line: int) -> N
                 shell.call_block(block, item, holds, own=True)
 
 
-def _validated_then(_: Shell, name: str, said: list[PSValue], is_pattern: bool) -> None:
+def _validated_then(_: PSState, name: str, said: list[PSValue], is_pattern: bool) -> None:
     unknown = next((one for one in said if type(one) is Unknown), None)
     if unknown is not None and is_pattern:  # the value is known, so the pattern is unsupported or exceeds a limit
         raise UnknownValueError(unknown)
@@ -75,7 +75,7 @@ def _validated_then(_: Shell, name: str, said: list[PSValue], is_pattern: bool) 
         )
 
 
-def _assign_then(shell: Shell, frame: CallFrame, name: str, kind: str | None) -> None:
+def _assign_then(shell: PSState, frame: CallFrame, name: str, kind: str | None) -> None:
     """Assign the value on the stack, which has passed its variable's validation."""
     frame.values[-1] = shell.assign(name, frame.values[-1], kind, frame.scope)
 

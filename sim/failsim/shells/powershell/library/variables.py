@@ -10,8 +10,8 @@ from collections.abc import Callable
 from failsim.commands.cmdlet_specs import ALIASES
 from failsim.shells.powershell.runtime import operators, statics
 from failsim.shells.powershell.runtime.binding import cmdlet, expand_arguments
-from failsim.shells.powershell.runtime.frames import Scope, Stage
-from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.frames import PipelineStage, Scope
+from failsim.shells.powershell.runtime.state import PSState
 from failsim.shells.powershell.runtime.values import (
     NOTHING,
     OPAQUE,
@@ -22,7 +22,7 @@ from failsim.shells.powershell.runtime.values import (
     Unknown,
     UnknownValueError,
     collected,
-    text_of,
+    to_ps_string,
     unroll,
 )
 from failsim.shells.reasons import prefix_reason
@@ -31,14 +31,14 @@ from failsim.shells.windows_defaults import is_program
 # --- objects and variables ----------------------------------------------------------------------------------
 
 
-def _new_object(shell: Shell, stage: Stage, _: object) -> None:
+def _new_object(shell: PSState, stage: PipelineStage, _: object) -> None:
     given = stage.given.get("ArgumentList")
     if "ComObject" in stage.given:
-        name = text_of(stage.given["ComObject"])
+        name = to_ps_string(stage.given["ComObject"])
         shell.write([Unknown(f"depends on the COM object {name}, which is not simulated")], stage.out)
         return
     made = statics.new_object(
-        text_of(stage.given.get("TypeName", "PSObject")), unroll(given) if given is not None else []
+        to_ps_string(stage.given.get("TypeName", "PSObject")), unroll(given) if given is not None else []
     )
     properties = stage.given.get("Property")
     if "*" in stage.given or type(properties) is Unknown:
@@ -47,12 +47,12 @@ def _new_object(shell: Shell, stage: Stage, _: object) -> None:
         raise ScriptError("NotFollowed", "New-Object -Property is not supported for this type")
     elif properties is not None:
         for key, value in properties.pairs():
-            if text_of(key).lower() != "pstypename" and not made.has(OPAQUE):
-                made.put(text_of(key), value)
+            if to_ps_string(key).lower() != "pstypename" and not made.has(OPAQUE):
+                made.put(to_ps_string(key), value)
     shell.write([made], stage.out)
 
 
-def _add_member(shell: Shell, stage: Stage, item: PSValue) -> None:
+def _add_member(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     to = stage.given.get("InputObject") if item is NOTHING else item
     name = stage.given.get("NotePropertyName", stage.given.get("Name"))
     value, kind = stage.given.get("NotePropertyValue", stage.given.get("Value")), stage.given.get("MemberType")
@@ -64,24 +64,24 @@ def _add_member(shell: Shell, stage: Stage, item: PSValue) -> None:
     if type(name) is Unknown or type(more) is Unknown or "*" in stage.given or not isinstance(to, PSObject | Unknown):
         raise ScriptError("NotFollowed", "Add-Member is not supported with these arguments")
     if isinstance(to, PSObject):
-        if name is not None and to.has(text_of(name)) and not stage.given.get("Force"):
+        if name is not None and to.has(to_ps_string(name)) and not stage.given.get("Force"):
             shell.complain(
-                ScriptError("MemberAlreadyExists", f"A member '{text_of(name)}' already exists."), stage.action
+                ScriptError("MemberAlreadyExists", f"A member '{to_ps_string(name)}' already exists."), stage.action
             )
         elif name is not None:
-            to.put(text_of(name), value)
+            to.put(to_ps_string(name), value)
         for key, value in more.pairs() if isinstance(more, Hashtable) else ():
-            to.put(text_of(key), value)
+            to.put(to_ps_string(key), value)
     if stage.given.get("PassThru"):
         shell.write([to], stage.out)
 
 
-def _names(stage: Stage) -> list[str]:
+def _names(stage: PipelineStage) -> list[str]:
     """Return the variables that a cmdlet changes. Raises ScriptError if the names or options are uncertain."""
     given = stage.given
     try:
-        names = [text_of(name).lower() for name in unroll(given.get("Name"))]
-        options = " ".join(text_of(given.get(name)) for name in ("*", "Option", "Scope")).lower()
+        names = [to_ps_string(name).lower() for name in unroll(given.get("Name"))]
+        options = " ".join(to_ps_string(given.get(name)) for name in ("*", "Option", "Scope")).lower()
     except UnknownValueError as unclear:
         raise ScriptError("NotFollowed", prefix_reason("the name of the variable", unclear.value.why)) from None
     wild = stage.does not in _REMOVING and any(mark in name for name in names for mark in "*?[")
@@ -90,7 +90,7 @@ def _names(stage: Stage) -> list[str]:
     return [] if given.get("WhatIf") else names
 
 
-def _set_variable(shell: Shell, stage: Stage, item: PSValue) -> None:
+def _set_variable(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     stage.kept += [] if item is NOTHING else [item]
     for name in _names(stage):
         scope = _scope(shell, stage)
@@ -101,7 +101,7 @@ def _set_variable(shell: Shell, stage: Stage, item: PSValue) -> None:
             shell.write([PSObject("PSVariable", (("Name", name), ("Value", value)))], stage.out)
 
 
-def _set(shell: Shell, stage: Stage, scope: Scope, name: str, value: PSValue) -> None:
+def _set(shell: PSState, stage: PipelineStage, scope: Scope, name: str, value: PSValue) -> None:
     if stage.does == "New-Variable" and name in scope.variables and not stage.given.get("Force"):
         shell.complain(
             ScriptError("VariableAlreadyExists", f"A variable with name '{name}' already exists."), stage.action
@@ -109,27 +109,29 @@ def _set(shell: Shell, stage: Stage, scope: Scope, name: str, value: PSValue) ->
         return
     if stage.given.get("Force"):
         scope.variables.pop(f"*constant {name}", None)
-    is_global = text_of(stage.given.get("Scope")).lower() == "global"
+    is_global = to_ps_string(stage.given.get("Scope")).lower() == "global"
     shell.assign(f"global:{name}" if is_global else name, value, scope=scope)
-    if any(word in text_of(stage.given.get("Option")).lower() for word in ("readonly", "constant")):
+    if any(word in to_ps_string(stage.given.get("Option")).lower() for word in ("readonly", "constant")):
         scope.variables[f"*constant {name}"] = True
 
 
-def _scope(shell: Shell, stage: Stage) -> Scope:
+def _scope(shell: PSState, stage: PipelineStage) -> Scope:
     """Return the scope that `-Scope` selects; 1 is the caller's."""
-    scope, named = shell.run_frame().scope, text_of(stage.given.get("Scope")).lower()
+    scope, named = shell.run_frame().scope, to_ps_string(stage.given.get("Scope")).lower()
     for _ in range(int(named[:3]) if named.isdecimal() else 0):
         scope = scope.outer or scope
     return scope.root if named in ("script", "global") else scope
 
 
-def _strict_mode(shell: Shell, stage: Stage, _: object) -> None:
-    given = next((text_of(value) for _, _, value, _ in expand_arguments(shell, stage.call) if value is not None), "")
+def _strict_mode(shell: PSState, stage: PipelineStage, _: object) -> None:
+    given = next(
+        (to_ps_string(value) for _, _, value, _ in expand_arguments(shell, stage.call) if value is not None), ""
+    )
     shell.run_frame().scope.variables["*strict"] = {"": 0, "1": 1, "2": 2}.get(given[:1], 3)
 
 
-def _get_variable(shell: Shell, stage: Stage, _: object) -> None:
-    name = text_of(stage.given.get("Name"))
+def _get_variable(shell: PSState, stage: PipelineStage, _: object) -> None:
+    name = to_ps_string(stage.given.get("Name"))
     if "Name" not in stage.given or any(mark in name for mark in "*?["):
         shell.write([Unknown("depends on the full list of variables, which is unknown")], stage.out)
         return
@@ -148,11 +150,11 @@ def _get_variable(shell: Shell, stage: Stage, _: object) -> None:
     )
 
 
-def _begin_remove(_: Shell, stage: Stage) -> None:
+def _begin_remove(_: PSState, stage: PipelineStage) -> None:
     _names(stage)  # report an unknown argument, which would otherwise just skip the cmdlet
 
 
-def _remove_variable(shell: Shell, stage: Stage, _: object) -> None:
+def _remove_variable(shell: PSState, stage: PipelineStage, _: object) -> None:
     scope, patterns = _scope(shell, stage), [operators.wildcard(name) for name in _names(stage)]
     for name in [name for name in scope.variables if any(pattern.fullmatch(name) for pattern in patterns)]:
         if name.startswith("*") or (f"*constant {name}" in scope.variables and not stage.given.get("Force")):
@@ -165,12 +167,12 @@ def _remove_variable(shell: Shell, stage: Stage, _: object) -> None:
             shell.assign(name, None, scope=scope)
 
 
-def _module(shell: Shell, stage: Stage, _: object) -> None:
+def _module(shell: PSState, stage: PipelineStage, _: object) -> None:
     """Run `Get-Module` or `Get-Command`. Anything that comes with Windows or the cluster is present."""
     from failsim.shells.powershell.library.table import CMDLETS as ALL  # noqa: PLC0415 - it has these
 
     found: list[PSValue] = []
-    for name in map(text_of, unroll(stage.given.get("Name", "*"))):
+    for name in map(to_ps_string, unroll(stage.given.get("Name", "*"))):
         own = shell.run_frame().scope.function(name.lower()) is not None
         command = own or ALIASES.get(name.lower(), name).lower() in ALL or is_program(name)
         there = command if stage.does == "Get-Command" else name.lower() in _MODULES
@@ -201,7 +203,7 @@ CMDLETS = (
     cmdlet("Get-Module", "Name", "ListAvailable All Refresh", "Name"),
     cmdlet("Get-Command", "Name", "All", "Name"),
 )
-TAKE: dict[str, Callable[[Shell, Stage, PSValue], None]] = {
+TAKE: dict[str, Callable[[PSState, PipelineStage, PSValue], None]] = {
     "New-Object": _new_object,
     "Add-Member": _add_member,
     **dict.fromkeys(("Set-Variable", "New-Variable"), _set_variable),

@@ -11,8 +11,8 @@ from failsim.commands.requests import Listing, QueryKey, Target
 from failsim.registry import KeyPath, physical
 from failsim.shells import protocol
 from failsim.shells.powershell.runtime import operators
-from failsim.shells.powershell.runtime.frames import Stage
-from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.frames import PipelineStage
+from failsim.shells.powershell.runtime.state import PSState
 from failsim.shells.powershell.runtime.values import PSObject, PSValue
 
 _WILDCARD = re.compile(r"[*?\[]")
@@ -22,25 +22,25 @@ def has_wildcards(path: PSValue) -> bool:
     return not isinstance(path, PSObject) and _WILDCARD.search(str(path)) is not None
 
 
-def is_pattern(stage: Stage, path: PSValue, key: KeyPath) -> bool:
+def is_pattern(stage: PipelineStage, path: PSValue, key: KeyPath) -> bool:
     """Return whether a cmdlet expands this path, which names `key`."""
     return "LiteralPath" not in stage.given and not isinstance(path, PSObject) and has_wildcards(key)
 
 
-def root_of(pattern: KeyPath) -> KeyPath:
+def get_wildcard_root(pattern: KeyPath) -> KeyPath:
     """Return the key above the first wildcard."""
     return KeyPath(pattern.names[: next(at for at, name in enumerate(pattern.names) if has_wildcards(name))])
 
 
 def query(pattern: KeyPath, *, recurse: bool = False) -> QueryKey:
     """Return a query for every key that may match and, with `recurse`, all their subkeys."""
-    root = root_of(pattern)
+    root = get_wildcard_root(pattern)
     return QueryKey(Target(physical(root)), recurse=recurse or len(pattern) > len(root) + 1, listing=Listing.CHILDREN)
 
 
-def matching_keys(shell: Shell, pattern: KeyPath) -> tuple[list[protocol.CmdletObject], KeyPath | None]:
+def find_matching_keys(shell: PSState, pattern: KeyPath) -> tuple[list[protocol.CmdletObject], KeyPath | None]:
     """Return the matching keys in the query's answer, and a key that may contain more matches (or None)."""
-    answer, around, root = shell.answer, shell.surroundings, root_of(pattern)
+    answer, around, root = shell.answer, shell.surroundings, get_wildcard_root(pattern)
     assert answer is not None
     if answer.error:
         return [], None if around.has_key(root, shell.here) is False else root

@@ -60,7 +60,7 @@ def _located(path: str) -> Assumed:
     return Assumed(path, "depends on the script's path on the server, which is unknown")
 
 
-def invocation(shell: Any, scope: Any = None) -> PSObject:
+def make_my_invocation(shell: Any, scope: Any = None) -> PSObject:
     """`$MyInvocation` of the function, block or script that a scope belongs to; by default, the current scope."""
     stage, path = shell.called(scope or shell.run_frame().scope), f"{SCRIPT_FOLDER}\\change.ps1"
     typed = path if stage is None else stage.call.name if isinstance(stage.call.name, str) else ""
@@ -113,7 +113,7 @@ AUTOMATIC: dict[str, Callable[[Any], PSValue]] = {
     "pshome": lambda _: "C:\\Windows\\System32\\WindowsPowerShell\\v1.0",
     **{name.lower(): _not_known(name) for name in ("PSCulture", "PSUICulture", "Profile", "ShellId", "StackTrace")},
     **{name: _not_known(name) for name in ("foreach", "switch")},
-    "myinvocation": invocation,
+    "myinvocation": make_my_invocation,
     "psboundparameters": lambda _: Hashtable(generic=True),
     "pscmdlet": lambda _: PSObject(values.CMDLET, (), values.CMDLET),
     "whatifpreference": lambda _: False,

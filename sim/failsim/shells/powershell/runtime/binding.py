@@ -13,7 +13,7 @@ from failsim.commands.arguments import CommandErrorCode
 from failsim.commands.binding import COMMON, COMMON_SWITCHES, BindingError
 from failsim.commands.cmdlet_specs import Cmdlet, cmdlet
 from failsim.shells.powershell.runtime.frames import Invocation
-from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.state import PSState
 from failsim.shells.powershell.runtime.values import (
     Dashed,
     Hashtable,
@@ -21,8 +21,8 @@ from failsim.shells.powershell.runtime.values import (
     ScriptBlock,
     ScriptError,
     Unknown,
-    full_name,
-    text_of,
+    get_full_type_name,
+    to_ps_string,
     truth,
 )
 
@@ -34,7 +34,7 @@ Argument = tuple[str, str, PSValue, str | None]
 """The kind (`value`, `named`, `parameter` or `rest`), name, value, and source text of a number."""
 
 
-def expand_arguments(shell: Shell, call: Invocation) -> Iterator[Argument]:
+def expand_arguments(shell: PSState, call: Invocation) -> Iterator[Argument]:
     """Yield the arguments of a command, with splatted variables expanded."""
     for kind, name, value, written in call.arguments:
         if kind != "splat":
@@ -42,7 +42,7 @@ def expand_arguments(shell: Shell, call: Invocation) -> Iterator[Argument]:
             continue
         spread = shell.variable(name)
         if isinstance(spread, Hashtable):
-            yield from (("named", text_of(key), each, None) for key, each in spread.pairs())
+            yield from (("named", to_ps_string(key), each, None) for key, each in spread.pairs())
         elif isinstance(spread, list):
             for each in spread:
                 yield ("parameter", each.strip("-:"), None, None) if type(each) is Dashed else ("value", "", each, None)
@@ -50,7 +50,7 @@ def expand_arguments(shell: Shell, call: Invocation) -> Iterator[Argument]:
             yield "value", "", spread, None
 
 
-def bind(shell: Shell, call: Invocation, wanted: Cmdlet) -> dict[str, PSValue]:
+def bind(shell: PSState, call: Invocation, wanted: Cmdlet) -> dict[str, PSValue]:
     """Return the arguments by parameter name, including common ones such as `WhatIf`. Raises ScriptError.
 
     `*NAME` contains the source text of a number. `*` contains an Unknown if a given parameter is not modelled.
@@ -100,15 +100,15 @@ def _message(wanted: Cmdlet, error: BindingError) -> str:
         case CommandErrorCode.MISSING_VALUE:
             return f"Missing an argument for parameter '{names}'. Specify a parameter and try again."
         case CommandErrorCode.EXTRA_ARGUMENT:
-            return f"A positional parameter cannot be found that accepts argument '{text_of(value)}'."
+            return f"A positional parameter cannot be found that accepts argument '{to_ps_string(value)}'."
     kind = "System.String" if names in wanted.strings else "System.Management.Automation.SwitchParameter"
-    return f"Cannot convert '{full_name(value)}' to the type '{kind}' required by parameter '{names}'."
+    return f"Cannot convert '{get_full_type_name(value)}' to the type '{kind}' required by parameter '{names}'."
 
 
-def default_arguments(shell: Shell, command: str) -> Iterator[tuple[str, PSValue]]:
+def default_arguments(shell: PSState, command: str) -> Iterator[tuple[str, PSValue]]:
     """Yield the `$PSDefaultParameterValues` entries for a command, with lowercase parameter names."""
     table = shell.variable("psdefaultparametervalues")
     for key, value in table.pairs() if isinstance(table, Hashtable) and not table.get("Disabled") else ():
-        pattern, _, name = text_of(key).lower().partition(":")
+        pattern, _, name = to_ps_string(key).lower().partition(":")
         if fnmatchcase(command.lower(), pattern):
             yield name, value

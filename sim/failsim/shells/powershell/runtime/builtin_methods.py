@@ -11,7 +11,7 @@ from collections.abc import Callable
 
 from failsim.commands import harmless_methods
 from failsim.shells.powershell.runtime import dates, members, operators, values
-from failsim.shells.powershell.runtime.enumerations import Member
+from failsim.shells.powershell.runtime.enumerations import EnumMember
 from failsim.shells.powershell.runtime.formatting import format_number
 from failsim.shells.powershell.runtime.members import MORE, WRITABLE, unknown_property
 from failsim.shells.powershell.runtime.values import (
@@ -32,7 +32,7 @@ from failsim.shells.powershell.runtime.values import (
     Unknown,
     UnknownValueError,
     convert,
-    text_of,
+    to_ps_string,
 )
 
 
@@ -57,8 +57,8 @@ def _called(of: PSValue, name: str, given: list[PSValue]) -> PSValue:
     if low == "gettype":
         return PSObject(
             "System.RuntimeType",
-            (("Name", values.type_name(of)), ("FullName", values.full_name(of))),
-            values.full_name(of),
+            (("Name", values.type_name(of)), ("FullName", values.get_full_type_name(of))),
+            values.get_full_type_name(of),
         )
     if low == "equals" and len(given) == 1:
         return _same(of, given[0]) or (isinstance(of, int | float) and _is_number(given[0]) and of == given[0])
@@ -67,7 +67,7 @@ def _called(of: PSValue, name: str, given: list[PSValue]) -> PSValue:
     if low == "gethashcode":
         return Unknown("depends on method .GetHashCode(), which is not supported")
     if low in ("item", "get_item", "chars") and len(given) == 1 and isinstance(of, Hashtable | list | str):
-        return members.get_at(of, given[0])
+        return members.get_by_index(of, given[0])
     if isinstance(of, Hashtable):
         _check_table(of, low, given)
     tables: tuple[tuple[type | tuple[type, ...], dict[str, Callable[..., PSValue]]], ...] = (
@@ -83,11 +83,11 @@ def _called(of: PSValue, name: str, given: list[PSValue]) -> PSValue:
             return apply_method(methods[low], name, given, of)
     if low == "tostring":
         if given and isinstance(of, int | float) and not isinstance(of, bool):
-            return format_number(of, text_of(given[0]))
+            return format_number(of, to_ps_string(given[0]))
         return (
             Unknown(f"depends on a format string for [{values.type_name(of)}], which is not supported")
             if given
-            else text_of(of)
+            else to_ps_string(of)
         )
     if isinstance(of, list):
         return _call_each(of, name, given)
@@ -142,19 +142,19 @@ def _call_each(of: list[PSValue], name: str, given: list[PSValue]) -> PSValue:
 def _no_method(of: PSValue, name: str) -> ScriptError:
     return ScriptError(
         "MethodNotFound",
-        f"Method invocation failed because [{values.full_name(of)}] does not contain a method named '{name}'.",
+        f"Method invocation failed because [{values.get_full_type_name(of)}] does not contain a method named '{name}'.",
     )
 
 
 def _split(text: str, *by: PSValue) -> Array:
-    if by and isinstance(by[0], list) and any(len(text_of(mark)) > 1 for mark in by[0]):  # whole strings separate
+    if by and isinstance(by[0], list) and any(len(to_ps_string(mark)) > 1 for mark in by[0]):  # whole strings separate
         if len(by) != 2:
             raise TypeError
-        pieces = re.split("|".join(re.escape(text_of(mark)) for mark in by[0] if mark), text)
-        return Array((piece for piece in pieces if piece or text_of(by[1]).lower() in ("none", "0")), "string")
+        pieces = re.split("|".join(re.escape(to_ps_string(mark)) for mark in by[0] if mark), text)
+        return Array((piece for piece in pieces if piece or to_ps_string(by[1]).lower() in ("none", "0")), "string")
     options = [each for each in by[1:] if not isinstance(each, str) or len(each) > 1]
     marks = by[0] if by else None
-    chars = "".join(map(text_of, marks)) if isinstance(marks, list) else text_of(marks)
+    chars = "".join(map(to_ps_string, marks)) if isinstance(marks, list) else to_ps_string(marks)
     chars += "".join(each for each in by[1:] if isinstance(each, str) and len(each) == 1)
     parts = re.split(f"[{re.escape(chars)}]", text) if chars else re.split(r"\s", text)
     most = next((each for each in options if isinstance(each, int)), 0)
@@ -162,7 +162,7 @@ def _split(text: str, *by: PSValue) -> Array:
         start = sum(len(part) + 1 for part in parts[: most - 1])
         parts = [*parts[: most - 1], text[start:]]
     if any(
-        "removeempty" in text_of(each).lower() or each == 1
+        "removeempty" in to_ps_string(each).lower() or each == 1
         for each in options
         if not isinstance(each, int) or most != each
     ):
@@ -183,14 +183,14 @@ def _substring(text: str, start: PSValue, length: PSValue = None) -> str:
 
 
 def _replace(text: str, old: PSValue, new: PSValue) -> str:
-    if not text_of(old):
+    if not to_ps_string(old):
         raise ValueError
-    return text.replace(text_of(old), text_of(new))
+    return text.replace(to_ps_string(old), to_ps_string(new))
 
 
 def _strip(side: str) -> Callable[..., str]:
     def strip(text: str, *chars: PSValue) -> str:
-        given = "".join(text_of(item) for each in chars for item in values.unroll(each))
+        given = "".join(to_ps_string(item) for each in chars for item in values.unroll(each))
         return str(getattr(text, side)(given or None))
 
     return strip
@@ -201,7 +201,7 @@ def _pad(side: str) -> Callable[..., str]:
         length = convert("int", width)
         if length > operators.MAX_LENGTH:
             raise operators.SizeLimitError
-        return str(getattr(text, side)(length, text_of(char)))
+        return str(getattr(text, side)(length, to_ps_string(char)))
 
     return pad
 
@@ -209,9 +209,9 @@ def _pad(side: str) -> Callable[..., str]:
 def fold_case(text: PSValue, more: tuple[PSValue, ...]) -> str:
     """Return the string, in lowercase if the extra argument (a StringComparison or `$true`) ignores case."""
     if not more:
-        return text_of(text)
+        return to_ps_string(text)
     how = more[0] if isinstance(more[0], bool) else convert("StringComparison", more[0]).number % 2
-    return text_of(text).lower() if how else text_of(text)
+    return to_ps_string(text).lower() if how else to_ps_string(text)
 
 
 def _index_of(text: str, part: PSValue, *more: PSValue) -> int:
@@ -225,10 +225,10 @@ def _index_of(text: str, part: PSValue, *more: PSValue) -> int:
 
 
 def _text(text: str, *form: PSValue) -> str | Unknown:
-    if form and isinstance(text, Member):
+    if form and isinstance(text, EnumMember):
         return (
             str(text.number)
-            if text_of(form[0]).lower() == "d"
+            if to_ps_string(form[0]).lower() == "d"
             else Unknown("depends on a format string for an enum, which is not supported")
         )
     return str(text)
@@ -251,8 +251,8 @@ _TEXT: dict[str, Callable[..., PSValue]] = {
     "startswith": lambda text, part, *more: fold_case(text, more).startswith(fold_case(part, more)),
     "endswith": lambda text, part, *more: fold_case(text, more).endswith(fold_case(part, more)),
     "indexof": _index_of,
-    "lastindexof": lambda text, part: text.rfind(text_of(part)),
-    "insert": lambda text, place, part: _substring(text, 0, place) + text_of(part) + _substring(text, place),
+    "lastindexof": lambda text, part: text.rfind(to_ps_string(part)),
+    "insert": lambda text, place, part: _substring(text, 0, place) + to_ps_string(part) + _substring(text, place),
     "remove": lambda text, place, count=None: (
         _substring(text, 0, place) + ("" if count is None else _substring(text, place + count))
     ),
@@ -265,7 +265,7 @@ _TEXT: dict[str, Callable[..., PSValue]] = {
 
 def _add_entry(table: Hashtable, key: PSValue, value: PSValue) -> Nothing:
     if table.has(key):
-        raise ScriptError("ArgumentException", f"Item has already been added. Key in dictionary: '{text_of(key)}'")
+        raise ScriptError("ArgumentException", f"Item has already been added. Key in dictionary: '{to_ps_string(key)}'")
     table.put(key, value)
     return NOTHING
 
@@ -322,29 +322,29 @@ def _add_range(items: ArrayList, more: PSValue) -> Nothing:
     return _grow(items, values.unroll(more))
 
 
-def index_of(items: list[PSValue], wanted: PSValue) -> int:
+def find_item_index(items: list[PSValue], wanted: PSValue) -> int:
     kind = getattr(items, "of", "")
     wanted = convert(kind, wanted) if isinstance(items, ArrayList) and kind else wanted
     return next((at for at, item in enumerate(items) if _same(item, wanted)), -1)
 
 
 def _drop(items: ArrayList, wanted: PSValue) -> bool | Nothing:
-    place = index_of(items, wanted)
+    place = find_item_index(items, wanted)
     if place >= 0:
         del items[place]
     return place >= 0 if items.of else NOTHING
 
 
 _ARRAY: dict[str, Callable[..., PSValue]] = {
-    "contains": lambda items, wanted: index_of(items, wanted) >= 0,
-    "indexof": index_of,
+    "contains": lambda items, wanted: find_item_index(items, wanted) >= 0,
+    "indexof": find_item_index,
     "getvalue": lambda items, place: items[place],
     "clone": lambda items: (
         Array(items, "object" if items.of == KEYS else items.of) if type(items) is Array else ArrayList(items)
     ),
     "getenumerator": lambda items: Array(items),  # noqa: PLW0108 - it takes no other argument
     "getupperbound": lambda items, _: len(items) - 1,
-    "tostring": values.full_name,
+    "tostring": values.get_full_type_name,
 }
 _ARRAY_LIST: dict[str, Callable[..., PSValue]] = {
     "add": _add,
@@ -371,7 +371,7 @@ _DATE: dict[str, Callable[..., PSValue]] = {
     "adddays": _date_adder(86_400_000_000),
     "add": lambda date, span: Date(date.at + span.length),
     "subtract": operators.subtract,
-    "tostring": lambda date, form="MM/dd/yyyy HH:mm:ss", *_: dates.format_assumed(date, text_of(form)),
+    "tostring": lambda date, form="MM/dd/yyyy HH:mm:ss", *_: dates.format_assumed(date, to_ps_string(form)),
     "toshortdatestring": lambda date: dates.format_assumed(date, "d"),
     "tolongdatestring": lambda date: dates.format_assumed(date, "D"),
     "tolongtimestring": lambda date: dates.format_date(date, "T"),
@@ -382,18 +382,20 @@ _DATE: dict[str, Callable[..., PSValue]] = {
 
 
 def _value_of(key: PSObject, name: PSValue, default: PSValue = None, *options: PSValue) -> PSValue:
-    found = key.get("*raw" if any(text_of(each).lower().startswith("donotexpand") for each in options) else "*values")
-    wanted = text_of(name).lower()
+    found = key.get(
+        "*raw" if any(to_ps_string(each).lower().startswith("donotexpand") for each in options) else "*values"
+    )
+    wanted = to_ps_string(name).lower()
     if isinstance(found, Hashtable) and found.has(wanted):
         return found.get(wanted)
-    return unknown_property(key, text_of(name)) if key.has(MORE) else default
+    return unknown_property(key, to_ps_string(name)) if key.has(MORE) else default
 
 
 def _kind_of(key: PSObject, name: PSValue) -> str:
     kinds = key.get("*kinds")
-    if not isinstance(kinds, Hashtable) or not kinds.has(text_of(name)):
+    if not isinstance(kinds, Hashtable) or not kinds.has(to_ps_string(name)):
         raise ScriptError("IOException", "The specified registry key does not exist.", "System.IO.IOException")
-    return text_of(kinds.get(text_of(name)))
+    return to_ps_string(kinds.get(to_ps_string(name)))
 
 
 def _names_of(key: PSObject) -> Array | Unknown:
@@ -401,13 +403,15 @@ def _names_of(key: PSObject) -> Array | Unknown:
     if key.has(MORE):
         return unknown_property(key, "values")
     held = key.get("*values")
-    return Array((text_of(name) for name, _ in held.pairs()) if isinstance(held, Hashtable) else (), "string")
+    return Array((to_ps_string(name) for name, _ in held.pairs()) if isinstance(held, Hashtable) else (), "string")
 
 
 def _is_in_role(who: PSObject, role: PSValue) -> bool | Unknown:
     """Implement `IsInRole`. The user is assumed to be an administrator."""
-    administrators = re.search("admin|544", text_of(role), re.IGNORECASE) is not None
-    return administrators or Unknown(f"depends on whether the user is a member of {text_of(role)}, which is unknown")
+    administrators = re.search("admin|544", to_ps_string(role), re.IGNORECASE) is not None
+    return administrators or Unknown(
+        f"depends on whether the user is a member of {to_ps_string(role)}, which is unknown"
+    )
 
 
 _OBJECT: dict[str, Callable[..., PSValue]] = {

@@ -42,7 +42,7 @@ def site_numbers(points: int) -> Iterator[int]:
         points ^= lowest
 
 
-class Inventory:
+class SiteInventory:
     """The sites of one source text.
 
     `owned`: for each body, the sites directly in it. `uses`: for each command or variable name (`$undo`), the sites
@@ -102,13 +102,13 @@ class Inventory:
         self._count(node, around)
         match node:
             case ast.Function(name=called, script=body):
-                self._node(body, owner, around, name=plain_name(called))
+                self._node(body, owner, around, name=strip_scope_prefix(called))
             case ast.Assignment(
                 target=ast.Variable(name=variable) | ast.Cast(operand=ast.Variable(name=variable)),
                 operator="",
                 value=ast.ScriptBlock(script=body),
             ):
-                self._node(body, owner, around, name=f"${plain_name(variable)}")
+                self._node(body, owner, around, name=f"${strip_scope_prefix(variable)}")
             case ast.Pipeline() | ast.Background():
                 for place, element in enumerate(node.elements):
                     self._node(element, owner, around, piped=place > 0)
@@ -133,16 +133,16 @@ class Inventory:
             case ast.Command(name=ast.Constant(value=str(called))):
                 self.uses[called.lower()] |= 1 << around
             case ast.Variable(name=variable) | ast.Splat(name=variable):
-                self.uses[f"${plain_name(variable)}"] |= 1 << around
+                self.uses[f"${strip_scope_prefix(variable)}"] |= 1 << around
             case ast.Parameter(name=variable) | ast.ForEach(variable=variable):
-                self.assignments[plain_name(variable)] += 1
+                self.assignments[strip_scope_prefix(variable)] += 1
             case ast.Assignment() | ast.Increment():
                 for each in node.target.walk():
                     if isinstance(each, ast.Variable):
-                        self.assignments[plain_name(each.name)] += 1
+                        self.assignments[strip_scope_prefix(each.name)] += 1
 
 
-def plain_name(name: str) -> str:
+def strip_scope_prefix(name: str) -> str:
     """The name of a variable or function in lower case, without its scope."""
     return name.lower().rpartition(":")[2]
 

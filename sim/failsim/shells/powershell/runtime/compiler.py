@@ -14,7 +14,14 @@ from itertools import takewhile
 from typing import Any
 
 from failsim.history.account import Location
-from failsim.shells.powershell.runtime.command_sites import BODY, COMMAND, METHOD, STATEMENT, Inventory, plain_name
+from failsim.shells.powershell.runtime.command_sites import (
+    BODY,
+    COMMAND,
+    METHOD,
+    STATEMENT,
+    SiteInventory,
+    strip_scope_prefix,
+)
 from failsim.shells.powershell.runtime.values import Int64, PSValue, TypeLiteral, UInt64, Unknown, fit_integer
 from failsim.syntax.errors import ParseError
 from failsim.syntax.powershell import nodes as ast
@@ -120,7 +127,7 @@ class Compiler:
     `functions`: the names of the functions that it defines, keyed by lowercase name.
     """
 
-    inventory: Inventory
+    inventory: SiteInventory
 
     def __init__(self, text: str, inside: int | None = None, *, called: bool = False, file: str = "") -> None:
         self.text = text
@@ -145,7 +152,7 @@ class Compiler:
 
     def script(self, node: ast.Script) -> Code:
         """Compile the whole text."""
-        self.inventory = Inventory(node)
+        self.inventory = SiteInventory(node)
         return self.body(node)
 
     def body(self, node: ast.Script) -> Code:
@@ -322,7 +329,7 @@ class Emitter:
             case ast.Switch(at, label, flags, subject, clauses):
                 self._switch(at, label, flags, subject, clauses)
             case ast.Function(at, name, script):
-                self.compiler.functions[plain_name(name)] = name
+                self.compiler.functions[strip_scope_prefix(name)] = name
                 self.step(at, "function", name, self.compiler.body(script))
             case ast.Try(at, body, catches, final):
                 self._try(at, body, catches, final)

@@ -32,7 +32,7 @@ class SkipCause(Struct, frozen=True):
     origin: ErrorOrigin | None = None
 
 
-class Evidence:
+class SourceCoverage:
     """The coverage of one source text. Each integer attribute is a bitmask of sites.
 
     `suspects`: sites that could change a registry, a service or the cluster. `covered`: those with any evidence.
@@ -109,6 +109,6 @@ def _union(reasons: Reasons) -> int:
     return sum(points for points, _ in reasons)
 
 
-def reason_for(number: int, reasons: Reasons) -> str:
+def get_site_reason(number: int, reasons: Reasons) -> str:
     """Return the reason recorded for a site, or an empty string."""
     return next((why for points, why in reasons if points >> number & 1), "")

@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from datetime import datetime, timedelta
 
-from failsim.shells.powershell.runtime.values import Assumed, Date, ScriptError, not_modelled
+from failsim.shells.powershell.runtime.values import Assumed, Date, ScriptError, not_modelled_error
 
 RUN_START = datetime(2026, 1, 1)
 
@@ -42,7 +42,7 @@ def parse_date(text: str) -> Date:
             found = datetime.combine(RUN_START, found.time())
         return Date((found - RUN_START) // timedelta(microseconds=1))
     if len(re.findall("[0-9]+|[A-Za-z]{3,}", text)) > 1 and re.search("[0-9]", text):
-        raise not_modelled(f"the format of the date '{text}'")
+        raise not_modelled_error(f"the format of the date '{text}'")
     kind = "System.Management.Automation.PSInvalidCastException"
     raise ScriptError(
         "InvalidCastParseTargetInvocation", f'Cannot convert value "{text}" to type "System.DateTime".', kind
@@ -59,13 +59,13 @@ def format_assumed(date: Date, form: str) -> str:
     """Format a date, and mark the result as Assumed if it contains the day of the run."""
     text = format_date(date, form)
     has_day = any(part[4] and part[4][0] in "yMd" for part in _PART.finditer(_NAMED.get(form, form)))
-    return Assumed(text, UNKNOWN_DATE, marks=True) if has_day and is_today(date) else text
+    return Assumed(text, UNKNOWN_DATE, marks=True) if has_day and is_relative_to_run(date) else text
 
 
 _UNIX = {"Y": "yyyy", "y": "yy", "m": "MM", "d": "dd", "H": "HH", "I": "hh", "M": "mm", "S": "ss", "T": "HH:mm:ss"}
 
 
-def from_unix(form: str) -> str | None:
+def convert_uformat(form: str) -> str | None:
     """Convert a `Get-Date -UFormat` format to a .NET one. Return None for an unsupported specifier."""
     parts = [_UNIX.get(code) if code else f"\\{char}" for code, char in re.findall(r"%(.)|(.)", form, re.DOTALL)]
     return None if None in parts else "".join(filter(None, parts))
@@ -90,6 +90,6 @@ def _format_part(part: re.Match[str], moment: datetime) -> str:
     return moment.strftime(_CODES.get(code, ""))
 
 
-def is_today(date: Date) -> bool:
+def is_relative_to_run(date: Date) -> bool:
     """Return whether the date is relative to the run, whose day is unknown, rather than a literal date."""
     return not isinstance(date.at, int) or abs(date.at) < 3 * 86_400_000_000

@@ -10,20 +10,20 @@ import re
 from collections.abc import Iterable
 
 
-class Member(str):
+class EnumMember(str):
     """An enum member. The string is its name, `of` its type and `number` its value."""
 
     of: str
     number: int
 
-    def __new__(cls, name: str, of: str, number: int) -> Member:
+    def __new__(cls, name: str, of: str, number: int) -> EnumMember:
         made = super().__new__(cls, name)
         made.of = of
         made.number = number
         return made
 
     def __reduce__(self) -> tuple[type, tuple[str, str, int]]:
-        return Member, (str(self), self.of, self.number)
+        return EnumMember, (str(self), self.of, self.number)
 
 
 def _numbered(names: str, first: int = 0) -> dict[str, int]:
@@ -100,7 +100,7 @@ def find(kind: str) -> tuple[str, dict[str, int]] | None:
     return next(((full, names) for full, names in KNOWN_ENUMS.items() if full.lower() in (low, f"system.{low}")), None)
 
 
-def member(kind: str, value: str | int) -> Member | None:
+def member(kind: str, value: str | int) -> EnumMember | None:
     """Return the member with this name (case-insensitive) or number, or None."""
     found = find(kind)
     return None if found is None else find_member(found[0], found[1].items(), value)
@@ -110,7 +110,7 @@ def is_member_prefix(kind: str, text: str) -> bool:
     return any(name.lower().startswith(text.lower()) for name in (find(kind) or ("", {}))[1])
 
 
-def find_member(kind: str, names: Iterable[tuple[str, int]], value: str | int) -> Member | None:
+def find_member(kind: str, names: Iterable[tuple[str, int]], value: str | int) -> EnumMember | None:
     """Like `member`, for an enum given by its names and numbers."""
     text = str(value).strip().lower()
-    return next((Member(name, kind, number) for name, number in names if text in (name.lower(), str(number))), None)
+    return next((EnumMember(name, kind, number) for name, number in names if text in (name.lower(), str(number))), None)

@@ -14,9 +14,9 @@ from failsim.shells.powershell.runtime.values import (
     ScriptError,
     TimeSpan,
     float_text,
-    full_name,
-    not_modelled,
-    text_of,
+    get_full_type_name,
+    not_modelled_error,
+    to_ps_string,
 )
 
 _PLACEHOLDER = re.compile(r"\{\{|\}\}|\{(\d+)(?:,\s*(-?\d+))?(?::((?:[^{}]|\{\{|\}\})*))?\}|[{}]")
@@ -37,7 +37,7 @@ def format_string(template: str, given: list[PSValue]) -> str:
                 "Index (zero based) must be greater than or equal to zero and less than the size of the argument list."
             )
         value = given[number]
-        text = full_name(value) if isinstance(value, list) else _format_value(value, hole[3] or "")
+        text = get_full_type_name(value) if isinstance(value, list) else _format_value(value, hole[3] or "")
         width = int((hole[2] or "0")[:9])
         if abs(width) > MAX_WIDTH:
             raise _format_error("Input string was not in a correct format.")
@@ -52,7 +52,7 @@ def _format_error(text: str) -> ScriptError:
 
 def _format_value(value: PSValue, form: str) -> str:
     if isinstance(value, bool) or not isinstance(value, int | float | Decimal | Date | TimeSpan) or not form:
-        return text_of(value)
+        return to_ps_string(value)
     if isinstance(value, Date):
         from failsim.shells.powershell.runtime.dates import format_date  # noqa: PLC0415 - needs the calendar
 
@@ -66,7 +66,7 @@ def _span(value: TimeSpan, form: str) -> str:
     seconds = int(value.length) // 1_000_000
     parts = {"d": seconds // 86400, "h": seconds // 3600 % 24, "m": seconds // 60 % 60, "s": seconds % 60}
     if form in ("c", "g", "G", "t", "T"):
-        return text_of(value)
+        return to_ps_string(value)
     written = re.sub(r"(?<!\\)([dhms])\1*", lambda part: f"{parts[part[1]]:0{len(part[0])}}", form)
     return written.replace("\\", "")
 
@@ -92,7 +92,7 @@ def format_number(value: int | float | Decimal, form: str) -> str:
         case "P":
             return f"{value * 100:,.{2 if digits is None else digits}f}%"
         case "G" | "R":
-            return float_text(value) if isinstance(value, float) else text_of(value)
+            return float_text(value) if isinstance(value, float) else to_ps_string(value)
         case "E":
             mantissa, _, power = f"{value:.{6 if digits is None else digits}e}".partition("e")
             return f"{mantissa}{kind}{power[0]}{int(power[1:]):03}"
@@ -104,7 +104,7 @@ def format_number(value: int | float | Decimal, form: str) -> str:
 def _custom(value: int | float | Decimal, form: str) -> str:
     """Apply a custom numeric format such as `0.00`, `#,##0` or `000`, keeping any literal text around it."""
     if re.search("[;%]|[0#][Ee]", form):
-        raise not_modelled(f"the number format {form}")
+        raise not_modelled_error(f"the number format {form}")
     picture = re.search(r"[0#][0#,]*(?:\.[0#]+)?", form)
     if picture is None:
         return form

@@ -64,7 +64,7 @@ class Invocation:
         self.source = self.point = 0
 
 
-class Stage:
+class PipelineStage:
     """One command in a pipeline. `does`: the cmdlet, `function` or `program`. `given`: its bound arguments.
 
     `out`: its output target: a list, the next stage, or None for the console. `kept`: state kept between input objects.
@@ -95,7 +95,7 @@ class Stage:
         self.where: Code | None = None
 
 
-class Process:
+class ShellProcess:
     """The state of one PowerShell process. `drives`: the root keys of its own drives, by lowercase name.
 
     `scope`: the variables set by blocks that were sent to it. `defaults`: its `$PSDefaultParameterValues`.
@@ -124,7 +124,7 @@ class CallFrame:
 
     __slots__ = ("at", "code", "node", "open", "outs", "process", "scope", "values")
 
-    def __init__(self, code: Code, scope: Scope, out: Any, node: str | None, process: Process) -> None:
+    def __init__(self, code: Code, scope: Scope, out: Any, node: str | None, process: ShellProcess) -> None:
         self.code = code
         self.at = 0
         self.values: list[Any] = []
@@ -144,7 +144,7 @@ class PipelineFrame:
 
     __slots__ = ("first", "line", "phase", "stages", "well")
 
-    def __init__(self, stages: list[Stage], first: list[PSValue] | None, line: int) -> None:
+    def __init__(self, stages: list[PipelineStage], first: list[PSValue] | None, line: int) -> None:
         self.stages = stages
         self.first = first
         self.phase = -len(stages)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from failsim.registry import NATIVE
 from failsim.shells.powershell.runtime import dates, values
-from failsim.shells.powershell.runtime.enumerations import Member
+from failsim.shells.powershell.runtime.enumerations import EnumMember
 from failsim.shells.powershell.runtime.values import (
     CUSTOM,
     KEYS,
@@ -31,9 +31,9 @@ from failsim.shells.powershell.runtime.values import (
     Unknown,
     UnknownValueError,
     convert,
-    text_of,
+    to_ps_string,
 )
-from failsim.shells.reasons import Reason, remedy_of
+from failsim.shells.reasons import Reason, get_remedy
 
 KEY = "Microsoft.Win32.RegistryKey"
 VIEW = "*view"
@@ -44,7 +44,7 @@ NODE = "*node"
 """The internal property that names the node on which a key was opened; None for the script's own node."""
 
 
-def base_key(node: str | None = None, view: int = NATIVE) -> PSObject:
+def make_hklm_key(node: str | None = None, view: int = NATIVE) -> PSObject:
     """Return HKEY_LOCAL_MACHINE as a .NET RegistryKey."""
     root = "HKEY_LOCAL_MACHINE"
     return PSObject(KEY, (("Name", root), (NODE, node), (VIEW, view), (WRITABLE, True)), root)
@@ -79,7 +79,7 @@ def get(of: PSValue, name: str) -> PSValue:
             return of.get(name) if of.has(name) or of.unknown else _of_table(of, name)
         case PSObject():
             return _of_thing(of, name)
-        case Member() if low == "value__":
+        case EnumMember() if low == "value__":
             return of.number
         case str() if low == "length" and not isinstance(of, Char):
             return len(of)
@@ -88,7 +88,7 @@ def get(of: PSValue, name: str) -> PSValue:
         case TimeSpan() if low not in ("count", "length"):
             return _of_span(of, low)
         case TypeLiteral() if low in ("name", "fullname"):
-            return text_of(of) if low == "fullname" else text_of(of).rpartition(".")[2]
+            return to_ps_string(of) if low == "fullname" else to_ps_string(of).rpartition(".")[2]
         case TypeLiteral() | ScriptBlock() if low not in ("count", "length"):
             return _unmodelled(of, name)
         case Switch() if low == "ispresent":
@@ -98,9 +98,9 @@ def get(of: PSValue, name: str) -> PSValue:
     return 1 if low in ("count", "length") else None
 
 
-def get_stored(of: PSValue, name: PSValue) -> PSValue:
+def get_member_or_key(of: PSValue, name: PSValue) -> PSValue:
     """Evaluate `$of.name` in an expression. Hashtable keys need not be strings, and NOTHING is preserved."""
-    key = name if isinstance(of, Hashtable) and isinstance(name, int) else text_of(name)
+    key = name if isinstance(of, Hashtable) and isinstance(name, int) else to_ps_string(name)
     if isinstance(of, Hashtable | PSObject) and of.has(key) and of.held(key) is NOTHING:  # type: ignore[arg-type]
         return NOTHING
     return get(of, key) if isinstance(key, str) else of.get(key)
@@ -143,7 +143,7 @@ def _of_thing(of: PSObject, name: str) -> PSValue:
         return of.get(name)
     if (low == "count" or (low == "length" and not of.kind.startswith("System.IO."))) and not of.has(OPAQUE):
         return 1 if of.kind != CUSTOM else None
-    return None if lacks(of, name) else unknown_property(of, name)
+    return None if is_property_absent(of, name) else unknown_property(of, name)
 
 
 _WHOLE = {
@@ -163,7 +163,7 @@ MORE = "*more"
 """The internal property that names a registry key if it has more values than the scenario lists."""
 
 
-def lacks(of: PSObject, name: str) -> bool:
+def is_property_absent(of: PSObject, name: str) -> bool:
     """Whether the real object certainly has no such property."""
     unmodelled = "" if of.has(WHOLE) else _WHOLE.get(of.kind.rpartition(".")[2])
     return not (of.has(name) or of.has(MORE) or unmodelled is None or name.lower() in unmodelled.split())
@@ -171,8 +171,8 @@ def lacks(of: PSObject, name: str) -> bool:
 
 def unknown_property(of: PSObject, name: str) -> Unknown:
     """Return the Unknown for a property that is not modelled."""
-    what = of.get(MORE) or (not of.has(OPAQUE) and text_of(of)) or of.kind.rpartition(".")[2]
-    return Unknown(Reason(f"depends on the property '{name}' of {what}, which is unknown", remedy_of(what)))
+    what = of.get(MORE) or (not of.has(OPAQUE) and to_ps_string(of)) or of.kind.rpartition(".")[2]
+    return Unknown(Reason(f"depends on the property '{name}' of {what}, which is unknown", get_remedy(what)))
 
 
 _OF_TABLES = ("keys", "values")
@@ -185,7 +185,7 @@ def _of_each(items: list[PSValue], name: str) -> PSValue:
         if isinstance(item, list):
             found += values.unroll(_of_each(item, name))
             continue
-        hidden = isinstance(item, PSObject) and not lacks(item, name)
+        hidden = isinstance(item, PSObject) and not is_property_absent(item, name)
         hidden = hidden or name.lower() in _INTRINSIC or (isinstance(item, Hashtable) and item.unknown is not None)
         if (
             isinstance(item, PSObject | Hashtable)
@@ -214,7 +214,7 @@ def _properties(of: PSObject) -> Array:
 
 
 def _of_date(of: Date, name: str) -> PSValue:
-    if name in ("year", "month", "day", "dayofyear", "dayofweek") and dates.is_today(of):
+    if name in ("year", "month", "day", "dayofyear", "dayofweek") and dates.is_relative_to_run(of):
         return Unknown(dates.UNKNOWN_DATE)
     moment = dates.to_datetime(of)
     whole = {
@@ -271,7 +271,7 @@ def put(of: PSValue, name: str, value: PSValue) -> None:
             """Its state is not modelled."""
         case PSObject() if of.has(name):
             of.put(name, value)
-        case PSObject() if not lacks(of, name):
+        case PSObject() if not is_property_absent(of, name):
             raise UnknownValueError(unknown_property(of, name))
         case list():
             raise ScriptError(
@@ -287,7 +287,7 @@ def put(of: PSValue, name: str, value: PSValue) -> None:
             raise ScriptError("PropertyNotFound", text)
 
 
-def get_at(of: PSValue, index: PSValue) -> PSValue:
+def get_by_index(of: PSValue, index: PSValue) -> PSValue:
     """Evaluate `$of[index]`. Raises ScriptError."""
     if of is None:
         raise ScriptError("NullArray", "Cannot index into a null array.")
@@ -305,18 +305,18 @@ def get_at(of: PSValue, index: PSValue) -> PSValue:
     if isinstance(of, Array) and of.of in ("Group", "PSNoteProperty") and isinstance(index, str):
         return next((item for item in of if item.get("Name").lower() == index.lower()), None)
     if isinstance(index, list):
-        return Array(item for each in index if (item := get_at(of, each)) is not None)
+        return Array(item for each in index if (item := get_by_index(of, each)) is not None)
     if isinstance(of, str | list):
         place = convert("int", index)
         if not -len(of) <= place < len(of):
             return None
         return Char(of[place]) if isinstance(of, str) else of[place]
     if isinstance(of, PSObject) and (isinstance(index, str) or of.has(OPAQUE)):
-        return None if of.kind == CUSTOM else get(of, text_of(index))
+        return None if of.kind == CUSTOM else get(of, to_ps_string(index))
     return of if index in (0, -1) else NOTHING
 
 
-def put_at(of: PSValue, index: PSValue, value: PSValue) -> None:
+def set_by_index(of: PSValue, index: PSValue, value: PSValue) -> None:
     """Execute `$of[index] = value`. Raises ScriptError or UnknownValueError."""
     if of is None:
         raise ScriptError("NullArray", "Cannot index into a null array.")
@@ -345,4 +345,4 @@ def put_at(of: PSValue, index: PSValue, value: PSValue) -> None:
         raise ScriptError(
             "IndexOutOfRange", "Index was outside the bounds of the array.", "System.IndexOutOfRangeException"
         )
-    raise ScriptError("CannotIndex", f"Unable to index into an object of type {values.full_name(of)}.")
+    raise ScriptError("CannotIndex", f"Unable to index into an object of type {values.get_full_type_name(of)}.")

@@ -23,7 +23,7 @@ def opaque_object(kind: str, methods: str = harmless_methods.ALL, **properties: 
 
 def create(kind: str, given: list[PSValue]) -> PSObject | None:
     """Create an instance of a listed type. Return None for any other type."""
-    name = harmless_methods.type_named(kind)
+    name = harmless_methods.find_listed_type(kind)
     if name is None:
         return None
     known = {part: opaque_object(f"System.{name}.{part}") for part in _PARTS.get(name, ())}

@@ -14,7 +14,7 @@ from decimal import Decimal
 
 from failsim.shells import safe_patterns
 from failsim.shells.powershell.runtime import dates, enumerations
-from failsim.shells.powershell.runtime.enumerations import Member
+from failsim.shells.powershell.runtime.enumerations import EnumMember
 from failsim.shells.powershell.runtime.formatting import format_string
 from failsim.shells.powershell.runtime.values import (
     CUSTOM,
@@ -38,13 +38,13 @@ from failsim.shells.powershell.runtime.values import (
     Unknown,
     UnknownValueError,
     as_number,
-    cannot_convert,
+    conversion_error,
     convert,
     float_text,
-    full_name,
+    get_full_type_name,
     is_instance,
-    not_modelled,
-    text_of,
+    not_modelled_error,
+    to_ps_string,
     truth,
     type_name,
 )
@@ -60,7 +60,7 @@ def binary(operator: str, left: PSValue, right: PSValue) -> PSValue:
     if operator == "..":
         return _range(left, right)
     if operator == "f":
-        return format_string(text_of(left), list(right) if isinstance(right, list) else [right])
+        return format_string(to_ps_string(left), list(right) if isinstance(right, list) else [right])
     if operator in ("band", "bor", "bxor"):
         return _bits(operator, left, right)
     if operator in ("and", "or", "xor"):
@@ -68,22 +68,26 @@ def binary(operator: str, left: PSValue, right: PSValue) -> PSValue:
         return {"and": one and other, "or": one or other, "xor": one != other}[operator]
     if operator in ("shl", "shr"):
         if type(as_number(left)) is not int:
-            raise not_modelled(f"-{operator} on a value of type [{type_name(left)}]")
+            raise not_modelled_error(f"-{operator} on a value of type [{type_name(left)}]")
         number, by = convert("int", left), convert("int", right) & 31
         return _wrapped(number << by if operator == "shl" else number >> by)
     if operator == "is":
-        return is_instance(left, right.name if isinstance(right, TypeLiteral) else text_of(right))
+        return is_instance(left, right.name if isinstance(right, TypeLiteral) else to_ps_string(right))
     if operator == "isnot":
-        return not is_instance(left, right.name if isinstance(right, TypeLiteral) else text_of(right))
+        return not is_instance(left, right.name if isinstance(right, TypeLiteral) else to_ps_string(right))
     if operator == "as":
         try:
-            return convert(right.name if isinstance(right, TypeLiteral) else text_of(right), left)
+            return convert(right.name if isinstance(right, TypeLiteral) else to_ps_string(right), left)
         except ScriptError as trouble:
             if trouble.name == "TypeNotFound":
-                raise not_modelled(f"the type [{text_of(right)}]") from None
+                raise not_modelled_error(f"the type [{to_ps_string(right)}]") from None
             return None
     if operator == "join":
-        return text_of(right).join(text_of(item) for item in left) if isinstance(left, list) else text_of(left)
+        return (
+            to_ps_string(right).join(to_ps_string(item) for item in left)
+            if isinstance(left, list)
+            else to_ps_string(left)
+        )
     cased = operator.startswith("c") and operator != "contains"
     name = operator[1:] if operator[:1] in "ic" and operator[1:] in _COMPARE | _OTHERS else operator
     if name in _OTHERS:
@@ -91,7 +95,7 @@ def binary(operator: str, left: PSValue, right: PSValue) -> PSValue:
     compare = _COMPARE[name]
     if isinstance(left, list):
         found = (item for item in left if compare(item, right, cased))
-        return Array(map(text_of, found) if name in ("like", "notlike") else found)
+        return Array(map(to_ps_string, found) if name in ("like", "notlike") else found)
     return compare(left, right, cased)
 
 
@@ -101,14 +105,14 @@ def unary(operator: str, value: PSValue) -> PSValue:
         case "not":
             return not truth(value)
         case "join":
-            return "".join(text_of(item) for item in value) if isinstance(value, list) else text_of(value)
+            return "".join(to_ps_string(item) for item in value) if isinstance(value, list) else to_ps_string(value)
         case "split":
             return Array(
-                word for item in (value if isinstance(value, list) else [value]) for word in text_of(item).split()
+                word for item in (value if isinstance(value, list) else [value]) for word in to_ps_string(item).split()
             )
         case "bnot":
             if type(as_number(value)) in (Int64, UInt32, UInt64):
-                raise not_modelled(f"-bnot on a value of type [{type_name(value)}]")
+                raise not_modelled_error(f"-bnot on a value of type [{type_name(value)}]")
             return ~convert("int", value)
         case "+":
             return add(0, value)
@@ -123,11 +127,11 @@ def add(left: PSValue, right: PSValue) -> PSValue:
         case None:
             return right
         case Char():
-            return str(left) + text_of(right)
-        case Member() if isinstance(right, int):
-            raise not_modelled("arithmetic with an enumeration")
+            return str(left) + to_ps_string(right)
+        case EnumMember() if isinstance(right, int):
+            raise not_modelled_error("arithmetic with an enumeration")
         case str():
-            return _short_enough(left + text_of(right))
+            return _short_enough(left + to_ps_string(right))
         case list():
             _short_enough(left)
             return Array((*left, *(right if isinstance(right, list) else (right,))))
@@ -138,7 +142,7 @@ def add(left: PSValue, right: PSValue) -> PSValue:
             twice = next((key for key, _ in right.pairs() if left.has(key)), None)
             if twice is not None:
                 raise ScriptError(
-                    "ArgumentException", f"Item has already been added. Key in dictionary: '{text_of(twice)}'"
+                    "ArgumentException", f"Item has already been added. Key in dictionary: '{to_ps_string(twice)}'"
                 )
             return Hashtable((*left.pairs(), *right.pairs()))
         case Date() if isinstance(right, TimeSpan):
@@ -166,7 +170,7 @@ def _multiply(left: PSValue, right: PSValue) -> PSValue:
     if isinstance(left, str | list):
         times = convert("int", right)
         if isinstance(right, list) and len(right) != 1:
-            raise cannot_convert(right, "System.Int32")
+            raise conversion_error(right, "System.Int32")
         if times < 0:
             name = "ArgumentOutOfRangeException" if isinstance(left, str) else "InvalidCastIConvertible"
             raise ScriptError(name, "A string or an array cannot be repeated a negative number of times.")
@@ -263,7 +267,7 @@ def _no_method(operator: str, left: PSValue) -> ScriptError:
     method = _METHODS.get(operator, operator)
     return ScriptError(
         "MethodNotFound",
-        f"Method invocation failed because [{full_name(left)}] does not contain a method named '{method}'.",
+        f"Method invocation failed because [{get_full_type_name(left)}] does not contain a method named '{method}'.",
     )
 
 
@@ -335,29 +339,33 @@ def _require_known(*both: PSValue) -> None:
             raise UnknownValueError(value)
         if type(value) is Assumed and type(other) is not Assumed and other not in (None, ""):
             raise UnknownValueError(Unknown(value.why))
-        if isinstance(value, Date) and isinstance(other, Date) and dates.is_today(value) != dates.is_today(other):
+        if (
+            isinstance(value, Date)
+            and isinstance(other, Date)
+            and dates.is_relative_to_run(value) != dates.is_relative_to_run(other)
+        ):
             raise UnknownValueError(Unknown(dates.UNKNOWN_DATE))
 
 
 def _numbers(left: PSValue, right: PSValue) -> tuple[PSValue, PSValue]:
     """Replace enum members with their numbers for a comparison, converting the other operand if needed."""
-    if isinstance(left, Member) and isinstance(right, str):
-        if isinstance(right, Member):
+    if isinstance(left, EnumMember) and isinstance(right, str):
+        if isinstance(right, EnumMember):
             return left.number, right.number
         found = left if right.lower() in (left.lower(), str(left.number)) else enumerations.member(left.of, right)
         return left.number, None if found is None else found.number
-    plain = (each.number if isinstance(each, Member) else each for each in (left, right))
-    return (left, right) if isinstance(left, str) and not isinstance(left, Member) else (next(plain), next(plain))
+    plain = (each.number if isinstance(each, EnumMember) else each for each in (left, right))
+    return (left, right) if isinstance(left, str) and not isinstance(left, EnumMember) else (next(plain), next(plain))
 
 
-def order_texts(one: str, other: str, *, cased: bool = False) -> int:
+def compare_strings(one: str, other: str, *, cased: bool = False) -> int:
     """Compare two strings three-way. Raises UnknownValueError if their order depends on the culture."""
     left, right = one.lower(), other.lower()
     if left == right:  # lowercase comes first
         return (one < other) - (one > other) if cased else 0
     first = next((a + b for a, b in zip(left, right, strict=False) if a != b), "")
     if "-" in first or "'" in first or not first.isascii():
-        raise not_modelled("culture-specific sorting of hyphens and accents")
+        raise not_modelled_error("culture-specific sorting of hyphens and accents")
     return (left > right) - (left < right)
 
 
@@ -373,19 +381,22 @@ def order(left: PSValue, right: PSValue, *, cased: bool = False) -> int:
     if isinstance(left, PSObject) and left.text is not None:
         left = left.text
     if isinstance(left, str) and not isinstance(left, Char):
-        return order_texts(left, text_of(right), cased=cased)
+        return compare_strings(left, to_ps_string(right), cased=cased)
     if isinstance(left, Char) and not isinstance(right, list | Hashtable):
-        other = chr(right % 65536) if isinstance(right, int) else text_of(right)
-        return order_texts(str(left), other, cased=cased)
+        other = chr(right % 65536) if isinstance(right, int) else to_ps_string(right)
+        return compare_strings(str(left), other, cased=cased)
     if isinstance(left, bool | Switch):
         return int(truth(left)) - int(truth(right))
     if isinstance(left, int | float | Decimal | Char):
         if isinstance(right, list | Hashtable) or (isinstance(right, PSObject) and right.text is None):
-            text = f'Could not compare "{text_of(left)}" to "{text_of(right)}". Error: the types are incompatible.'
+            pair = f'"{to_ps_string(left)}" to "{to_ps_string(right)}"'
+            text = f"Could not compare {pair}. Error: the types are incompatible."
             raise ScriptError("ComparisonFailure", text)
         number = as_number(right)
         if number is None:
-            raise ScriptError("ComparisonFailure", f'Could not compare "{text_of(left)}" to "{text_of(right)}".')
+            raise ScriptError(
+                "ComparisonFailure", f'Could not compare "{to_ps_string(left)}" to "{to_ps_string(right)}".'
+            )
         apart: PSValue = Decimal(left) - Decimal(number) if isinstance(left, Decimal) else left - number
         return int(apart > 0) - int(apart < 0)
     if isinstance(left, Date | TimeSpan) and type(left) is type(right):
@@ -394,7 +405,7 @@ def order(left: PSValue, right: PSValue, *, cased: bool = False) -> int:
     if isinstance(left, Date) and isinstance(right, str):
         return order(left, convert("datetime", right))
     name = "PSObjectCompareTo" if isinstance(left, PSObject) and left.kind == CUSTOM else "NotIcomparable"
-    raise ScriptError(name, f'Cannot compare "{text_of(left)}" because it is not IComparable.')
+    raise ScriptError(name, f'Cannot compare "{to_ps_string(left)}" because it is not IComparable.')
 
 
 def _order_null(left: PSValue, right: PSValue) -> int:
@@ -415,15 +426,15 @@ def equal(left: PSValue, right: PSValue, cased: bool = False) -> bool:
     if (
         isinstance(left, PSObject)
         and left.kind == "System.Version"
-        and re.fullmatch(r"\d+(\.\d+){1,3}", text_of(right))
+        and re.fullmatch(r"\d+(\.\d+){1,3}", to_ps_string(right))
     ):
         return order(left, right) == 0
     if isinstance(left, PSObject) and left.text is not None and not isinstance(right, PSObject):
-        return equal(left.text, text_of(right), cased)
+        return equal(left.text, to_ps_string(right), cased)
     if isinstance(left, PSObject) and isinstance(right, PSObject) and left.text is not None and right.text is not None:
         return equal(left.text, right.text, cased)
     if isinstance(left, str):
-        other = text_of(right)
+        other = to_ps_string(right)
         return str(left) == other if cased else left.lower() == other.lower()
     if isinstance(left, bool | Switch):
         return truth(left) == truth(right)
@@ -436,7 +447,7 @@ def equal(left: PSValue, right: PSValue, cased: bool = False) -> bool:
             return False
         return number is not None and not isinstance(number, str) and bool(left == number)
     if isinstance(left, TypeLiteral):
-        return isinstance(right, TypeLiteral) and full_name_of(left) == full_name_of(right)
+        return isinstance(right, TypeLiteral) and resolve_type_name(left) == resolve_type_name(right)
     if isinstance(left, Date | TimeSpan):
         try:
             return order(left, right) == 0
@@ -445,14 +456,14 @@ def equal(left: PSValue, right: PSValue, cased: bool = False) -> bool:
     return left is right
 
 
-def full_name_of(kind: TypeLiteral) -> str:
-    return text_of(kind).lower()
+def resolve_type_name(kind: TypeLiteral) -> str:
+    return to_ps_string(kind).lower()
 
 
 def like(text: PSValue, pattern: PSValue, cased: bool) -> bool:
     """`text -like pattern`."""
     _require_known(text, pattern)
-    return wildcard(text_of(pattern), cased).fullmatch(text_of(text)) is not None
+    return wildcard(to_ps_string(pattern), cased).fullmatch(to_ps_string(text)) is not None
 
 
 def _beyond_limit(what: str) -> UnknownValueError:
@@ -488,21 +499,21 @@ def compile_regex(pattern: str, cased: bool = False) -> safe_patterns.Pattern:
     """Compile a .NET regular expression. Raises ScriptError if invalid, UnknownValueError if unsupported."""
     safe_patterns.check_length(pattern, _beyond_limit)
     if _ONLY_DOTNET.search(pattern):
-        raise not_modelled(f"the regular expression {pattern}")
+        raise not_modelled_error(f"the regular expression {pattern}")
     pattern = re.sub(r"\(\?<([A-Za-z_]\w*)>", r"(?P<\1>", pattern)
     pattern = re.sub(r"\\k<(\w+)>", r"(?P=\1)", pattern).replace(r"\z", r"\Z")
     try:
         return safe_patterns.compile_bounded(pattern, re.NOFLAG if cased else re.IGNORECASE, _beyond_limit)
     except (re.error, OverflowError) as error:
         if "(?" in pattern:  # .NET has more kinds of groups
-            raise not_modelled(f"the regular expression {pattern}") from None
+            raise not_modelled_error(f"the regular expression {pattern}") from None
         text = f"The regular expression pattern {pattern} is not valid: {error}."
         raise ScriptError("InvalidRegularExpression", text) from None
 
 
 def regex_search(text: PSValue, pattern: PSValue, cased: bool) -> re.Match[str] | None:
     _require_known(text, pattern)
-    return compile_regex(text_of(pattern), cased).search(text_of(text))
+    return compile_regex(to_ps_string(pattern), cased).search(to_ps_string(text))
 
 
 _COMPARE: dict[str, Callable[[PSValue, PSValue, bool], bool]] = {
@@ -527,13 +538,13 @@ def _replace(left: PSValue, right: PSValue, cased: bool) -> PSValue:
     given = list(right) if isinstance(right, list) else [right]
     if len(given) > 2:
         raise ScriptError("BadReplaceArgument", "The -replace operator takes only a pattern and a replacement.")
-    found = compile_regex(text_of(given[0]) if given else "", cased)
+    found = compile_regex(to_ps_string(given[0]) if given else "", cased)
     if any(isinstance(each, ScriptBlock) for each in given):
-        raise not_modelled("a script block after -replace")
-    template = text_of(given[1]) if len(given) > 1 else ""
+        raise not_modelled_error("a script block after -replace")
+    template = to_ps_string(given[1]) if len(given) > 1 else ""
     if isinstance(left, list):
-        return Array(_replaced(found, template, text_of(item)) for item in left)
-    return _replaced(found, template, text_of(left))
+        return Array(_replaced(found, template, to_ps_string(item)) for item in left)
+    return _replaced(found, template, to_ps_string(left))
 
 
 def _replaced(pattern: safe_patterns.Pattern, template: str, text: str) -> str:
@@ -563,18 +574,18 @@ def _split(left: PSValue, right: PSValue, cased: bool) -> Array:
     most = 0
     if len(given) > 1:
         if isinstance(given[1], str) and not re.fullmatch(r"\s*-?\d+\s*", given[1]):
-            raise cannot_convert(given[1], "System.Int32")
+            raise conversion_error(given[1], "System.Int32")
         most = convert("int", given[1])
-    pattern = text_of(given[0])
-    options = set(re.findall("[a-z]+", text_of(given[2]).lower())) if len(given) > 2 else set()
+    pattern = to_ps_string(given[0])
+    options = set(re.findall("[a-z]+", to_ps_string(given[2]).lower())) if len(given) > 2 else set()
     if isinstance(given[0], ScriptBlock) or options - {"simplematch", "regexmatch", "ignorecase"}:
-        raise not_modelled("-split with a script block or an advanced option")
+        raise not_modelled_error("-split with a script block or an advanced option")
     found = compile_regex(
         re.escape(pattern) if "simplematch" in options else pattern, cased and "ignorecase" not in options
     )
     parts: list[str] = []
     for item in left if isinstance(left, list) else [left]:
-        parts += _split_text(found, text_of(item), most)
+        parts += _split_text(found, to_ps_string(item), most)
     return Array(parts, "string")
 
 

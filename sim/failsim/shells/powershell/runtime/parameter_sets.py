@@ -22,7 +22,7 @@ def is_mandatory(parameter: Parameter, name: str) -> bool:
     return any(mandatory and each.lower() in ("", name.lower()) for each, mandatory in parameter.sets)
 
 
-def possible_sets(code: Code, given: Collection[str]) -> list[str]:
+def find_possible_sets(code: Code, given: Collection[str]) -> list[str]:
     """The sets that contain all these parameters, which are named in lower case. The default set comes first."""
     declared = (code.default_set, *(name for parameter in code.parameters for name, _ in parameter.sets))
     names = list({name.lower(): name for name in declared if name}.values()) or [ALL_SETS]
@@ -30,15 +30,15 @@ def possible_sets(code: Code, given: Collection[str]) -> list[str]:
     return [name for name in names if all(is_in_set(parameter, name) for parameter in used)]
 
 
-def missing_mandatory(code: Code, name: str, given: Collection[str]) -> list[Parameter]:
+def find_missing_mandatory(code: Code, name: str, given: Collection[str]) -> list[Parameter]:
     """The mandatory parameters of a set that have no value."""
     return [each for each in code.parameters if is_mandatory(each, name) and each.name.lower() not in given]
 
 
-def selected_set(code: Code, given: Collection[str], piped: Collection[str] = ()) -> str | None:
+def select_parameter_set(code: Code, given: Collection[str], piped: Collection[str] = ()) -> str | None:
     """The set that a call selects; None if PowerShell cannot tell. `piped`: parameters that the pipeline may fill."""
-    possible = possible_sets(code, given)
-    complete = [name for name in possible if not missing_mandatory(code, name, (*given, *piped))]
+    possible = find_possible_sets(code, given)
+    complete = [name for name in possible if not find_missing_mandatory(code, name, (*given, *piped))]
     default = [name for name in possible if name.lower() == code.default_set.lower()]
     for candidates in (possible, [name for name in default if name in complete], complete, default):
         if len(candidates) == 1:

@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from failsim.shells.powershell.runtime.compiler import Code, Parameter
 from failsim.shells.powershell.runtime.frames import Scope
-from failsim.shells.powershell.runtime.parameter_sets import is_in_set, possible_sets
+from failsim.shells.powershell.runtime.parameter_sets import find_possible_sets, is_in_set
 from failsim.shells.powershell.runtime.values import (
     NOTHING,
     Array,
@@ -20,7 +20,7 @@ from failsim.shells.powershell.runtime.values import (
     Unknown,
     UnknownValueError,
     convert,
-    text_of,
+    to_ps_string,
 )
 
 
@@ -65,7 +65,7 @@ def bind_parameters(scope: Scope, code: Code, loose: list[PSValue], named: dict[
         switch = parameter.kind.lower() in ("switch", "switchparameter", "system.management.automation.switchparameter")
         free = [at for at, each in enumerate(loose) if type(each) is not ExtraArgument]
         positional = free and not switch and not (placed and parameter.position is None)
-        if name in named or (positional and possible_sets(code, {*given, name})):
+        if name in named or (positional and find_possible_sets(code, {*given, name})):
             given.add(name)
             value = named[name] if name in named else loose.pop(free[0])
             kind = parameter.kind.lower().removeprefix("system.")
@@ -87,7 +87,7 @@ def bind_parameters(scope: Scope, code: Code, loose: list[PSValue], named: dict[
             scope.variables[f"*validate {name}"] = checks
     loose = [each.value if isinstance(each, NumberArgument | ExtraArgument) else each for each in loose]
     if loose and code.bound:
-        text = f"A positional parameter cannot be found that accepts argument '{text_of(loose[0])}'."
+        text = f"A positional parameter cannot be found that accepts argument '{to_ps_string(loose[0])}'."
         raise ScriptError("PositionalParameterNotFound", text, "System.Management.Automation.ParameterBindingException")
     scope.variables["args"] = Array(loose)
     return bound

@@ -11,8 +11,16 @@ from collections.abc import Callable
 
 from failsim.shells.powershell.runtime import values
 from failsim.shells.powershell.runtime.automatic import default_env_var
-from failsim.shells.powershell.runtime.state import Shell
-from failsim.shells.powershell.runtime.values import NOTHING, Nothing, PSObject, PSValue, TypeLiteral, Unknown, text_of
+from failsim.shells.powershell.runtime.state import PSState
+from failsim.shells.powershell.runtime.values import (
+    NOTHING,
+    Nothing,
+    PSObject,
+    PSValue,
+    TypeLiteral,
+    Unknown,
+    to_ps_string,
+)
 
 _PROCESS_TYPES = frozenset(["environment", "console", "cultureinfo", "timezoneinfo", "thread", "process", "encoding"])
 """Types whose static properties are not constants."""
@@ -25,14 +33,14 @@ _RELEASES = (
 """The Windows Server versions that have the cluster cmdlets."""
 
 
-def _system(_: Shell) -> PSObject:
+def _system(_: PSState) -> PSObject:
     why = "depends on the Windows version, which is unknown"
     version = Unknown(why, among=tuple(map(values.version, _RELEASES)))
     said = (("Platform", "Win32NT"), ("Version", version), ("VersionString", Unknown(why, "Microsoft Windows NT ")))
     return PSObject("System.OperatingSystem", said, "Microsoft Windows NT")
 
 
-_PROPERTIES: dict[str, Callable[[Shell], PSValue]] = {
+_PROPERTIES: dict[str, Callable[[PSState], PSValue]] = {
     "machinename": lambda shell: shell.here,
     "username": lambda _: default_env_var("username"),
     "userdomainname": lambda _: default_env_var("userdomain"),
@@ -49,7 +57,7 @@ _PROPERTIES: dict[str, Callable[[Shell], PSValue]] = {
 
 
 def _name(of: TypeLiteral) -> str:
-    return text_of(of).lower().rpartition(".")[2]
+    return to_ps_string(of).lower().rpartition(".")[2]
 
 
 def is_process_type(of: TypeLiteral) -> bool:
@@ -57,7 +65,7 @@ def is_process_type(of: TypeLiteral) -> bool:
     return _name(of) in _PROCESS_TYPES
 
 
-def get(shell: Shell, of: TypeLiteral, name: str) -> PSValue:
+def get(shell: PSState, of: TypeLiteral, name: str) -> PSValue:
     """Evaluate a static property such as `[Environment]::MachineName`. An encoding evaluates to its name."""
     if _name(of) == "encoding":
         return name
@@ -65,26 +73,28 @@ def get(shell: Shell, of: TypeLiteral, name: str) -> PSValue:
     return Unknown(f"depends on [{of.name}]::{name}, which is unknown") if found is None else found(shell)
 
 
-def _variable(shell: Shell, name: PSValue, target: PSValue = "Process") -> PSValue:
-    if text_of(target).lower() not in ("process", "0"):
-        return Unknown(f"depends on the {text_of(target)} environment variable {text_of(name)}, which is unknown")
-    return shell.variable(f"env:{text_of(name)}")
+def _variable(shell: PSState, name: PSValue, target: PSValue = "Process") -> PSValue:
+    if to_ps_string(target).lower() not in ("process", "0"):
+        return Unknown(
+            f"depends on the {to_ps_string(target)} environment variable {to_ps_string(name)}, which is unknown"
+        )
+    return shell.variable(f"env:{to_ps_string(name)}")
 
 
-def _expanded(shell: Shell, text: PSValue) -> str:
+def _expanded(shell: PSState, text: PSValue) -> str:
     def value(found: re.Match[str]) -> str:
         held = shell.variable(f"env:{found[1]}")
-        return found[0] if held is None else text_of(held)
+        return found[0] if held is None else to_ps_string(held)
 
-    return re.sub("%([^%]+)%", value, text_of(text))
+    return re.sub("%([^%]+)%", value, to_ps_string(text))
 
 
-def _set(shell: Shell, name: PSValue, value: PSValue = None, *_: object) -> Nothing:
-    shell.assign(f"env:{text_of(name)}", value)
+def _set(shell: PSState, name: PSValue, value: PSValue = None, *_: object) -> Nothing:
+    shell.assign(f"env:{to_ps_string(name)}", value)
     return NOTHING
 
 
-def _exit(shell: Shell, status: PSValue = 0) -> Nothing:
+def _exit(shell: PSState, status: PSValue = 0) -> Nothing:
     shell.leave(("exit", values.convert("int", status)))
     return NOTHING
 
@@ -103,6 +113,6 @@ CALLS: dict[tuple[str, str], Callable[..., PSValue]] = {
 def find_method(of: TypeLiteral, name: str, given: list[PSValue]) -> Callable[..., PSValue] | None:
     """Return the implementation of a static method, or None if it does not concern the process."""
     for_the_machine = (
-        name.lower() == "setenvironmentvariable" and len(given) > 2 and text_of(given[2]).lower() != "process"
+        name.lower() == "setenvironmentvariable" and len(given) > 2 and to_ps_string(given[2]).lower() != "process"
     )
     return None if for_the_machine else CALLS.get((_name(of), name.lower()))

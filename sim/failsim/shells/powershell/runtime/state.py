@@ -18,17 +18,17 @@ from failsim.history.account import Location
 from failsim.shells.environment import ScriptEnvironment
 from failsim.shells.filesystem import FileSystem
 from failsim.shells.powershell.runtime import values
-from failsim.shells.powershell.runtime.automatic import AUTOMATIC, READ_ONLY, default_env_var, invocation
+from failsim.shells.powershell.runtime.automatic import AUTOMATIC, READ_ONLY, default_env_var, make_my_invocation
 from failsim.shells.powershell.runtime.compiler import Code, Compiler
-from failsim.shells.powershell.runtime.coverage import ErrorOrigin, Evidence, SkipCause
+from failsim.shells.powershell.runtime.coverage import ErrorOrigin, SkipCause, SourceCoverage
 from failsim.shells.powershell.runtime.frames import (
     CallFrame,
     Continuation,
     FeedFrame,
     PipelineFrame,
-    Process,
+    PipelineStage,
     Scope,
-    Stage,
+    ShellProcess,
 )
 from failsim.shells.powershell.runtime.parameters import bind_parameters, convert_lenient
 from failsim.shells.powershell.runtime.values import (
@@ -41,8 +41,8 @@ from failsim.shells.powershell.runtime.values import (
     ScriptError,
     Unknown,
 )
-from failsim.shells.protocol import Answer, End, Note, Print, ShellRequest, Skipped
-from failsim.shells.reasons import Reason, failed_reason, needs_edit, stopped_reason
+from failsim.shells.protocol import Answer, Note, Print, ScriptEnd, ShellRequest, Skipped
+from failsim.shells.reasons import Reason, failed_reason, needs_edit_reason, stopped_reason
 from failsim.shells.windows_defaults import UNSET
 
 MAX_CALL_DEPTH = 300
@@ -53,7 +53,7 @@ _STOPS = re.compile(r"\s-(?:ErrorA\w*|ea)\W+(?:Stop|1)\b", re.IGNORECASE)
 Signal = tuple[Any, ...]
 """The reason for unwinding: `error` with its record and whether it ends the script, `break` or `continue` with a
 label, `return`, `exit` with an exit code, or `stop` with the last frame that `Select-Object -First` ends.
-`Shell.leave` appends its `SkipCause`.
+`PSState.leave` appends its `SkipCause`.
 """
 
 
@@ -65,7 +65,7 @@ class Unwind(Exception):  # noqa: N818 - not an error: the script continues else
     """Aborts a cmdlet after the script has unwound past it."""
 
 
-class Shell:
+class PSState:
     """A running script. `result`: its output, if the caller collects it.
 
     `processes`: its own process under None, and its sessions by ID. `evidence`: the coverage of each text that it has
@@ -102,9 +102,9 @@ class Shell:
         self.root = Scope(None)
         self.result: list[PSValue] | None = [] if collects else None
         self.code = code
-        self.processes: dict[int | None, Process] = {None: Process()}
+        self.processes: dict[int | None, ShellProcess] = {None: ShellProcess()}
         self.frames: list[Any] = [CallFrame(code, self.root, self.result, None, self.processes[None])]
-        self.over = End(0)
+        self.over = ScriptEnd(0)
         self.root.variables["args"] = Array()
         self.disks = FileSystem(surroundings.names.nodes)
         self.errors = values.ArrayList()
@@ -119,7 +119,7 @@ class Shell:
         self.passed_over: frozenset[Location] = frozenset()
         self.guess = ""
         self.notes: tuple[Note, ...] = ()
-        self.evidence: dict[int, Evidence] = {}
+        self.evidence: dict[int, SourceCoverage] = {}
         self.evidence_of(code.whole.source).enter(code.body)
 
     # --- evidence
@@ -128,11 +128,11 @@ class Shell:
         """Return the sites of a text that could change something, regardless of variable values."""
         raise NotImplementedError
 
-    def evidence_of(self, source: Compiler) -> Evidence:
+    def evidence_of(self, source: Compiler) -> SourceCoverage:
         """Return the coverage of a text, creating it on first use."""
         found = self.evidence.get(source.identity)
         if found is None:
-            found = self.evidence[source.identity] = Evidence(source)
+            found = self.evidence[source.identity] = SourceCoverage(source)
             found.suspects = self.suspects(source)
         return found
 
@@ -177,11 +177,11 @@ class Shell:
         while self.frames:
             self.abandon(self.frames.pop(), SkipCause(why, known=False))
 
-    def acting(self) -> Stage | None:
+    def acting(self) -> PipelineStage | None:
         """Return the command whose own implementation is running, if any. It must call `prove`."""
         for frame in reversed(self.frames):
             if type(frame) is Continuation and frame.name == "settle":
-                stage: Stage = frame.given[0]
+                stage: PipelineStage = frame.given[0]
                 return stage
             if type(frame) is not Continuation and not (type(frame) is FeedFrame and frame.at == 0):
                 break
@@ -230,11 +230,11 @@ class Shell:
             elif type(frame) is FeedFrame:
                 fed = frame.to
 
-    def _stages(self) -> Iterator[Stage]:
+    def _stages(self) -> Iterator[PipelineStage]:
         """Yield the commands of all running pipelines, outermost first."""
         return (stage for frame in self.frames if type(frame) is PipelineFrame for stage in frame.stages)
 
-    def called(self, scope: Scope | None) -> Stage | None:
+    def called(self, scope: Scope | None) -> PipelineStage | None:
         """The innermost call of a function, block or script to which a scope belongs."""
         stages = [stage for stage in self._stages() if stage.scope is not None]
         while scope is not None and not any(stage.scope is scope for stage in stages):
@@ -257,7 +257,7 @@ class Shell:
         return None if frame is None else frame.node
 
     @property
-    def process(self) -> Process:
+    def process(self) -> ShellProcess:
         """The process in which commands currently run."""
         frame = next(self._runs(), None)
         return self.processes[None] if frame is None else frame.process
@@ -292,7 +292,7 @@ class Shell:
         stage = pipe.stages[0] if type(pipe) is PipelineFrame and pipe.first is None else None
         if stage is None or stage.out is not out or stage.where is not None:
             return
-        name = values.text_of(stage.call.name) if stage.does == "program" else stage.does
+        name = values.to_ps_string(stage.call.name) if stage.does == "program" else stage.does
         if not name.lower().startswith(("get-", "import-", "resolve-", "invoke-")):
             return
         self.fault(Unknown(unknown.why))
@@ -344,14 +344,14 @@ class Shell:
         if not shown:
             text = self._typed() or f"line {self.line()}"
             self.frames.append(
-                Continuation("nothing", [], Print(text, values.text_of(record), f"line {self.line()}", 1))
+                Continuation("nothing", [], Print(text, values.to_ps_string(record), f"line {self.line()}", 1))
             )
 
     def preference(self, action: str = "") -> str:
         """Return the effective error action: `continue`, `stop`, `silentlycontinue` or `ignore`."""
         if action:
             return action
-        return values.text_of(self.variable("ErrorActionPreference") or "Continue").lower()
+        return values.to_ps_string(self.variable("ErrorActionPreference") or "Continue").lower()
 
     def complain(self, trouble: ScriptError, action: str, *, shown: bool = False) -> None:
         """Report a cmdlet's non-terminating error, unless already `shown`. Raises Unwind if the action is Stop."""
@@ -370,7 +370,7 @@ class Shell:
         """Handle the error that ended a remote block, according to the error action."""
         self.fault()
         if action == "job":
-            self.pass_over(self.line(), self._typed(), f"the job fails: {values.text_of(record)}")
+            self.pass_over(self.line(), self._typed(), f"the job fails: {values.to_ps_string(record)}")
         elif self.preference(action) in ("stop", "1"):
             self.leave(("error", record, True))
         elif self.preference(action) != "ignore":
@@ -386,7 +386,7 @@ class Shell:
         """Report a decision that depends on a variable whose `$using:` prefix was forgotten."""
         space, _, name = unknown.about.partition(":")
         if space == "using":
-            why = needs_edit(f"${name} is not set in the remote session on {self.here}", f"write $using:{name}")
+            why = needs_edit_reason(f"${name} is not set in the remote session on {self.here}", f"write $using:{name}")
             self.pass_over(self.line(), f"${name}", why)
 
     def fault(self, well: PSValue = False) -> None:
@@ -433,7 +433,7 @@ class Shell:
             record = signal[1]
             self.tell(record, shown=True)
             origin = signal[-1].origin
-            why = f"an error on {origin.location} stops the script: {values.text_of(record)}"
+            why = f"an error on {origin.location} stops the script: {values.to_ps_string(record)}"
             raise ScriptExit(1, why, last, script, origin)
         raise ScriptExit(
             0, "" if kind == "return" else f"'{kind}' outside a loop ends the script on line {line}", line - 1
@@ -443,7 +443,7 @@ class Shell:
         """Return why unwinding skips statements. The cause is known unless an error is involved."""
         kind, where = signal[0], self.location()
         if kind == "error":
-            text = values.text_of(signal[1])
+            text = values.to_ps_string(signal[1])
             reached = max((self._line_of(frame) for frame in self.frames if type(frame) is CallFrame), default=1)
             origin = ErrorOrigin(where, reached, self._typed() or str(where), failed_reason(text))
             return SkipCause(
@@ -458,7 +458,8 @@ class Shell:
             error = self.errors[0]
         if isinstance(error, PSObject) and error.kind.endswith("ErrorRecord"):
             return SkipCause(
-                f"it is skipped by '{kind}' on {where}, which follows an error: {values.text_of(error)}", known=False
+                f"it is skipped by '{kind}' on {where}, which follows an error: {values.to_ps_string(error)}",
+                known=False,
             )
         opened = (each for frame in self.frames if type(frame) is CallFrame for each in frame.open)
         if kind in ("break", "continue") and not any(_is_loop(each, signal[1]) for each in opened):
@@ -548,11 +549,11 @@ class Shell:
             return holder.variables[plain]
         found = AUTOMATIC.get(plain)
         if found is not None:
-            return invocation(self, scope) if found is invocation else found(self)
+            return make_my_invocation(self, scope) if found is make_my_invocation else found(self)
         left = scope.root.variables.get(f"using:{plain}")
         if left is None or plain in ("_", "matches", "input", "args"):
             return None
-        why = needs_edit(
+        why = needs_edit_reason(
             f"depends on ${name}, which is not set in the remote session on {self.here}", f"write $using:{name}"
         )
         return Unknown(why, among=(None,), about=f"using:{name}")
@@ -617,7 +618,7 @@ class Shell:
         self.frames.append(frame)
         return frame
 
-    def _runs_for(self, stage: Stage, code: Code) -> None:
+    def _runs_for(self, stage: PipelineStage, code: Code) -> None:
         """Record the start of code that a command may have been waiting for."""
         left = tuple(one for one in stage.waiting if (one.whole.source, one.body) != (code.whole.source, code.body))
         stage.waiting = left

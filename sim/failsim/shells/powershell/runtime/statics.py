@@ -32,12 +32,12 @@ from failsim.shells.powershell.runtime.values import (
     TypeLiteral,
     Unknown,
     convert,
-    text_of,
+    to_ps_string,
 )
 from failsim.shells.windows_defaults import TEMP, TEMP_FILE
 
 
-def administrator() -> PSObject:
+def make_admin_identity() -> PSObject:
     """Return the user (assumed to be an administrator) as both a WindowsIdentity and a WindowsPrincipal."""
     name = Assumed("CONTOSO\\Administrator", "depends on the account that runs the script, which is unknown")
     return PSObject("System.Security.Principal.WindowsPrincipal", (("Name", name), ("IsAuthenticated", True)), name)
@@ -49,18 +49,18 @@ _TIMES = {"now": "now", "utcnow": "now", "today": "today"}
 STOPWATCH = "System.Diagnostics.Stopwatch"
 
 
-def clock_property(of: PSValue, name: str) -> str:
+def get_clock_dependency(of: PSValue, name: str) -> str:
     """Return which clock reading a DateTime or Stopwatch property needs, or an empty string for none."""
     if isinstance(of, PSObject) and of.kind == STOPWATCH and not of.has(OPAQUE):
         return name.lower() if name.lower() in ("elapsed", "elapsedmilliseconds") else ""
     if not isinstance(of, TypeLiteral):
         return ""
-    return _TIMES.get(name.lower(), "") if text_of(of).lower() == "system.datetime" else ""
+    return _TIMES.get(name.lower(), "") if to_ps_string(of).lower() == "system.datetime" else ""
 
 
-def static_property(of: TypeLiteral, name: str) -> PSValue:
+def get_static_property(of: TypeLiteral, name: str) -> PSValue:
     """Evaluate `[of]::name`."""
-    full, low = text_of(of).lower(), name.lower()
+    full, low = to_ps_string(of).lower(), name.lower()
     for kind, (least, most) in values.INTEGER_RANGES.items():
         known = "System.Int32" if kind is int else f"System.{kind.__name__}"
         if full == known.lower() and low in ("maxvalue", "minvalue"):
@@ -81,16 +81,16 @@ def static_property(of: TypeLiteral, name: str) -> PSValue:
     if (full.removeprefix("system."), low) in constants:
         return constants[full.removeprefix("system."), low]
     if (full.removeprefix("system."), low) == ("microsoft.win32.registry", "localmachine"):
-        return members.base_key()
-    found = enumerations.member(text_of(of), name)
+        return members.make_hklm_key()
+    found = enumerations.member(to_ps_string(of), name)
     return Unknown(f"depends on [{of.name}]::{name}, which is unknown") if found is None else found
 
 
-def static_call(of: TypeLiteral, name: str, given: list[PSValue]) -> PSValue:
+def call_static_method(of: TypeLiteral, name: str, given: list[PSValue]) -> PSValue:
     """Evaluate `[of]::name(...)` for a method that needs no simulator request. Raises ScriptError."""
-    full, low = text_of(of).lower(), name.lower()
+    full, low = to_ps_string(of).lower(), name.lower()
     found = _STATIC.get((full.removeprefix("system.").removeprefix("text.regularexpressions."), low))
-    harmless = harmless_methods.is_static(full, low)
+    harmless = harmless_methods.is_harmless_static(full, low)
     if found is not None:
         try:
             return builtin_methods.apply_method(found, name, given)
@@ -98,15 +98,16 @@ def static_call(of: TypeLiteral, name: str, given: list[PSValue]) -> PSValue:
             if trouble.name != "NotFollowed" or not harmless or any(isinstance(each, ScriptBlock) for each in given):
                 raise
     elif low == "new":
-        return new_object(text_of(of) if full.startswith("system.") else of.name, given)
+        return new_object(to_ps_string(of) if full.startswith("system.") else of.name, given)
     elif low == "parse" and len(given) == 1 and full != "system.boolean":
-        return convert(text_of(of), given[0])
+        return convert(to_ps_string(of), given[0])
     elif low == "tryparse" and len(given) == 2 and isinstance(given[1], Reference) and "int" in full.rpartition(".")[2]:
-        return _try_parse(text_of(of), text_of(given[0]), given[1])
+        return _try_parse(to_ps_string(of), to_ps_string(given[0]), given[1])
     if harmless:
-        return opaque_types.method_result(text_of(of), name, given)
+        return opaque_types.method_result(to_ps_string(of), name, given)
     raise ScriptError(
-        "MethodNotFound", f"Method invocation failed because [{text_of(of)}] does not contain a method named '{name}'."
+        "MethodNotFound",
+        f"Method invocation failed because [{to_ps_string(of)}] does not contain a method named '{name}'.",
     )
 
 
@@ -138,9 +139,9 @@ def new_object(kind: str, given: list[PSValue]) -> PSValue:
         pairs = given[0].pairs() if given and isinstance(given[0], Hashtable) else ()
         return unknown or Hashtable(pairs, ordered="ordered" in low, cased=True, generic="[" in low)
     if low.removeprefix("system.") == "version" and given:
-        return unknown or values.version(".".join(map(text_of, given)))
+        return unknown or values.version(".".join(map(to_ps_string, given)))
     if low.endswith("exception"):
-        text = unknown.why if unknown else text_of(given[0]) if given else ""
+        text = unknown.why if unknown else to_ps_string(given[0]) if given else ""
         name = values.ALIASES.get(low, kind)
         return PSObject(name, (("Message", unknown or text),), f"{name}: {text}")
     if low.endswith(("psobject", "pscustomobject")) or low == "system.object":
@@ -153,9 +154,9 @@ def new_object(kind: str, given: list[PSValue]) -> PSValue:
         }
         return TimeSpan(int(sum(part * unit for part, unit in zip(given, units.get(len(given), ()), strict=False))))
     if low.endswith("windowsprincipal") and unknown is None:
-        return administrator()
+        return make_admin_identity()
     if low in ("string", "system.string") and len(given) < 3 and not any(isinstance(each, list) for each in given):
-        return text_of(given[0]) * (convert("int", given[1]) if len(given) > 1 else 1) if given else ""
+        return to_ps_string(given[0]) * (convert("int", given[1]) if len(given) > 1 else 1) if given else ""
     raise ScriptError("TypeNotFound", f"Cannot find type [{kind}].", why=f"creating a [{kind}] object is not supported")
 
 
@@ -167,7 +168,7 @@ def _extreme(pick: Callable[..., PSValue]) -> Callable[..., PSValue]:
     return lambda one, other: pick(values.as_number(one), values.as_number(other))
 
 
-def match_object(found: re.Match[str] | None) -> PSObject:
+def to_dotnet_match(found: re.Match[str] | None) -> PSObject:
     """Convert a Python match to a .NET Match object with its groups."""
     of = "System.Text.RegularExpressions."
     names = {} if found is None else {place: name for name, place in found.re.groupindex.items()}
@@ -184,14 +185,14 @@ def match_object(found: re.Match[str] | None) -> PSObject:
 
 def _is_cased(options: tuple[PSValue, ...]) -> bool:
     """Whether a regular expression with these RegexOptions is case-sensitive. Other options are not supported."""
-    named = [text_of(each).lower() for each in options]
+    named = [to_ps_string(each).lower() for each in options]
     if named not in ([], ["none"], ["ignorecase"]):
         raise TypeError
     return named != ["ignorecase"]
 
 
 def _to_int32(value: PSValue, base: int = 10) -> PSValue:
-    number = int(text_of(value), base) if isinstance(value, str) else value
+    number = int(to_ps_string(value), base) if isinstance(value, str) else value
     return convert("int", number - 2**32 if base != 10 and 2**31 <= number < 2**32 else number)
 
 
@@ -204,13 +205,13 @@ def _to_boolean(value: PSValue) -> bool:
 def _compare(one: PSValue, other: PSValue, how: PSValue = False) -> int:
     if not isinstance(how, bool) and builtin_methods.fold_case(one, (how,)) != builtin_methods.fold_case(other, (how,)):
         raise TypeError
-    return operators.order_texts(
+    return operators.compare_strings(
         builtin_methods.fold_case(one, (how,)), builtin_methods.fold_case(other, (how,)), cased=True
     )
 
 
 def _combine(*parts: PSValue) -> str:
-    return ntpath.join(*map(text_of, parts))
+    return ntpath.join(*map(to_ps_string, parts))
 
 
 def _round(value: PSValue, digits: PSValue = 0) -> float:
@@ -229,43 +230,47 @@ _STATIC: dict[tuple[str, str], Callable[..., PSValue]] = {
     ("math", "truncate"): lambda value: float(math.trunc(values.as_number(value))),
     ("math", "pow"): lambda value, power: float(values.as_number(value)) ** float(values.as_number(power)),
     ("math", "sqrt"): lambda value: math.sqrt(values.as_number(value)),
-    ("string", "isnullorempty"): lambda text: not text_of(text),
-    ("string", "isnullorwhitespace"): lambda text: not text_of(text).strip(),
-    ("string", "join"): lambda by, *items: text_of(by).join(
-        text_of(item) for item in (items[0] if len(items) == 1 and isinstance(items[0], list) else items)
+    ("string", "isnullorempty"): lambda text: not to_ps_string(text),
+    ("string", "isnullorwhitespace"): lambda text: not to_ps_string(text).strip(),
+    ("string", "join"): lambda by, *items: to_ps_string(by).join(
+        to_ps_string(item) for item in (items[0] if len(items) == 1 and isinstance(items[0], list) else items)
     ),
     ("string", "format"): lambda template, *given: format_string(
-        text_of(template), list(given[0]) if len(given) == 1 and isinstance(given[0], list) else list(given)
+        to_ps_string(template), list(given[0]) if len(given) == 1 and isinstance(given[0], list) else list(given)
     ),
-    ("string", "concat"): lambda *items: "".join(text_of(item, "") for item in items),
+    ("string", "concat"): lambda *items: "".join(to_ps_string(item, "") for item in items),
     ("string", "equals"): lambda one, other, *how: (
         builtin_methods.fold_case(one, how) == builtin_methods.fold_case(other, how)
     ),
     ("string", "compare"): _compare,
     ("convert", "toint32"): _to_int32,
     ("convert", "toint64"): lambda value, base=10: (
-        Int64(int(text_of(value), base)) if isinstance(value, str) else convert("long", value)
+        Int64(int(to_ps_string(value), base)) if isinstance(value, str) else convert("long", value)
     ),
     ("convert", "tostring"): lambda value, base=10: _in_base(value, base),
     ("convert", "toboolean"): _to_boolean,
-    ("boolean", "parse"): lambda text: _to_boolean(text_of(text)),
+    ("boolean", "parse"): lambda text: _to_boolean(to_ps_string(text)),
     ("collections.hashtable", "synchronized"): lambda table: table,
     ("convert", "tobyte"): lambda value, base=10: convert(
-        "byte", int(text_of(value), base) if isinstance(value, str) else value
+        "byte", int(to_ps_string(value), base) if isinstance(value, str) else value
     ),
-    ("regex", "escape"): lambda text: re.sub(r"([\\*+?|{\[()^$.# ])", r"\\\1", text_of(text)),
+    ("regex", "escape"): lambda text: re.sub(r"([\\*+?|{\[()^$.# ])", r"\\\1", to_ps_string(text)),
     ("regex", "ismatch"): lambda text, pattern, *how: operators.regex_search(text, pattern, _is_cased(how)) is not None,
     ("regex", "replace"): lambda text, pattern, by, *how: operators.binary(
         "creplace" if _is_cased(how) else "replace", text, Array([pattern, by])
     ),
-    ("regex", "match"): lambda text, pattern, *how: match_object(operators.regex_search(text, pattern, _is_cased(how))),
+    ("regex", "match"): lambda text, pattern, *how: to_dotnet_match(
+        operators.regex_search(text, pattern, _is_cased(how))
+    ),
     ("regex", "matches"): lambda text, pattern, *how: Array(
-        map(match_object, operators.compile_regex(text_of(pattern), _is_cased(how)).finditer(text_of(text)))
+        map(
+            to_dotnet_match, operators.compile_regex(to_ps_string(pattern), _is_cased(how)).finditer(to_ps_string(text))
+        )
     ),
     ("regex", "split"): lambda text, pattern, *how: operators.binary(
         "csplit" if _is_cased(how) else "split", text, pattern
     ),
-    ("security.principal.windowsidentity", "getcurrent"): administrator,
+    ("security.principal.windowsidentity", "getcurrent"): make_admin_identity,
     ("guid", "newguid"): lambda: Assumed(
         "00000000-0000-4000-8000-000000000001", "depends on a random GUID", marks=True
     ),
@@ -275,21 +280,21 @@ _STATIC: dict[tuple[str, str], Callable[..., PSValue]] = {
     ("timespan", "frommilliseconds"): _span_of(1000),
     ("timespan", "fromdays"): _span_of(86_400_000_000),
     ("io.path", "combine"): _combine,
-    ("io.path", "getfilename"): lambda path: ntpath.basename(text_of(path)),
-    ("io.path", "getfilenamewithoutextension"): lambda path: ntpath.splitext(ntpath.basename(text_of(path)))[0],
-    ("io.path", "getextension"): lambda path: ntpath.splitext(text_of(path))[1],
-    ("io.path", "getdirectoryname"): lambda path: ntpath.dirname(text_of(path)),
+    ("io.path", "getfilename"): lambda path: ntpath.basename(to_ps_string(path)),
+    ("io.path", "getfilenamewithoutextension"): lambda path: ntpath.splitext(ntpath.basename(to_ps_string(path)))[0],
+    ("io.path", "getextension"): lambda path: ntpath.splitext(to_ps_string(path))[1],
+    ("io.path", "getdirectoryname"): lambda path: ntpath.dirname(to_ps_string(path)),
     ("io.path", "gettemppath"): lambda: f"{TEMP}\\",
     ("io.path", "gettempfilename"): lambda: TEMP_FILE,
-    ("char", "isdigit"): lambda char: text_of(char).isdigit(),
-    ("char", "isletter"): lambda char: text_of(char).isalpha(),
+    ("char", "isdigit"): lambda char: to_ps_string(char).isdigit(),
+    ("char", "isletter"): lambda char: to_ps_string(char).isalpha(),
     ("array", "reverse"): lambda items: items.reverse() or NOTHING,
-    ("array", "indexof"): builtin_methods.index_of,
+    ("array", "indexof"): builtin_methods.find_item_index,
 }
 
 
 def _in_base(value: PSValue, base: int) -> str:
     if base == 10:
-        return text_of(value)
+        return to_ps_string(value)
     whole = convert("long", value) % 2 ** (32 if type(value) is int else 64)
     return format(whole, "box"[(2, 8, 16).index(base)])

@@ -15,7 +15,7 @@ from decimal import Decimal, InvalidOperation
 from typing import Any, TypeAlias
 
 from failsim.shells.powershell.runtime import enumerations
-from failsim.shells.powershell.runtime.enumerations import Member
+from failsim.shells.powershell.runtime.enumerations import EnumMember
 
 PSValue: TypeAlias = Any
 """A run-time value: None, a bool, number, string or date, or a class from this module. Not checked by mypy."""
@@ -141,10 +141,10 @@ class Hashtable:
             self.put(key, value)
 
     def _slot(self, key: PSValue) -> object:
-        return str(key) if self.cased and isinstance(key, str) else hash_key(key)
+        return str(key) if self.cased and isinstance(key, str) else normalize_hash_key(key)
 
     def get(self, key: PSValue) -> PSValue:
-        return or_null(self.held(key))
+        return nothing_to_null(self.held(key))
 
     def held(self, key: PSValue) -> PSValue:
         """The value as it was stored, which may be NOTHING."""
@@ -176,7 +176,7 @@ class Hashtable:
         """Return the keys and values. Raises UnknownValueError."""
         if self.unknown is not None:
             raise UnknownValueError(self.unknown)
-        return ((key, or_null(value)) for key, value in self.items.values())
+        return ((key, nothing_to_null(value)) for key, value in self.items.values())
 
     def view(self, *, of_values: bool) -> Array:
         """Its `Keys` or its `Values`."""
@@ -204,7 +204,7 @@ class PSObject:
         self.text = text
 
     def get(self, name: str) -> PSValue:
-        return or_null(self.held(name))
+        return nothing_to_null(self.held(name))
 
     def held(self, name: str) -> PSValue:
         """The value as it was stored, which may be NOTHING."""
@@ -220,7 +220,7 @@ class PSObject:
 
     def pairs(self) -> list[tuple[str, PSValue]]:
         """The properties that a script can see."""
-        return [(name, or_null(value)) for name, value in self.members.values() if not name.startswith("*")]
+        return [(name, nothing_to_null(value)) for name, value in self.members.values() if not name.startswith("*")]
 
 
 OPAQUE = "*opaque"
@@ -342,7 +342,7 @@ class UnknownValueError(Exception):
         super().__init__(value.why)
 
 
-def not_modelled(what: str) -> UnknownValueError:
+def not_modelled_error(what: str) -> UnknownValueError:
     """The exception for something that PowerShell can compute and this interpreter cannot."""
     return UnknownValueError(Unknown(f"depends on {what}, which is not supported"))
 
@@ -359,12 +359,12 @@ class Nothing:
 NOTHING = Nothing()
 
 
-def or_null(value: PSValue) -> PSValue:
+def nothing_to_null(value: PSValue) -> PSValue:
     """The value, with `$null` for the output of an empty pipeline."""
     return None if value is NOTHING else value
 
 
-def hash_key(key: object) -> object:
+def normalize_hash_key(key: object) -> object:
     """Normalize a key for hashtable lookup."""
     if isinstance(key, str):
         return ("char", str(key)) if isinstance(key, Char) else key.lower()
@@ -432,16 +432,16 @@ def type_name(value: PSValue) -> str:
         return "List`1"
     if isinstance(value, Hashtable) and value.ordered:
         return "OrderedDictionary"
-    if isinstance(value, PSObject | Member):
-        return full_name(value).rpartition(".")[2]
+    if isinstance(value, PSObject | EnumMember):
+        return get_full_type_name(value).rpartition(".")[2]
     return _SHORT.get(type(value), type(value).__name__)
 
 
-def full_name(value: PSValue) -> str:
+def get_full_type_name(value: PSValue) -> str:
     """Return `.GetType().FullName`."""
     if isinstance(value, PSObject):
         return value.kind
-    if isinstance(value, Member):
+    if isinstance(value, EnumMember):
         return value.of
     if isinstance(value, Hashtable):
         return ALIASES["ordered" if value.ordered else "hashtable"]
@@ -462,7 +462,7 @@ def short_type_name(name: str) -> str:
 # --- texts --------------------------------------------------------------------------------------------------
 
 
-def text_of(value: PSValue, joint: str = " ") -> str:
+def to_ps_string(value: PSValue, joint: str = " ") -> str:
     """Convert a value to a string, as `"$value"` does."""
     match value:
         case None | Nothing():
@@ -478,9 +478,9 @@ def text_of(value: PSValue, joint: str = " ") -> str:
         case Decimal():
             return format(value, "f")
         case list():
-            return joint.join(map(nested_text, value))
+            return joint.join(map(format_nested_value, value))
         case PSObject():
-            return object_text(value)
+            return format_ps_object(value)
         case TypeLiteral():
             return ALIASES.get(value.name.lower(), value.name)
         case ScriptBlock():
@@ -492,31 +492,31 @@ def text_of(value: PSValue, joint: str = " ") -> str:
 
             return format_date(value, "MM/dd/yyyy HH:mm:ss")
         case TimeSpan():
-            return span_text(value)
+            return format_timespan(value)
         case Unknown():
             raise UnknownValueError(value)
-    return full_name(value)
+    return get_full_type_name(value)
 
 
-def object_text(value: PSObject) -> str:
+def format_ps_object(value: PSObject) -> str:
     if value.text is not None:
         return value.text
     if value.kind == CUSTOM:
-        inner = "; ".join(f"{name}={nested_text(each)}" for name, each in value.pairs())
+        inner = "; ".join(f"{name}={format_nested_value(each)}" for name, each in value.pairs())
         return f"@{{{inner}}}"
     if value.has(OPAQUE):
-        raise not_modelled(f"converting [{type_name(value)}] to a string")
+        raise not_modelled_error(f"converting [{type_name(value)}] to a string")
     return value.kind
 
 
-def nested_text(value: PSValue) -> str:
+def format_nested_value(value: PSValue) -> str:
     """Return the string form of a value that is nested in an object or array."""
     if isinstance(value, PSObject) and value.kind == CUSTOM:
         return ""
-    return full_name(value) if isinstance(value, list) else text_of(value)
+    return get_full_type_name(value) if isinstance(value, list) else to_ps_string(value)
 
 
-def span_text(value: TimeSpan) -> str:
+def format_timespan(value: TimeSpan) -> str:
     length = int(value.length)
     sign, length = ("-" if length < 0 else ""), abs(length)
     days, rest = divmod(length, 86_400_000_000)
@@ -557,7 +557,7 @@ def truth(value: PSValue) -> bool:
             return False
         case Char():
             return value != "\0"
-        case Member():
+        case EnumMember():
             if not value.number:  # undocumented
                 raise UnknownValueError(
                     Unknown(f"depends on whether the enum value {value} (0) counts as true, which is undocumented")
@@ -595,7 +595,7 @@ def parse_number(text: str) -> int | float | None:
     if _REAL.fullmatch(text):
         return float(text.replace(",", ""))
     if re.fullmatch(r"\s*[-+]?[0-9.]+[kmgtp]b\s*", text, re.IGNORECASE):
-        raise not_modelled(f"the conversion of '{text}' to a number")
+        raise not_modelled_error(f"the conversion of '{text}' to a number")
     return None
 
 
@@ -617,14 +617,14 @@ def as_number(value: PSValue, wanted: str = "System.Int32") -> PSValue:
             return int(value)
         case Char():
             return ord(value)
-        case Member():
+        case EnumMember():
             return value.number
         case Assumed():
             raise UnknownValueError(Unknown(value.why))
         case str():
             found = parse_number(value)
             if found is None:
-                raise cannot_convert(value, wanted)
+                raise conversion_error(value, wanted)
             return found
         case int() | float() | Decimal():
             return value
@@ -635,17 +635,17 @@ def as_number(value: PSValue, wanted: str = "System.Int32") -> PSValue:
     return None
 
 
-def cannot_convert(value: PSValue, wanted: str) -> ScriptError:
+def conversion_error(value: PSValue, wanted: str) -> ScriptError:
     """Return the error for a failed conversion."""
     name = "InvalidCastFromStringToInteger" if isinstance(value, str) else "ConvertToFinalInvalidCastException"
     if isinstance(value, str) and wanted in ("System.Double", "System.Single"):
         name = "InvalidCastFromStringToDoubleOrSingle"
     reason = '. Error: "Input string was not in a correct format."' if isinstance(value, str) else "."
-    described = f'value "{text_of(value)}"' if not isinstance(value, list | PSObject | Hashtable) else "the value"
+    described = f'value "{to_ps_string(value)}"' if not isinstance(value, list | PSObject | Hashtable) else "the value"
     return ScriptError(name, f'Cannot convert {described} to type "{wanted}"{reason}')
 
 
-def rounded(number: float | Decimal) -> int:
+def round_half_even(number: float | Decimal) -> int:
     """Round to the nearest integer, with ties to even."""
     return round(number)
 
@@ -656,14 +656,14 @@ def to_integer(value: PSValue, kind: type, name: str) -> int:
     if number is None:
         if isinstance(value, list) and len(value) == 1:
             return to_integer(value[0], kind, name)
-        raise cannot_convert(value, name)
+        raise conversion_error(value, name)
     if isinstance(number, float | Decimal):
         if not math.isfinite(number):
-            raise cannot_convert(value, name)
-        number = rounded(number)
+            raise conversion_error(value, name)
+        number = round_half_even(number)
     low, high = INTEGER_RANGES[kind]
     if not low <= number <= high:
-        text = f'Cannot convert value "{text_of(value)}" to type "{name}": it is too large or too small.'
+        text = f'Cannot convert value "{to_ps_string(value)}" to type "{name}": it is too large or too small.'
         raise ScriptError("InvalidCastIConvertible", text, "System.Management.Automation.PSInvalidCastException")
     whole: int = kind(number)
     return whole
@@ -709,7 +709,7 @@ def convert(name: str, value: PSValue) -> PSValue:
             return to_integer(value, whole, known)
     match low:
         case "system.string":
-            return value if isinstance(value, Assumed) else text_of(value)
+            return value if isinstance(value, Assumed) else to_ps_string(value)
         case "system.boolean":
             return truth(value)
         case "system.double" | "system.single":
@@ -717,14 +717,14 @@ def convert(name: str, value: PSValue) -> PSValue:
             if number is None:
                 if isinstance(value, list) and len(value) == 1:
                     return convert(name, value[0])
-                raise cannot_convert(value, full)
+                raise conversion_error(value, full)
             return float(number) if low == "system.double" else Single(number)
         case "system.decimal":
             number = as_number(value, full)
             if number is None:
-                raise cannot_convert(value, full)
+                raise conversion_error(value, full)
             try:
-                return Decimal(text_of(value).strip() or "0") if isinstance(value, str) else Decimal(str(number))
+                return Decimal(to_ps_string(value).strip() or "0") if isinstance(value, str) else Decimal(str(number))
             except InvalidOperation:
                 return Decimal(str(number))
         case "system.char":
@@ -733,7 +733,7 @@ def convert(name: str, value: PSValue) -> PSValue:
             if isinstance(value, int) and not isinstance(value, bool) and 0 <= value < 65536:
                 return Char(chr(value))
             raise ScriptError(
-                "InvalidCastParseTargetInvocation", f'Cannot convert value "{text_of(value)}" to type "{full}".'
+                "InvalidCastParseTargetInvocation", f'Cannot convert value "{to_ps_string(value)}" to type "{full}".'
             )
         case "system.array" if isinstance(value, list) and getattr(value, "of", "") == KEYS:
             return Array(value)
@@ -756,13 +756,13 @@ def convert(name: str, value: PSValue) -> PSValue:
         case "system.collections.hashtable":
             if value is None or isinstance(value, Hashtable):
                 return Hashtable(_stored(value)) if value is not None and value.ordered else value
-            raise cannot_convert(value, full)
+            raise conversion_error(value, full)
         case "system.collections.arraylist":
             return ArrayList(unroll(value) if value is not None else ())
         case "system.datetime":
             from failsim.shells.powershell.runtime.dates import parse_date  # noqa: PLC0415 - needs the calendar
 
-            return value if isinstance(value, Date) else parse_date(text_of(value))
+            return value if isinstance(value, Date) else parse_date(to_ps_string(value))
         case "system.timespan":
             if isinstance(value, TimeSpan):
                 return value
@@ -772,35 +772,37 @@ def convert(name: str, value: PSValue) -> PSValue:
                 return TimeSpan((((days * 24 + hours) * 60 + minutes) * 60 + seconds) * 1_000_000)
             return TimeSpan(int(as_number(value) or 0) * (864_000_000_000 if isinstance(value, str) else 1) // 10)
         case "system.type":
-            if "." in text_of(value) and not text_of(value).lower().startswith(("system.", "microsoft.")):
-                raise cannot_convert(value, full)  # a type that requires Add-Type
-            return value if isinstance(value, TypeLiteral) else TypeLiteral(text_of(value))
+            if "." in to_ps_string(value) and not to_ps_string(value).lower().startswith(("system.", "microsoft.")):
+                raise conversion_error(value, full)  # a type that requires Add-Type
+            return value if isinstance(value, TypeLiteral) else TypeLiteral(to_ps_string(value))
         case "system.ref":
             return value if isinstance(value, Reference) else Reference({"": value}, "")
     if low.startswith(("system.collections.generic.list[", "system.list[")):
         inner = name[name.index("[") + 1 : -1]
         return ArrayList((convert(inner, item) for item in unroll(value)) if value is not None else (), inner)
     if low == "system.version":
-        return version(text_of(value))
+        return version(to_ps_string(value))
     if isinstance(value, PSObject) and value.kind.lower().endswith(low.rpartition(".")[2]):
         return value
     if low.endswith((".pscredential", ".securestring")):
         return None if value is None else Unknown("depends on a credential, which is unknown")
     usual = _USUAL_FORMS.get(low.removeprefix("system."))
     if usual is not None:
-        if not re.fullmatch(usual, text_of(value), re.IGNORECASE | re.DOTALL):
-            raise not_modelled(f"the conversion of '{text_of(value)}' to [{name}]")
-        return PSObject(full, (), text_of(value))
+        if not re.fullmatch(usual, to_ps_string(value), re.IGNORECASE | re.DOTALL):
+            raise not_modelled_error(f"the conversion of '{to_ps_string(value)}' to [{name}]")
+        return PSObject(full, (), to_ps_string(value))
     if low in ("system.wmiclass", "system.wmi", "system.wmisearcher", "system.adsi"):
         return Unknown(f"depends on a [{name}] object, which is not simulated")
     if enumerations.find(name) is not None:
-        found = enumerations.member(name, text_of(value if not isinstance(value, Member) else value.number))
-        if found is None and (not text_of(value).isalpha() or enumerations.is_member_prefix(name, text_of(value))):
-            raise not_modelled(
-                f"the conversion of '{text_of(value)}' to [{short_type_name(name)}]"
+        found = enumerations.member(name, to_ps_string(value if not isinstance(value, EnumMember) else value.number))
+        if found is None and (
+            not to_ps_string(value).isalpha() or enumerations.is_member_prefix(name, to_ps_string(value))
+        ):
+            raise not_modelled_error(
+                f"the conversion of '{to_ps_string(value)}' to [{short_type_name(name)}]"
             )  # flags, or an abbreviation
         if found is None:
-            raise cannot_convert(value, name)
+            raise conversion_error(value, name)
         return found
     raise ScriptError("TypeNotFound", f"Unable to find type [{name}].", why=f"type [{name}] is not supported")
 
@@ -811,7 +813,7 @@ def _stored(table: Hashtable) -> list[tuple[PSValue, PSValue]]:
 
 def _custom(table: Hashtable) -> PSObject:
     """`[pscustomobject]@{ ... }`; `PSTypeName` names the type and is no property."""
-    named = ((text_of(key), value) for key, value in _stored(table))
+    named = ((to_ps_string(key), value) for key, value in _stored(table))
     return PSObject(CUSTOM, (pair for pair in named if pair[0].lower() != "pstypename"))
 
 
@@ -839,23 +841,23 @@ def is_instance(value: PSValue, name: str) -> bool:
     if full == "system.array":
         return isinstance(value, Array) and value.of != KEYS
     if full == "system.collections.ienumerable":
-        return isinstance(value, list | Hashtable | str) and not isinstance(value, Member | Char)
+        return isinstance(value, list | Hashtable | str) and not isinstance(value, EnumMember | Char)
     if full in (CUSTOM.lower(), "system.management.automation.psobject"):
         return isinstance(value, PSObject)
     if full in ("system.collections.idictionary", "system.idictionary"):
         return isinstance(value, Hashtable)
     if re.fullmatch("I[A-Z][a-z].*", name.partition("[")[0].rpartition(".")[2]) or full == "system.enum":
-        raise not_modelled(f"a test of [{type_name(value)}] against the type [{name}]")
+        raise not_modelled_error(f"a test of [{type_name(value)}] against the type [{name}]")
     if full == "system.valuetype":
         return isinstance(value, bool | int | float | Decimal | Char)
     if full == "system.exception":
         return isinstance(value, PSObject) and value.kind.endswith("Exception")
-    return full_name(value).lower() == full or type_name(value).lower() == full.rpartition(".")[2]
+    return get_full_type_name(value).lower() == full or type_name(value).lower() == full.rpartition(".")[2]
 
 
 def comparable_text(value: PSValue) -> str:
     """Return any value as a string for comparing two runs, or `?` if it is unknown."""
     try:
-        return "?" if type(value) is Unknown else text_of(value)
+        return "?" if type(value) is Unknown else to_ps_string(value)
     except (UnknownValueError, ScriptError):
         return "?"

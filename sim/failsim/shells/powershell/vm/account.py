@@ -10,9 +10,9 @@ from collections.abc import Iterator
 
 from failsim.history.account import Entry, Status
 from failsim.shells.powershell.library import side_effects
-from failsim.shells.powershell.runtime.command_sites import BODY, COMMAND, plain_name, site_numbers
-from failsim.shells.powershell.runtime.coverage import Evidence, reason_for
-from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.command_sites import BODY, COMMAND, site_numbers, strip_scope_prefix
+from failsim.shells.powershell.runtime.coverage import SourceCoverage, get_site_reason
+from failsim.shells.powershell.runtime.state import PSState
 from failsim.shells.powershell.runtime.values import PSValue
 from failsim.shells.reasons import Reason
 
@@ -28,7 +28,7 @@ _PER_CALL = ("_", "psitem", "args", "input", "matches")
 """Variables that PowerShell sets for each call, item or match."""
 
 
-def entries(shell: Shell) -> list[Entry]:
+def entries(shell: PSState) -> list[Entry]:
     """Return the unresolved and unreached commands of a finished script and of the files that it called."""
     return list(dict.fromkeys(_ReportBuilder(shell).entries()))
 
@@ -36,14 +36,14 @@ def entries(shell: Shell) -> list[Entry]:
 class _ReportBuilder:
     """Report builder. `changing`: per source, the points that could change something, given the script's values."""
 
-    def __init__(self, shell: Shell) -> None:
+    def __init__(self, shell: PSState) -> None:
         self.shell = shell
         self.all = list(shell.evidence.values())
-        self.changing = side_effects.changing_points(shell, [each.source for each in self.all], self._constant)
+        self.changing = side_effects.find_changing_sites(shell, [each.source for each in self.all], self._constant)
 
     def _constant(self, name: str) -> PSValue:
         """Return the value of a variable that the script sets only once."""
-        plain = plain_name(name)
+        plain = strip_scope_prefix(name)
         count = sum(each.source.inventory.assignments.get(plain, 0) for each in self.all)
         if count > 1 or plain in _PER_CALL:
             return side_effects.ANYTHING
@@ -64,11 +64,11 @@ class _ReportBuilder:
                 for number in list(site_numbers(evidence.owed & ~evidence.covered))[:1]:
                     yield _entry(evidence, number, (Status.UNRESOLVED, _NO_EVIDENCE))
 
-    def _finding(self, evidence: Evidence, number: int) -> Finding | None:
+    def _finding(self, evidence: SourceCoverage, number: int) -> Finding | None:
         """Return the status of a point that could change something, or None if it needs no entry."""
         found = self._status(evidence, number, frozenset())
         point = evidence.source.inventory.points[number]
-        if found is not None and point.kind == COMMAND and self._never_ran(side_effects.called_name(point.node)):
+        if found is not None and point.kind == COMMAND and self._never_ran(side_effects.get_called_name(point.node)):
             return None  # the commands in the function are listed instead of its call
         return found
 
@@ -81,13 +81,13 @@ class _ReportBuilder:
         ]
         return bool(bodies) and not any(bodies)
 
-    def _status(self, evidence: Evidence, number: int, seen: frozenset[str]) -> Finding | None:
+    def _status(self, evidence: SourceCoverage, number: int, seen: frozenset[str]) -> Finding | None:
         """Return the status of any point. `seen`: the functions whose callers are being examined."""
-        if why := reason_for(number, evidence.missed):
+        if why := get_site_reason(number, evidence.missed):
             return Status.UNRESOLVED, why
         if evidence.executed >> number & 1:
             return None
-        if why := reason_for(number, evidence.skipped):
+        if why := get_site_reason(number, evidence.skipped):
             idle = _idle_block(evidence, number)
             return (Status.NOT_REACHED, why) if idle is None else self._of_body(evidence, idle, seen)
         if evidence.covered >> number & 1:
@@ -99,7 +99,7 @@ class _ReportBuilder:
             return Status.UNRESOLVED, _NO_EVIDENCE
         return self._of_body(evidence, body, seen)
 
-    def _of_body(self, evidence: Evidence, body: int, seen: frozenset[str]) -> Finding | None:
+    def _of_body(self, evidence: SourceCoverage, body: int, seen: frozenset[str]) -> Finding | None:
         """Explain why a function or script block never ran, based on the commands that use it."""
         point = evidence.source.inventory.points[body]
         assert point.kind == BODY
@@ -122,14 +122,14 @@ class _ReportBuilder:
         worst = [each for each in found if each is not None and each[0] is Status.UNRESOLVED]
         return worst[0] if worst else None if None in found else found[0]
 
-    def _of_use(self, evidence: Evidence, use: int, seen: frozenset[str]) -> Finding | None:
+    def _of_use(self, evidence: SourceCoverage, use: int, seen: frozenset[str]) -> Finding | None:
         found = self._status(evidence, use, seen)
         if found is None and evidence.executed >> use & 1:
             where = evidence.source.location(evidence.source.inventory.points[use].node.at)
             return Status.UNRESOLVED, f"it is in a function or script block that {where} refers to but did not run"
         return found
 
-    def _unused(self, evidence: Evidence, name: str) -> Finding | None:
+    def _unused(self, evidence: SourceCoverage, name: str) -> Finding | None:
         if name.startswith("$"):
             return Status.UNRESOLVED, _NEVER_RUN
         surroundings = self.shell.surroundings
@@ -141,7 +141,7 @@ class _ReportBuilder:
         return Status.NOT_REACHED, f"the function {evidence.source.functions.get(name, name)} is never called"
 
 
-def _idle_block(evidence: Evidence, number: int) -> int | None:
+def _idle_block(evidence: SourceCoverage, number: int) -> int | None:
     """Return the enclosing script block that was created but never run, if any."""
     body = evidence.source.inventory.points[number].owner
     while body is not None and not (evidence.created & ~evidence.executed) >> body & 1:
@@ -149,7 +149,7 @@ def _idle_block(evidence: Evidence, number: int) -> int | None:
     return body
 
 
-def _entry(evidence: Evidence, number: int, finding: Finding) -> Entry:
+def _entry(evidence: SourceCoverage, number: int, finding: Finding) -> Entry:
     source = evidence.source
     node = source.inventory.points[number].node
     return Entry(finding[0], source.location(node.at), side_effects.source_text(source, node), finding[1])

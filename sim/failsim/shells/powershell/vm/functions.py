@@ -18,7 +18,7 @@ from failsim.shells.powershell.runtime.binding import (
 )
 from failsim.shells.powershell.runtime.compiler import Code, Parameter
 from failsim.shells.powershell.runtime.enumerations import KNOWN_ENUMS
-from failsim.shells.powershell.runtime.frames import Invocation, Scope, Stage
+from failsim.shells.powershell.runtime.frames import Invocation, PipelineStage, Scope
 from failsim.shells.powershell.runtime.parameters import (
     ExtraArgument,
     NumberArgument,
@@ -26,7 +26,7 @@ from failsim.shells.powershell.runtime.parameters import (
     binding_error,
     convert_argument,
 )
-from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.state import PSState
 from failsim.shells.powershell.runtime.values import (
     CMDLET,
     INPUT,
@@ -38,12 +38,12 @@ from failsim.shells.powershell.runtime.values import (
     PSValue,
     ScriptError,
     Switch,
-    text_of,
+    to_ps_string,
     truth,
 )
 
 
-def begin(shell: Shell, stage: Stage, code: Code, piped: bool) -> None:
+def begin(shell: PSState, stage: PipelineStage, code: Code, piped: bool) -> None:
     """Bind the arguments and run the `begin` block. Raises ScriptError."""
     stage.does, stage.where, stage.waiting = "function", code, (code,)
     outer = shell.run_frame().scope
@@ -80,7 +80,7 @@ def _is_called_like_a_method(call: Invocation) -> bool:
 
 
 def bind(
-    shell: Shell, stage: Stage, code: Code, scope: Scope, *, piped: bool
+    shell: PSState, stage: PipelineStage, code: Code, scope: Scope, *, piped: bool
 ) -> tuple[list[Parameter], list[Parameter]]:
     """Bind parameters in a scope. Return the bound ones and the missing mandatory ones. Raises ScriptError."""
     loose, named = _split_arguments(shell, stage, code)
@@ -95,12 +95,12 @@ def bind(
     scope.variables["psboundparameters"] = Hashtable(in_order, generic=True)
     given = [each.name.lower() for each in bound]
     filled = [each.name.lower() for each in code.parameters if piped and (each.piped or each.piped_by_name)]
-    selected = parameter_sets.selected_set(code, given, filled)
+    selected = parameter_sets.select_parameter_set(code, given, filled)
     if selected is None:
         raise binding_error("the arguments do not match exactly one parameter set")
     if code.bound:
         scope.variables["pscmdlet"] = PSObject(CMDLET, (("ParameterSetName", selected),), CMDLET)
-    return bound, parameter_sets.missing_mandatory(code, selected, (*given, *filled))
+    return bound, parameter_sets.find_missing_mandatory(code, selected, (*given, *filled))
 
 
 _PREFERENCES = {
@@ -115,7 +115,7 @@ def _by_name(action: PSValue) -> PSValue:
     """Return the full name of an action preference that is given as a number or abbreviated."""
     if type(action) not in (str, int):
         return action
-    names, given = KNOWN_ENUMS["System.Management.Automation.ActionPreference"], text_of(action).lower()
+    names, given = KNOWN_ENUMS["System.Management.Automation.ActionPreference"], to_ps_string(action).lower()
     return next(
         (name for name, number in names.items() if name.lower().startswith(given) or given == str(number)), action
     )
@@ -126,7 +126,7 @@ def _common(named: dict[str, PSValue]) -> list[tuple[str, PSValue]]:
     return [(name, value) for name, value in named.items() if name != name.lower()]
 
 
-def _split_arguments(shell: Shell, stage: Stage, code: Code) -> tuple[list[PSValue], dict[str, PSValue]]:
+def _split_arguments(shell: PSState, stage: PipelineStage, code: Code) -> tuple[list[PSValue], dict[str, PSValue]]:
     """Split a call's arguments into positional and named ones. Raises ScriptError."""
     loose: list[PSValue] = []
     named: dict[str, PSValue] = {}
@@ -177,7 +177,7 @@ def _parameter_of(code: Code, name: str) -> Parameter | None:
     return begun[0] if begun else None
 
 
-def process_input(shell: Shell, stage: Stage, item: PSValue) -> None:
+def process_input(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Process one pipeline object, or run without input if `item` is NOTHING. Raises ScriptError."""
     code, scope = stage.where, stage.scope
     assert code is not None
@@ -211,7 +211,7 @@ def process_input(shell: Shell, stage: Stage, item: PSValue) -> None:
         validate(shell, parameter, scope.variables[parameter.name.lower()], stage.call.line)
 
 
-def finish(shell: Shell, stage: Stage) -> None:
+def run_end_block(shell: PSState, stage: PipelineStage) -> None:
     """Run the `end` block."""
     code, scope = stage.where, stage.scope
     assert code is not None

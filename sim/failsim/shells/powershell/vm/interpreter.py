@@ -11,15 +11,15 @@ from failsim.history.account import Entry, Location, Status
 from failsim.shells.powershell.library import jobs, side_effects, skipped
 from failsim.shells.powershell.runtime.compiler import Compiler
 from failsim.shells.powershell.runtime.coverage import ErrorOrigin, SkipCause
-from failsim.shells.powershell.runtime.frames import CallFrame, Continuation, FeedFrame, PipelineFrame, Stage
+from failsim.shells.powershell.runtime.frames import CallFrame, Continuation, FeedFrame, PipelineFrame, PipelineStage
 from failsim.shells.powershell.runtime.operators import SizeLimitError
-from failsim.shells.powershell.runtime.state import ScriptExit, Shell, Unwind
+from failsim.shells.powershell.runtime.state import PSState, ScriptExit, Unwind
 from failsim.shells.powershell.runtime.values import NOTHING, ScriptError, Unknown, UnknownValueError
 from failsim.shells.powershell.vm import account, pipeline
 from failsim.shells.powershell.vm.control_ops import STEPS
-from failsim.shells.powershell.vm.value_ops import OPERAND_COUNTS, compute
-from failsim.shells.protocol import Answer, End, Execute, Note, ShellRequest, Skipped
-from failsim.shells.reasons import needs_edit, prefix_reason, stopped_reason
+from failsim.shells.powershell.vm.value_ops import OPERAND_COUNTS, run_value_instruction
+from failsim.shells.protocol import Answer, Execute, Note, ScriptEnd, ShellRequest, Skipped
+from failsim.shells.reasons import needs_edit_reason, prefix_reason, stopped_reason
 from failsim.syntax.powershell.nodes import Node
 
 MOST_STEPS = 400_000
@@ -69,16 +69,16 @@ _EDITS = re.compile(
 def _reason(trouble: ScriptError) -> str:
     """Return why a command that raised this error is inconclusive."""
     why = trouble.why or INCONCLUSIVE_ERRORS.get(trouble.name, "{}").format(trouble.text)
-    return needs_edit(why, _FIXES[trouble.name]) if trouble.name in _FIXES else why
+    return needs_edit_reason(why, _FIXES[trouble.name]) if trouble.name in _FIXES else why
 
 
-class PowerShellVM(Shell):
+class PowerShellVM(PSState):
     """The interpreter for one running script."""
 
     __slots__ = ()
 
     def suspects(self, source: Compiler) -> int:
-        return side_effects.changing_points(self, [source], lambda _: side_effects.ANYTHING)[0]
+        return side_effects.find_changing_sites(self, [source], lambda _: side_effects.ANYTHING)[0]
 
     def go_on(self, answer: Answer | None) -> ShellRequest:
         """Run until the script's next request."""
@@ -149,12 +149,12 @@ class PowerShellVM(Shell):
     ) -> None:
         """End the script. If it stops early (at `line`), first report the next change that it would have made."""
         line = next((self._line_of(frame) for frame in self.frames if type(frame) is CallFrame), line)
-        left = skipped.next_change(self, line) if status or why else None
+        left = skipped.find_next_change(self, line) if status or why else None
         if left is None and status and script is not None:
-            left = skipped.first_unreached(self, script)  # on the same line
+            left = skipped.find_unreached_change(self, script)  # on the same line
         self.abandon_all(why)
         self.asks = 0  # the remaining reports are requests too
-        self.over = End(status, why)
+        self.over = ScriptEnd(status, why)
         if left is None:
             return
         told = Skipped(*left, stopped_reason(why or f"line {line} ends the script"))
@@ -180,7 +180,7 @@ class PowerShellVM(Shell):
                 self.evidence[frame.code.whole.source.identity].execute(begins)
             frame.at += 1
             if step[0] in OPERAND_COUNTS:
-                compute(self, frame, step)
+                run_value_instruction(self, frame, step)
             else:
                 STEPS[step[0]](self, frame, *step[1:])
         elif type(frame) is FeedFrame:
@@ -228,7 +228,7 @@ class PowerShellVM(Shell):
 
     def _feed(self, feed: FeedFrame) -> None:
         stage = feed.to
-        while not stage.full and type(stage.out) is Stage:  # `Select-Object -First` stops what comes before it
+        while not stage.full and type(stage.out) is PipelineStage:  # `Select-Object -First` stops what comes before it
             stage = stage.out
         if feed.at >= len(feed.items) or stage.full:
             self.frames.pop()
@@ -251,7 +251,7 @@ class PowerShellVM(Shell):
             else:
                 self.frames.append(FeedFrame(pipe.first, first))
         elif phase <= count:
-            pipeline.finish(self, pipe.stages[phase - 1])
+            pipeline.finish_stage(self, pipe.stages[phase - 1])
         else:
             self.frames.pop()
             self.well = pipe.well

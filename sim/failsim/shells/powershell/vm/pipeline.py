@@ -21,9 +21,9 @@ from failsim.shells.powershell.library.table import (
     UNSIMULATED_READS,
 )
 from failsim.shells.powershell.runtime.binding import COMMON, bind, expand_arguments
-from failsim.shells.powershell.runtime.frames import Continuation, Stage
+from failsim.shells.powershell.runtime.frames import Continuation, PipelineStage
 from failsim.shells.powershell.runtime.parameters import binding_error
-from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.state import PSState
 from failsim.shells.powershell.runtime.values import (
     NOTHING,
     ArrayList,
@@ -33,12 +33,12 @@ from failsim.shells.powershell.runtime.values import (
     Unknown,
     UnknownValueError,
     comparable_text,
-    text_of,
+    to_ps_string,
 )
 from failsim.shells.powershell.vm import functions, startup
 
 
-def begin(shell: Shell, stage: Stage, piped: bool) -> None:
+def begin(shell: PSState, stage: PipelineStage, piped: bool) -> None:
     """Look up a command and bind its arguments. Raises ScriptError."""
     name = stage.call.name
     stage.kept = []
@@ -47,7 +47,7 @@ def begin(shell: Shell, stage: Stage, piped: bool) -> None:
     if isinstance(name, ScriptBlock):
         functions.begin(shell, stage, name.code, piped)
         return
-    typed = text_of(name)
+    typed = to_ps_string(name)
     own = shell.run_frame().scope.function(typed.lower())
     if own is not None:
         functions.begin(shell, stage, own, piped)
@@ -69,7 +69,7 @@ def begin(shell: Shell, stage: Stage, piped: bool) -> None:
     if wanted.name not in OWN_BINDING:
         stage.given = bind(shell, stage.call, wanted)
     action = stage.given.get("ErrorAction")
-    stage.action = "" if action is None else text_of(action).lower()
+    stage.action = "" if action is None else to_ps_string(action).lower()
     if stage.action:
         stage.action = _action(stage.action)
     if wanted.name in BEGIN:
@@ -87,14 +87,14 @@ def _action(given: str) -> str:
     return meant[0]
 
 
-def _set_variables(shell: Shell, stage: Stage) -> None:
+def _set_variables(shell: PSState, stage: PipelineStage) -> None:
     """Set up `-ErrorVariable` for a modelled command. `-OutVariable` and similar variables become unknown."""
     for (kind, name, value, _), behind in pairwise([*expand_arguments(shell, stage.call), ("", "", None, None)]):
         common = COMMON.get(name.lower(), "")
         variable = value if kind == "named" else behind[2]
         if common.endswith("Variable") and isinstance(variable, str):
             held: PSValue = Unknown(f"depends on the -{common} parameter, which is not supported")
-            known = CMDLETS.get(ALIASES.get(called := text_of(stage.call.name).lower(), called).lower())
+            known = CMDLETS.get(ALIASES.get(called := to_ps_string(stage.call.name).lower(), called).lower())
             modelled = (
                 shell.run_frame().scope.function(called)
                 if known is None
@@ -106,16 +106,18 @@ def _set_variables(shell: Shell, stage: Stage) -> None:
             shell.assign(variable.lstrip("+"), held)
 
 
-def process_input(shell: Shell, stage: Stage, item: PSValue) -> None:
+def process_input(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Pass one object to a command. `item` is NOTHING for a first command, which has no input."""
     stage.took = True
     if stage.does != "function":
-        name = text_of(stage.call.name) if stage.does == "program" else stage.does
+        name = to_ps_string(stage.call.name) if stage.does == "program" else stage.does
         tracing.record_invocation(name, shell.node, lambda: _traced(shell, stage, item))
     is_cmdlet = stage.does not in ("function", "program")
-    if (is_cmdlet and side_effects.needs_proof(stage.does)) or (stage.does == "program" and item is NOTHING):
-        pipeline_coverage.expect_proof(shell, stage)
-    unknown = None if stage.does in _TAKES_ANYTHING else skipped.unknown_argument(stage, item)
+    if (is_cmdlet and side_effects.can_cmdlet_change_state(stage.does)) or (
+        stage.does == "program" and item is NOTHING
+    ):
+        pipeline_coverage.require_modelled_effect(shell, stage)
+    unknown = None if stage.does in _TAKES_ANYTHING else skipped.find_unknown_argument(stage, item)
     if stage.does == "function" and type(item) is Unknown:
         unknown = item
     if unknown is None:
@@ -129,19 +131,19 @@ def process_input(shell: Shell, stage: Stage, item: PSValue) -> None:
     skipped.skip_command(shell, stage, unknown, item)
 
 
-def _traced(shell: Shell, stage: Stage, item: PSValue) -> list[str]:
+def _traced(shell: PSState, stage: PipelineStage, item: PSValue) -> list[str]:
     """Format a command's arguments and pipeline input for the trace."""
     given = [*((name, value) for _, name, value, _ in expand_arguments(shell, stage.call)), ("", item)]
     return [f"{name}={comparable_text(value)}" for name, value in given]
 
 
-def run_continuation(shell: Shell, then: Continuation) -> None:
+def run_continuation(shell: PSState, then: Continuation) -> None:
     """Run a continuation, after the frames above it have finished or the simulator has answered."""
     count = len(shell.frames)
     try:
         _THEN[then.name](shell, *then.given)
     except UnknownValueError as unclear:
-        stage = next((each for each in then.given if isinstance(each, Stage)), None)
+        stage = next((each for each in then.given if isinstance(each, PipelineStage)), None)
         if stage is None:
             raise
         del shell.frames[count:]
@@ -186,7 +188,7 @@ _NO_OP_WITH_WHAT_IF = (
 """Cmdlets that do nothing with `-WhatIf`, not even a query."""
 
 
-def _take(shell: Shell, stage: Stage, item: PSValue) -> None:
+def _take(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     if stage.does == "function":
         functions.process_input(shell, stage, item)
     elif stage.does == "program":
@@ -195,15 +197,15 @@ def _take(shell: Shell, stage: Stage, item: PSValue) -> None:
         TAKE[stage.does](shell, stage, item)
 
 
-def finish(shell: Shell, stage: Stage) -> None:
+def finish_stage(shell: PSState, stage: PipelineStage) -> None:
     """Run a command's end phase."""
-    pipeline_coverage.finish(shell, stage)
+    pipeline_coverage.record_command_end(shell, stage)
     if stage.full:
         return
     if stage.does == "function":
-        functions.finish(shell, stage)
+        functions.run_end_block(shell, stage)
     elif stage.does == "program" and stage.given["Reads"]:
-        pipeline_coverage.expect_proof(shell, stage)
-        native.finish(shell, stage)
+        pipeline_coverage.require_modelled_effect(shell, stage)
+        native.run_with_piped_input(shell, stage)
     elif stage.does in FINISH and "*" not in stage.given:
         FINISH[stage.does](shell, stage)

@@ -9,9 +9,9 @@ from failsim.history.account import Location
 from failsim.shells.powershell.library.validation import validate
 from failsim.shells.powershell.runtime.binding import Argument
 from failsim.shells.powershell.runtime.compiler import Code, Compiler
-from failsim.shells.powershell.runtime.frames import Continuation, Invocation, Stage
+from failsim.shells.powershell.runtime.frames import Continuation, Invocation, PipelineStage
 from failsim.shells.powershell.runtime.parameters import binding_error
-from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.state import PSState
 from failsim.shells.powershell.runtime.values import Array, PSValue, ScriptError, fit_integer
 from failsim.shells.powershell.vm import functions
 from failsim.shells.protocol import Skipped
@@ -28,7 +28,7 @@ _LOADERS = frozenset(["import-module", "ipmo", "invoke-expression", "iex"])
 _CONSTANTS = {"$true": True, "$false": False, "$null": None}
 
 
-def launch(shell: Shell) -> None:
+def launch(shell: PSState) -> None:
     """Prepare a script to run. Raises ParseError for invalid arguments or an invalid `--call`."""
     inputs, code = shell.surroundings.inputs, shell.code
     shell.processes[None].environment.update(inputs.environment)
@@ -58,8 +58,8 @@ def _no_function(source: Compiler) -> str:
     return f"{CALL} must name a function in the file; the file defines {', '.join(source.functions.values()) or 'none'}"
 
 
-def _bind(shell: Shell, code: Code, words: Sequence[str]) -> None:
-    stage = Stage(Invocation(None, ".", list(_arguments(code, words)), " ".join(words), 1), None)
+def _bind(shell: PSState, code: Code, words: Sequence[str]) -> None:
+    stage = PipelineStage(Invocation(None, ".", list(_arguments(code, words)), " ".join(words), 1), None)
     try:
         bound, missing = functions.bind(shell, stage, code, shell.root, piped=False)
     except ScriptError as trouble:
@@ -96,14 +96,14 @@ def _value(word: str) -> PSValue:
     return _CONSTANTS.get(word.lower(), word)
 
 
-def _validate(shell: Shell, names: tuple[str, ...]) -> None:
+def _validate(shell: PSState, names: tuple[str, ...]) -> None:
     """Apply the script's `[Validate...]` attributes to its arguments. Raises ScriptError."""
     for parameter in shell.code.parameters:
         if parameter.name in names:
             validate(shell, parameter, shell.root.variables[parameter.name.lower()], 1)
 
 
-def _call(shell: Shell, code: Code) -> None:
+def _call(shell: PSState, code: Code) -> None:
     """Run the `--call` text after the script. Raises ScriptError if it names none of the script's functions."""
     shell.call(code, shell.root, shell.result)
     if not any(shell.root.function(name) for name in code.whole.source.inventory.uses):

@@ -12,12 +12,12 @@ from failsim.shells import tracing
 from failsim.shells.powershell.library import failover, methods, validation
 from failsim.shells.powershell.runtime import members, operators, process, statics, values
 from failsim.shells.powershell.runtime.automatic import is_builtin_variable
-from failsim.shells.powershell.runtime.command_sites import METHOD, plain_name
+from failsim.shells.powershell.runtime.command_sites import METHOD, strip_scope_prefix
 from failsim.shells.powershell.runtime.compiler import Code, Parameter
 from failsim.shells.powershell.runtime.frames import CallFrame, Continuation
 from failsim.shells.powershell.runtime.operators import SizeLimitError
 from failsim.shells.powershell.runtime.parameters import convert_argument, convert_lenient
-from failsim.shells.powershell.runtime.state import Shell
+from failsim.shells.powershell.runtime.state import PSState
 from failsim.shells.powershell.runtime.values import (
     INPUT,
     NOTHING,
@@ -31,25 +31,25 @@ from failsim.shells.powershell.runtime.values import (
     TypeLiteral,
     Unknown,
     UnknownValueError,
-    or_null,
+    nothing_to_null,
 )
-from failsim.shells.protocol import Clock
+from failsim.shells.protocol import TimeQuery
 from failsim.shells.reasons import prefix_reason
 
 
-def _push(_: Shell, frame: CallFrame, value: Any) -> None:
+def _push(_: PSState, frame: CallFrame, value: Any) -> None:
     frame.values.append(value)
 
 
-def _pop(_: Shell, frame: CallFrame) -> None:
+def _pop(_: PSState, frame: CallFrame) -> None:
     frame.values.pop()
 
 
-def _copy(_: Shell, frame: CallFrame) -> None:
+def _copy(_: PSState, frame: CallFrame) -> None:
     frame.values.append(frame.values[-1])
 
 
-def _get(shell: Shell, frame: CallFrame, name: str) -> None:
+def _get(shell: PSState, frame: CallFrame, name: str) -> None:
     value, low = shell.variable(name, frame.scope), name.lower()
     if value is None and shell.strict and frame.scope.holder(low) is None and not is_builtin_variable(low):
         raise ScriptError(
@@ -60,7 +60,7 @@ def _get(shell: Shell, frame: CallFrame, name: str) -> None:
     frame.values.append(value)
 
 
-def _get_own(shell: Shell, frame: CallFrame, name: str) -> None:
+def _get_own(shell: PSState, frame: CallFrame, name: str) -> None:
     """Read a variable for `$n += 1`. A function ignores its caller's value; a block in it does not (recorded)."""
     first = next(each for each in shell.frames if type(each) is CallFrame and each.scope is frame.scope)
     if first is frame and frame.scope.outer is not None and not is_builtin_variable(name.lower()):
@@ -69,79 +69,83 @@ def _get_own(shell: Shell, frame: CallFrame, name: str) -> None:
         _get(shell, frame, name)
 
 
-def _reference(_: Shell, frame: CallFrame, name: str) -> None:
+def _reference(_: PSState, frame: CallFrame, name: str) -> None:
     low = name.lower().rpartition(":")[2]
     frame.values.append(values.Reference((frame.scope.holder(low) or frame.scope).variables, low))
 
 
-def _set(shell: Shell, frame: CallFrame, name: str, kind: str | None) -> None:
+def _set(shell: PSState, frame: CallFrame, name: str, kind: str | None) -> None:
     scope = frame.scope.root if name.lower().startswith(("script:", "global:")) else frame.scope
-    attributes = scope.variables.get(f"*validate {plain_name(name)}")
+    attributes = scope.variables.get(f"*validate {strip_scope_prefix(name)}")
     if attributes is None:
         frame.values[-1] = shell.assign(name, frame.values[-1], kind)
         return
-    declared = Parameter(plain_name(name), kind or scope.kinds.get(plain_name(name), ""), attributes)
+    declared = Parameter(strip_scope_prefix(name), kind or scope.kinds.get(strip_scope_prefix(name), ""), attributes)
     shell.frames.append(Continuation("assign", [frame, name, kind]))
     validation.validate(shell, declared, convert_argument(declared, frame.values[-1]), shell.line())
 
 
-def _attribute(_: Shell, frame: CallFrame, name: str, attribute: str) -> None:
+def _attribute(_: PSState, frame: CallFrame, name: str, attribute: str) -> None:
     """Store an attribute such as `[ValidateRange(1, 9)]$name`, which also applies to later assignments."""
-    frame.scope.variables[f"*validate {plain_name(name)}"] = (attribute,)
+    frame.scope.variables[f"*validate {strip_scope_prefix(name)}"] = (attribute,)
 
 
-def _set_member(shell: Shell, frame: CallFrame) -> None:
+def _set_member(shell: PSState, frame: CallFrame) -> None:
     key, of = frame.values.pop(), frame.values.pop()
-    value = or_null(frame.values[-1])
+    value = nothing_to_null(frame.values[-1])
     if isinstance(of, Hashtable) and isinstance(key, int | Unknown):
         of.put(key, value)
         return
-    name = values.text_of(key)
+    name = values.to_ps_string(key)
     if failover.is_cluster_property(of, name):
         shown = (
             "..."
             if type(value) is Unknown
             else value
             if isinstance(value, str | int | None)
-            else values.nested_text(value)
+            else values.format_nested_value(value)
         )
-        text = f"({of.kind.rpartition('.')[2]} {values.text_of(of)}).{name} = {shown}"
+        text = f"({of.kind.rpartition('.')[2]} {values.to_ps_string(of)}).{name} = {shown}"
         failover.set_property(shell, of, name, value, text)
     else:
         members.put(of, name, value)
 
 
-def _set_index(_: Shell, frame: CallFrame) -> None:
+def _set_index(_: PSState, frame: CallFrame) -> None:
     index, of = frame.values.pop(), frame.values.pop()
-    members.put_at(
-        or_null(of), or_null(index), frame.values[-1] if isinstance(of, Hashtable) else or_null(frame.values[-1])
+    members.set_by_index(
+        nothing_to_null(of),
+        nothing_to_null(index),
+        frame.values[-1] if isinstance(of, Hashtable) else nothing_to_null(frame.values[-1]),
     )
 
 
-def _unpack(_: Shell, frame: CallFrame, number: int, last: bool) -> None:
+def _unpack(_: PSState, frame: CallFrame, number: int, last: bool) -> None:
     found = frame.values[-1]
     items = found if isinstance(found, list) else [found]
     rest = items[number:]
     frame.values.append((values.collected(rest) if last else rest[0]) if rest else None)
 
 
-def _text(shell: Shell, frame: CallFrame, count: int) -> None:
+def _text(shell: PSState, frame: CallFrame, count: int) -> None:
     parts = frame.values[-count:]
     del frame.values[-count:]
-    joint = values.text_of(shell.variable("OFS", frame.scope))
-    text = "".join([values.text_of(or_null(part), joint) for part in parts])
+    joint = values.to_ps_string(shell.variable("OFS", frame.scope))
+    text = "".join([values.to_ps_string(nothing_to_null(part), joint) for part in parts])
     if len(text) > operators.MAX_LENGTH:
         raise SizeLimitError
     frame.values.append(text)
 
 
-def _array(_: Shell, frame: CallFrame, count: int) -> None:
+def _array(_: PSState, frame: CallFrame, count: int) -> None:
     items = frame.values[-count:]
     del frame.values[-count:]
-    frame.values.append(Array(map(or_null, items), gaps=tuple(at for at, item in enumerate(items) if item is NOTHING)))
+    frame.values.append(
+        Array(map(nothing_to_null, items), gaps=tuple(at for at, item in enumerate(items) if item is NOTHING))
+    )
 
 
-def _table(_: Shell, frame: CallFrame, count: int) -> None:
+def _table(_: PSState, frame: CallFrame, count: int) -> None:
     parts = frame.values[len(frame.values) - 2 * count :]
     del frame.values[len(frame.values) - 2 * count :]
     table = Hashtable()
@@ -150,19 +154,20 @@ def _table(_: Shell, frame: CallFrame, count: int) -> None:
             raise ScriptError("InvalidNullKey", "A null key is not allowed in a hash literal.")
         if table.has(key):
             raise ScriptError(
-                "DuplicateKeyInHashLiteral", f"Duplicate keys '{values.text_of(key)}' are not allowed in hash literals."
+                "DuplicateKeyInHashLiteral",
+                f"Duplicate keys '{values.to_ps_string(key)}' are not allowed in hash literals.",
             )
         table.put(key, value)
     frame.values.append(table)
 
 
-def _block(shell: Shell, frame: CallFrame, code: Code, text: str) -> None:
+def _block(shell: PSState, frame: CallFrame, code: Code, text: str) -> None:
     shell.evidence_of(code.whole.source).create(code.body, code.whole.points)
     frame.values.append(ScriptBlock(code, text))
 
 
-def _unary(_: Shell, frame: CallFrame, operator: str) -> None:
-    frame.values[-1] = operators.unary(operator, or_null(frame.values[-1]))
+def _unary(_: PSState, frame: CallFrame, operator: str) -> None:
+    frame.values[-1] = operators.unary(operator, nothing_to_null(frame.values[-1]))
 
 
 def match_and_capture(frame: CallFrame, text: PSValue, pattern: PSValue, cased: bool) -> bool:
@@ -175,7 +180,7 @@ def match_and_capture(frame: CallFrame, text: PSValue, pattern: PSValue, cased: 
     return found is not None
 
 
-def _binary(_: Shell, frame: CallFrame, operator: str) -> None:
+def _binary(_: PSState, frame: CallFrame, operator: str) -> None:
     right, left = frame.values.pop(), frame.values.pop()
     if right is NOTHING:
         right = Array() if operator == "+" and isinstance(left, list) else None
@@ -189,7 +194,7 @@ def _binary(_: Shell, frame: CallFrame, operator: str) -> None:
     frame.values.append(operators.binary(operator, left, right))
 
 
-def _cast(_: Shell, frame: CallFrame, name: str) -> None:
+def _cast(_: PSState, frame: CallFrame, name: str) -> None:
     value = frame.values.pop()
     if name.lower() == "void":
         frame.values.append(NOTHING)
@@ -197,22 +202,22 @@ def _cast(_: Shell, frame: CallFrame, name: str) -> None:
         frame.values.append(convert_lenient(name, value))
 
 
-def _truth(_: Shell, frame: CallFrame) -> None:
-    frame.values[-1] = values.truth(or_null(frame.values[-1]))
+def _truth(_: PSState, frame: CallFrame) -> None:
+    frame.values[-1] = values.truth(nothing_to_null(frame.values[-1]))
 
 
-def truth_or_unknown(shell: Shell, value: PSValue) -> PSValue:
+def truth_or_unknown(shell: PSState, value: PSValue) -> PSValue:
     """Return the truth value of a condition, or Unknown."""
-    value = or_null(value)
+    value = nothing_to_null(value)
     try:
         if type(value) is Unknown and value.among:
-            return merge_cases(shell, [values.truth(each) for each in value.among], value)
+            return merge_possible_values(shell, [values.truth(each) for each in value.among], value)
         return value if type(value) is Unknown else values.truth(value)
     except UnknownValueError as unclear:
         return unclear.value
 
 
-def _short(shell: Shell, frame: CallFrame, holds: bool, end: int) -> None:
+def _short(shell: PSState, frame: CallFrame, holds: bool, end: int) -> None:
     """Short-circuit `-and` or `-or`. The left operand stays on the stack if it does not decide the result."""
     frame.values[-1] = truth_or_unknown(shell, frame.values[-1])
     if frame.values[-1] is holds:
@@ -221,14 +226,14 @@ def _short(shell: Shell, frame: CallFrame, holds: bool, end: int) -> None:
         shell.miss(frame, end, prefix_reason("whether it runs", frame.values[-1].why))
 
 
-def _both(shell: Shell, frame: CallFrame, holds: bool) -> None:
+def _both(shell: PSState, frame: CallFrame, holds: bool) -> None:
     right, left = truth_or_unknown(shell, frame.values.pop()), frame.values.pop()
     if type(left) is Unknown and type(right) is Unknown:
         left = Unknown(left.why)  # the candidates of one operand do not describe the combination
     frame.values.append(left if type(left) is Unknown and right is not holds else right)
 
 
-def _choose(shell: Shell, frame: CallFrame, other: int, end: int) -> None:
+def _choose(shell: PSState, frame: CallFrame, other: int, end: int) -> None:
     """Evaluate the condition of `CONDITION ? YES : NO`."""
     holds = truth_or_unknown(shell, frame.values.pop())
     if type(holds) is Unknown:
@@ -239,30 +244,30 @@ def _choose(shell: Shell, frame: CallFrame, other: int, end: int) -> None:
         shell.skip(frame, other, f"the condition on {shell.location()} is false")
 
 
-def _unless_null(shell: Shell, frame: CallFrame, to: int) -> None:
-    value = or_null(frame.values[-1])
+def _unless_null(shell: PSState, frame: CallFrame, to: int) -> None:
+    value = nothing_to_null(frame.values[-1])
     if type(value) is Unknown:
         shell.miss(frame, to, prefix_reason("whether it runs", value.why))
     if value is not None:
         shell.skip(frame, to, "the value before '??' is not null")
 
 
-def _member(shell: Shell, frame: CallFrame, static: bool) -> None:
-    key, of = frame.values.pop(), or_null(frame.values.pop())
-    name = values.text_of(key)
-    if static == isinstance(of, TypeLiteral) and statics.clock_property(of, name):
+def _member(shell: PSState, frame: CallFrame, static: bool) -> None:
+    key, of = frame.values.pop(), nothing_to_null(frame.values.pop())
+    name = values.to_ps_string(key)
+    if static == isinstance(of, TypeLiteral) and statics.get_clock_dependency(of, name):
         frame.values.append(None)
-        shell.frames.append(Continuation("now", [statics.clock_property(of, name), of], Clock()))
+        shell.frames.append(Continuation("now", [statics.get_clock_dependency(of, name), of], TimeQuery()))
         return
     if static and isinstance(of, TypeLiteral):
         frame.values.append(
-            process.get(shell, of, name) if process.is_process_type(of) else statics.static_property(of, name)
+            process.get(shell, of, name) if process.is_process_type(of) else statics.get_static_property(of, name)
         )
         return
     if isinstance(of, values.Date) and name.lower() in ("hour", "minute", "timeofday"):
         shell.reads_time()
     if not failover.fetch_property(shell, frame, of, name):
-        value = members.get_stored(of, key)
+        value = members.get_member_or_key(of, key)
         lacks = value is None and isinstance(of, PSObject | Hashtable) and not of.has(name)
         counted = name.lower() == "count" and (
             isinstance(of, str | int) or (isinstance(of, PSObject) and not of.has(name))
@@ -278,10 +283,10 @@ _METHOD_ERRORS = {
 }
 
 
-def _method(shell: Shell, frame: CallFrame, count: int, static: bool, text: str) -> None:
-    given = [or_null(each) for each in frame.values[len(frame.values) - count :]]
+def _method(shell: PSState, frame: CallFrame, count: int, static: bool, text: str) -> None:
+    given = [nothing_to_null(each) for each in frame.values[len(frame.values) - count :]]
     del frame.values[len(frame.values) - count :]
-    name, of = frame.values.pop(), or_null(frame.values.pop())
+    name, of = frame.values.pop(), nothing_to_null(frame.values.pop())
     depth, source = len(frame.values), frame.code.whole.source
     evidence, point = shell.evidence_of(source), source.inventory.point(METHOD, frame.code.offsets[frame.at - 1])
     running = len(shell.frames)
@@ -289,7 +294,7 @@ def _method(shell: Shell, frame: CallFrame, count: int, static: bool, text: str)
         f".{values.comparable_text(name)}", shell.node, lambda: map(values.comparable_text, given)
     )
     try:
-        methods.call_method(shell, frame, of, values.text_of(name), given, static, text)
+        methods.call_method(shell, frame, of, values.to_ps_string(name), given, static, text)
     except UnknownValueError as unclear:
         frame.values[depth:] = [unclear.value]
         evidence.hand_over(point)
@@ -308,13 +313,13 @@ def _method(shell: Shell, frame: CallFrame, count: int, static: bool, text: str)
         )
 
 
-def _index(shell: Shell, frame: CallFrame) -> None:
-    index, of = or_null(frame.values.pop()), or_null(frame.values.pop())
+def _index(shell: PSState, frame: CallFrame) -> None:
+    index, of = nothing_to_null(frame.values.pop()), nothing_to_null(frame.values.pop())
     if isinstance(of, list) and isinstance(index, int) and not -len(of) <= index < len(of) and shell.strict > 2:
         raise ScriptError(
             "Refused", "Set-StrictMode does not allow an index outside the array", "System.IndexOutOfRangeException"
         )
-    frame.values.append(members.get_at(of, index))
+    frame.values.append(members.get_by_index(of, index))
 
 
 STEPS: dict[str, Callable[..., None]] = {
@@ -330,7 +335,7 @@ OPERAND_COUNTS = {"text": 0, "array": 0, "unary": 1, "binary": 2, "cast": 1, "tr
 """The operand count of each opcode that computes a value; 0 means that the instruction contains the count."""
 
 
-def compute(shell: Shell, frame: CallFrame, step: tuple[Any, ...]) -> None:
+def run_value_instruction(shell: PSState, frame: CallFrame, step: tuple[Any, ...]) -> None:
     """Execute an instruction that computes a value, propagating unknown operands to the result."""
     name, *more = step
     count = OPERAND_COUNTS[name] or more[0]
@@ -350,7 +355,7 @@ def compute(shell: Shell, frame: CallFrame, step: tuple[Any, ...]) -> None:
         unknown = _in_each_case(shell, frame, step, given, unknown)
     elif name == "text" and type(frame.values[depth]) is not Unknown:
         known = frame.values[depth : frame.values.index(unknown, depth)]
-        unknown = Unknown(unknown.why, "".join(map(values.text_of, map(or_null, known))) + unknown.begins)
+        unknown = Unknown(unknown.why, "".join(map(values.to_ps_string, map(nothing_to_null, known))) + unknown.begins)
     if name == "binary" and more[0].endswith("match") and type(unknown) is Unknown:
         frame.scope.variables["matches"] = Unknown(unknown.why)  # it is replaced only if the pattern matches
     del frame.values[depth:]
@@ -358,7 +363,7 @@ def compute(shell: Shell, frame: CallFrame, step: tuple[Any, ...]) -> None:
 
 
 def _in_each_case(
-    shell: Shell, frame: CallFrame, step: tuple[Any, ...], given: list[PSValue], unknown: Unknown
+    shell: PSState, frame: CallFrame, step: tuple[Any, ...], given: list[PSValue], unknown: Unknown
 ) -> PSValue:
     """Execute an instruction for each candidate of an Unknown. The result is known if all cases agree."""
     place = next(at for at, value in enumerate(given) if value is unknown)
@@ -373,10 +378,10 @@ def _in_each_case(
             del shell.frames[running:]
             return Unknown(unknown.why)
         made.append(frame.values[-1])
-    return merge_cases(shell, made, unknown)
+    return merge_possible_values(shell, made, unknown)
 
 
-def merge_cases(shell: Shell, made: list[PSValue], unknown: Unknown) -> PSValue:
+def merge_possible_values(shell: PSState, made: list[PSValue], unknown: Unknown) -> PSValue:
     """Return the common value of `made`, or an Unknown with them as candidates if they differ."""
     if any(type(each) is Unknown for each in made):
         return Unknown(unknown.why)

@@ -32,7 +32,7 @@ def test_the_demo_writes_its_page_and_says_where(
     assert "With the fix" in (tmp_path / "failsim-demo.html").read_text(encoding="ascii")
 
 
-def test_the_demo_is_told_where_no_page_can_be_written(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
+def test_demo_still_prints_when_its_page_cannot_be_written(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     status, out, _ = called(capsys, "demo", "--page", str(tmp_path / "no-folder" / "x.html"))
     assert status == 0
     assert "Could not write the web page " in " ".join(out.split())

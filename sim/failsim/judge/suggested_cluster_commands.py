@@ -11,8 +11,8 @@ import re
 import msgspec
 
 from failsim.history import events
-from failsim.judge.command_line import LineWriter, Quoted, expanded_in
-from failsim.judge.registry_commands import edit_command
+from failsim.judge.command_line import LineWriter, QuotedArgument, find_batch_expansions
+from failsim.judge.suggested_writes import render_write_command
 from failsim.registry import KeyPath, as_typed
 from failsim.syntax.quoting import TargetShell
 
@@ -44,7 +44,7 @@ class CommandWriter(msgspec.Struct, frozen=True):
     def of(text: str, profile: str, *, batch: bool = False, powershell: bool = False) -> CommandWriter:
         """Return the syntax that a procedure already uses, or else that of the cluster's profile."""
         used = "nt4" if _CLUSTER_EXE.search(text) else "wsfc" if _CMDLETS.search(text) else profile
-        return CommandWriter(used, batch, powershell, expanded_in(text) if batch else ())
+        return CommandWriter(used, batch, powershell, find_batch_expansions(text) if batch else ())
 
     @property
     def shell(self) -> TargetShell:
@@ -58,7 +58,7 @@ class CommandWriter(msgspec.Struct, frozen=True):
 
     def edit(self, event: events.Write, node: str) -> str | None:
         """Repeat a write on a node; None if no command can."""
-        return edit_command(event, node, self.writer)
+        return render_write_command(event, node, self.writer)
 
     def repeat(self, command: str) -> str:
         """A command of the history as a line of this block: a cmdlet, or a program with arguments in double quotes."""
@@ -67,43 +67,47 @@ class CommandWriter(msgspec.Struct, frozen=True):
         if self.shell is TargetShell.CMD:
             return command
         words = [
-            Quoted(word.replace('"', "")) if _SPECIAL[self.shell].search(word) else word
+            QuotedArgument(word.replace('"', "")) if _SPECIAL[self.shell].search(word) else word
             for word in _WORD.findall(command)
         ]
-        if not any(isinstance(word, Quoted) for word in words):
+        if not any(isinstance(word, QuotedArgument) for word in words):
             return command
         return self.writer.program(*words) or command
 
     def online(self, resource: str) -> str:
-        words = "cluster resource", Quoted(resource), "/online /wait"
+        words = "cluster resource", QuotedArgument(resource), "/online /wait"
         return self._line(words, "Start-ClusterResource", Name=resource)
 
     def offline(self, resource: str) -> str:
-        words = "cluster resource", Quoted(resource), "/offline /wait"
+        words = "cluster resource", QuotedArgument(resource), "/offline /wait"
         return self._line(words, "Stop-ClusterResource", Name=resource)
 
     def move(self, group: str, node: str) -> str:
-        words = "cluster group", Quoted(group), Quoted(node, "/moveto:", optional=True), "/wait"
+        words = "cluster group", QuotedArgument(group), QuotedArgument(node, "/moveto:", optional=True), "/wait"
         return self._line(words, "Move-ClusterGroup", Name=group, Node=node)
 
     def start(self, node: str) -> str:
         """Start the cluster service of a node."""
-        return self._line(("cluster node", Quoted(node, optional=True), "/start /wait"), "Start-ClusterNode", Name=node)
+        return self._line(
+            ("cluster node", QuotedArgument(node, optional=True), "/start /wait"), "Start-ClusterNode", Name=node
+        )
 
     def stop(self, node: str) -> str:
         """Stop the Cluster service gracefully: the node's groups move first, and the database is saved."""
-        return self._line(("cluster node", Quoted(node, optional=True), "/stop /wait"), "Stop-ClusterNode", Name=node)
+        return self._line(
+            ("cluster node", QuotedArgument(node, optional=True), "/stop /wait"), "Stop-ClusterNode", Name=node
+        )
 
     def add(self, resource: str, key: KeyPath) -> str:
         """Register a key with a resource, which saves it."""
         name = _relative(key)
-        words = "cluster resource", Quoted(resource), Quoted(name, "/addcheckpoints:")
+        words = "cluster resource", QuotedArgument(resource), QuotedArgument(name, "/addcheckpoints:")
         return self._line(words, "Add-ClusterCheckpoint", ResourceName=resource, RegistryCheckpoint=name)
 
     def remove(self, resource: str, key: KeyPath, *, asks: bool = True) -> str:
         """Remove a checkpoint. `asks`: an operator is present to confirm."""
         name = _relative(key)
-        words = "cluster resource", Quoted(resource), Quoted(name, "/removecheckpoints:")
+        words = "cluster resource", QuotedArgument(resource), QuotedArgument(name, "/removecheckpoints:")
         does = "Remove-ClusterCheckpoint" if asks else "Remove-ClusterCheckpoint -Force"
         return self._line(words, does, ResourceName=resource, CheckpointName=name)
 
@@ -112,9 +116,11 @@ class CommandWriter(msgspec.Struct, frozen=True):
         literal = self.writer.literal
         data = value if isinstance(value, int) else literal(value)
         code = f"Get-ClusterResource {literal(resource)} | Set-ClusterParameter {literal(name)} {data}"
-        return self._line(("cluster resource", Quoted(resource), "/privproperties", Quoted(f"{name}={value}")), code)
+        return self._line(
+            ("cluster resource", QuotedArgument(resource), "/privproperties", QuotedArgument(f"{name}={value}")), code
+        )
 
-    def _line(self, words: tuple[str | Quoted, ...], cmdlet: str, **given: str) -> str:
+    def _line(self, words: tuple[str | QuotedArgument, ...], cmdlet: str, **given: str) -> str:
         """The call of cluster.exe; or the cmdlet, which also takes names that the shell cannot pass to a program."""
         writer = self.writer
         line = None if self.profile == "wsfc" else writer.program(*words)

@@ -92,7 +92,7 @@ def described(cluster: Cluster) -> object:
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "cp1252"])
 @pytest.mark.parametrize("form", FORMS)
-def test_what_cmdlets_print_is_read_in_every_form(tmp_path: Path, form: str, encoding: str) -> None:
+def test_cmdlet_output_is_parsed_in_every_format(tmp_path: Path, form: str, encoding: str) -> None:
     for name, rows in PRINTED.items():
         (tmp_path / f"{name}.txt").write_bytes(FORMS[form](rows).encode(encoding))
     nodes, groups, resources = described(read_cluster(tmp_path))
@@ -104,7 +104,7 @@ def test_what_cmdlets_print_is_read_in_every_form(tmp_path: Path, form: str, enc
     ]
 
 
-def test_what_the_simulated_cluster_prints_is_read_as_the_cluster_that_it_is(tmp_path: Path) -> None:
+def test_simulated_cmdlet_output_round_trips(tmp_path: Path) -> None:
     scenario = failsim.loads(
         "scenario: Listings\ncluster:\n  nodes: [N1, N2]\n"
         "  groups: {G 1: {preferred_owners: [N2], resources: {R 1: {}, S: {}}}}\n"
@@ -151,13 +151,13 @@ def brought(folder: Path, *, but: str = "") -> Path:
     return folder
 
 
-def test_registries_belong_to_the_node_that_their_names_begin_with(tmp_path: Path) -> None:
+def test_registry_files_are_assigned_to_nodes_by_name_prefix(tmp_path: Path) -> None:
     (finding,) = audit(brought(tmp_path)).findings
     assert (str(finding.kind), finding.node, finding.here) == ("differs", "NODE1", Value.dword(81))
 
 
 @pytest.mark.parametrize("but", ["nodes", "resources", "checkpoints"])
-def test_what_is_lacking_is_named_with_the_command_that_prints_it(tmp_path: Path, but: str) -> None:
+def test_missing_data_is_reported_with_the_command_to_collect_it(tmp_path: Path, but: str) -> None:
     """Without all nodes, or the checkpoints, an edit could be called safe that is not."""
     with pytest.raises(ClusterError) as caught:
         read_cluster(brought(tmp_path, but=but))
@@ -165,7 +165,7 @@ def test_what_is_lacking_is_named_with_the_command_that_prints_it(tmp_path: Path
     assert "\n" not in str(caught.value)
 
 
-def test_a_checkpoint_that_is_cut_off_is_asked_for_whole(tmp_path: Path) -> None:
+def test_truncated_checkpoint_is_requested_in_full(tmp_path: Path) -> None:
     brought(tmp_path, but="checkpoints")
     for name, key in ("Spooler für Büros", "SOFTWARE\\Contoso\\Pr…"), ("Spooler für B...", str(KEY)):
         cut = as_table([{"Resource": name, "Name": key}])
@@ -192,7 +192,7 @@ def test_a_checkpoint_that_is_cut_off_is_asked_for_whole(tmp_path: Path) -> None
         ("nodes.xml", b"<Objs><Obj>", "the XML is invalid or truncated"),
     ],
 )
-def test_a_file_that_does_not_help_is_refused_with_what_does(tmp_path: Path, name: str, data: bytes, told: str) -> None:
+def test_unusable_file_error_names_the_usable_ones(tmp_path: Path, name: str, data: bytes, told: str) -> None:
     (tmp_path / name).write_bytes(data)
     with pytest.raises(ClusterError) as caught:
         read_cluster(tmp_path / name)
@@ -227,7 +227,7 @@ def test_a_cluster_database_is_enough_for_a_scenario(tmp_path: Path) -> None:
         audit(file)
 
 
-def test_a_line_is_one_whatever_names_are_in_it(tmp_path: Path) -> None:
+def test_error_stays_on_one_line_with_control_characters_in_names(tmp_path: Path) -> None:
     about = {"cluster": "A\nB", "nodes": [{"Name": "N\r\n1"}], "groups": [], "resources": [{"Name": "R\x1b[2J"}]}
     (tmp_path / "cluster.json").write_text(json.dumps(about), encoding="utf-8")
     with pytest.raises(ClusterError) as caught:
@@ -235,9 +235,7 @@ def test_a_line_is_one_whatever_names_are_in_it(tmp_path: Path) -> None:
     assert str(caught.value).isprintable()
 
 
-def test_nothing_is_promised_where_nobody_knows_what_runs_where(
-    tmp_path: Path, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_no_pass_when_owners_are_unknown(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     (tmp_path / "cluster.hiv").write_bytes(database())
     change = tmp_path / "change.txt"
     change.write_text(f'reg add "{KEY.hklm}" /v Port /d 1 /f', encoding="utf-8")
@@ -246,9 +244,7 @@ def test_nothing_is_promised_where_nobody_knows_what_runs_where(
     assert "cannot determine the owner node of resource 'Spooler'" in err
 
 
-def test_a_collected_cluster_is_what_a_procedure_is_tried_on(
-    tmp_path: Path, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_procedure_runs_against_a_collected_cluster(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     folder, change = brought(tmp_path), tmp_path.parent / "change.txt"
     edit = f'reg add "{KEY.hklm}" /v Port /t REG_DWORD /d 82 /f'
     change.write_text(edit, encoding="utf-8")
@@ -261,9 +257,7 @@ def test_a_collected_cluster_is_what_a_procedure_is_tried_on(
     assert err.count("\n") == 1
 
 
-def test_what_is_offline_is_not_known_on_a_collected_cluster(
-    tmp_path: Path, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_offline_state_is_unknown_on_a_collected_cluster(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     """An edit that changes nothing there may be undone all the same: nobody has read the checkpoint."""
     offline = [{**RESOURCES[0], "State": "Offline"}]
     (brought(tmp_path) / "resources.json").write_text(as_json(offline), encoding="utf-8")

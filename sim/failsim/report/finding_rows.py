@@ -18,7 +18,7 @@ from failsim.report import account
 from failsim.report.changes import describe_changes
 from failsim.report.findings import locate_finding
 from failsim.report.reasons import Explanation, explain_change, explain_rejection
-from failsim.report.terminal import STYLES, printable, say
+from failsim.report.terminal import STYLES, make_printable, print_paragraph
 
 
 class FindingRow(NamedTuple):
@@ -32,7 +32,7 @@ class FindingRow(NamedTuple):
     label: str = ""
 
 
-def failing_rows(verdict: Verdict) -> Iterator[FindingRow]:
+def list_failing_rows(verdict: Verdict) -> Iterator[FindingRow]:
     """The changes that do not survive, and then the other failures."""
     for write, location, outcome, text in describe_changes(verdict):
         if not write.survives:
@@ -48,7 +48,7 @@ def failing_rows(verdict: Verdict) -> Iterator[FindingRow]:
             yield FindingRow(failure.location, "failed", str(failure), "bold red", label=failure.name)
 
 
-def surviving_rows(verdict: Verdict) -> Iterator[FindingRow]:
+def list_surviving_rows(verdict: Verdict) -> Iterator[FindingRow]:
     """The changes that survive, unless their line was not analyzed or an input is missing."""
     if any(each.code == MISSING_INPUT for each in verdict.unresolved):
         return
@@ -58,9 +58,9 @@ def surviving_rows(verdict: Verdict) -> Iterator[FindingRow]:
             yield FindingRow(location, outcome, text, STYLES[write.fate])
 
 
-def warning_rows(verdict: Verdict) -> Iterator[FindingRow]:
+def list_warning_rows(verdict: Verdict) -> Iterator[FindingRow]:
     """The changes that may be mistakes."""
-    return (FindingRow(location, "warning", text) for _, location, text in account.warnings(verdict))
+    return (FindingRow(location, "warning", text) for _, location, text in account.format_warnings(verdict))
 
 
 class FindingPrinter:
@@ -85,10 +85,10 @@ class FindingPrinter:
                 self._row(row)
             for kind, more in omitted.items() if number == len(groups) else ():
                 text = f"... and {len(more):,} more: {kind}{_on_lines(more)}. --verbose lists them all."
-                say(self._out, text, style=more[0].style, hang=4)
+                print_paragraph(self._out, text, style=more[0].style, hang=4)
             self._out.print()
             for line in why.lines(len(group)):
-                say(self._out, line)
+                print_paragraph(self._out, line)
             if why.sentences:
                 self._out.print()
 
@@ -101,9 +101,9 @@ class FindingPrinter:
         for (why, remedy), group in groupby(unique, key=lambda each: each[0]):
             for _, row in group:
                 self._row(row)
-            say(self._out, f"Reason: {why}", indent=2, hang=2)
+            print_paragraph(self._out, f"Reason: {why}", indent=2, hang=2)
             if remedy:  # it may contain an option to copy
-                self._out.print(Text(printable(f"  Hint: {remedy}", self._out)), soft_wrap=True)
+                self._out.print(Text(make_printable(f"  Hint: {remedy}", self._out)), soft_wrap=True)
         if ordered:
             self._out.print()
 
@@ -114,7 +114,9 @@ class FindingPrinter:
             file, line, text = locate_finding(row.location, text, self._file)
             where = f"{file}:{line}"
         parts = ((f"{where}: ", "bold"), (row.kind, row.style), (f": {text}", ""))
-        self._out.print(Text.assemble(*((printable(part, self._out), style) for part, style in parts)), soft_wrap=True)
+        self._out.print(
+            Text.assemble(*((make_printable(part, self._out), style) for part, style in parts)), soft_wrap=True
+        )
 
 
 def _on_lines(rows: Sequence[FindingRow]) -> str:

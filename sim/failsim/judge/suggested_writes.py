@@ -13,7 +13,7 @@ from collections.abc import Sequence
 from failsim.history import events
 from failsim.history.events import Change
 from failsim.judge.command_line import PLAIN as PLAIN  # noqa: PLC0414 - released under this name
-from failsim.judge.command_line import LineWriter, Quoted
+from failsim.judge.command_line import LineWriter, QuotedArgument
 from failsim.registry import Value, as_typed, type_name
 from failsim.registry.placeholders import MASKED, NOT_COLLECTED
 from failsim.registry.values import Type
@@ -44,7 +44,7 @@ _PROVIDER_TYPES: dict[int, str] = {
 _PROMPT = LineWriter(TargetShell.CMD)
 
 
-def top_level_writes(writes: Sequence[events.Write]) -> list[events.Write]:
+def select_top_level_writes(writes: Sequence[events.Write]) -> list[events.Write]:
     """Return the writes that need their own command. Deleting a key also deletes its contents."""
     gone = [event.key for event in writes if event.change is Change.DELETE and event.value is None]
     return [
@@ -55,12 +55,12 @@ def top_level_writes(writes: Sequence[events.Write]) -> list[events.Write]:
     ]
 
 
-def edit_command(event: events.Write, node: str, writer: LineWriter = _PROMPT) -> str | None:
+def render_write_command(event: events.Write, node: str, writer: LineWriter = _PROMPT) -> str | None:
     """The write as one line that changes `node`, by default for the prompt of cmd.exe; None if there is none."""
     if event.change is Change.SET and event.data is not None and is_masked(event.data):
         return None
     words = _reg_arguments(event)
-    key = Quoted(f"\\\\{node}\\{as_typed(event.key)}")
+    key = QuotedArgument(f"\\\\{node}\\{as_typed(event.key)}")
     verb = "reg delete" if event.change is Change.DELETE else "reg add"
     line = None if words is None else writer.program(verb, key, *words, "/f")
     if line is not None:
@@ -77,11 +77,11 @@ def is_masked(value: Value) -> bool:
     return any(mark.encode("utf-16-le") in value.data for mark in (MASKED, NOT_COLLECTED))
 
 
-def _reg_arguments(event: events.Write) -> list[str | Quoted] | None:
+def _reg_arguments(event: events.Write) -> list[str | QuotedArgument] | None:
     """The arguments between the key and `/f`; None if reg.exe cannot write the data."""
     if event.change is Change.CREATE or (event.change is Change.DELETE and event.value is None):
         return []
-    name: list[str | Quoted] = ["/v", Quoted(event.value, optional=True)] if event.value else ["/ve"]
+    name: list[str | QuotedArgument] = ["/v", QuotedArgument(event.value, optional=True)] if event.value else ["/ve"]
     if event.change is Change.DELETE:
         return name
     assert event.data is not None
@@ -89,18 +89,18 @@ def _reg_arguments(event: events.Write) -> list[str | Quoted] | None:
     return None if data is None else [*name, "/t", type_name(event.data.type), *(["/d", data] if data else [])]
 
 
-def _reg_data(value: Value) -> str | Quoted | None:
+def _reg_data(value: Value) -> str | QuotedArgument | None:
     """The argument of `/d`; empty: leave it out. reg.exe stores REG_NONE as text, and every number little-endian."""
     if value.type not in EDITABLE:
         return None
     if value.type == Type.BINARY:
-        return Quoted(value.data.hex(), optional=True) if value.data else ""
+        return QuotedArgument(value.data.hex(), optional=True) if value.data else ""
     plain = (Value(Type.SZ, value.data) if value.type == Type.NONE else value).plain()
     if isinstance(plain, int):
         return str(int.from_bytes(value.data, "little"))
     if isinstance(plain, list):
         plain = None if any("\\0" in text for text in plain) else "\\0".join(plain)
-    return Quoted(plain) if plain else plain
+    return QuotedArgument(plain) if plain else plain
 
 
 def _cmdlets(event: events.Write, writer: LineWriter) -> str | None:

@@ -38,7 +38,7 @@ until: 1min
 @pytest.mark.parametrize(
     "found", [CRASHED, procedure(5, groups=2, faults=1, pace="30s")], ids=["one group", "two groups"]
 )
-def test_both_orders_come_to_one_state(found) -> None:
+def test_both_orders_reach_the_same_state(found) -> None:
     assert compared(found, share=0.3, at_most=40) > 5
 
 
@@ -49,7 +49,7 @@ def test_an_order_that_matters_is_noticed(monkeypatch) -> None:
         compared(failsim.loads(json.dumps(made(1))), at_most=40)
 
 
-def test_a_step_that_follows_at_once_may_write_before_what_is_due_with_the_one_before_it() -> None:
+def test_immediate_step_may_write_before_an_event_tied_with_its_predecessor() -> None:
     """If the edit is on the node's own disk when the node dies, it stands there still; else it is nowhere."""
     found = failsim.loads(AT_ONCE)
     assert set(failsim.check(found).writes["edit"].fates) == {"stranded", "lost"}
@@ -90,7 +90,7 @@ EDIT = f"do: {WRITE}, as: edit"
         ("A", f"on: A, shell: cmd, script: {WRITE}"),
     ],
 )
-def test_whatever_follows_at_once_has_both_orders_with_a_flush(node: str, act: str) -> None:
+def test_immediate_step_is_tried_before_and_after_a_flush(node: str, act: str) -> None:
     found = failsim.loads(FLUSHED.format(node=node, act=act))
     ((label, explored),) = failsim.check(found).writes.items()
     assert set(explored.fates) == {"stranded", "lost"}
@@ -112,7 +112,7 @@ steps:
 """
 
 
-def test_which_write_was_the_last_one_is_open_also_before_the_key_has_a_checkpoint() -> None:
+def test_write_order_is_explored_before_the_key_has_a_checkpoint() -> None:
     """If it was the one on B, the service starts there without it."""
     found = failsim.loads(BEFORE_ITS_CHECKPOINT)
     assert set(failsim.check(found).anomalies) == {"stale-read"}
@@ -129,5 +129,5 @@ iGo5OL0oeCjo5-aXpZbkWznWwspHULF_AAA
 """Of a release that knew fewer orders: a flush on B was tied neither to what happened on A nor to the next step."""
 
 
-def test_a_token_means_what_it_meant_where_more_is_tied_now() -> None:
+def test_old_token_replays_the_same_with_more_ties() -> None:
     assert failsim.replay(STORED).diverged is None

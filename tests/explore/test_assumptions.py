@@ -64,7 +64,7 @@ FLUSHED_OR_NOT = r"""
 
 @pytest.mark.parametrize("many", [1, strategy.MANY], ids=["joined", "by states"])
 @pytest.mark.parametrize("steps", [KILLED_IF_LATE, LISTED_LATER, TWO_LINES_ALIKE, FLUSHED_OR_NOT], ids=range(4))
-def test_states_say_what_histories_say(steps, many) -> None:
+def test_state_search_matches_history_search(steps, many) -> None:
     scenario = failsim.loads(CLUSTER + steps)
     with patch.object(strategy, "MANY", many):
         new, old = check(scenario), check(scenario, reductions=HISTORIES)
@@ -75,24 +75,24 @@ def test_states_say_what_histories_say(steps, many) -> None:
 @pytest.mark.parametrize(
     ("steps", "cause"), [(KILLED_IF_LATE, "pending-edit"), (LISTED_LATER, "checkpoint-rolled-back")], ids=range(2)
 )
-def test_a_hope_that_nobody_holds_against_the_runs_is_a_false_proof(steps, cause) -> None:
+def test_unchecked_assumption_gives_a_false_proof(steps, cause) -> None:
     scenario = failsim.loads(CLUSTER + steps)
     with patch.object(search, "hold"):
         assert cause not in check(scenario).writes["edit"].causes
     assert cause in check(scenario).writes["edit"].causes
 
 
-def test_a_search_that_begins_anew_tells_no_news_twice() -> None:
+def test_restarted_search_reports_no_finding_twice() -> None:
     news = []
     check(failsim.loads(CLUSTER + KILLED_IF_LATE), news=news.append)
     assert len(news) == len(set(news)) > 1
 
 
-def test_no_run_of_an_odd_scenario_shows_what_the_check_does_not() -> None:
+def test_check_covers_every_run_of_unusual_scenarios() -> None:
     assert [contradicted for *_, contradicted in attack(3, 60, ODD)] == [None] * 3
 
 
-def test_a_hope_may_be_belied_in_another_process() -> None:
+def test_assumption_can_be_violated_in_another_process() -> None:
     scenario = failsim.loads(CLUSTER + KILLED_IF_LATE)
     with patch.dict(check.__wrapped__.__globals__, ALONE=1):
         assert answers(check(scenario, jobs=2)) == answers(check(scenario))

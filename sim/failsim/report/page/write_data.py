@@ -13,7 +13,7 @@ from failsim.json_types import JsonObject
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import format_clock
 from failsim.report.page.escaping import escape_invisible
-from failsim.report.page.interned import Interned
+from failsim.report.page.interned import InternTable
 
 MAX_EXPLAINED = 500
 """Up to this many writes are all explained."""
@@ -26,7 +26,7 @@ def stories(verdict: Verdict) -> JsonObject:
     """Writes with their fates, stories, anomalies and the outcome, as plain data."""
     writes = tuple(verdict.writes)
     reading = verdict.reading
-    kinds: Interned[tuple[str, str, str]] = Interned()
+    kinds: InternTable[tuple[str, str, str]] = InternTable()
     shared = Counter(write.label for write in writes)
     rows = [
         [

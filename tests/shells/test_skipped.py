@@ -90,7 +90,7 @@ def run(file: str, text: str) -> tuple[list[int], list[int]]:
         ("#requires -Version 7\n$x = (Get-Process x) ? 1 : 2\nif ($x -eq 1) { EDIT }", [], [3]),
     ],
 )
-def test_a_script_that_depends_on_what_nobody_knows(text, written, not_run):
+def test_script_that_depends_on_an_unknown_value(text, written, not_run):
     assert run("change.ps1", text) == (written, not_run)
 
 
@@ -123,7 +123,7 @@ def test_a_script_that_depends_on_what_nobody_knows(text, written, not_run):
         ("for /f %%p in ('powershell (Get-Process x).Id') do EDIT", [], [1]),
     ],
 )
-def test_a_batch_file_that_depends_on_what_nobody_knows(text, written, not_run):
+def test_batch_file_that_depends_on_an_unknown_value(text, written, not_run):
     assert run("change.cmd", text) == (written, not_run)
 
 
@@ -143,13 +143,13 @@ NEW = "HKLM\\SOFTWARE\\New"
         ("change.ps1", f"reg query {NEW}\nif (!$?) {{ reg add {NEW} /v Port /d 1 /f }}"),
     ],
 )
-def test_a_key_is_made_where_nobody_knows_whether_it_is_missing(file, text):
+def test_key_is_created_when_its_existence_is_unknown(file, text):
     verdict = failsim.run(failsim.runbook(file, failsim.loads(json.dumps(CLUSTER)), text=text))
     assert not verdict.passed_over
     assert verdict.writes
 
 
-def test_a_script_that_ends_with_a_status_that_nobody_knows_has_its_json():
+def test_script_with_an_unknown_exit_code_still_produces_json():
     text = f"reg query {NEW} /v Port\ngoto :eof\nreg add {NEW} /v Port /d 1 /f"
     verdict = failsim.run(failsim.runbook("change.cmd", failsim.loads(json.dumps(CLUSTER)), text=text))
     assert verdict.to_json()["writes"] == []

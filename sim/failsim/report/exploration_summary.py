@@ -10,7 +10,7 @@ from rich.console import Console
 from failsim.history.expect import Expect
 from failsim.history.fates import Fate
 from failsim.report.summary import format_count, show_last_line
-from failsim.report.terminal import STYLES, say
+from failsim.report.terminal import STYLES, print_paragraph
 
 Document = Mapping[str, Any]
 
@@ -36,9 +36,9 @@ def is_expected_loss(expect: Expect, label: str, fate: str, causes: Collection[s
 def show_incomplete(document: Document, out: Console) -> None:
     """Print why a result is incomplete, and the option that resolves each command that was not analyzed."""
     for left in document.get("left", ()):
-        say(out, f"Inconclusive: {left}", style="yellow", hang=2)
+        print_paragraph(out, f"Inconclusive: {left}", style="yellow", hang=2)
     for remedy in dict.fromkeys(each["remedy"] for each in document.get("passed_over", ()) if "remedy" in each):
-        say(out, f"To resolve: {remedy}", indent=2, hang=2)
+        print_paragraph(out, f"To resolve: {remedy}", indent=2, hang=2)
 
 
 def show_conclusion(
@@ -64,7 +64,7 @@ def show_conclusion(
     unjudged = "; ".join(others) if expect.changes is None else ""
     if unjudged:
         advice = "To make that a failure, add 'changes: survive' under 'expect:'."
-        say(out, f"Warning: {unjudged}. {advice}", style="yellow", hang=2)
+        print_paragraph(out, f"Warning: {unjudged}. {advice}", style="yellow", hang=2)
     if not expect.stated:
         show_last_line(out, True, "the scenario has no 'expect:' section, so no outcome counts as a failure.")
     elif unjudged:

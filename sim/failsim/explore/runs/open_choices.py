@@ -45,7 +45,7 @@ def resolve_choice(scenario: Scenario, name: str) -> str:
     return name
 
 
-def is_open(scenario: Scenario, choice: str) -> bool:
+def is_open_choice(scenario: Scenario, choice: str) -> bool:
     """Whether a schedule may draw the choice of this name."""
     if choice in fault_time_choices(scenario):
         return True

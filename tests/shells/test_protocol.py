@@ -13,7 +13,7 @@ from failsim.history import events
 from failsim.registry import KeyPath, Value
 from failsim.scenario.model import Script, Step
 from failsim.shells import launch
-from failsim.shells.protocol import Answer, Clock, End, Execute, Pause, Print, Query, Skipped
+from failsim.shells.protocol import Answer, Execute, Pause, Print, Query, ScriptEnd, Skipped, TimeQuery
 from failsim.shells.reasons import MARK_HARMLESS
 
 
@@ -74,8 +74,8 @@ class Patient:
             case 5:
                 return Execute(_on(ResourceVerb.ONLINE, 60_000_000), "line 5")
             case 6:
-                return Clock()
-        return End(0 if answer.now > 1_000_000 else 1, "it is over", accounted=True)
+                return TimeQuery()
+        return ScriptEnd(0 if answer.now > 1_000_000 else 1, "it is over", accounted=True)
 
 
 def _on(verb: ResourceVerb, wait: int | None = None) -> Command:
@@ -88,7 +88,7 @@ def scenario() -> sim.Scenario:
     return replace(sim.loads(json.dumps(CLUSTER)), steps=(step,))
 
 
-def test_a_script_decides_by_what_it_finds(scenario):
+def test_script_branches_on_the_state_that_it_reads(scenario):
     run = sim.run(scenario)
     (write,) = run.writes["line 3"]
     assert (write.fate, write.cause) == ("lost", "offline-edit")
@@ -101,7 +101,7 @@ def test_a_script_decides_by_what_it_finds(scenario):
     assert change.data.plain() == 5
 
 
-def test_a_check_explores_what_it_may_find(scenario):
+def test_check_explores_the_states_that_a_script_may_read(scenario):
     slow = {"resource_offline": {"between": ["100ms", "900ms"]}}
     spread = sim.loads(json.dumps({**CLUSTER, "cluster": {**CLUSTER["cluster"], "timing": slow}}))
     result = sim.check(replace(spread, steps=scenario.steps), at_most=500)
@@ -109,7 +109,7 @@ def test_a_check_explores_what_it_may_find(scenario):
     assert 3 < result.schedules < 100
 
 
-def test_who_loses_power_in_mid_script_types_no_more(scenario):
+def test_power_loss_stops_a_running_script(scenario):
     crash = sim.loads(json.dumps({**CLUSTER, "steps": [{"at": "500ms", "fault": "crash", "node": "NODE1"}]})).steps
     run = sim.run(replace(scenario, steps=(*scenario.steps, *crash)))
     assert "line 3" not in run.writes.labels
@@ -134,12 +134,12 @@ class Passer:
 
     def resume(self, answer: Answer | None) -> object:
         if self.begun:
-            return End(accounted=True)
+            return ScriptEnd(accounted=True)
         self.begun = True
         return Skipped(7, "setup.exe /quiet", "nobody knows what it changes")
 
 
-def test_what_a_script_passes_over_is_in_the_verdict() -> None:
+def test_skipped_script_commands_appear_in_the_verdict() -> None:
     scenario = replace(sim.loads(json.dumps(CLUSTER)), steps=(Step(act=Script("passer", "", "NODE1", "change.cmd")),))
     verdict = sim.run(scenario)
     right = {"line": 7, "text": "setup.exe /quiet", "why": "nobody knows what it changes", "remedy": MARK_HARMLESS}
@@ -154,7 +154,7 @@ WAITS = {
 
 
 @pytest.mark.parametrize(("file", "line"), [("wait.ps1", 2), ("wait.cmd", 4)])
-def test_a_script_that_waits_in_vain_is_named_with_its_line(file, line):
+def test_script_that_waits_forever_is_reported_with_its_line(file, line):
     run = sim.run(sim.runbook(file, sim.loads(json.dumps(CLUSTER)), text=WAITS[file]))
     assert run.failures[0].startswith(f"step 1 ({file}, line {line}) never completed")
 
@@ -172,7 +172,7 @@ def test_a_script_that_waits_in_vain_is_named_with_its_line(file, line):
         ("a.cmd", f"reg query HKLM\\{KEY}", None),
     ],
 )
-def test_a_script_that_is_led_past_its_changes_says_so(file, text, line):
+def test_script_that_skips_all_its_changes_reports_it(file, text, line):
     verdict = sim.run(sim.runbook(file, sim.loads(json.dumps(CLUSTER)), text=text))
     said = [event.output for event in verdict.history if isinstance(event, events.Command) and event.text == file]
     assert [each.split(" did")[0] for each in said] == ([] if line is None else [f"changed nothing: line {line}"])

@@ -41,7 +41,7 @@ FAILS = "  - {at: +60s, fault: crash, node: B}\n"
 TYPED = r"  - {at: +60s, on: A, do: 'reg add HKLM\SOFTWARE\X /v V /t REG_DWORD /d 3 /f', as: later}"
 
 
-def test_a_proof_holds_whoever_has_no_vote() -> None:
+def test_proof_holds_for_any_node_without_a_vote() -> None:
     """Of two nodes the one that has the vote goes on without the other; the scenario can say which that is."""
     checked = check(cluster("A, B", FAILS + TYPED, "model: NodeMajority"))
     assert checked.complete
@@ -52,12 +52,12 @@ def test_a_proof_holds_whoever_has_no_vote() -> None:
     assert (named.schedules, named.writes["later"].always) == (1, "kept")
 
 
-def test_who_is_left_of_three_draws_as_well() -> None:
+def test_vote_is_also_drawn_among_the_survivors_of_three_nodes() -> None:
     checked = check(cluster("A, B, C", FAILS.replace("B", "C") + FAILS + TYPED))
     assert set(checked.writes["later"].fates) == {"kept", "stranded"}
 
 
-def test_seeds_draw_it_and_the_history_says_who_has_one() -> None:
+def test_seed_draws_the_vote_and_the_history_records_it() -> None:
     found = cluster("A, B", FAILS + TYPED, "model: NodeMajority")
     runs = [failsim.run(found, seed=seed) for seed in range(20)]
     assert {run.writes["later"].fate for run in runs} == {"kept", "stranded"}
@@ -66,7 +66,7 @@ def test_seeds_draw_it_and_the_history_says_who_has_one() -> None:
         assert (told == [("A",)]) is (run.writes["later"].fate == "kept")
 
 
-def test_it_is_drawn_in_no_schedule_where_it_cannot_matter() -> None:
+def test_vote_is_not_drawn_where_it_cannot_matter() -> None:
     """One failure of three nodes leaves two that hear each other: whoever of them has the vote, both go on."""
     one = cluster("A, B, C", "", may="{fault: crash, node: A, at_most: 1}")
     all_ways = check(one, reductions=DEFAULT_REDUCTIONS - {Reduction.TIES})
@@ -76,7 +76,7 @@ def test_it_is_drawn_in_no_schedule_where_it_cannot_matter() -> None:
     assert check(orderly).schedules == 1
 
 
-def test_what_is_left_out_shows_nothing_new() -> None:
+def test_pruned_vote_choices_add_no_outcomes() -> None:
     compared = 0
     for seed in range(sizes.SEEDS):
         document = made(seed)
@@ -110,11 +110,11 @@ def test_what_is_left_out_shows_nothing_new() -> None:
         ("model: DiskOnly", "", False),
     ],
 )
-def test_a_scenario_says_whether_it_may_be_drawn(quorum: str, step: str, drawn: bool) -> None:
+def test_scenario_controls_whether_the_vote_is_drawn(quorum: str, step: str, drawn: bool) -> None:
     assert may_be_drawn(cluster("A, B", step, quorum)) is drawn
 
 
-def test_a_sweep_from_before_it_was_drawn_is_refused_and_left_as_it_is(tmp_path: Path) -> None:
+def test_sweep_that_predates_vote_draws_is_rejected_and_unchanged(tmp_path: Path) -> None:
     found = cluster("A, B", FAILS + TYPED, "model: NodeMajority")
     with pytest.MonkeyPatch.context() as patched:
         patched.setattr("failsim.explore.sweep.may_be_drawn", lambda scenario: False)

@@ -50,7 +50,7 @@ def typed(*lines, **more):
         (f"(Get-Item {PS}).GetValue('Port') | ForEach-Object {{ Set-ItemProperty {PS} Port ($_ + 1) }}", "Port", 81),
     ],
 )
-def test_a_line_under_do_means_what_the_shell_makes_of_it(line, name, data):
+def test_do_line_is_interpreted_by_the_shell(line, name, data):
     run = failsim.run(typed(line, **{"as": "edit"}))
     assert run.to_json()["registry"]["NODE1"][f"HKLM\\{KEY}"][name] == data
     assert "edit" in run.writes.labels
@@ -70,12 +70,12 @@ def test_an_error_of_the_shell_is_shown():
         ("Get-ClusterGroup | Stop-ClusterResourc", "did you mean 'Stop-ClusterResource'?"),
     ],
 )
-def test_what_the_shell_does_not_know_either_is_refused(line, problem):
+def test_command_unknown_to_the_shell_is_rejected(line, problem):
     with pytest.raises(failsim.ScenarioError, match=re.escape(problem)):
         typed(line)
 
 
-def test_a_pipe_hands_on_all_that_comes():
+def test_pipeline_passes_on_all_objects():
     run = failsim.run(typed("Get-ClusterNode NODE1 | Get-ClusterGroup | Move-ClusterGroup -Node NODE2"))
     assert run.resources["Spooler"] == {"state": "Online", "node": "NODE2"}
 
@@ -113,7 +113,7 @@ IN_OTHER_WORDS = {
 
 
 @pytest.mark.parametrize("line", IN_OTHER_WORDS)
-def test_what_is_understood_elsewhere_is_understood_under_do(line):
+def test_do_accepts_commands_that_are_accepted_elsewhere(line):
     """And behind a prompt, in a runbook."""
     node, commands = IN_OTHER_WORDS[line]
     for scenario in (typed(line), failsim.runbook("x.txt", typed(ADD), text=line, on="NODE1")):
@@ -124,7 +124,7 @@ def test_what_is_understood_elsewhere_is_understood_under_do(line):
 @pytest.mark.parametrize(
     "line", ["shutdown /r /m \\\\NODE2", "C:\\>shutdown /r /m \\\\NODE2", "PS C:\\> Restart-Computer NODE2"]
 )
-def test_a_node_restarts_wherever_that_is_said(line):
+def test_restart_works_in_every_input_format(line):
     for scenario in (typed(line), failsim.runbook("x.txt", typed(ADD), text=line, on="NODE1")):
         states = [event for event in failsim.run(scenario).history if isinstance(event, events.NodeState)]
         assert [event.state for event in states if event.node == "NODE2"][-1] == "Up"
@@ -134,7 +134,7 @@ def test_a_node_restarts_wherever_that_is_said(line):
 @pytest.mark.parametrize(
     ("line", "status"), [(f"Remove-Item {PS}", 0), (f"Invoke-Command NODE2 {{ Remove-Item {PS} }}", 1)]
 )
-def test_a_question_is_answered_where_somebody_sits(line, status):
+def test_prompt_is_answered_in_an_interactive_session(line, status):
     """There are keys below: without -Recurse it asks."""
     below = {f"HKLM\\{KEY}\\Below": {"A": 1}}
     scenario = {
@@ -186,13 +186,13 @@ SCRIPTS = {
 
 
 @pytest.mark.parametrize("text", SCRIPTS.values(), ids=SCRIPTS)
-def test_a_script_without_its_ending_is_one(text):
+def test_script_is_recognized_without_its_extension(text):
     run = failsim.run(failsim.runbook("x.txt", typed(ADD), text=text, on="NODE1"))
     assert run.to_json()["registry"]["NODE1"][f"HKLM\\{KEY}"]["Port"] == 8080
     assert run.passed
 
 
-def test_a_file_is_there_for_whatever_imports_it(tmp_path):
+def test_file_is_available_to_every_import_command(tmp_path):
     key = KEY.replace("SOFTWARE", "HKEY_LOCAL_MACHINE\\SOFTWARE")
     (tmp_path / "port.reg").write_text(f'REGEDIT4\n\n[{key}]\n"Port"=dword:1F90\n')
     line = f"reg query HKLM\\{KEY} /v None >nul 2>&1 || reg import port.reg"
@@ -214,6 +214,6 @@ def test_a_file_is_there_for_whatever_imports_it(tmp_path):
         f"3. exit\n4. Set-ItemProperty {PS} Port 81",
     ],
 )
-def test_a_session_on_another_node_is_followed_in_whatever_text(text):
+def test_remote_session_is_tracked_in_every_input_format(text):
     run = failsim.run(failsim.runbook("x.txt", typed(ADD), text=text, on="NODE1"))
     assert [write.node for write in run.writes] == ["NODE2", "NODE1"]

@@ -19,7 +19,7 @@ def at_least(count: int, runs: int, share: float) -> Fraction:
 
 
 @given(st.integers(1, 60).flatmap(lambda runs: st.tuples(st.integers(0, runs), st.just(runs))))
-def test_each_end_leaves_a_fortieth_beyond_it(counted: tuple[int, int]) -> None:
+def test_each_tail_has_probability_2_5_percent(counted: tuple[int, int]) -> None:
     """Clopper and Pearson: at the low end `count` or more has chance 0.025, at the high end `count` or fewer."""
     count, runs = counted
     low, high = confidence_interval(count, runs)
@@ -43,7 +43,7 @@ def test_known_intervals(count: int, runs: int, low: float, high: float) -> None
 
 
 @given(st.integers(1, 10**7).flatmap(lambda runs: st.tuples(st.integers(0, runs), st.just(runs))))
-def test_it_is_found_for_any_counts(counted: tuple[int, int]) -> None:
+def test_interval_exists_for_any_counts(counted: tuple[int, int]) -> None:
     low, high = confidence_interval(*counted)
     mirrored = confidence_interval(counted[1] - counted[0], counted[1])
     assert 0.0 <= low <= counted[0] / counted[1] <= high <= 1.0

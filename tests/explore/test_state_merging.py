@@ -11,7 +11,7 @@ import pytest
 import failsim
 from failsim.explore.check import StopSearch, check
 from failsim.explore.checker import strategy
-from failsim.explore.checker.search import HISTORIES, Search, gc_disabled
+from failsim.explore.checker.search import HISTORIES, PathSearch, gc_disabled
 from failsim.explore.checker.state_merging import START, MergingSearch
 from failsim.explore.checker.tally import Tally
 from failsim.scenario.model import Scenario
@@ -30,12 +30,12 @@ MANY = sized(100, 400, 1_000)
 
 def differing(of: Scenario) -> object:
     """What joined classes do not come to, and what only they do; None where histories are too many."""
-    by_histories, tally = Search(of, reductions=HISTORIES), Tally()
+    by_histories, tally = PathSearch(of, reductions=HISTORIES), Tally()
     with gc_disabled():
         for leaf in islice(by_histories.ways(), MANY):
             if leaf is not None:
                 tally.add(leaf)
-        joined = MergingSearch(Search(of))
+        joined = MergingSearch(PathSearch(of))
         for _ in joined.follow():
             pass
     if by_histories.left or joined.reasons:
@@ -45,25 +45,25 @@ def differing(of: Scenario) -> object:
 
 
 @pytest.mark.parametrize("name", CASES)
-def test_joined_classes_come_to_what_all_runs_come_to(name: str) -> None:
+def test_merged_states_give_the_same_outcomes_as_all_runs(name: str) -> None:
     assert differing(CASES[name]) in (None, (set(), set()))
 
 
-def test_so_they_do_in_random_scenarios() -> None:
+def test_merged_states_give_the_same_outcomes_in_random_scenarios() -> None:
     found = [differing(failsim.loads(json.dumps(made(seed)))) for seed in range(SOME)]
     assert (set(), set()) in found
     assert all(each in (None, (set(), set())) for each in found)
 
 
-def test_what_only_two_things_at_one_instant_come_to_is_not_lost() -> None:
+def test_merging_keeps_outcomes_that_need_simultaneous_events() -> None:
     """Node A crashes between the flush of its registry and the next edit, which come at one instant."""
-    joined = MergingSearch(Search(failsim.loads(json.dumps(made(119)))))
+    joined = MergingSearch(PathSearch(failsim.loads(json.dumps(made(119)))))
     for _ in joined.follow():
         pass
     assert ("fates", "w0", "stranded") in joined.outcomes()[START]
 
 
-def test_a_search_that_knows_what_there_is_ends_sooner_and_says_the_same() -> None:
+def test_search_with_known_outcomes_ends_sooner_with_the_same_result() -> None:
     change = procedure(2, faults=1, pace="30s")
     whole = check(change)
     with patch.object(strategy, "MANY", 5):
@@ -73,7 +73,7 @@ def test_a_search_that_knows_what_there_is_ends_sooner_and_says_the_same() -> No
     assert answers(known) == answers(whole)
 
 
-def test_a_time_that_ends_while_schedules_are_shortened_leaves_the_proof() -> None:
+def test_timeout_while_shortening_schedules_keeps_the_proof() -> None:
     def progress(_done, left):
         if not left:
             ended.append(True)

@@ -4,7 +4,7 @@ import pytest
 
 import failsim
 from failsim.cli.exit_codes import exit_code_for_runs
-from failsim.explore.repair.autofix import corrected_text
+from failsim.explore.repair.autofix import correct_text
 from tests.procedure.procedures import MAIL, PROCEDURES, SCAN
 
 LOSSY = [each for each in PROCEDURES if each.status == 1]
@@ -12,7 +12,7 @@ LOSSY = [each for each in PROCEDURES if each.status == 1]
 
 def fixed(file, cluster, text, on=None):
     read = failsim.loads(cluster)
-    return corrected_text(text, lambda other: failsim.runbook(file, read, text=other, on=on))
+    return correct_text(text, lambda other: failsim.runbook(file, read, text=other, on=on))
 
 
 NO_SAFE_FIX = {
@@ -26,7 +26,7 @@ NO_SAFE_FIX = {
 
 
 @pytest.mark.parametrize("procedure", LOSSY, ids=lambda each: each.file)
-def test_what_loses_something_is_put_right(procedure):
+def test_losing_procedure_is_fixed(procedure):
     text, verdict = fixed(procedure.file, procedure.cluster, procedure.text, procedure.on)
     if procedure.file in NO_SAFE_FIX:
         assert (text, exit_code_for_runs([verdict])) == (procedure.text, 1)
@@ -194,13 +194,13 @@ REMOVE = "Remove-ClusterCheckpoint 'Mail Relay' -CheckpointName 'SOFTWARE\\Corvi
         ),
     ],
 )
-def test_the_text_stays_whole(file, text, right):
+def test_fix_preserves_the_rest_of_the_text(file, text, right):
     made, verdict = fixed(file, MAIL, text)
     assert made == right
     assert exit_code_for_runs([verdict]) == (3 if verdict.passed_over else 0)
 
 
-def test_a_checkpoint_that_is_gone_for_good_is_told_where_all_survives():
+def test_removed_checkpoint_is_reported_even_if_all_edits_survive():
     both = "\n".join(PORT.replace("HKLM", f"\\\\{node}\\HKLM") for node in ("POST1", "POST2"))
     made, verdict = fixed("a.txt", MAIL, f"{REMOVE}\n{both}\n")
     assert made == f"{REMOVE}\n{both}\n"
@@ -210,29 +210,29 @@ def test_a_checkpoint_that_is_gone_for_good_is_told_where_all_survives():
     ]
 
 
-def test_a_list_of_nodes_gets_those_that_it_leaves_out():
+def test_missing_nodes_are_added_to_a_node_list():
     line = "for %%n in (SCAN1 SCAN2{more}) do reg add \\\\%%n\\HKLM\\SOFTWARE\\Lumen\\Plain /v Dpi /d 600 /f\n"
     assert fixed("a.cmd", SCAN, line.format(more=""))[0] == line.format(more=" SCAN3")
 
 
-def test_a_filter_that_leaves_the_owner_out_goes():
+def test_filter_that_excludes_the_owner_is_removed():
     edit = "Invoke-Command $n { sp HKLM:\\SOFTWARE\\Lumen\\Scan Depth 8 }"
     text = f"$o = (Get-ClusterGroup).OwnerNode\nforeach ($n in (Get-ClusterNode).Name%s) {{\n    {edit}\n}}\n"
     assert fixed("a.ps1", SCAN, text % " -ne $o")[0] == text % ""
 
 
-def test_a_key_in_a_variable_is_reached_on_the_owner():
+def test_key_in_a_variable_is_edited_on_the_owner():
     text = "set K=HKLM\\SOFTWARE\\Lumen\\Scan\nreg add {}%K% /v Depth /t REG_DWORD /d 8 /f\n"
     assert fixed("a.cmd", SCAN, text.format(""))[0] == text.format("\\\\SCAN2\\")
 
 
-def test_the_checkpoint_of_a_renamed_key_goes_along():
+def test_checkpoint_follows_a_renamed_key():
     made, verdict = fixed("a.ps1", MAIL, "Rename-Item HKLM:\\SOFTWARE\\Corvin\\Relay Relay2\n")
     assert exit_code_for_runs([verdict]) == 0
     assert ADD.replace("\\Relay", "\\Relay2") in made
 
 
-def test_nobody_is_sent_on_from_another_machine():
+def test_fix_does_not_nest_remote_calls():
     text = """
 $standby = 'SCAN1', 'SCAN3'
 foreach ($node in $standby) {
@@ -245,12 +245,12 @@ foreach ($node in $standby) {
     assert made.count("Invoke-Command") == 1 or "\nInvoke-Command -ComputerName SCAN2" in made
 
 
-def test_a_slip_is_not_spread_over_all_nodes():
+def test_mistyped_key_is_not_copied_to_all_nodes():
     text = "reg add HKLM\\SOFTWARE\\Corvin\\Realy /v Port /t REG_DWORD /d 587 /f\n"
     made, verdict = fixed("a.cmd", MAIL, text)
     assert (made, [write.fate for write in verdict.writes]) == (text, ["unprotected"])
 
 
-def test_what_a_terminal_has_answered_is_not_corrected():
+def test_pasted_terminal_output_is_not_rewritten():
     asked = "PS C:\\> hostname\nPOST2\nPS C:\\> "
     assert fixed("a.txt", MAIL, f"{asked}{EDIT}\n")[0] == f"{asked}Invoke-Command -ComputerName POST1 {{ {EDIT} }}\n"

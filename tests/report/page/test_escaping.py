@@ -54,7 +54,7 @@ def _quoted(text: str) -> str:
     return f'"{escaped}"'
 
 
-def test_nothing_of_a_scenario_runs(opened: Opened) -> None:
+def test_page_executes_no_injected_code(opened: Opened) -> None:
     """No dialog, no request, no error (the fixture looks), and no element but the page's own."""
     judged = hostile()
     there = opened(page(judged))
@@ -69,7 +69,7 @@ def test_nothing_of_a_scenario_runs(opened: Opened) -> None:
     assert there.locator("h1").inner_text() == escape_invisible(SCRIPT + QUOTES + TURNED)
 
 
-def test_it_looks_right(opened: Opened) -> None:
+def test_hostile_page_renders_correctly(opened: Opened) -> None:
     """Names and data stand there as text, what cannot be seen is spelled out, and no text turns its neighbours."""
     there = opened(page(hostile()), at="#at=11")
     names = there.locator(".value-name bdi").all_inner_texts()
@@ -81,7 +81,7 @@ def test_it_looks_right(opened: Opened) -> None:
     assert not re.search("[\u202a-\u202e\u2066-\u2069\u200b]", there.locator("body").inner_text())
 
 
-def test_the_data_end_no_element() -> None:
+def test_embedded_data_cannot_close_an_element() -> None:
     """Whatever a scenario says, `<` stands nowhere in the data, and the comparison's page is no worse."""
     judged = hostile()
     for text in (page(judged), comparison({SCRIPT: judged, IMAGE: judged})):
@@ -92,7 +92,7 @@ def test_the_data_end_no_element() -> None:
 
 
 @given(st.text(st.characters(categories=["Cc", "Cf", "Cs", "L", "N", "P", "S", "Zs", "Zl", "Zp"])))
-def test_every_character_can_be_seen(text: str) -> None:
+def test_every_character_is_visible(text: str) -> None:
     """What is legible holds no control, no format character, no lone surrogate; printable text stays as it is."""
     shown = escape_invisible(text)
     assert all(category(char) not in ("Cc", "Cf", "Cs", "Zl", "Zp") for char in shown)
