@@ -255,10 +255,10 @@ def _accident(reading: HistoryIndex, course: WriteRecord, resource: str, cause: 
         case Cause.CHECKPOINT_ROLLED_BACK if _saved_over(course):
             yield from _not_restored(course, resource)
         case Cause.CHECKPOINT_ROLLED_BACK:
-            anew = course.displaced
-            assert anew is not None
+            save = course.displaced
+            assert save is not None
             yield (
-                f"At {format_clock(anew.at)}, the checkpoint was overwritten from {anew.node}, which lacked the change."
+                f"At {format_clock(save.at)}, the checkpoint was overwritten from {save.node}, which lacked the change."
             )
         case Cause.SHARED_KEY:
             yield f"The change was in the checkpoint of {resource}, but another resource checkpoints the same key."

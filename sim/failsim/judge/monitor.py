@@ -247,9 +247,9 @@ class Monitor(Ledger):
         self.amiss.saved(event)
         if event.trigger is Trigger.ADDED:
             root = physical(event.key)
-            anew = [self.courses[write] for write in self._open]
-            anew = [each for each in anew if (each.savers or not each.covered) and root.covers(each.event.key)]
-            self._displaced([each.event.write for each in anew], event)
+            affected = [self.courses[write] for write in self._open]
+            affected = [each for each in affected if (each.savers or not each.covered) and root.covers(each.event.key)]
+            self._displaced([each.event.write for each in affected], event)
 
     def _saved_database(self, event: events.DatabaseSaved) -> None:
         self._holds(None, event, QUORUM)

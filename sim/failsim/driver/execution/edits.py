@@ -110,8 +110,8 @@ def _create(request: CreateKey, shell: Shell, root: KeyTree) -> RegistryOutcome:
         return failure(shell, edits, Win32.ALREADY_EXISTS, "A key in this path already exists.")
     if tree is not None and key.names and shell is Shell.POWERSHELL and not request.opens:
         # New-Item -Force re-creates an existing key, which deletes its contents (PowerShell issue 5444).
-        anew = (Edit(each.change, each.key, each.name, each.value, gone=key) for each in edits)
-        return make_success(shell, (*tuple(plan_tree_deletions(key, tree))[:-1], *anew))
+        recreated = (Edit(each.change, each.key, each.name, each.value, gone=key) for each in edits)
+        return make_success(shell, (*tuple(plan_tree_deletions(key, tree))[:-1], *recreated))
     if not request.parents and key.names and root.at(key.parent) is None:
         return failure(shell, edits, Win32.FILE_NOT_FOUND)
     return make_success(shell, edits)

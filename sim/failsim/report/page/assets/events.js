@@ -117,14 +117,14 @@ class Events {
   }
 
   /** Make the lines that are in sight, drop those that are not. */
-  draw(anew = false) {
+  draw(force = false) {
     const { events } = this.parts;
     const first = this.whole ? 0 : Math.max(0, Math.floor(events.scrollTop / LINE) - SPARE);
     const end = this.whole
       ? this.matches.length
       : Math.min(this.matches.length, Math.ceil((events.scrollTop + events.clientHeight) / LINE) + SPARE);
     for (const [at, line] of this.lines) {
-      if (!anew && at >= first && at < end) continue;
+      if (!force && at >= first && at < end) continue;
       line.remove();
       this.lines.delete(at);
     }

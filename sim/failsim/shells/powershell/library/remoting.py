@@ -234,8 +234,10 @@ def _remote_then(
         report_skipped(shell, stage.call.text, "the remote session is already closed", stage.call.line)
         return
     scope = process.scope
-    anew = {parameter.name.lower() for parameter in block.code.parameters}
-    kept = {name: value for name, value in scope.variables.items() if not (name in anew or name.startswith("using:"))}
+    declared = {parameter.name.lower() for parameter in block.code.parameters}
+    kept = {
+        name: value for name, value in scope.variables.items() if not (name in declared or name.startswith("using:"))
+    }
     scope.variables = kept | make_remote_scope(shell).variables
     bind_parameters(scope, block.code, deep_copy(given, {}), {})
     run_in_process(shell, process, block.code, scope, stage.out, shell.preference(stage.action)).node = node
