@@ -1796,7 +1796,7 @@ chapters:
         statement: 'Changing cluster data requires a majority. A node that cannot reach a majority cannot save checkpoints or update the database.'
         source: ['fact 87', 'MSDN databasereadwritemode']
         strength: documented
-        code: [failsim.cluster.quorum.in_majority, failsim.driver.handlers.images.PERFORMERS, failsim.driver.handlers.updates.PERFORMERS]
+        code: [failsim.cluster.quorum.in_majority, failsim.driver.handlers.images.PERFORMERS, failsim.driver.handlers.global_updates.PERFORMERS]
         pins:
           - scenarios/minority-gives-way.yaml
           - tests/laws/test_majority.py::test_only_a_majority_acts
@@ -1860,7 +1860,7 @@ chapters:
         statement: 'If the sender of an update fails, the locker node completes the update if any node has applied it. Otherwise, the update is discarded.'
         source: ['fact 87']
         strength: assumed
-        code: [failsim.cluster.global_update.CompleteUpdate, failsim.driver.handlers.updates.handle_node_loss]
+        code: [failsim.cluster.global_update.CompleteUpdate, failsim.driver.handlers.global_updates.handle_node_loss]
         pins:
           - tests/laws/test_database.py::test_an_update_is_in_every_member_or_in_none_whoever_dies
         fixed: 'no other behavior keeps updates atomic'
@@ -1876,7 +1876,7 @@ chapters:
         statement: 'Updates are written to the quorum log only while a node is down.'
         source: ['fact 86', 'KB 217147']
         strength: documented
-        code: [failsim.driver.handlers.updates._write_ahead, failsim.cluster.quorum_log.append]
+        code: [failsim.driver.handlers.global_updates._write_ahead, failsim.cluster.quorum_log.append]
         pins:
           - tests/stories/test_database.py::test_database_story_produces_expected_events
           - scenarios/quorum-log-saves.yaml
@@ -1892,7 +1892,7 @@ chapters:
         statement: 'When the quorum log reaches its maximum size of 64 KB, the cluster takes a database checkpoint and resets the log.'
         source: ['fact 85', 'fact 91', 'KB 225081', 'KB 257897']
         strength: documented
-        code: [failsim.driver.handlers.updates._checkpoint_if_due, failsim.cluster.quorum_log.size]
+        code: [failsim.driver.handlers.global_updates._checkpoint_if_due, failsim.cluster.quorum_log.size]
         pins:
           - tests/laws/test_database.py::test_a_full_log_is_begun_anew
       - id: log-size-of-a-witness
@@ -1961,7 +1961,7 @@ chapters:
         statement: 'An update is written to the node''s CLUSDB file as soon as it completes, and not before.'
         source: ['our default']
         strength: assumed
-        code: [failsim.driver.handlers.updates.roll_back_node]
+        code: [failsim.driver.handlers.global_updates.roll_back_node]
         pins:
           - tests/laws/test_database.py::test_an_update_is_in_every_member_or_in_none_whoever_dies
         fixed: 'the timing is not documented; a delayed flush would add losses with the cause unflushed'

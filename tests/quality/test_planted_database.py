@@ -20,7 +20,7 @@ from failsim.cluster import effects, global_update, quorum_log
 from failsim.cluster.global_update import CompleteUpdate, DatabaseCopy, GlobalUpdate, propagate_update
 from failsim.driver import interpreter
 from failsim.driver.core.world import World
-from failsim.driver.handlers import database_disk, joining, updates
+from failsim.driver.handlers import database_disk, global_updates, joining
 from failsim.history.ledger import HistoryError
 from failsim.simulated.run import run, start_run
 from tests.laws import test_database as laws
@@ -92,7 +92,7 @@ def newer_clusdb(world: World, running: Any, effect: effects.FormDatabase) -> No
 
 
 def without_advance(copy: DatabaseCopy, update: LogRecord) -> DatabaseCopy:
-    return DatabaseCopy(copy.sequence, updates.apply_update_to_root(copy.root, update))
+    return DatabaseCopy(copy.sequence, global_updates.apply_update_to_root(copy.root, update))
 
 
 def locker_last(self: GlobalUpdate, members: tuple[str, ...]) -> Op[Any]:
@@ -127,7 +127,10 @@ MISTAKES: dict[str, tuple[Break, set[str]]] = {
         {"everybody", "outdated start"},
     ),
     "log not reset at a checkpoint": (put_at(quorum_log, "take_checkpoint", keeping_records), {"full log"}),
-    "log that is full not noticed": (put_at(updates, "_checkpoint_if_due", lambda *_: None), {"full log", "interval"}),
+    "log that is full not noticed": (
+        put_at(global_updates, "_checkpoint_if_due", lambda *_: None),
+        {"full log", "interval"},
+    ),
     "log names a checkpoint before it is there": (
         put_at(quorum_log, "take_checkpoint", log_first),
         {"crash of the disk"},
@@ -140,7 +143,7 @@ MISTAKES: dict[str, tuple[Break, set[str]]] = {
     "a newer CLUSDB preferred": (performed(effects.FormDatabase, newer_clusdb), {"outdated start"}),
     "the log never asked": (performed(effects.FormDatabase, lambda *_: None), {"log saves", "log damaged"}),
     "joiner keeps its own copy": (performed(effects.JoinDatabase, lambda *_: None), {"joiner", "random"}),
-    "number of the update not advanced": (put_at(updates, "apply_update", without_advance), {"numbers"}),
+    "number of the update not advanced": (put_at(global_updates, "apply_update", without_advance), {"numbers"}),
     "members apply before the locker": (put_at(GlobalUpdate, "spread", locker_last), {"locker first"}),
     "acknowledged by the locker alone": (put_at(GlobalUpdate, "spread", locker_alone), {"everybody", "random"}),
     "a member that failed stays one": (put_at(global_update, "stop_service", nothing), {"frozen member", "minority"}),
@@ -152,7 +155,7 @@ MISTAKES: dict[str, tuple[Break, set[str]]] = {
         performed(global_update.WriteAhead, lambda *_: None),
         {"not logged, not made", "log saves"},
     ),
-    "who dies in an update keeps it": (put_at(updates, "roll_back_node", lambda *_: None), {"two deaths"}),
+    "who dies in an update keeps it": (put_at(global_updates, "roll_back_node", lambda *_: None), {"two deaths"}),
 }
 """Mistake → what it is, and the stories and laws that are named for it; "random": some timeline of MOST."""
 

@@ -20,7 +20,7 @@ from failsim.cluster.quorum import QuorumStatus
 from failsim.cluster.reservation import DiskReservation
 from failsim.cluster.state import ClusterState
 from failsim.cluster.votes import QuorumConfiguration, VoteAssignment, adjust_votes, configured_votes
-from failsim.driver.handlers import images, updates
+from failsim.driver.handlers import global_updates, images
 from failsim.driver.handlers import membership as carried
 from tests import sizes
 from tests.laws import test_reservation, test_votes
@@ -146,7 +146,7 @@ MISTAKES: dict[str, tuple[Break, set[str]]] = {
         {"minority-gives-way"},
     ),
     "an update needs no majority": (
-        put("in_majority", lambda *_: True, updates),
+        put("in_majority", lambda *_: True, global_updates),
         {"test_a_minority_changes_nothing_that_the_cluster_keeps"},
     ),
     "a witness that fails keeps its vote": (

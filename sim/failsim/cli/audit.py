@@ -14,7 +14,7 @@ from failsim.cli.options import as_json, examples
 from failsim.cli.output import print_json, write
 from failsim.inventory.audit import audit as run_audit
 from failsim.inventory.model import ClusterError
-from failsim.report.audit import show_audit
+from failsim.report.audit_result import show_audit
 from failsim.report.page.audit import render_audit_page
 from failsim.report.terminal import console
 from failsim.scenario.wrong_file_hints import quote_argument

@@ -38,7 +38,7 @@ from failsim.procedure.load import is_script, taken_for_talk
 from failsim.report.findings import LineFinding, findings, format_finding_lines, merge_findings, notes, render_sarif
 from failsim.report.ignored_sentences import IgnoredText, drop_unresolved, ignored_as_json, ignored_as_lines
 from failsim.report.page.procedure import render_procedure_page
-from failsim.report.runbook import RunbookContext, show_runbook, show_runbook_check
+from failsim.report.runbook_result import RunbookContext, show_runbook, show_runbook_check
 from failsim.report.terminal import console
 from failsim.scenario.model import Fault, Scenario, Script
 from failsim.shells.input_validation import InputError

@@ -16,13 +16,13 @@ from failsim.driver.handlers import (
     cluster,
     database_disk,
     engine,
+    global_updates,
     images,
     joining,
     membership,
     node_registries,
     nodes,
     processes,
-    updates,
 )
 
 T = TypeVar("T")
@@ -47,7 +47,7 @@ PERFORMERS: EffectHandlers = _joined(
     node_registries.PERFORMERS,
     scripts.PERFORMERS,
     steps.PERFORMERS,
-    updates.PERFORMERS,
+    global_updates.PERFORMERS,
 )
 LANDINGS: CompletionHandlers = _joined(
     cluster.LANDINGS,
@@ -57,7 +57,7 @@ LANDINGS: CompletionHandlers = _joined(
     joining.LANDINGS,
     processes.LANDINGS,
     steps.LANDINGS,
-    updates.LANDINGS,
+    global_updates.LANDINGS,
 )
 NOTICES: Listeners = _joined(images.NOTICES, nodes.NOTICES)
 

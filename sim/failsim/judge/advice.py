@@ -30,7 +30,6 @@ from failsim.judge.fate import judge
 from failsim.judge.fate_database import is_local
 from failsim.judge.history_index import ONLINE_OR_STARTING, HistoryIndex
 from failsim.judge.implicit_deletes import ImplicitDeletes
-from failsim.judge.judgment import Judgment
 from failsim.judge.machine_keys import is_machine_wide
 from failsim.judge.suggested_cluster_commands import COMMAND_WRITERS, CommandWriter
 from failsim.judge.suggested_writes import is_masked, select_top_level_writes
@@ -38,6 +37,7 @@ from failsim.judge.uniform_values import SERVICES, find_nodes_lacking_write, fin
 from failsim.judge.warnings import find_unknown_vendor_key, guess_intended_key
 from failsim.judge.what_if import EDIT_DURATION, WhatIfEdit, postpone_events, would_survive
 from failsim.judge.wording import MAX_LISTED
+from failsim.judge.write_judgment import Judgment
 from failsim.judge.write_record import ONLINE, PENDING
 from failsim.registry import KeyPath, Win32, as_typed, physical
 from failsim.syntax.quoting import TargetShell

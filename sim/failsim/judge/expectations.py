@@ -12,8 +12,8 @@ from failsim.history.events import Command, ErrorCode
 from failsim.history.expect import ExpectedValue, Invariant
 from failsim.history.fates import Fate
 from failsim.judge.anomalies import Anomaly
-from failsim.judge.judgment import Judgment
 from failsim.judge.monitor import Monitor
+from failsim.judge.write_judgment import Judgment
 from failsim.registry import Value, as_typed
 
 MASKED = "superseded by a later change, but it would not have been kept otherwise"

@@ -12,11 +12,11 @@ from failsim.history.events import Change
 from failsim.history.fates import Cause, Fate
 from failsim.judge import explain_database
 from failsim.judge.history_index import HistoryIndex
-from failsim.judge.judgment import Judgment
 from failsim.judge.monitor import Monitor
 from failsim.judge.uniform_values import find_nodes_lacking_write, find_service_resource, possible_owners
 from failsim.judge.warnings import warn_of_wrong_cluster
 from failsim.judge.wording import format_clock, format_target
+from failsim.judge.write_judgment import Judgment
 from failsim.judge.write_record import ONLINE, PENDING, WriteRecord
 from failsim.registry import as_typed, physical
 

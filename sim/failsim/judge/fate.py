@@ -14,9 +14,9 @@ from failsim.history import events
 from failsim.history.fates import Cause, Fate
 from failsim.history.ledger import Ledger, cell
 from failsim.judge.fate_database import judge_database_write
-from failsim.judge.judgment import Judgment
 from failsim.judge.monitor import Checkpoint, Monitor
 from failsim.judge.uniform_values import find_nodes_lacking_write, is_on_all_owners
+from failsim.judge.write_judgment import Judgment
 from failsim.judge.write_record import (
     ONLINE,
     PENDING,

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING
 from failsim.history import events
 from failsim.history.fates import Cause, Fate
 from failsim.history.ledger import Place, cell
-from failsim.judge.judgment import Judgment
+from failsim.judge.write_judgment import Judgment
 from failsim.judge.write_record import QUORUM, WriteRecord, get_written_data
 
 if TYPE_CHECKING:

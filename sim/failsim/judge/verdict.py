@@ -24,12 +24,12 @@ from failsim.judge.expectations import Failure, failures
 from failsim.judge.explain import explain_write
 from failsim.judge.fate import judge
 from failsim.judge.history_index import HistoryIndex
-from failsim.judge.judgment import Judgment
 from failsim.judge.monitor import Monitor, monitor_history
 from failsim.judge.result import decide
 from failsim.judge.suggested_cluster_commands import CommandWriter
 from failsim.judge.warnings import find_removal_warnings, find_write_warnings
 from failsim.judge.wording import MAX_LISTED
+from failsim.judge.write_judgment import Judgment
 from failsim.registry import KeyPath, KeyTree, as_typed
 
 Adviser = Callable[["Verdict", int], Advice]

@@ -6,7 +6,7 @@ A rule replaces one request with a sequence. The script gets the answer to its l
 from __future__ import annotations
 
 from failsim.commands.arguments import ClusterNames
-from failsim.shells.addressing import Addressing
+from failsim.shells.other_clusters import Addressing
 from failsim.shells.protocol import Answer, ScriptMachine, ShellRequest
 from failsim.shells.restarts import Restarts
 

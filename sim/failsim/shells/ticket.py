@@ -31,7 +31,6 @@ from failsim.commands.transcript import EXIT_COMMANDS, SESSION, to_batch_syntax
 from failsim.history.account import Entry, Location, Status
 from failsim.registry import EMPTY
 from failsim.shells.environment import ScriptEnvironment
-from failsim.shells.exposure import explain_exposure, next_exposure_query
 from failsim.shells.filesystem import FileSystem
 from failsim.shells.launch import start_script
 from failsim.shells.protocol import (
@@ -47,6 +46,7 @@ from failsim.shells.protocol import (
     Skipped,
 )
 from failsim.shells.reasons import CORRECT_NAME, Reason
+from failsim.shells.ticket_risk import explain_exposure, next_exposure_query
 from failsim.tickets.ambiguity import check_ambiguity
 from failsim.tickets.attachments import extract_reg_files
 from failsim.tickets.entities import Entity

@@ -9,7 +9,6 @@ from msgspec.structs import replace
 from failsim.commands.arguments import find_name
 from failsim.history.events import NO_COMMAND
 from failsim.tickets.attachments import REG_FILE_NAME
-from failsim.tickets.claims import parse_node_role
 from failsim.tickets.clauses import split_clauses
 from failsim.tickets.cluster_actions import has_cluster_action, parse_actions, parse_checkpoint_change, parse_wait
 from failsim.tickets.context import TicketContext
@@ -20,6 +19,7 @@ from failsim.tickets.items import Precondition, UnclassifiedClause
 from failsim.tickets.layout import CODE
 from failsim.tickets.node_mentions import find_target_nodes
 from failsim.tickets.registry_edits import LEAVES, find_key_mention, parse_import, strip_key_mention
+from failsim.tickets.state_claims import parse_node_role
 from failsim.tickets.verbs import to_imperative
 
 _BELOW = re.compile(r"(?<![\\\w])((?:SOFTWARE|SYSTEM)\\)", re.IGNORECASE)

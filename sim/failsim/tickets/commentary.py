@@ -12,7 +12,7 @@ from collections.abc import Sequence
 
 from failsim.commands.arguments import ClusterNames
 from failsim.commands.side_effects import is_harmless
-from failsim.tickets import classifier
+from failsim.tickets import commentary_classifier
 from failsim.tickets.clauses import split_clauses, strip_inner_periods
 from failsim.tickets.command_text import is_performed_by
 from failsim.tickets.items import Instruction, UnclassifiedClause, find_changes
@@ -80,8 +80,8 @@ _MARGIN = 100
 def is_commentary(said: UnclassifiedClause, names: ClusterNames, every: str, *, step: bool) -> bool:
     """Return whether a clause may be ignored. `every`: the ticket's commands. `step`: it is in a step without one."""
     commands = said.commands(every)
-    words = classifier.normalize_words(said.clause, names, commands)
-    if classifier.repeats_commands(said.clause, names, commands) or (
+    words = commentary_classifier.normalize_words(said.clause, names, commands)
+    if commentary_classifier.repeats_commands(said.clause, names, commands) or (
         said.title and _names_a_setting(said.clause, every)
     ):
         return True
@@ -93,20 +93,22 @@ def is_commentary(said: UnclassifiedClause, names: ClusterNames, every: str, *, 
         return False
     explained = find_changes(said.behind) or _LOOKS.match(said.clause) or rest != said.clause
     doubtful = step and not explained and not _OF_THE_CLUSTER.isdisjoint(words)
-    if classifier.is_predicted_commentary(said.clause, names, commands, _MARGIN if doubtful else 0):
+    if commentary_classifier.is_predicted_commentary(said.clause, names, commands, _MARGIN if doubtful else 0):
         return True
     others = [
         part
         for part in split_clauses(rest)
-        if not _FILLERS.issuperset(classifier.normalize_words(part, names, commands))
+        if not _FILLERS.issuperset(commentary_classifier.normalize_words(part, names, commands))
     ]
-    return rest != said.clause and all(classifier.is_predicted_commentary(part, names, commands) for part in others)
+    return rest != said.clause and all(
+        commentary_classifier.is_predicted_commentary(part, names, commands) for part in others
+    )
 
 
 def _names_a_setting(title: str, every: str) -> bool:
     """Return whether a title begins with the name of a value that is set: `Force encryption` for ForceEncryption."""
     first = re.findall(r"[a-z]+", title.lower())[:2]
-    return len(first) > 1 and "".join(first) in classifier.find_set_value_names(every)
+    return len(first) > 1 and "".join(first) in commentary_classifier.find_set_value_names(every)
 
 
 def _is_action(said: UnclassifiedClause, text: str, words: list[str], every: str) -> bool:
@@ -115,7 +117,7 @@ def _is_action(said: UnclassifiedClause, text: str, words: list[str], every: str
     tool = _TOOL.search(text)
     if (tool and tool[0].lower() not in every.lower()) or _ELSEWHERE.search(text):
         return True
-    if (assigned and assigned[1].lower() in classifier.find_set_value_names(every)) or (
+    if (assigned and assigned[1].lower() in commentary_classifier.find_set_value_names(every)) or (
         said.value and not _LOOKS.match(text)
     ):
         return True
@@ -126,18 +128,18 @@ def _is_action(said: UnclassifiedClause, text: str, words: list[str], every: str
     verb = next((word for word in re.findall(r"[a-z]+", text.lower()) if word not in _POLITE), "")
     if verb in CHANGE_VERBS - _OPENS and not is_performed_by(verb, every):
         return True
-    return not _OF_THE_CLUSTER.isdisjoint(words) and classifier.has_unseen_word(said.clause, words)
+    return not _OF_THE_CLUSTER.isdisjoint(words) and commentary_classifier.has_unseen_word(said.clause, words)
 
 
 def is_commentary_by_form(said: UnclassifiedClause, page: TicketLayout, names: ClusterNames, every: str) -> bool:
     """Return whether a clause is commentary by its form: a greeting, a duration, or a lead-in to commands."""
     commands = said.commands(every)
-    rest = classifier.normalize_words(_SETTING_UP.sub(" ", said.clause), names, commands)
+    rest = commentary_classifier.normalize_words(_SETTING_UP.sub(" ", said.clause), names, commands)
     return (
         is_greeting_or_signature(page, said.line - 1)
         or _DURATION.fullmatch(said.clause) is not None
         or _FILLERS.issuperset(rest)
-        or classifier.repeats_commands(said.clause, names, commands)
+        or commentary_classifier.repeats_commands(said.clause, names, commands)
     )
 
 

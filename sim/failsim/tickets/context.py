@@ -12,7 +12,6 @@ from msgspec.structs import replace
 from failsim.commands.arguments import ClusterNames
 from failsim.history.events import NO_COMMAND
 from failsim.registry import KeyTree
-from failsim.tickets.claims import parse_preconditions
 from failsim.tickets.cluster_actions import has_cluster_action
 from failsim.tickets.command_text import is_performed_by
 from failsim.tickets.commentary import is_command_lead_in, is_commentary, is_commentary_by_form
@@ -37,6 +36,7 @@ from failsim.tickets.node_mentions import (
     is_location_only,
 )
 from failsim.tickets.registry_edits import RegeditState
+from failsim.tickets.state_claims import parse_preconditions
 
 _SHOWS = re.compile(r"(?<=\S)\s+(?:->|=>|<--|\u2192)\s[^\"']*\Z")
 """An expected result after a command: `reg query ... -> 104`."""

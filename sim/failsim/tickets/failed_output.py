@@ -12,7 +12,7 @@ from collections.abc import Iterator, Sequence
 
 from failsim.commands.hints import PROMPT
 from failsim.tickets import terminal_output
-from failsim.tickets.classifier import is_english
+from failsim.tickets.commentary_classifier import is_english
 from failsim.tickets.items import find_changes, is_shell_line, starts_with_command
 from failsim.tickets.markup import FENCE, STEP_MARKER, heading_level
 

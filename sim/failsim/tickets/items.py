@@ -6,7 +6,7 @@ import re
 
 from msgspec import Struct
 
-from failsim.tickets.classifier import CommandContext
+from failsim.tickets.commentary_classifier import CommandContext
 from failsim.tickets.entities import Entity
 
 

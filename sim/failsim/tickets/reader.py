@@ -24,9 +24,8 @@ from failsim.commands.hints import PROMPT
 from failsim.commands.transcript import COMMENT
 from failsim.registry import EMPTY, KeyTree
 from failsim.tickets.attachments import extract_reg_files
-from failsim.tickets.claims import parse_node_field
-from failsim.tickets.classifier import CommandContext
 from failsim.tickets.clause_handlers import ClauseHandler
+from failsim.tickets.commentary_classifier import CommandContext
 from failsim.tickets.context import ParsedTicket, TicketContext
 from failsim.tickets.current_node import NodeTracker
 from failsim.tickets.entities import name_fragments, tokenize
@@ -44,6 +43,7 @@ from failsim.tickets.markup import FENCE, NODE_COMMENT, STEP_MARKER, split_table
 from failsim.tickets.node_mentions import find_target_nodes, is_location_label, is_location_only, split_node_label
 from failsim.tickets.pasted_sessions import SessionHandler
 from failsim.tickets.sentences import SentenceHandler
+from failsim.tickets.state_claims import parse_node_field
 from failsim.tickets.tables import TableHandler
 from failsim.tickets.terminal_output import is_error_output
 

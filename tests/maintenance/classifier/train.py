@@ -1,4 +1,4 @@
-"""Trains the classifier that tells commentary from actions in tickets (`failsim.tickets.classifier`).
+"""Trains the classifier that tells commentary from actions in tickets (`failsim.tickets.commentary_classifier`).
 
 It is trained on the `TRAINING` files alone, never on the held-out files or on the tickets of other tests.
 
@@ -21,12 +21,12 @@ from typing import Any, NamedTuple
 
 import msgspec
 
-from failsim.tickets import classifier
+from failsim.tickets import commentary_classifier
 from failsim.tickets.reader import parse_ticket
 from tests.maintenance.classifier import dataset
 from tests.maintenance.classifier.dataset import HELD_OUT, TRAINING, rows
 
-LEARNT = Path(classifier.__file__).with_name("classifier.json")
+LEARNT = Path(commentary_classifier.__file__).with_name("classifier.json")
 
 RISK = 0.15
 """A sentence is talk only if less than this speaks against it: to take what counts for talk is the worse mistake."""
@@ -44,7 +44,9 @@ Row = tuple[list[str], bool]
 
 def words_of(row: dataset.Row) -> list[str]:
     """The words of a sentence, as the classifier gets them."""
-    return classifier.normalize_words(row.text, row.names, classifier.CommandContext(row.commands, row.commands))
+    return commentary_classifier.normalize_words(
+        row.text, row.names, commentary_classifier.CommandContext(row.commands, row.commands)
+    )
 
 
 def grouped(seen: list[str]) -> dict[str, str]:
@@ -63,16 +65,18 @@ def grouped(seen: list[str]) -> dict[str, str]:
     }
 
 
-def learnt(rows: list[Row], groups: Any) -> classifier.ClassifierModel:
+def learnt(rows: list[Row], groups: Any) -> commentary_classifier.ClassifierModel:
     """The weight of each feature, by logistic regression."""
     from sklearn.feature_extraction import DictVectorizer
     from sklearn.linear_model import LogisticRegression
 
-    often = Counter(feature for words, _ in rows for feature in set(classifier.extract_ngrams(words, groups)))
+    often = Counter(
+        feature for words, _ in rows for feature in set(commentary_classifier.extract_ngrams(words, groups))
+    )
     vectors = DictVectorizer()
     table = vectors.fit_transform(
         [
-            {each: 1 for each in sorted(set(classifier.extract_ngrams(words, groups))) if often[each] > 1}
+            {each: 1 for each in sorted(set(commentary_classifier.extract_ngrams(words, groups))) if often[each] > 1}
             for words, _ in rows
         ]
     )
@@ -81,7 +85,7 @@ def learnt(rows: list[Row], groups: Any) -> classifier.ClassifierModel:
     for feature, weight in zip(vectors.get_feature_names_out(), model.coef_[0], strict=True):
         if abs(weight) >= LEAST:
             weights[feature] = round(SCALE * weight)
-    return classifier.ClassifierModel(dict(sorted(groups.items())), dict(sorted(weights.items())))
+    return commentary_classifier.ClassifierModel(dict(sorted(groups.items())), dict(sorted(weights.items())))
 
 
 class Errors(NamedTuple):
@@ -95,7 +99,9 @@ class Errors(NamedTuple):
 
 def errors(names: Iterable[str]) -> Errors:
     """The errors of the classifier alone on held-out files."""
-    return _errors(names, lambda row: classifier.predict_commentary(words_of(row), classifier.load_model()))
+    return _errors(
+        names, lambda row: commentary_classifier.predict_commentary(words_of(row), commentary_classifier.load_model())
+    )
 
 
 def errors_in_tickets(names: Iterable[str]) -> Errors:
@@ -131,9 +137,9 @@ def main() -> None:
     if not given.exam:
         learn = [(words_of(row), row.counts) for name in TRAINING for row in rows(name)]
         seen = {word for words, _ in learn for word in words}
-        found = learnt(learn, grouped(sorted(seen)) if given.groups else classifier.load_model().groups)
+        found = learnt(learn, grouped(sorted(seen)) if given.groups else commentary_classifier.load_model().groups)
         LEARNT.write_bytes(msgspec.json.format(msgspec.json.encode(found), indent=0) + b"\n")
-        classifier.load_model.cache_clear()
+        commentary_classifier.load_model.cache_clear()
         print(f"{len(learn):,} sentences, {len(found.weights):,} weights")
     for kind, names in HELD_OUT.items():
         for how, measure in (("classifier alone", errors), ("with the rules", errors_in_tickets)):

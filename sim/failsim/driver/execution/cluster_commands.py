@@ -51,7 +51,7 @@ from failsim.driver.execution.results import (
     format_net_message,
     record_command,
 )
-from failsim.driver.handlers import processes, updates
+from failsim.driver.handlers import global_updates, processes
 from failsim.driver.handlers.cluster import pick_owner
 from failsim.driver.handlers.cluster_changes import intended_edits
 from failsim.driver.handlers.faults import start_service
@@ -119,7 +119,7 @@ def run_cluster_command(world: World, index: int, command: Command, node: str) -
     if answer.error is not None:
         return IssuedCommand(number, node)
     if isinstance(request, Reconfigure):
-        update = updates.send(world, node, UpdatePurpose(number, answer.edits, request.change), (number,))
+        update = global_updates.send(world, node, UpdatePurpose(number, answer.edits, request.change), (number,))
         return IssuedCommand(number, node, update=update, shell=command.shell)
     if answer.node is not None:
         paused, to = answer.node

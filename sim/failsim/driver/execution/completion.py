@@ -14,7 +14,7 @@ from failsim.driver.core.pending_effects import IN_FLIGHT, PendingEffect, Runnin
 from failsim.driver.core.world import CompletionHandlers, EffectHandlers, World
 from failsim.driver.execution.results import IssuedCommand, conclude_command, fail_command
 from failsim.driver.execution.writes import apply_edits
-from failsim.driver.handlers import updates
+from failsim.driver.handlers import global_updates
 from failsim.history import events
 from failsim.scenario.model import App
 
@@ -93,7 +93,7 @@ def _updated(world: World, running: RunningOperation, effect: AwaitUpdate) -> bo
     error = world.replies.pop(effect.command)
     if error is None:
         return True
-    updates.abandon_update(world, effect.command)
+    global_updates.abandon_update(world, effect.command)
     fail_command(world, running, effect.typed, effect.shell, error)
     return False
 

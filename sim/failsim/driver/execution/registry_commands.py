@@ -27,8 +27,8 @@ from failsim.driver.execution.name_resolution import (
 )
 from failsim.driver.execution.results import IssuedCommand, check_connection, choose_command_node, record_command
 from failsim.driver.execution.writes import apply_edits
-from failsim.driver.handlers import node_registries, updates
-from failsim.driver.handlers.updates import record_write
+from failsim.driver.handlers import global_updates, node_registries
+from failsim.driver.handlers.global_updates import record_write
 from failsim.history import events
 from failsim.history.events import OPERATOR
 from failsim.registry import KeyPath, KeyTree, Registry, Win32, Win32Error
@@ -82,7 +82,7 @@ def _apply_first_call(
         return asked
     if isinstance(command.request, SetParameters):
         purpose = UpdatePurpose(number, found.edits, command.request)
-        return replace(asked, update=updates.send(world, node, purpose, (number,)))
+        return replace(asked, update=global_updates.send(world, node, purpose, (number,)))
     if by != OPERATOR and any(database.ROOT.covers(edit.key) for edit in found.edits):
         return replace(asked, edits=found.edits)
     first = next(group_by_call(found.edits), ())

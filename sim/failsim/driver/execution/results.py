@@ -20,7 +20,7 @@ from failsim.driver.core.pending_effects import RunningOperation
 from failsim.driver.core.recorder import to_history_error
 from failsim.driver.core.world import AwaitReply, World
 from failsim.driver.execution import listings
-from failsim.driver.handlers.updates import record_write
+from failsim.driver.handlers.global_updates import record_write
 from failsim.history import events
 from failsim.history.events import OPERATOR
 from failsim.registry import Win32

@@ -7,8 +7,8 @@ from failsim.driver.core.backend import NodeRegistry
 from failsim.driver.core.databases import NodeDatabase, UpdatePurpose
 from failsim.driver.core.outcomes import Edit
 from failsim.driver.core.world import World
-from failsim.driver.handlers import node_registries, updates
-from failsim.driver.handlers.updates import record_write
+from failsim.driver.handlers import global_updates, node_registries
+from failsim.driver.handlers.global_updates import record_write
 from failsim.history import events
 
 
@@ -21,7 +21,7 @@ def apply_edits(world: World, node: str, call: tuple[Edit, ...], command: int, b
     first = call[0]
     in_database = database.ROOT.covers(first.key)
     if in_database and by != events.OPERATOR:
-        return updates.send(world, node, UpdatePurpose(command, call), (command,))
+        return global_updates.send(world, node, UpdatePurpose(command, call), (command,))
     registry = node_registries.select_registry(world, node, first.key, by)
     watched = () if in_database else node_registries.find_unread_watches(world, node, first.key)
     before = registry.root if watched else None

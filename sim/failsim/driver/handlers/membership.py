@@ -24,7 +24,7 @@ from failsim.cluster.reservation import DiskReservation, defend, preempt, regist
 from failsim.cluster.state import ClusterState, NodeStatus, State
 from failsim.driver.core.pending_effects import RunningOperation
 from failsim.driver.core.world import EffectHandlers, World
-from failsim.driver.handlers import updates
+from failsim.driver.handlers import global_updates
 from failsim.driver.handlers.images import SaveOnChange
 from failsim.driver.handlers.node_registries import Flush
 from failsim.history import events
@@ -79,7 +79,7 @@ def install_view(world: World, cluster: ClusterState, because: tuple[int, ...]) 
     if view.votes.held != votes.held:
         _report_votes(world, (told,))
     if not set(before) <= set(view.members):
-        updates.handle_node_loss(world, (told,))
+        global_updates.handle_node_loss(world, (told,))
     return told
 
 

@@ -22,7 +22,7 @@ from failsim.cluster.state import ClusterState, MembershipView, NodeStatus, Stag
 from failsim.driver.core.backend import UnreachableError
 from failsim.driver.core.recorder import to_history_error
 from failsim.driver.core.world import DiskReported, Listeners, World
-from failsim.driver.handlers import membership, updates
+from failsim.driver.handlers import global_updates, membership
 from failsim.driver.handlers.node_registries import Flush
 from failsim.history import events
 from failsim.history.events import Trigger
@@ -43,7 +43,7 @@ def stop_service(world: World, node: str, because: tuple[int, ...], *, known: bo
         world.late[node][1].extend(_saves_in_flight(world, node))
     world.kill(lambda operation: operation.host == node and not isinstance(operation, Flush))
     world.machines[node].stop_service()
-    updates.roll_back_node(world, node)
+    global_updates.roll_back_node(world, node)
     world.claims = {place: key for place, key in world.claims.items() if world.cluster.owner(place[0]) != node}
     owned = world.cluster.quorum_owner == node
     cluster = _end_resources(world, _gone(world.cluster, node), node, (down,))
@@ -56,7 +56,7 @@ def stop_service(world: World, node: str, because: tuple[int, ...], *, known: bo
     if not known:
         world.changed(cluster, (down,))
         if not cluster.members():
-            updates.handle_node_loss(world, (down,))
+            global_updates.handle_node_loss(world, (down,))
         return
     world.changed(cluster)
     if node in cluster.view.members:

@@ -14,9 +14,9 @@ from itertools import islice
 from msgspec import Struct
 
 from failsim.checkpoint.policy import Policy
-from failsim.explore.repair.barriers import find_layout_problem
 from failsim.explore.repair.equivalence import TracedRun, collect_changes, find_difference, trace_effects
 from failsim.explore.repair.fix_candidates import FixCandidate, FixCandidates, find_key_wiping_lines, find_lost_lines
+from failsim.explore.repair.protected_statements import find_layout_problem
 from failsim.explore.repair.rewrites import enable_what_if
 from failsim.explore.repair.trial import Baseline, Trial, run_baseline
 from failsim.history.fates import Fate

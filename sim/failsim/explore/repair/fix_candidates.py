@@ -9,8 +9,8 @@ from msgspec import Struct
 
 from failsim.commands.requests import CreateKey, DeleteKey, DeleteValue, DeleteValues, OnNode
 from failsim.explore.repair import rewrites
-from failsim.explore.repair.barriers import FixBarriers
 from failsim.explore.repair.equivalence import EffectKind, TracedRun, is_cluster_change
+from failsim.explore.repair.protected_statements import FixBarriers
 from failsim.history.events import Change, ResourceState
 from failsim.history.fates import Fate
 from failsim.judge.machine_keys import is_machine_wide

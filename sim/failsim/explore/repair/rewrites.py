@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from itertools import pairwise
 
 from failsim.commands.hints import PROMPT
-from failsim.explore.repair.barriers import get_command_name
+from failsim.explore.repair.protected_statements import get_command_name
 from failsim.procedure.retarget import REMOTING_COMMAND, retarget_reg
 from failsim.procedure.rewrite import ProcedureEditor
 from failsim.syntax.errors import ParseError

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator
 
 from failsim.inventory.audit import Audit, Coverage, Finding
 from failsim.registry import as_typed
-from failsim.report.audit import (
+from failsim.report.audit_result import (
     KIND_DESCRIPTIONS,
     decide_audit_result,
     describe_values,

@@ -12,7 +12,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from failsim.json_types import JsonObject
-from failsim.report.check import describe_bounds, summarize_fates
+from failsim.report.check_result import describe_bounds, summarize_fates
 from failsim.report.page.escaping import escape_invisible
 from failsim.report.regions import compute_polygon, describe_region, format_window_name
 

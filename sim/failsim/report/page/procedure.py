@@ -22,7 +22,7 @@ from failsim.report.ignored_sentences import NO_IGNORED_TEXT, IgnoredText
 from failsim.report.page import document
 from failsim.report.page.escaping import escape_invisible
 from failsim.report.result_lines import summarize_procedure
-from failsim.report.runbook import strip_advice
+from failsim.report.runbook_result import strip_advice
 from failsim.report.summary import RESULT_WORDS
 
 

@@ -49,7 +49,7 @@ from failsim.commands.requests import (
 from failsim.commands.requests import Shell as Tool
 from failsim.registry import Value
 from failsim.shells import protocol
-from failsim.shells.addressing import OTHER_CLUSTER
+from failsim.shells.other_clusters import OTHER_CLUSTER
 from failsim.shells.powershell.library.native import report_skipped
 from failsim.shells.powershell.library.registry_values import to_ps_data
 from failsim.shells.powershell.library.requests import format_command

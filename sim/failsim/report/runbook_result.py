@@ -16,7 +16,7 @@ from failsim.judge.result import combine_results
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import describe_disturbance, format_line_ranges, summarize_names
 from failsim.report import account, terminal
-from failsim.report.check import describe_bounds
+from failsim.report.check_result import describe_bounds
 from failsim.report.check_result_data import CheckResultData
 from failsim.report.finding_rows import (
     FindingPrinter,
