@@ -18,6 +18,7 @@ from failsim.shells.batch import builtins as batch_commands
 from failsim.shells.batch import loops
 from failsim.shells.powershell.library import methods
 from failsim.shells.powershell.library.table import TAKE
+from failsim.shells.powershell.runtime import instructions as ops
 from failsim.shells.powershell.runtime.compiler import Emitter
 from failsim.shells.powershell.runtime.values import ScriptBlock
 from failsim.shells.powershell.vm import functions
@@ -47,8 +48,8 @@ def _rewritten(name: str, rewrite: Callable[..., tuple[Any, ...]]) -> Any:
     return patch.object(Emitter, name, lambda part, at, *parts: real(part, at, *rewrite(*parts)))
 
 
-def _drop_method(_: Any, frame: Any, arguments: int, *__: Any) -> None:
-    frame.values[-arguments - 2 :] = [None]
+def _drop_method(_: Any, frame: Any, op: ops.MethodOp) -> None:
+    frame.values[-op.count - 2 :] = [None]
 
 
 def _is_function(stage: Any) -> bool:
@@ -71,21 +72,21 @@ MUTATIONS: dict[str, Any] = {
         "_try", lambda body, catches, final: (body, [(kinds, []) for kinds, _ in catches], final)
     ),
     "finally: not compiled": _rewritten("_try", lambda body, catches, _: (body, catches, None)),
-    "trap: handler not run": patch.dict(STEPS, {"trap": lambda _, frame, *__: frame.values.pop()}),
+    "trap: handler not run": patch.dict(STEPS, {ops.TrapOp: lambda _, frame, *__: frame.values.pop()}),
     "named-blocks: not compiled": _replaced(Emitter, "section"),
-    "named-blocks: not run": patch.dict(STEPS, {"section": _nothing}),
+    "named-blocks: not run": patch.dict(STEPS, {ops.SectionOp: _nothing}),
     "subexpression: is null": _replaced(
         Emitter,
         "value",
         lambda _, node: isinstance(node, ast.Subexpression | ast.ArrayExpression),
-        lambda part, node: part.step(node.at, "push", None),
+        lambda part, node: part.step(node.at, ops.PushOp(None)),
     ),
     "function: not run": _replaced(functions, "process_input", lambda _, stage, __: _is_function(stage)),
     "script-block: not run": _replaced(
         functions, "process_input", lambda _, stage, __: isinstance(stage.call.name, ScriptBlock)
     ),
     "called-file: not run": _replaced(functions, "process_input", lambda _, stage, __: stage.where.whole.source.file),
-    "method: step does nothing": patch.dict(STEPS, {"method": _drop_method}),
+    "method: step does nothing": patch.dict(STEPS, {ops.MethodOp: _drop_method}),
     "method: returns null": _replaced(methods, "call_method", by=lambda _, frame, *__: frame.values.append(None)),
     "foreach-object: does nothing": patch.dict(TAKE, {"ForEach-Object": _nothing}),
     "invoke-command: does nothing": patch.dict(TAKE, {"Invoke-Command": _nothing}),

@@ -1,4 +1,4 @@
-"""Compiler from the syntax tree to instructions for a stack machine. An instruction is `(opcode, *operands)`.
+"""Compiler from the syntax tree to instructions for a stack machine.
 
 The code from `Emitter.statement` writes to the output and leaves nothing on the stack; that from `Emitter.value`
 pushes one value. Errors, `break` and `return` unwind through the frame's open blocks: see `state`.
@@ -11,9 +11,11 @@ from bisect import bisect
 from collections.abc import Sequence
 from hashlib import sha256
 from itertools import takewhile
-from typing import Any
+
+from msgspec.structs import astuple
 
 from failsim.history.account import Location
+from failsim.shells.powershell.runtime import instructions as ops
 from failsim.shells.powershell.runtime.command_sites import (
     BODY,
     COMMAND,
@@ -27,7 +29,7 @@ from failsim.syntax.errors import ParseError
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.nodes import Node, Nodes
 
-Instruction = tuple[Any, ...]
+Instruction = ops.Op
 
 
 class Parameter:
@@ -172,7 +174,7 @@ class Compiler:
             for name in sorted(named.keys() - {"begin", "process", "end"}):  # `dynamicparam`, `clean`
                 defaults.statement(ast.Unsupported(begin, name, named[name]))
             defaults.close()
-            part.step(begin, "section", code.defaults)
+            part.step(begin, ops.SectionOp(code.defaults))
         else:
             part.defaults(code.parameters, params)
         for name in ("begin", "process", "end"):
@@ -188,38 +190,51 @@ class Compiler:
         return Code(self._count, SkippedBranch(self, nodes), body)
 
 
+class _JumpLabel(int):
+    """A placeholder for a jump target: an index into the emitter's addresses."""
+
+    __slots__ = ()
+
+
 class Emitter:
     """An emitter that appends instructions to a Code.
 
-    A jump label is a list: `later` creates it, `here` binds it, and `close` replaces it with its address.
+    `later` creates a jump label, `here` binds it, and `close` replaces it with its address.
     """
 
     def __init__(self, compiler: Compiler, code: Code) -> None:
         self.compiler = compiler
         self.code = code
         self.inventory = compiler.inventory
+        self._addresses: list[int | None] = []
         self._begins = self._leads_to = 0
 
-    def step(self, offset: int, *what: Any, points: int = 0) -> None:
+    def step(self, offset: int, op: Instruction, *, points: int = 0) -> None:
         """Emit an instruction. `points`: the sites it executes, besides the statements that start with it."""
-        self.code.steps.append(what)
+        self.code.steps.append(op)
         self.code.begins.append(self._begins)
         self.code.leads_to.append(self._leads_to | points)
         self._begins = self._leads_to = 0
         self.code.lines.append(self.compiler.line(offset))
         self.code.offsets.append(offset)
 
-    def later(self) -> list[int]:
-        return []
+    def later(self) -> _JumpLabel:
+        self._addresses.append(None)
+        return _JumpLabel(len(self._addresses) - 1)
 
-    def here(self, place: list[int]) -> None:
-        place.append(len(self.code.steps))
+    def here(self, place: _JumpLabel) -> None:
+        self._addresses[place] = len(self.code.steps)
 
     def doubt(self, *nodes: Node) -> SkippedBranch:
         return SkippedBranch(self.compiler, nodes)
 
     def close(self) -> None:
-        self.code.steps = [tuple(map(_resolve_label, step)) for step in self.code.steps]
+        for at, step in enumerate(self.code.steps):
+            fields = astuple(step)
+            if _JumpLabel in map(type, fields):
+                resolved = [self._addresses[each] if type(each) is _JumpLabel else each for each in fields]
+                assert resolved.count(None) == fields.count(None), "a jump label is not bound"
+                self.code.steps[at] = type(step)(*resolved)
 
     def _begin(self, node: Node) -> None:
         """Mark the next instruction as the start of this statement."""
@@ -231,11 +246,11 @@ class Emitter:
         for parameter, node in zip(parameters, nodes, strict=True):
             at = node.at
             if parameter.mandatory:
-                self.step(at, "ask for", parameter.name)
+                self.step(at, ops.RequireParameterOp(parameter.name))
             over = self.later()
-            self.step(at, "unless given", parameter.name, over)
+            self.step(at, ops.JumpIfBoundOp(parameter.name, over))
             self.value(node.default or ast.Constant(at, None))
-            self.step(at, "default", parameter)
+            self.step(at, ops.DefaultOp(parameter))
             self.here(over)
 
     def section(self, at: int, name: str, nodes: Nodes) -> None:
@@ -244,7 +259,7 @@ class Emitter:
         part = Emitter(self.compiler, inner)
         part.statements(nodes)
         part.close()
-        self.step(nodes[0].at if nodes else at, "section", inner, points=inner.whole.points)
+        self.step(nodes[0].at if nodes else at, ops.SectionOp(inner), points=inner.whole.points)
 
     # --- statements
 
@@ -259,16 +274,16 @@ class Emitter:
     def _with_traps(self, nodes: Sequence[Node], traps: list[ast.Trap]) -> None:
         """Compile statements so that the traps handle their errors and the next statement runs (about_Trap)."""
         handlers = tuple((trap.type_names, self._handler(trap.at, trap.body)) for trap in traps)
-        self.step(traps[0].at, "traps", self.doubt(*traps), points=self.inventory.within(traps))
+        self.step(traps[0].at, ops.DeclareTrapsOp(self.doubt(*traps)), points=self.inventory.within(traps))
         for node in nodes:
             caught, end = self.later(), self.later()
-            self.step(node.at, "open", "try", caught, None)
+            self.step(node.at, ops.OpenOp("try", caught))
             self.guarded(node)
-            self.step(node.at, "close")
-            self.step(node.at, "jump", end)
+            self.step(node.at, ops.CloseOp())
+            self.step(node.at, ops.JumpOp(end))
             self.here(caught)
-            self.step(node.at, "to traps", self.doubt(*traps))
-            self.step(node.at, "trap", handlers, self.doubt(*traps))
+            self.step(node.at, ops.ReopenTrapsOp(self.doubt(*traps)))
+            self.step(node.at, ops.TrapOp(handlers, self.doubt(*traps)))
             self.here(end)
 
     def _handler(self, at: int, body: Nodes) -> Code:
@@ -276,16 +291,16 @@ class Emitter:
         code = self.compiler.code(body, self.code.body)
         part = Emitter(self.compiler, code)
         hidden, thrown, end = part.later(), part.later(), part.later()
-        part.step(at, "open", "loop", thrown, (None, hidden, part.doubt(*body)))
+        part.step(at, ops.OpenLoopOp(thrown, None, hidden, part.doubt(*body)))
         part.statements(body)
-        part.step(at, "trapped")
+        part.step(at, ops.EndTrapOp())
         part.here(hidden)
-        part.step(at, "leave loop")
-        part.step(at, "jump", end)
+        part.step(at, ops.CloseLoopOp())
+        part.step(at, ops.JumpOp(end))
         part.here(thrown)
-        part.step(at, "leave loop")
-        part.step(at, "push", None)
-        part.step(at, "throw", True)
+        part.step(at, ops.CloseLoopOp())
+        part.step(at, ops.PushOp(None))
+        part.step(at, ops.ThrowOp(True))
         part.here(end)
         part.close()
         return code
@@ -296,9 +311,9 @@ class Emitter:
             self.statement(node)
             return
         after = self.later()
-        self.step(node.at, "open", "statement", after, None)
+        self.step(node.at, ops.OpenOp("statement", after))
         self.statement(node)
-        self.step(node.at, "close")
+        self.step(node.at, ops.CloseOp())
         self.here(after)
 
     def statement(self, node: Node) -> None:
@@ -330,31 +345,31 @@ class Emitter:
                 self._switch(at, label, flags, subject, clauses)
             case ast.Function(at, name, script):
                 self.compiler.functions[strip_scope_prefix(name)] = name
-                self.step(at, "function", name, self.compiler.body(script))
+                self.step(at, ops.FunctionOp(name, self.compiler.body(script)))
             case ast.Try(at, body, catches, final):
                 self._try(at, body, catches, final)
             case ast.Trap():  # in no list of statements, as in `$x = trap { }`
                 self._unsupported(node.at, "trap", node.body)
             case ast.Break():
-                self.step(node.at, "break", node.label)
+                self.step(node.at, ops.BreakOp(node.label))
             case ast.Continue():
-                self.step(node.at, "continue", node.label)
+                self.step(node.at, ops.ContinueOp(node.label))
             case ast.Return():
                 if node.value is not None:
                     self.statement(node.value)
-                self.step(node.at, "return")
+                self.step(node.at, ops.ReturnOp())
             case ast.Exit():
                 self._result(node.value or ast.Variable(node.at, "LASTEXITCODE_OR_0"))
-                self.step(node.at, "exit")
+                self.step(node.at, ops.ExitOp())
             case ast.Throw():
                 self._result(node.value or ast.Constant(node.at, None))
-                self.step(node.at, "throw", node.value is None)
+                self.step(node.at, ops.ThrowOp(node.value is None))
             case _:
                 self.value(node)
-                self.step(node.at, "pop" if isinstance(node, ast.Increment) else "write")
+                self.step(node.at, ops.PopOp() if isinstance(node, ast.Increment) else ops.WriteOp())
 
     def _unsupported(self, at: int, what: str, body: Nodes) -> None:
-        self.step(at, "unsupported", what, self.doubt(*body))
+        self.step(at, ops.UnsupportedOp(what, self.doubt(*body)))
 
     def _pipeline(self, at: int, elements: Nodes) -> None:
         starts = not isinstance(elements[0], ast.Command)
@@ -366,7 +381,7 @@ class Emitter:
         for command in commands:
             self._call(command)
         points = sum(self.inventory.point(COMMAND, command.at) for command in commands)
-        self.step(at, "run", len(commands), starts, points=points)
+        self.step(at, ops.RunOp(len(commands), starts), points=points)
 
     def _background(self, at: int, elements: Nodes) -> None:
         """Compile a pipeline that ends in `&`. It runs immediately instead of in the background."""
@@ -378,36 +393,41 @@ class Emitter:
     def _call(self, node: ast.Command) -> None:
         """Put a command with its arguments on the stack."""
         self.value(node.name)
-        given: list[tuple[str | None, ...]] = []
+        given: list[ops.CompiledArgument] = []
         for argument in node.arguments:
             match argument:
                 case ast.ValueArgument(value=value):
                     self.value(value)
-                    given.append(("value", value.text if isinstance(value, ast.Number) else None))
+                    given.append(
+                        ops.CompiledArgument("value", "", value.text if isinstance(value, ast.Number) else None)
+                    )
                 case ast.NamedArgument(name=name, value=Node() as value):
                     self.value(value)
-                    given.append(("named", name, value.text if isinstance(value, ast.Number) else None))
+                    given.append(
+                        ops.CompiledArgument("named", name, value.text if isinstance(value, ast.Number) else None)
+                    )
                 case ast.NamedArgument():
-                    given.append(("parameter", argument.name))
+                    given.append(ops.CompiledArgument("parameter", argument.name))
                 case ast.Splat():
-                    given.append(("splat", argument.name))
+                    given.append(ops.CompiledArgument("splat", argument.name))
                 case ast.Verbatim():
-                    given.append(("rest", argument.text))
-        self.step(node.at, "command", node.operator, tuple(given), self.compiler.text[node.at : node.end].strip())
+                    given.append(ops.CompiledArgument("rest", argument.text))
+        self.step(node.at, ops.CommandOp(node.operator, tuple(given), self.compiler.text[node.at : node.end].strip()))
 
     def _chain(self, node: ast.Chain) -> None:
         self.statement(node.operands[0])
         for operator, right in node.links():
             over = self.later()
-            self.step(node.at, "unless well" if operator == "&&" else "if well", over, self.doubt(right))
+            jump = ops.JumpIfFailedOp if operator == "&&" else ops.JumpIfSucceededOp
+            self.step(node.at, jump(over, self.doubt(right)))
             self.statement(right)
             self.here(over)
 
     def _assign(self, at: int, target: Node, operator: str, what: Node) -> None:
         self._assigned(at, target, operator, what)
-        self.step(at, "pop")
+        self.step(at, ops.PopOp())
         if isinstance(what, ast.Constant | ast.Number | ast.Variable | ast.Binary):
-            self.step(at, "well")
+            self.step(at, ops.SetSucceededOp())
 
     def _assigned(self, at: int, target: Node, operator: str, what: Node) -> None:
         """Assign, and leave the value on the stack."""
@@ -416,19 +436,19 @@ class Emitter:
         if operator == "??":
             over = self.later()
             self.value(target)
-            self.step(at, "unless null", over)
-            self.step(at, "pop")
+            self.step(at, ops.JumpUnlessNullOp(over))
+            self.step(at, ops.PopOp())
             self._result(what)
             self._store(at, target)
             self.here(over)
             return
         if operator:
             if isinstance(target, ast.Variable):
-                self.step(at, "get own", target.name)
+                self.step(at, ops.GetOwnOp(target.name))
             else:
                 self.value(target)
             self._result(what)
-            self.step(at, "binary", operator)
+            self.step(at, ops.BinaryOp(operator))
         else:
             self._result(what)
         self._store(at, target)
@@ -437,14 +457,14 @@ class Emitter:
         """Store the top of the stack in `target`, without popping it."""
         match target:
             case ast.Variable(_, name):
-                self.step(at, "set", name, None)
+                self.step(at, ops.SetOp(name, None))
             case ast.Cast(_, kind, ast.Variable(name=name) | ast.Cast(operand=ast.Variable(name=name)) as inner) if (
                 kind[0] == "["
             ):
-                self.step(at, "attribute", name, kind)
+                self.step(at, ops.AttributeOp(name, kind))
                 self._store(at, inner)
             case ast.Cast(_, kind, ast.Variable(_, name)):
-                self.step(at, "set", name, kind)
+                self.step(at, ops.SetOp(name, kind))
             case ast.Cast(_, _, inner):
                 self._store(at, inner)
             case ast.Member(receiver=ast.TypeName()):
@@ -452,25 +472,25 @@ class Emitter:
             case ast.Member():
                 self.value(target.receiver)
                 self.value(target.name)
-                self.step(at, "set member")
+                self.step(at, ops.SetMemberOp())
             case ast.Index(_, of, index):
                 self.value(of)
                 self.value(index)
-                self.step(at, "set index")
+                self.step(at, ops.SetIndexOp())
             case ast.Array(_, targets):
                 for number, each in enumerate(targets):
-                    self.step(at, "take apart", number, number == len(targets) - 1)
+                    self.step(at, ops.UnpackOp(number, number == len(targets) - 1))
                     self._store(at, each)
-                    self.step(at, "pop")
+                    self.step(at, ops.PopOp())
             case _:
                 raise ParseError("invalid assignment; the left side must be a variable, property or index", at)
 
     def _result(self, node: Node) -> None:
         """Push the value of a statement."""
         if isinstance(node, ast.Statement | ast.Chain) and not isinstance(node, ast.Assignment):
-            self.step(node.at, "collect")
+            self.step(node.at, ops.CollectOp())
             self.statement(node)
-            self.step(node.at, "collected", False)
+            self.step(node.at, ops.EndCollectOp(False))
         else:
             self.value(node)
 
@@ -483,9 +503,9 @@ class Emitter:
             # If the condition is unknown, any of the remaining branches may run.
             doubt = SkippedBranch(self.compiler, later[1:], len(body))
             later = later[1 + len(body) :]
-            self.step(condition.at, "unless", over, end, doubt)
+            self.step(condition.at, ops.IfOp(over, end, doubt))
             self.statements(body)
-            self.step(at, "jump", end, f"the condition on {self.compiler.location(condition.at)} is true")
+            self.step(at, ops.JumpOp(end, f"the condition on {self.compiler.location(condition.at)} is true"))
             self.here(over)
         self.statements(other or ())
         self.here(end)
@@ -497,29 +517,29 @@ class Emitter:
         again, go_on, end = self.later(), self.later(), self.later()
         for each in first:
             self.statement(each)
-        self.step(at, "open", "loop", end, (label, go_on, self.doubt(*body, *then)))
+        self.step(at, ops.OpenLoopOp(end, label, go_on, self.doubt(*body, *then)))
         self.here(again)
         for each in condition:
             self._result(each)
-            self.step(each.at, "while", end, self.doubt(*body, *then))
+            self.step(each.at, ops.WhileOp(end, self.doubt(*body, *then)))
         self.statements(body)
         self.here(go_on)
         for each in then:
             self.statement(each)
-        self.step(at, "jump", again)
+        self.step(at, ops.JumpOp(again))
         self.here(end)
-        self.step(at, "leave loop")
+        self.step(at, ops.CloseLoopOp())
 
     def _do(self, at: int, label: str | None, body: Nodes, condition: Node, until: bool) -> None:
         again, go_on, end = self.later(), self.later(), self.later()
-        self.step(at, "open", "loop", end, (label, go_on, self.doubt(*body)))
+        self.step(at, ops.OpenLoopOp(end, label, go_on, self.doubt(*body)))
         self.here(again)
         self.statements(body)
         self.here(go_on)
         self._result(condition)
-        self.step(condition.at, "again", again, until, self.doubt(*body))
+        self.step(condition.at, ops.RepeatOp(again, until, self.doubt(*body)))
         self.here(end)
-        self.step(at, "leave loop")
+        self.step(at, ops.CloseLoopOp())
 
     def _enumerates(self, at: int, over: Node, body: Sequence[Node]) -> None:
         """Check that the body of a loop or pipeline does not change the collection that it goes over."""
@@ -527,21 +547,21 @@ class Emitter:
         if isinstance(over, ast.Member | ast.MethodCall) and ast.written_name(over.name) in _ENUMERATES:
             source = over.receiver
         if isinstance(source, ast.Variable):
-            self.step(at, "enumerate", source.name, source is not over, self.doubt(*body))
+            self.step(at, ops.CheckEnumerationOp(source.name, source is not over, self.doubt(*body)))
 
     def _foreach(self, at: int, label: str | None, name: str, over: Node, body: Nodes) -> None:
         again, end, after = self.later(), self.later(), self.later()
         self._result(over)
         self._enumerates(at, over, body)
-        self.step(at, "iterate", False, after, self.doubt(*body))
-        self.step(at, "open", "loop", end, (label, again, self.doubt(*body)))
+        self.step(at, ops.IterateOp(False, after, self.doubt(*body)))
+        self.step(at, ops.OpenLoopOp(end, label, again, self.doubt(*body)))
         self.here(again)
-        self.step(at, "next", end, name)
+        self.step(at, ops.NextOp(end, name))
         self.statements(body)
-        self.step(at, "jump", again)
+        self.step(at, ops.JumpOp(again))
         self.here(end)
-        self.step(at, "leave loop")
-        self.step(at, "pop")
+        self.step(at, ops.CloseLoopOp())
+        self.step(at, ops.PopOp())
         self.here(after)
 
     def _switch(
@@ -555,11 +575,11 @@ class Emitter:
         again, end, after = self.later(), self.later(), self.later()
         self._result(over)
         bodies = self.doubt(*(each for _, body in clauses for each in body))
-        self.step(at, "iterate", True, after, bodies)
-        self.step(at, "open", "under", None, "_")
-        self.step(at, "open", "loop", end, (label, again, bodies))
+        self.step(at, ops.IterateOp(True, after, bodies))
+        self.step(at, ops.SaveVariableOp("_"))
+        self.step(at, ops.OpenLoopOp(end, label, again, bodies))
         self.here(again)
-        self.step(at, "next", end, "_")
+        self.step(at, ops.NextOp(end, "_"))
         default = next((body for test, body in clauses if test is None), None)
         for test, body in clauses:
             if test is None:
@@ -567,54 +587,54 @@ class Emitter:
             doubt = self.doubt(*body, *(default or []))
             over_it = self.later()
             if isinstance(test, ast.ScriptBlock):
-                self.step(test.at, "collect")
+                self.step(test.at, ops.CollectOp())
                 for each in test.script.body:
                     self.statement(each)
-                self.step(test.at, "collected", False)
-                self.step(test.at, "case", None, over_it, doubt)
+                self.step(test.at, ops.EndCollectOp(False))
+                self.step(test.at, ops.CaseOp(None, over_it, doubt))
             else:
                 self.value(test)
-                self.step(test.at, "case", flags, over_it, doubt)
+                self.step(test.at, ops.CaseOp(flags, over_it, doubt))
             self.statements(body)
             self.here(over_it)
         if default is not None:
             over_it = self.later()
-            self.step(at, "no case", over_it)
+            self.step(at, ops.DefaultCaseOp(over_it))
             self.statements(default)
             self.here(over_it)
-        self.step(at, "jump", again)
+        self.step(at, ops.JumpOp(again))
         self.here(end)
-        self.step(at, "leave loop")
-        self.step(at, "close")
-        self.step(at, "pop")
+        self.step(at, ops.CloseLoopOp())
+        self.step(at, ops.CloseOp())
+        self.step(at, ops.PopOp())
         self.here(after)
 
     def _try(self, at: int, body: Nodes, catches: Sequence[tuple[tuple[str, ...], Nodes]], final: Nodes | None) -> None:
         after, caught, end = self.later(), self.later(), self.later()
         if final is not None:
-            self.step(at, "open", "finally", after, None)
+            self.step(at, ops.OpenOp("finally", after))
         if catches:
-            self.step(at, "open", "try", caught, None)
+            self.step(at, ops.OpenOp("try", caught))
         self.statements(body)
         if catches:
-            self.step(at, "close")
-            self.step(at, "jump", end, f"no error occurs in the try block on {self.compiler.location(at)}")
+            self.step(at, ops.CloseOp())
+            self.step(at, ops.JumpOp(end, f"no error occurs in the try block on {self.compiler.location(at)}"))
             self.here(caught)
             for kinds, handler in catches:
                 other = self.later()
-                self.step(at, "catch", kinds, other)
+                self.step(at, ops.CatchOp(kinds, other))
                 self.statements(handler)
-                self.step(at, "close")
-                self.step(at, "jump", end, "an earlier catch block handles the error")
+                self.step(at, ops.CloseOp())
+                self.step(at, ops.JumpOp(end, "an earlier catch block handles the error"))
                 self.here(other)
-            self.step(at, "throw again")
+            self.step(at, ops.RethrowOp())
         self.here(end)
         if final is not None:
-            self.step(at, "close")
-            self.step(at, "push", None)
+            self.step(at, ops.CloseOp())
+            self.step(at, ops.PushOp(None))
             self.here(after)
             self.statements(final)
-            self.step(at, "go on leaving")
+            self.step(at, ops.ResumeUnwindOp())
 
     # --- values
 
@@ -623,31 +643,31 @@ class Emitter:
         at = node.at
         match node:
             case ast.Constant():
-                self.step(at, "push", node.value)
+                self.step(at, ops.PushOp(node.value))
             case ast.Number():
-                self.step(at, "push", _number(node))
+                self.step(at, ops.PushOp(_number(node)))
             case ast.UnknownValue():
-                self.step(at, "push", Unknown(node.why))
+                self.step(at, ops.PushOp(Unknown(node.why)))
             case ast.ExpandableString():
                 for piece in node.pieces:
                     self.value(ast.Constant(at, piece) if isinstance(piece, str) else piece)
-                self.step(at, "text", len(node.pieces))
+                self.step(at, ops.TextOp(len(node.pieces)))
             case ast.Variable():
-                self.step(at, "get", node.name)
+                self.step(at, ops.GetOp(node.name))
             case ast.TypeName():
-                self.step(at, "push", TypeLiteral(node.name))
+                self.step(at, ops.PushOp(TypeLiteral(node.name)))
             case ast.Array():
                 for each in node.items:
                     self.value(each)
-                self.step(at, "array", len(node.items))
+                self.step(at, ops.ArrayOp(len(node.items)))
             case ast.Unary():
                 self.value(node.operand)
-                self.step(at, "unary", node.operator)
+                self.step(at, ops.UnaryOp(node.operator))
             case ast.Binary():
                 self.value(node.operands[0])
                 for operator, right in node.links():
                     self.value(right)
-                    self.step(at, "binary", operator)
+                    self.step(at, ops.BinaryOp(operator))
             case ast.Logical():
                 self.value(node.operands[0])
                 for operator, right in node.links():
@@ -659,16 +679,16 @@ class Emitter:
             case ast.Member():
                 self.value(node.receiver)
                 self.value(node.name)
-                self.step(at, "member", node.static)
+                self.step(at, ops.MemberOp(node.static))
             case ast.MethodCall():
                 for each in node.children():
                     self.value(each)
                 points = self.inventory.point(METHOD, at)
-                self.step(at, "method", len(node.arguments), node.static, self._written(node), points=points)
+                self.step(at, ops.MethodOp(len(node.arguments), node.static, self._written(node)), points=points)
             case ast.Index():
                 self.value(node.receiver)
                 self.value(node.index)
-                self.step(at, "index")
+                self.step(at, ops.IndexOp())
             case ast.Parenthesized():
                 self._result(node.inner)
             case ast.Assignment():
@@ -677,17 +697,17 @@ class Emitter:
                 self._begin(array)
                 self.value(array)
             case ast.Subexpression() | ast.ArrayExpression():
-                self.step(at, "collect", isinstance(node, ast.ArrayExpression))
+                self.step(at, ops.CollectOp(isinstance(node, ast.ArrayExpression)))
                 self.statements(node.body)
-                self.step(at, "collected", isinstance(node, ast.ArrayExpression))
+                self.step(at, ops.EndCollectOp(isinstance(node, ast.ArrayExpression)))
             case ast.Hashtable():
                 for key, entry in node.entries:
                     self.value(key)
                     self._result(entry)
-                self.step(at, "table", len(node.entries))
+                self.step(at, ops.TableOp(len(node.entries)))
             case ast.ScriptBlock():
                 points = self.inventory.subtree(BODY, node.script.at)
-                self.step(at, "block", self.compiler.body(node.script), node.text, points=points)
+                self.step(at, ops.BlockOp(self.compiler.body(node.script), node.text), points=points)
             case ast.Ternary() | ast.Coalesce():
                 self._choice(node)
             case _:
@@ -704,61 +724,52 @@ class Emitter:
     def _logic(self, at: int, operator: str, right: Node) -> None:
         if operator == "xor":
             self.value(right)
-            self.step(at, "binary", "xor")
+            self.step(at, ops.BinaryOp("xor"))
             return
         end = self.later()
-        self.step(at, "short", operator == "or", end)
+        self.step(at, ops.ShortCircuitOp(operator == "or", end))
         self.value(right)
-        self.step(at, "both", operator == "or")
+        self.step(at, ops.LogicalOp(operator == "or"))
         self.here(end)
 
     def _cast(self, at: int, name: str, what: Node) -> None:
         if name.lower() == "ref" and isinstance(what, ast.Variable):
-            self.step(at, "reference", what.name)
+            self.step(at, ops.ReferenceOp(what.name))
             return
         if name.lower() == "ordered" and isinstance(what, ast.Hashtable):
             self.value(what)
-            self.step(at, "cast", "ordered")
+            self.step(at, ops.CastOp("ordered"))
             return
         self.value(what)
         if name[0] != "[":  # an attribute matters only in an assignment
-            self.step(at, "cast", name)
+            self.step(at, ops.CastOp(name))
 
     def _change(self, at: int, target: Node, by: int, after: bool) -> None:
         """`$x++`, `--$x`."""
         self.value(target)
         if after:
-            self.step(at, "copy")
-        self.step(at, "push", by)
-        self.step(at, "binary", "+")
+            self.step(at, ops.CopyOp())
+        self.step(at, ops.PushOp(by))
+        self.step(at, ops.BinaryOp("+"))
         self._store(at, target)
         if after:
-            self.step(at, "pop")
+            self.step(at, ops.PopOp())
 
     def _choice(self, node: ast.Ternary | ast.Coalesce) -> None:
         at, other, end = node.at, self.later(), self.later()
         if isinstance(node, ast.Coalesce):
             self.value(node.value)
-            self.step(at, "unless null", end)
-            self.step(at, "pop")
+            self.step(at, ops.JumpUnlessNullOp(end))
+            self.step(at, ops.PopOp())
             self.value(node.fallback)
         else:
             self.value(node.condition)
-            self.step(at, "choose", other, end)
+            self.step(at, ops.ChooseOp(other, end))
             self.value(node.if_true)
-            self.step(at, "jump", end, f"the condition on {self.compiler.location(at)} is true")
+            self.step(at, ops.JumpOp(end, f"the condition on {self.compiler.location(at)} is true"))
             self.here(other)
             self.value(node.if_false)
         self.here(end)
-
-
-def _resolve_label(part: Any) -> Any:
-    """Replace a label in an operand with its address."""
-    if isinstance(part, list):
-        return part[0]
-    if isinstance(part, tuple) and len(part) == 3 and isinstance(part[1], list):
-        return part[0], part[1][0], part[2]
-    return part
 
 
 def _buffers(command: ast.Command) -> bool:

@@ -30,6 +30,7 @@ from failsim.shells.powershell.runtime.frames import (
     Scope,
     ShellProcess,
 )
+from failsim.shells.powershell.runtime.instructions import MethodOp
 from failsim.shells.powershell.runtime.parameters import bind_parameters, convert_lenient
 from failsim.shells.powershell.runtime.values import (
     NOTHING,
@@ -212,8 +213,8 @@ class PSState:
         )
         if type(frame) is PipelineFrame:
             return " | ".join(stage.call.text for stage in frame.stages if stage.call is not None)
-        step = frame.code.steps[frame.at - 1] if type(frame) is CallFrame else ("",)
-        return str(step[-1]) if step[0] == "method" else ""
+        step = frame.code.steps[frame.at - 1] if type(frame) is CallFrame else None
+        return step.text if type(step) is MethodOp else ""
 
     def run_frame(self) -> CallFrame:
         """Return the current call frame."""

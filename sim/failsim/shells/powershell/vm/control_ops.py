@@ -6,13 +6,13 @@ Sources:  about_If, about_For, about_Foreach, about_Switch, about_Return, about_
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any
 
 from failsim.history.account import MISSING_INPUT
 from failsim.shells.powershell.library.skipped import EffectAnalysis, is_create_if_missing, skip_branch
+from failsim.shells.powershell.runtime import instructions as ops
 from failsim.shells.powershell.runtime import members, operators, values
 from failsim.shells.powershell.runtime.command_sites import COMMAND
-from failsim.shells.powershell.runtime.compiler import Code, Parameter, SkippedBranch
+from failsim.shells.powershell.runtime.compiler import SkippedBranch
 from failsim.shells.powershell.runtime.frames import (
     CallFrame,
     Continuation,
@@ -37,28 +37,28 @@ from failsim.shells.protocol import Skipped
 from failsim.shells.reasons import DESCRIBE_INPUT, Reason, needs_edit_reason
 
 
-def _jump(shell: PSState, frame: CallFrame, to: int, why: str = "") -> None:
-    """Jump to `to`. The instructions in between are recorded as skipped only if there is a reason (`why`)."""
-    if why:
-        shell.skip(frame, to, why)
-    frame.at = to
+def _jump(shell: PSState, frame: CallFrame, op: ops.JumpOp) -> None:
+    """Jump. The instructions in between are recorded as skipped only if there is a reason."""
+    if op.why:
+        shell.skip(frame, op.to, op.why)
+    frame.at = op.to
 
 
-def _unless(shell: PSState, frame: CallFrame, to: int, after: int, doubt: SkippedBranch) -> None:
-    holds = _condition(shell, frame, after, doubt)
+def _unless(shell: PSState, frame: CallFrame, op: ops.IfOp) -> None:
+    holds = _condition(shell, frame, op.end, op.branches)
     if holds is False:
-        shell.skip(frame, to, f"the condition on {shell.location()} is false")
+        shell.skip(frame, op.otherwise, f"the condition on {shell.location()} is false")
 
 
-def _while(shell: PSState, frame: CallFrame, end: int, doubt: SkippedBranch) -> None:
+def _while(shell: PSState, frame: CallFrame, op: ops.WhileOp) -> None:
     """Test a loop condition. If the loop could change something, mark its entry on the first iteration."""
-    holds, loop = _condition(shell, frame, end, doubt), frame.open[-1]
+    holds, loop = _condition(shell, frame, op.end, op.body), frame.open[-1]
     had_round = len(loop[4]) > 3
     if holds is False:
         if not had_round:
-            _never_loops(shell, doubt)
-        frame.at = end
-    elif holds and not had_round and doubt.points & shell.evidence_of(doubt.source).suspects:
+            _never_loops(shell, op.body)
+        frame.at = op.end
+    elif holds and not had_round and op.body.points & shell.evidence_of(op.body.source).suspects:
         frame.open[-1] = (*loop[:4], (*loop[4], True))
 
 
@@ -78,186 +78,188 @@ def _condition(shell: PSState, frame: CallFrame, after: int, doubt: SkippedBranc
     return bool(holds)
 
 
-def _section(shell: PSState, frame: CallFrame, code: Code) -> None:
+def _section(shell: PSState, frame: CallFrame, op: ops.SectionOp) -> None:
     """Run `begin`, `process` or `end` of a script or block that has no input from a pipe."""
-    shell.call(code, frame.scope, frame.outs[-1])
+    shell.call(op.code, frame.scope, frame.outs[-1])
 
 
-def _unsupported(shell: PSState, _: CallFrame, what: str, body: SkippedBranch) -> None:
-    shell.evidence_of(body.source).miss(body.points, f"code inside '{what}' is not analyzed")
+def _unsupported(shell: PSState, _: CallFrame, op: ops.UnsupportedOp) -> None:
+    shell.evidence_of(op.body.source).miss(op.body.points, f"code inside '{op.keyword}' is not analyzed")
 
 
-def _again(shell: PSState, frame: CallFrame, to: int, until: bool, doubt: SkippedBranch) -> None:
+def _again(shell: PSState, frame: CallFrame, op: ops.RepeatOp) -> None:
     """Test whether a `do` loop repeats."""
     holds = truth_or_unknown(shell, frame.values.pop())
     if type(holds) is Unknown:
-        skip_branch(shell, frame, holds, doubt, None)
-    elif holds is not until:
-        frame.at = to
+        skip_branch(shell, frame, holds, op.body, None)
+    elif holds is not op.until:
+        frame.at = op.to
 
 
-def _jump_if_failed(shell: PSState, frame: CallFrame, to: int, doubt: SkippedBranch) -> None:
+def _jump_if_failed(shell: PSState, frame: CallFrame, op: ops.JumpIfFailedOp) -> None:
     if type(shell.well) is Unknown:
-        skip_branch(shell, frame, shell.well, doubt, to)
+        skip_branch(shell, frame, shell.well, op.right, op.to)
     elif not shell.well:
-        shell.miss(frame, to, "the command before '&&' fails")
-        frame.at = to
+        shell.miss(frame, op.to, "the command before '&&' fails")
+        frame.at = op.to
 
 
-def _jump_if_succeeded(shell: PSState, frame: CallFrame, to: int, doubt: SkippedBranch) -> None:
+def _jump_if_succeeded(shell: PSState, frame: CallFrame, op: ops.JumpIfSucceededOp) -> None:
     if type(shell.well) is Unknown:
-        skip_branch(shell, frame, shell.well, doubt, to)
+        skip_branch(shell, frame, shell.well, op.right, op.to)
     elif shell.well:
-        shell.skip(frame, to, "the command before '||' succeeds")
+        shell.skip(frame, op.to, "the command before '||' succeeds")
 
 
-def _unless_given(shell: PSState, frame: CallFrame, name: str, to: int) -> None:
-    if name.lower() in frame.scope.variables:
-        shell.skip(frame, to, f"-{name} has an argument, so its default value is not evaluated")
+def _unless_given(shell: PSState, frame: CallFrame, op: ops.JumpIfBoundOp) -> None:
+    if op.name.lower() in frame.scope.variables:
+        shell.skip(frame, op.to, f"-{op.name} has an argument, so its default value is not evaluated")
 
 
-def _ask_for(shell: PSState, frame: CallFrame, name: str) -> None:
+def _ask_for(shell: PSState, frame: CallFrame, op: ops.RequireParameterOp) -> None:
     """Report a missing mandatory script parameter, for which PowerShell would prompt. A function fails earlier."""
-    if frame.scope.variables.pop(f"*missing {name.lower()}", False):
-        text = f"mandatory parameter -{name} has no value"
-        why = Reason(text, f"add '-- -{name} VALUE' to the end of the failsim command", MISSING_INPUT)
-        shell.frames.append(Continuation("nothing", [], Skipped(shell.line(), f"param(${name})", why)))
+    if frame.scope.variables.pop(f"*missing {op.name.lower()}", False):
+        text = f"mandatory parameter -{op.name} has no value"
+        why = Reason(text, f"add '-- -{op.name} VALUE' to the end of the failsim command", MISSING_INPUT)
+        shell.frames.append(Continuation("nothing", [], Skipped(shell.line(), f"param(${op.name})", why)))
 
 
-def _default(_: PSState, frame: CallFrame, parameter: Parameter) -> None:
+def _default(_: PSState, frame: CallFrame, op: ops.DefaultOp) -> None:
     value = frame.values.pop()
-    stays = value is None and parameter.kind.lower() not in ("string", "int", "bool", "switch")
-    frame.scope.variables[parameter.name.lower()] = None if stays else convert_argument(parameter, value)
+    stays = value is None and op.parameter.kind.lower() not in ("string", "int", "bool", "switch")
+    frame.scope.variables[op.parameter.name.lower()] = None if stays else convert_argument(op.parameter, value)
 
 
-def _write(shell: PSState, frame: CallFrame) -> None:
+def _write(shell: PSState, frame: CallFrame, _op: ops.WriteOp) -> None:
     shell.well = True
     shell.write(values.pipeline_items(frame.values.pop()), frame.outs[-1])
 
 
-def _collect(_: PSState, frame: CallFrame, as_array: bool = False) -> None:
-    frame.outs.append(Array() if as_array else [])
+def _collect(_: PSState, frame: CallFrame, op: ops.CollectOp) -> None:
+    frame.outs.append(Array() if op.as_array else [])
 
 
-def _collected(_: PSState, frame: CallFrame, always: bool) -> None:
+def _collected(_: PSState, frame: CallFrame, op: ops.EndCollectOp) -> None:
     items = frame.outs.pop()
     found = values.collected(items)
-    frame.values.append(Array(items) if always and type(found) is not Unknown else found)
+    frame.values.append(Array(items) if op.as_array and type(found) is not Unknown else found)
 
 
-def _open(_: PSState, frame: CallFrame, what: str, target: int | None, more: Any) -> None:
-    if what == "under":
-        more = more, more in frame.scope.variables, frame.scope.variables.get(more)
-    frame.open.append((what, target, len(frame.values), len(frame.outs), more))
+def _open(_: PSState, frame: CallFrame, op: ops.OpenOp) -> None:
+    frame.open.append((op.kind, op.target, len(frame.values), len(frame.outs), None))
 
 
-def _close(shell: PSState, frame: CallFrame) -> None:
+def _open_loop(_: PSState, frame: CallFrame, op: ops.OpenLoopOp) -> None:
+    frame.open.append(("loop", op.end, len(frame.values), len(frame.outs), (op.label, op.again, op.body)))
+
+
+def _save_variable(_: PSState, frame: CallFrame, op: ops.SaveVariableOp) -> None:
+    saved = op.name, op.name in frame.scope.variables, frame.scope.variables.get(op.name)
+    frame.open.append(("under", None, len(frame.values), len(frame.outs), saved))
+
+
+def _close(shell: PSState, frame: CallFrame, _op: ops.CloseOp) -> None:
     what, *_, more = frame.open.pop()
     if what == "under":
         shell.restore(frame, *more)
 
 
-def _leave_loop(_: PSState, frame: CallFrame) -> None:
+def _leave_loop(_: PSState, frame: CallFrame, _op: ops.CloseLoopOp) -> None:
     while frame.open.pop()[0] != "loop":
         pass
 
 
-def _set_succeeded(shell: PSState, _: CallFrame) -> None:
+def _set_succeeded(shell: PSState, _: CallFrame, _op: ops.SetSucceededOp) -> None:
     shell.well = True
 
 
-def _enumerate(shell: PSState, frame: CallFrame, name: str, entries: bool, body: SkippedBranch) -> None:
+def _enumerate(shell: PSState, frame: CallFrame, op: ops.CheckEnumerationOp) -> None:
     """Report a loop that modifies the hashtable or list that it enumerates, which is an error in PowerShell."""
-    grows = isinstance(shell.variable(name), values.Hashtable | values.ArrayList if entries else values.ArrayList)
-    if grows and name.lower() in EffectAnalysis(shell, frame.scope).of(body).sets:
-        why = f"the loop modifies ${name} while enumerating it, which PowerShell does not allow"
-        shell.pass_over(shell.line(), f"${name}", needs_edit_reason(why, "loop over a copy made with @(...)"))
+    grows = isinstance(shell.variable(op.name), values.Hashtable | values.ArrayList if op.entries else values.ArrayList)
+    if grows and op.name.lower() in EffectAnalysis(shell, frame.scope).of(op.body).sets:
+        why = f"the loop modifies ${op.name} while enumerating it, which PowerShell does not allow"
+        shell.pass_over(shell.line(), f"${op.name}", needs_edit_reason(why, "loop over a copy made with @(...)"))
 
 
-def _iterate(shell: PSState, frame: CallFrame, nothing: bool, after: int, doubt: SkippedBranch) -> None:
-    """Start iterating over the value on the stack. `nothing`: `$null` counts as one item."""
+def _iterate(shell: PSState, frame: CallFrame, op: ops.IterateOp) -> None:
+    """Start iterating over the value on the stack."""
     over = frame.values.pop()
     if type(over) is Unknown:
-        skip_branch(shell, frame, over, doubt, after)
+        skip_branch(shell, frame, over, op.body, op.after)
         return
-    items = [] if over is None and not nothing else values.unroll(over)
+    items = [] if over is None and not op.null_is_item else values.unroll(over)
     if not items:
-        _never_loops(shell, doubt)
+        _never_loops(shell, op.body)
     frame.values.append([items, 0, False])
 
 
-def _next(shell: PSState, frame: CallFrame, end: int, name: str) -> None:
+def _next(shell: PSState, frame: CallFrame, op: ops.NextOp) -> None:
     state = frame.values[-1]
     if state[1] >= len(state[0]):
-        frame.at = end
+        frame.at = op.end
         return
     item = state[0][state[1]]
     state[1] += 1
     state[2] = False
-    if name == "_":
+    if op.name == "_":
         frame.scope.variables["_"] = item
     else:
-        shell.assign(name, item)
+        shell.assign(op.name, item)
 
 
-def _case(shell: PSState, frame: CallFrame, flags: frozenset[str] | None, over: int, doubt: SkippedBranch) -> None:
+def _case(shell: PSState, frame: CallFrame, op: ops.CaseOp) -> None:
     test, state = nothing_to_null(frame.values.pop()), frame.values[-1]
     item = state[0][state[1] - 1]
     if type(test) is Unknown or type(item) is Unknown:
         state[2] = True
-        skip_branch(shell, frame, test if type(test) is Unknown else item, doubt, over)
+        skip_branch(shell, frame, test if type(test) is Unknown else item, op.body, op.otherwise)
         return
-    if flags is None:
+    if op.flags is None:
         holds = values.truth(test)
-    elif any(flag.startswith("w") for flag in flags):
-        holds = operators.like(item, test, "casesensitive" in flags)
-    elif any(flag.startswith("r") for flag in flags):
-        holds = value_ops.match_and_capture(frame, item, test, "casesensitive" in flags)
+    elif any(flag.startswith("w") for flag in op.flags):
+        holds = operators.like(item, test, "casesensitive" in op.flags)
+    elif any(flag.startswith("r") for flag in op.flags):
+        holds = value_ops.match_and_capture(frame, item, test, "casesensitive" in op.flags)
     else:
         one, other = values.to_ps_string(item), values.to_ps_string(test)
-        holds = one == other if "casesensitive" in flags else one.lower() == other.lower()
+        holds = one == other if "casesensitive" in op.flags else one.lower() == other.lower()
     if holds:
         state[2] = True
     else:
-        shell.skip(frame, over, f"the switch case on {shell.location()} does not match")
+        shell.skip(frame, op.otherwise, f"the switch case on {shell.location()} does not match")
 
 
-def _no_case(shell: PSState, frame: CallFrame, over: int) -> None:
+def _no_case(shell: PSState, frame: CallFrame, op: ops.DefaultCaseOp) -> None:
     if frame.values[-1][2]:
-        shell.skip(frame, over, "another case of the switch matches")
+        shell.skip(frame, op.end, "another case of the switch matches")
 
 
-def _function(_: PSState, frame: CallFrame, name: str, code: Code) -> None:
-    space, _colon, plain_name = name.rpartition(":")
+def _function(_: PSState, frame: CallFrame, op: ops.FunctionOp) -> None:
+    space, _colon, plain_name = op.name.rpartition(":")
     scope = frame.scope.root if space.lower() in ("script", "global") else frame.scope
-    scope.functions[plain_name.lower()] = code
+    scope.functions[plain_name.lower()] = op.code
 
 
-def _command(_: PSState, frame: CallFrame, operator: str, given: tuple[Any, ...], text: str) -> None:
+def _command(_: PSState, frame: CallFrame, op: ops.CommandOp) -> None:
     """Build an Invocation, with each argument as (kind, name, value, source text)."""
-    count = sum(each[0] in ("value", "named") for each in given)
+    count = sum(each.kind in ("value", "named") for each in op.arguments)
     taken = frame.values[len(frame.values) - count :]
     del frame.values[len(frame.values) - count :]
-    arguments = []
-    for kind, *what in given:
-        match kind:
-            case "value":
-                arguments.append(("value", "", nothing_to_null(taken.pop(0)), what[0]))
-            case "named":
-                arguments.append(("named", what[0], nothing_to_null(taken.pop(0)), what[1]))
-            case _:
-                arguments.append((kind, what[0], None, None))
+    arguments = [
+        (each.kind, each.name, nothing_to_null(taken.pop(0)) if each.kind in ("value", "named") else None, each.literal)
+        for each in op.arguments
+    ]
     source, offset = frame.code.whole.source, frame.code.offsets[frame.at - 1]
-    call = Invocation(frame.values.pop(), operator, arguments, text, frame.code.lines[frame.at - 1])
+    call = Invocation(frame.values.pop(), op.operator, arguments, op.text, frame.code.lines[frame.at - 1])
     call.location, call.source = source.location(offset), source.identity
     call.point = source.inventory.point(COMMAND, offset)
     frame.values.append(call)
 
 
-def _run(shell: PSState, frame: CallFrame, count: int, starts: bool) -> None:
-    calls = frame.values[len(frame.values) - count :]
-    del frame.values[len(frame.values) - count :]
-    first = values.pipeline_items(frame.values.pop()) if starts else None
+def _run(shell: PSState, frame: CallFrame, op: ops.RunOp) -> None:
+    calls = frame.values[len(frame.values) - op.count :]
+    del frame.values[len(frame.values) - op.count :]
+    first = values.pipeline_items(frame.values.pop()) if op.has_input else None
     out = frame.outs[-1]
     stages: list[PipelineStage] = []
     for call in reversed(calls):
@@ -266,19 +268,19 @@ def _run(shell: PSState, frame: CallFrame, count: int, starts: bool) -> None:
     shell.frames.append(PipelineFrame(stages, first, frame.code.lines[frame.at - 1]))
 
 
-def _break(shell: PSState, _: CallFrame, label: str | None) -> None:
-    shell.leave(("break", label))
+def _break(shell: PSState, _: CallFrame, op: ops.BreakOp) -> None:
+    shell.leave(("break", op.label))
 
 
-def _continue(shell: PSState, _: CallFrame, label: str | None) -> None:
-    shell.leave(("continue", label))
+def _continue(shell: PSState, _: CallFrame, op: ops.ContinueOp) -> None:
+    shell.leave(("continue", op.label))
 
 
-def _return(shell: PSState, _: CallFrame) -> None:
+def _return(shell: PSState, _: CallFrame, _op: ops.ReturnOp) -> None:
     shell.leave(("return",))
 
 
-def _exit(shell: PSState, frame: CallFrame) -> None:
+def _exit(shell: PSState, frame: CallFrame, _op: ops.ExitOp) -> None:
     status, shell.well = 0, True
     try:
         status = values.convert("int", nothing_to_null(frame.values.pop()))
@@ -289,12 +291,12 @@ def _exit(shell: PSState, frame: CallFrame) -> None:
     shell.leave(("exit", status))
 
 
-def _throw(shell: PSState, frame: CallFrame, again: bool) -> None:
+def _throw(shell: PSState, frame: CallFrame, op: ops.ThrowOp) -> None:
     value = nothing_to_null(frame.values.pop())
     if type(value) is Unknown:
         value = "(unknown message)"
     current = frame.scope.holder("_")
-    if again and current is not None and isinstance(current.variables["_"], PSObject):
+    if op.rethrow and current is not None and isinstance(current.variables["_"], PSObject):
         value = current.variables["_"]
     if isinstance(value, PSObject) and value.kind.endswith("ErrorRecord"):
         shell.leave(("error", value, True, shell.line()))
@@ -327,10 +329,10 @@ def _handles(shell: PSState, statement: str, kinds: tuple[str, ...], record: PSO
     return False
 
 
-def _catch(shell: PSState, frame: CallFrame, kinds: tuple[str, ...], other: int) -> None:
+def _catch(shell: PSState, frame: CallFrame, op: ops.CatchOp) -> None:
     record = frame.values[-1][1]
-    if not _handles(shell, "catch", kinds, record):
-        shell.skip(frame, other, "its catch block handles a different error type")
+    if not _handles(shell, "catch", op.type_names, record):
+        shell.skip(frame, op.otherwise, "its catch block handles a different error type")
         return
     shell.well = False
     frame.values.pop()
@@ -340,23 +342,21 @@ def _catch(shell: PSState, frame: CallFrame, kinds: tuple[str, ...], other: int)
     frame.scope.variables["_"] = record
 
 
-def _traps(shell: PSState, _: CallFrame, traps: SkippedBranch) -> None:
-    shell.evidence_of(traps.source).skip(traps.points, "no error triggers its trap")
+def _traps(shell: PSState, _: CallFrame, op: ops.DeclareTrapsOp) -> None:
+    shell.evidence_of(op.traps.source).skip(op.traps.points, "no error triggers its trap")
 
 
-def _to_traps(shell: PSState, _: CallFrame, traps: SkippedBranch) -> None:
-    shell.evidence_of(traps.source).reopen(traps.points)
+def _to_traps(shell: PSState, _: CallFrame, op: ops.ReopenTrapsOp) -> None:
+    shell.evidence_of(op.traps.source).reopen(op.traps.points)
 
 
-def _trap(
-    shell: PSState, frame: CallFrame, handlers: tuple[tuple[tuple[str, ...], Code], ...], traps: SkippedBranch
-) -> None:
+def _trap(shell: PSState, frame: CallFrame, op: ops.TrapOp) -> None:
     """Dispatch an error to a `trap`. A typed trap takes precedence over an untyped one."""
     signal = frame.values.pop()
-    ordered = sorted(handlers, key=lambda each: not each[0])
+    ordered = sorted(op.handlers, key=lambda each: not each[0])
     handler = next((code for kinds, code in ordered if _handles(shell, "trap", kinds, signal[1])), None)
-    others = traps.points & ~(0 if handler is None else handler.whole.points)
-    shell.evidence_of(traps.source).skip(others, "its trap handles a different error type")
+    others = op.traps.points & ~(0 if handler is None else handler.whole.points)
+    shell.evidence_of(op.traps.source).skip(others, "its trap handles a different error type")
     if handler is None:
         frame.values.append(signal)
         shell.frames.insert(shell.frames.index(frame) + 1, Continuation("not trapped", [frame]))
@@ -368,7 +368,7 @@ def _trap(
     shell.call(handler, scope, frame.outs[-1])
 
 
-def _trapped(shell: PSState, frame: CallFrame) -> None:
+def _trapped(shell: PSState, frame: CallFrame, _op: ops.EndTrapOp) -> None:
     """End a trap: show the error, unless errors stop the script."""
     record = frame.scope.variables["_"]
     if shell.preference() in ("stop", "1"):
@@ -378,25 +378,57 @@ def _trapped(shell: PSState, frame: CallFrame) -> None:
     shell.tell(record)
 
 
-def _throw_again(shell: PSState, frame: CallFrame) -> None:
+def _throw_again(shell: PSState, frame: CallFrame, _op: ops.RethrowOp) -> None:
     shell.leave(frame.values.pop())
 
 
-def _resume_unwind(shell: PSState, frame: CallFrame) -> None:
+def _resume_unwind(shell: PSState, frame: CallFrame, _op: ops.ResumeUnwindOp) -> None:
     signal = frame.values.pop()
     if signal is not None:
         shell.leave(signal)
 
 
-STEPS: dict[str, Callable[..., None]] = {
+STEPS: dict[type[ops.Op], Callable[..., None]] = {
     **value_ops.STEPS,
-    "jump": _jump, "again": _again, "unless": _unless, "unless well": _jump_if_failed, "if well": _jump_if_succeeded,
-    "unless given": _unless_given, "default": _default, "ask for": _ask_for, "write": _write, "collect": _collect,
-    "collected": _collected, "open": _open, "close": _close, "leave loop": _leave_loop, "iterate": _iterate,
-    "next": _next, "case": _case, "no case": _no_case, "function": _function, "command": _command, "run": _run,
-    "break": _break, "continue": _continue, "return": _return, "exit": _exit, "throw": _throw, "catch": _catch,
-    "while": _while, "section": _section, "unsupported": _unsupported, "traps": _traps, "trap": _trap,
-    "to traps": _to_traps, "trapped": _trapped,
-    "throw again": _throw_again, "go on leaving": _resume_unwind, "well": _set_succeeded, "enumerate": _enumerate,
-}  # fmt: skip
-"""The handler for each opcode."""
+    ops.JumpOp: _jump,
+    ops.RepeatOp: _again,
+    ops.IfOp: _unless,
+    ops.JumpIfFailedOp: _jump_if_failed,
+    ops.JumpIfSucceededOp: _jump_if_succeeded,
+    ops.JumpIfBoundOp: _unless_given,
+    ops.DefaultOp: _default,
+    ops.RequireParameterOp: _ask_for,
+    ops.WriteOp: _write,
+    ops.CollectOp: _collect,
+    ops.EndCollectOp: _collected,
+    ops.OpenOp: _open,
+    ops.OpenLoopOp: _open_loop,
+    ops.SaveVariableOp: _save_variable,
+    ops.CloseOp: _close,
+    ops.CloseLoopOp: _leave_loop,
+    ops.IterateOp: _iterate,
+    ops.NextOp: _next,
+    ops.CaseOp: _case,
+    ops.DefaultCaseOp: _no_case,
+    ops.FunctionOp: _function,
+    ops.CommandOp: _command,
+    ops.RunOp: _run,
+    ops.BreakOp: _break,
+    ops.ContinueOp: _continue,
+    ops.ReturnOp: _return,
+    ops.ExitOp: _exit,
+    ops.ThrowOp: _throw,
+    ops.CatchOp: _catch,
+    ops.WhileOp: _while,
+    ops.SectionOp: _section,
+    ops.UnsupportedOp: _unsupported,
+    ops.DeclareTrapsOp: _traps,
+    ops.TrapOp: _trap,
+    ops.ReopenTrapsOp: _to_traps,
+    ops.EndTrapOp: _trapped,
+    ops.RethrowOp: _throw_again,
+    ops.ResumeUnwindOp: _resume_unwind,
+    ops.SetSucceededOp: _set_succeeded,
+    ops.CheckEnumerationOp: _enumerate,
+}
+"""The handler for each instruction class."""

@@ -12,6 +12,7 @@ from failsim.shells.powershell.library import jobs, side_effects, skipped
 from failsim.shells.powershell.runtime.compiler import Compiler
 from failsim.shells.powershell.runtime.coverage import ErrorOrigin, SkipCause
 from failsim.shells.powershell.runtime.frames import CallFrame, Continuation, FeedFrame, PipelineFrame, PipelineStage
+from failsim.shells.powershell.runtime.instructions import CommandOp, SetIndexOp, SetMemberOp
 from failsim.shells.powershell.runtime.operators import SizeLimitError
 from failsim.shells.powershell.runtime.state import PSState, ScriptExit, Unwind
 from failsim.shells.powershell.runtime.values import NOTHING, ScriptError, Unknown, UnknownValueError
@@ -179,10 +180,10 @@ class PowerShellVM(PSState):
             if begins := frame.code.begins[frame.at]:
                 self.evidence[frame.code.whole.source.identity].execute(begins)
             frame.at += 1
-            if step[0] in OPERAND_COUNTS:
+            if type(step) in OPERAND_COUNTS:
                 run_value_instruction(self, frame, step)
             else:
-                STEPS[step[0]](self, frame, *step[1:])
+                STEPS[type(step)](self, frame, step)
         elif type(frame) is FeedFrame:
             self._feed(frame)
         elif type(frame) is PipelineFrame:
@@ -209,7 +210,7 @@ class PowerShellVM(PSState):
         if type(frame) is not CallFrame:
             return [self._typed()]
         end = next((each[1] for each in reversed(frame.open) if each[0] == "statement"), frame.at)
-        return [self._typed(), *(step[-1] for step in frame.code.steps[frame.at : end] if step[0] == "command")]
+        return [self._typed(), *(step.text for step in frame.code.steps[frame.at : end] if type(step) is CommandOp)]
 
     def _meet_unclear(self, unknown: Unknown) -> None:
         """Skip a command or jump that depends on an unknown value."""
@@ -222,7 +223,7 @@ class PowerShellVM(PSState):
     def _assignment(self) -> str:
         """Return the text of the current assignment to a property or element, or ""."""
         frame = self.frames[-1] if self.frames else None
-        if type(frame) is not CallFrame or frame.code.steps[frame.at - 1][0] not in ("set member", "set index"):
+        if type(frame) is not CallFrame or type(frame.code.steps[frame.at - 1]) not in (SetMemberOp, SetIndexOp):
             return ""
         return side_effects.source_text(frame.code.whole.source, Node(frame.code.offsets[frame.at - 1]))
 

@@ -6,14 +6,14 @@ Sources:  about_Operators, about_Logical_Operators, about_Properties, about_Hash
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any
 
 from failsim.shells import tracing
 from failsim.shells.powershell.library import failover, methods, validation
+from failsim.shells.powershell.runtime import instructions as ops
 from failsim.shells.powershell.runtime import members, operators, process, statics, values
 from failsim.shells.powershell.runtime.automatic import is_builtin_variable
 from failsim.shells.powershell.runtime.command_sites import METHOD, strip_scope_prefix
-from failsim.shells.powershell.runtime.compiler import Code, Parameter
+from failsim.shells.powershell.runtime.compiler import Parameter
 from failsim.shells.powershell.runtime.frames import CallFrame, Continuation
 from failsim.shells.powershell.runtime.operators import SizeLimitError
 from failsim.shells.powershell.runtime.parameters import convert_argument, convert_lenient
@@ -37,60 +37,62 @@ from failsim.shells.protocol import TimeQuery
 from failsim.shells.reasons import prefix_reason
 
 
-def _push(_: PSState, frame: CallFrame, value: Any) -> None:
-    frame.values.append(value)
+def _push(_: PSState, frame: CallFrame, op: ops.PushOp) -> None:
+    frame.values.append(op.value)
 
 
-def _pop(_: PSState, frame: CallFrame) -> None:
+def _pop(_: PSState, frame: CallFrame, _op: ops.PopOp) -> None:
     frame.values.pop()
 
 
-def _copy(_: PSState, frame: CallFrame) -> None:
+def _copy(_: PSState, frame: CallFrame, _op: ops.CopyOp) -> None:
     frame.values.append(frame.values[-1])
 
 
-def _get(shell: PSState, frame: CallFrame, name: str) -> None:
-    value, low = shell.variable(name, frame.scope), name.lower()
+def _get(shell: PSState, frame: CallFrame, op: ops.GetOp | ops.GetOwnOp) -> None:
+    value, low = shell.variable(op.name, frame.scope), op.name.lower()
     if value is None and shell.strict and frame.scope.holder(low) is None and not is_builtin_variable(low):
         raise ScriptError(
-            "VariableIsUndefined", f"The variable '${name}' cannot be retrieved because it has not been set."
+            "VariableIsUndefined", f"The variable '${op.name}' cannot be retrieved because it has not been set."
         )
     if low == "input" and type(value) is Array and value.of == INPUT and (holder := frame.scope.holder(low)):
         value, holder.variables[low] = Array(value), Unknown("depends on $input, which can be read only once")
     frame.values.append(value)
 
 
-def _get_own(shell: PSState, frame: CallFrame, name: str) -> None:
+def _get_own(shell: PSState, frame: CallFrame, op: ops.GetOwnOp) -> None:
     """Read a variable for `$n += 1`. A function ignores its caller's value; a block in it does not (recorded)."""
     first = next(each for each in shell.frames if type(each) is CallFrame and each.scope is frame.scope)
-    if first is frame and frame.scope.outer is not None and not is_builtin_variable(name.lower()):
-        frame.values.append(frame.scope.variables.get(name.lower()))
+    if first is frame and frame.scope.outer is not None and not is_builtin_variable(op.name.lower()):
+        frame.values.append(frame.scope.variables.get(op.name.lower()))
     else:
-        _get(shell, frame, name)
+        _get(shell, frame, op)
 
 
-def _reference(_: PSState, frame: CallFrame, name: str) -> None:
-    low = name.lower().rpartition(":")[2]
+def _reference(_: PSState, frame: CallFrame, op: ops.ReferenceOp) -> None:
+    low = op.name.lower().rpartition(":")[2]
     frame.values.append(values.Reference((frame.scope.holder(low) or frame.scope).variables, low))
 
 
-def _set(shell: PSState, frame: CallFrame, name: str, kind: str | None) -> None:
-    scope = frame.scope.root if name.lower().startswith(("script:", "global:")) else frame.scope
-    attributes = scope.variables.get(f"*validate {strip_scope_prefix(name)}")
+def _set(shell: PSState, frame: CallFrame, op: ops.SetOp) -> None:
+    scope = frame.scope.root if op.name.lower().startswith(("script:", "global:")) else frame.scope
+    attributes = scope.variables.get(f"*validate {strip_scope_prefix(op.name)}")
     if attributes is None:
-        frame.values[-1] = shell.assign(name, frame.values[-1], kind)
+        frame.values[-1] = shell.assign(op.name, frame.values[-1], op.type_name)
         return
-    declared = Parameter(strip_scope_prefix(name), kind or scope.kinds.get(strip_scope_prefix(name), ""), attributes)
-    shell.frames.append(Continuation("assign", [frame, name, kind]))
+    declared = Parameter(
+        strip_scope_prefix(op.name), op.type_name or scope.kinds.get(strip_scope_prefix(op.name), ""), attributes
+    )
+    shell.frames.append(Continuation("assign", [frame, op.name, op.type_name]))
     validation.validate(shell, declared, convert_argument(declared, frame.values[-1]), shell.line())
 
 
-def _attribute(_: PSState, frame: CallFrame, name: str, attribute: str) -> None:
+def _attribute(_: PSState, frame: CallFrame, op: ops.AttributeOp) -> None:
     """Store an attribute such as `[ValidateRange(1, 9)]$name`, which also applies to later assignments."""
-    frame.scope.variables[f"*validate {strip_scope_prefix(name)}"] = (attribute,)
+    frame.scope.variables[f"*validate {strip_scope_prefix(op.name)}"] = (op.attribute,)
 
 
-def _set_member(shell: PSState, frame: CallFrame) -> None:
+def _set_member(shell: PSState, frame: CallFrame, _op: ops.SetMemberOp) -> None:
     key, of = frame.values.pop(), frame.values.pop()
     value = nothing_to_null(frame.values[-1])
     if isinstance(of, Hashtable) and isinstance(key, int | Unknown):
@@ -111,7 +113,7 @@ def _set_member(shell: PSState, frame: CallFrame) -> None:
         members.put(of, name, value)
 
 
-def _set_index(_: PSState, frame: CallFrame) -> None:
+def _set_index(_: PSState, frame: CallFrame, _op: ops.SetIndexOp) -> None:
     index, of = frame.values.pop(), frame.values.pop()
     members.set_by_index(
         nothing_to_null(of),
@@ -120,16 +122,16 @@ def _set_index(_: PSState, frame: CallFrame) -> None:
     )
 
 
-def _unpack(_: PSState, frame: CallFrame, number: int, last: bool) -> None:
+def _unpack(_: PSState, frame: CallFrame, op: ops.UnpackOp) -> None:
     found = frame.values[-1]
     items = found if isinstance(found, list) else [found]
-    rest = items[number:]
-    frame.values.append((values.collected(rest) if last else rest[0]) if rest else None)
+    rest = items[op.position :]
+    frame.values.append((values.collected(rest) if op.last else rest[0]) if rest else None)
 
 
-def _text(shell: PSState, frame: CallFrame, count: int) -> None:
-    parts = frame.values[-count:]
-    del frame.values[-count:]
+def _text(shell: PSState, frame: CallFrame, op: ops.TextOp) -> None:
+    parts = frame.values[-op.count :]
+    del frame.values[-op.count :]
     joint = values.to_ps_string(shell.variable("OFS", frame.scope))
     text = "".join([values.to_ps_string(nothing_to_null(part), joint) for part in parts])
     if len(text) > operators.MAX_LENGTH:
@@ -137,17 +139,17 @@ def _text(shell: PSState, frame: CallFrame, count: int) -> None:
     frame.values.append(text)
 
 
-def _array(_: PSState, frame: CallFrame, count: int) -> None:
-    items = frame.values[-count:]
-    del frame.values[-count:]
+def _array(_: PSState, frame: CallFrame, op: ops.ArrayOp) -> None:
+    items = frame.values[-op.count :]
+    del frame.values[-op.count :]
     frame.values.append(
         Array(map(nothing_to_null, items), gaps=tuple(at for at, item in enumerate(items) if item is NOTHING))
     )
 
 
-def _table(_: PSState, frame: CallFrame, count: int) -> None:
-    parts = frame.values[len(frame.values) - 2 * count :]
-    del frame.values[len(frame.values) - 2 * count :]
+def _table(_: PSState, frame: CallFrame, op: ops.TableOp) -> None:
+    parts = frame.values[len(frame.values) - 2 * op.count :]
+    del frame.values[len(frame.values) - 2 * op.count :]
     table = Hashtable()
     for key, value in zip(parts[::2], parts[1::2], strict=True):
         if key is None:
@@ -161,13 +163,13 @@ def _table(_: PSState, frame: CallFrame, count: int) -> None:
     frame.values.append(table)
 
 
-def _block(shell: PSState, frame: CallFrame, code: Code, text: str) -> None:
-    shell.evidence_of(code.whole.source).create(code.body, code.whole.points)
-    frame.values.append(ScriptBlock(code, text))
+def _block(shell: PSState, frame: CallFrame, op: ops.BlockOp) -> None:
+    shell.evidence_of(op.code.whole.source).create(op.code.body, op.code.whole.points)
+    frame.values.append(ScriptBlock(op.code, op.text))
 
 
-def _unary(_: PSState, frame: CallFrame, operator: str) -> None:
-    frame.values[-1] = operators.unary(operator, nothing_to_null(frame.values[-1]))
+def _unary(_: PSState, frame: CallFrame, op: ops.UnaryOp) -> None:
+    frame.values[-1] = operators.unary(op.operator, nothing_to_null(frame.values[-1]))
 
 
 def match_and_capture(frame: CallFrame, text: PSValue, pattern: PSValue, cased: bool) -> bool:
@@ -180,30 +182,26 @@ def match_and_capture(frame: CallFrame, text: PSValue, pattern: PSValue, cased: 
     return found is not None
 
 
-def _binary(_: PSState, frame: CallFrame, operator: str) -> None:
+def _binary(_: PSState, frame: CallFrame, op: ops.BinaryOp) -> None:
     right, left = frame.values.pop(), frame.values.pop()
     if right is NOTHING:
-        right = Array() if operator == "+" and isinstance(left, list) else None
+        right = Array() if op.operator == "+" and isinstance(left, list) else None
     if left is NOTHING:
-        left = Array() if operator.endswith(("contains", "split", "replace", "like")) else None
-    if operator.removeprefix("i").removeprefix("c") in ("match", "notmatch") and not isinstance(left, list):
+        left = Array() if op.operator.endswith(("contains", "split", "replace", "like")) else None
+    if op.operator.removeprefix("i").removeprefix("c") in ("match", "notmatch") and not isinstance(left, list):
         frame.values.append(
-            match_and_capture(frame, left, right, operator.startswith("c")) is not operator.endswith("notmatch")
+            match_and_capture(frame, left, right, op.operator.startswith("c")) is not op.operator.endswith("notmatch")
         )
         return
-    frame.values.append(operators.binary(operator, left, right))
+    frame.values.append(operators.binary(op.operator, left, right))
 
 
-def _cast(_: PSState, frame: CallFrame, name: str) -> None:
+def _cast(_: PSState, frame: CallFrame, op: ops.CastOp) -> None:
     value = frame.values.pop()
-    if name.lower() == "void":
+    if op.type_name.lower() == "void":
         frame.values.append(NOTHING)
     else:
-        frame.values.append(convert_lenient(name, value))
-
-
-def _truth(_: PSState, frame: CallFrame) -> None:
-    frame.values[-1] = values.truth(nothing_to_null(frame.values[-1]))
+        frame.values.append(convert_lenient(op.type_name, value))
 
 
 def truth_or_unknown(shell: PSState, value: PSValue) -> PSValue:
@@ -217,49 +215,49 @@ def truth_or_unknown(shell: PSState, value: PSValue) -> PSValue:
         return unclear.value
 
 
-def _short(shell: PSState, frame: CallFrame, holds: bool, end: int) -> None:
+def _short(shell: PSState, frame: CallFrame, op: ops.ShortCircuitOp) -> None:
     """Short-circuit `-and` or `-or`. The left operand stays on the stack if it does not decide the result."""
     frame.values[-1] = truth_or_unknown(shell, frame.values[-1])
-    if frame.values[-1] is holds:
-        shell.skip(frame, end, f"the left side of -and or -or on {shell.location()} already decides the condition")
+    if frame.values[-1] is op.is_or:
+        shell.skip(frame, op.end, f"the left side of -and or -or on {shell.location()} already decides the condition")
     elif type(frame.values[-1]) is Unknown:
-        shell.miss(frame, end, prefix_reason("whether it runs", frame.values[-1].why))
+        shell.miss(frame, op.end, prefix_reason("whether it runs", frame.values[-1].why))
 
 
-def _both(shell: PSState, frame: CallFrame, holds: bool) -> None:
+def _both(shell: PSState, frame: CallFrame, op: ops.LogicalOp) -> None:
     right, left = truth_or_unknown(shell, frame.values.pop()), frame.values.pop()
     if type(left) is Unknown and type(right) is Unknown:
         left = Unknown(left.why)  # the candidates of one operand do not describe the combination
-    frame.values.append(left if type(left) is Unknown and right is not holds else right)
+    frame.values.append(left if type(left) is Unknown and right is not op.is_or else right)
 
 
-def _choose(shell: PSState, frame: CallFrame, other: int, end: int) -> None:
+def _choose(shell: PSState, frame: CallFrame, op: ops.ChooseOp) -> None:
     """Evaluate the condition of `CONDITION ? YES : NO`."""
     holds = truth_or_unknown(shell, frame.values.pop())
     if type(holds) is Unknown:
-        shell.miss(frame, end, prefix_reason("whether it runs", holds.why))
+        shell.miss(frame, op.end, prefix_reason("whether it runs", holds.why))
         frame.values.append(holds)
-        frame.at = end
+        frame.at = op.end
     elif not holds:
-        shell.skip(frame, other, f"the condition on {shell.location()} is false")
+        shell.skip(frame, op.otherwise, f"the condition on {shell.location()} is false")
 
 
-def _unless_null(shell: PSState, frame: CallFrame, to: int) -> None:
+def _unless_null(shell: PSState, frame: CallFrame, op: ops.JumpUnlessNullOp) -> None:
     value = nothing_to_null(frame.values[-1])
     if type(value) is Unknown:
-        shell.miss(frame, to, prefix_reason("whether it runs", value.why))
+        shell.miss(frame, op.to, prefix_reason("whether it runs", value.why))
     if value is not None:
-        shell.skip(frame, to, "the value before '??' is not null")
+        shell.skip(frame, op.to, "the value before '??' is not null")
 
 
-def _member(shell: PSState, frame: CallFrame, static: bool) -> None:
+def _member(shell: PSState, frame: CallFrame, op: ops.MemberOp) -> None:
     key, of = frame.values.pop(), nothing_to_null(frame.values.pop())
     name = values.to_ps_string(key)
-    if static == isinstance(of, TypeLiteral) and statics.get_clock_dependency(of, name):
+    if op.static == isinstance(of, TypeLiteral) and statics.get_clock_dependency(of, name):
         frame.values.append(None)
         shell.frames.append(Continuation("now", [statics.get_clock_dependency(of, name), of], TimeQuery()))
         return
-    if static and isinstance(of, TypeLiteral):
+    if op.static and isinstance(of, TypeLiteral):
         frame.values.append(
             process.get(shell, of, name) if process.is_process_type(of) else statics.get_static_property(of, name)
         )
@@ -283,9 +281,9 @@ _METHOD_ERRORS = {
 }
 
 
-def _method(shell: PSState, frame: CallFrame, count: int, static: bool, text: str) -> None:
-    given = [nothing_to_null(each) for each in frame.values[len(frame.values) - count :]]
-    del frame.values[len(frame.values) - count :]
+def _method(shell: PSState, frame: CallFrame, op: ops.MethodOp) -> None:
+    given = [nothing_to_null(each) for each in frame.values[len(frame.values) - op.count :]]
+    del frame.values[len(frame.values) - op.count :]
     name, of = frame.values.pop(), nothing_to_null(frame.values.pop())
     depth, source = len(frame.values), frame.code.whole.source
     evidence, point = shell.evidence_of(source), source.inventory.point(METHOD, frame.code.offsets[frame.at - 1])
@@ -294,7 +292,7 @@ def _method(shell: PSState, frame: CallFrame, count: int, static: bool, text: st
         f".{values.comparable_text(name)}", shell.node, lambda: map(values.comparable_text, given)
     )
     try:
-        methods.call_method(shell, frame, of, values.to_ps_string(name), given, static, text)
+        methods.call_method(shell, frame, of, values.to_ps_string(name), given, op.static, op.text)
     except UnknownValueError as unclear:
         frame.values[depth:] = [unclear.value]
         evidence.hand_over(point)
@@ -313,7 +311,7 @@ def _method(shell: PSState, frame: CallFrame, count: int, static: bool, text: st
         )
 
 
-def _index(shell: PSState, frame: CallFrame) -> None:
+def _index(shell: PSState, frame: CallFrame, _op: ops.IndexOp) -> None:
     index, of = nothing_to_null(frame.values.pop()), nothing_to_null(frame.values.pop())
     if isinstance(of, list) and isinstance(index, int) and not -len(of) <= index < len(of) and shell.strict > 2:
         raise ScriptError(
@@ -322,56 +320,75 @@ def _index(shell: PSState, frame: CallFrame) -> None:
     frame.values.append(members.get_by_index(of, index))
 
 
-STEPS: dict[str, Callable[..., None]] = {
-    "push": _push, "pop": _pop, "copy": _copy, "get": _get, "set": _set, "set member": _set_member,
-    "set index": _set_index, "take apart": _unpack, "text": _text, "array": _array, "table": _table,
-    "unary": _unary, "binary": _binary, "cast": _cast, "truth": _truth, "short": _short, "both": _both,
-    "choose": _choose, "unless null": _unless_null, "block": _block, "member": _member, "method": _method,
-    "index": _index, "get own": _get_own, "reference": _reference, "attribute": _attribute,
+STEPS: dict[type[ops.Op], Callable[..., None]] = {
+    ops.PushOp: _push,
+    ops.PopOp: _pop,
+    ops.CopyOp: _copy,
+    ops.GetOp: _get,
+    ops.SetOp: _set,
+    ops.SetMemberOp: _set_member,
+    ops.SetIndexOp: _set_index,
+    ops.UnpackOp: _unpack,
+    ops.TextOp: _text,
+    ops.ArrayOp: _array,
+    ops.TableOp: _table,
+    ops.UnaryOp: _unary,
+    ops.BinaryOp: _binary,
+    ops.CastOp: _cast,
+    ops.ShortCircuitOp: _short,
+    ops.LogicalOp: _both,
+    ops.ChooseOp: _choose,
+    ops.JumpUnlessNullOp: _unless_null,
+    ops.BlockOp: _block,
+    ops.MemberOp: _member,
+    ops.MethodOp: _method,
+    ops.IndexOp: _index,
+    ops.GetOwnOp: _get_own,
+    ops.ReferenceOp: _reference,
+    ops.AttributeOp: _attribute,
+}
+"""The handler for each instruction class."""
+
+OPERAND_COUNTS: dict[type[ops.Op], int] = {
+    ops.TextOp: 0, ops.ArrayOp: 0, ops.UnaryOp: 1, ops.BinaryOp: 2, ops.CastOp: 1, ops.MemberOp: 2, ops.IndexOp: 2,
 }  # fmt: skip
-"""The handler for each opcode."""
-
-OPERAND_COUNTS = {"text": 0, "array": 0, "unary": 1, "binary": 2, "cast": 1, "truth": 1, "member": 2, "index": 2}
-"""The operand count of each opcode that computes a value; 0 means that the instruction contains the count."""
+"""The operand count of each instruction that computes a value; 0 means that the instruction contains the count."""
 
 
-def run_value_instruction(shell: PSState, frame: CallFrame, step: tuple[Any, ...]) -> None:
+def run_value_instruction(shell: PSState, frame: CallFrame, step: ops.Op) -> None:
     """Execute an instruction that computes a value, propagating unknown operands to the result."""
-    name, *more = step
-    count = OPERAND_COUNTS[name] or more[0]
+    count = step.count if type(step) is ops.TextOp or type(step) is ops.ArrayOp else OPERAND_COUNTS[type(step)]
     depth = len(frame.values) - count
     given = frame.values[depth:]
     unknown = next((value for value in given if type(value) is Unknown), None)
-    if unknown is None or (name == "cast" and more[0].lower() == "void"):
+    if unknown is None or (type(step) is ops.CastOp and step.type_name.lower() == "void"):
         assumed = next((value for value in given if type(value) is Assumed), None)
         try:
-            STEPS[name](shell, frame, *more)
+            STEPS[type(step)](shell, frame, step)
             if assumed is not None:
                 frame.values[-1] = values.mark_assumed(frame.values[-1], assumed)
             return
         except UnknownValueError as unclear:
             unknown = unclear.value
-    elif unknown.among and name not in ("text", "array"):
+    elif unknown.among and type(step) not in (ops.TextOp, ops.ArrayOp):
         unknown = _in_each_case(shell, frame, step, given, unknown)
-    elif name == "text" and type(frame.values[depth]) is not Unknown:
+    elif type(step) is ops.TextOp and type(frame.values[depth]) is not Unknown:
         known = frame.values[depth : frame.values.index(unknown, depth)]
         unknown = Unknown(unknown.why, "".join(map(values.to_ps_string, map(nothing_to_null, known))) + unknown.begins)
-    if name == "binary" and more[0].endswith("match") and type(unknown) is Unknown:
+    if type(step) is ops.BinaryOp and step.operator.endswith("match") and type(unknown) is Unknown:
         frame.scope.variables["matches"] = Unknown(unknown.why)  # it is replaced only if the pattern matches
     del frame.values[depth:]
     frame.values.append(unknown)
 
 
-def _in_each_case(
-    shell: PSState, frame: CallFrame, step: tuple[Any, ...], given: list[PSValue], unknown: Unknown
-) -> PSValue:
+def _in_each_case(shell: PSState, frame: CallFrame, step: ops.Op, given: list[PSValue], unknown: Unknown) -> PSValue:
     """Execute an instruction for each candidate of an Unknown. The result is known if all cases agree."""
     place = next(at for at, value in enumerate(given) if value is unknown)
     depth, running, made = len(frame.values) - len(given), len(shell.frames), []
     for case in unknown.among:
         frame.values[depth:] = [*given[:place], case, *given[place + 1 :]]
         try:
-            STEPS[step[0]](shell, frame, *step[1:])
+            STEPS[type(step)](shell, frame, step)
         except (ScriptError, UnknownValueError):
             return Unknown(unknown.why)
         if len(shell.frames) > running or len(frame.values) <= depth:
