@@ -25,7 +25,7 @@ DONE = 600
 DRIVER = f"""
 import os, signal, sys
 from contextlib import contextmanager
-from failsim.cli import exploring, main
+from failsim.cli import explore, main
 
 @contextmanager
 def drawn(what):
@@ -39,7 +39,7 @@ def searching():
     with drawn("schedules") as draw:
         yield (lambda fates: None), draw
 
-exploring.drawn, exploring.searching = drawn, searching
+explore.progress_bar, explore.search_progress = drawn, searching
 main(sys.argv[1:], prog_name="failsim")
 """
 
