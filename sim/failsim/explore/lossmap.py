@@ -84,7 +84,6 @@ class ConvexArea(Struct, frozen=True):
         return (low, high) if inside else None
 
     def holds(self, first: int, second: int = 0) -> bool:
-        """Whether the run with these times lies in it."""
         span = self.at(first)
         return span is not None and span[0] <= second <= span[1]
 

@@ -211,7 +211,6 @@ class FixRules:
 
     @cached_property
     def implicit_deletes(self) -> ImplicitDeletes:
-        """The keys that the run empties by creating them again."""
         return ImplicitDeletes(self._reading)
 
     def advice(self, write: int) -> Advice:

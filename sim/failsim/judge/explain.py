@@ -22,7 +22,6 @@ from failsim.registry import as_typed, physical
 
 
 def describe_bad_value(found: events.Misfit) -> str:
-    """Describe the registry value that crashed a process."""
     name = found.value or "(default)"
     there = f"{name} is missing" if found.found is None else f"{name} = {found.found.show()}"
     return f"{there} (must be {_wanted(found)})"

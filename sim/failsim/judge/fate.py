@@ -278,12 +278,10 @@ CAUSE_RULES = (
 
 
 def determine_cause(monitor: Monitor, course: WriteRecord, resource: str) -> Cause:
-    """Why a write is lost or stranded."""
     case = CauseContext(monitor, course, resource)
     return next(reason.cause for reason in CAUSE_RULES if reason.fits(case))
 
 
 def render_cause_table() -> str:
-    """The table of causes, as the documentation shows it."""
     rows = (f"| `{reason.cause}` | {reason.when} |" for reason in CAUSE_RULES)
     return "\n".join(("| Cause | What happened |", "| --- | --- |", *rows))

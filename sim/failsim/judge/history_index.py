@@ -37,7 +37,6 @@ class CheckpointSpan(msgspec.Struct, frozen=True):
         return self.last is None or self.last > index
 
     def at(self, index: int) -> bool:
-        """Whether the checkpoint was listed at that index."""
         return self.first <= index and self.reaches(index)
 
 
@@ -158,7 +157,6 @@ class HistoryIndex:
         return sorted(found, key=lambda span: (order.index(span.resource), span.number, span.first))
 
     def state_at(self, resource: str, index: int) -> str:
-        """The resource's state when the event at `index` happened."""
         return str(self.states[resource].at(index))
 
     def host_at(self, resource: str, index: int) -> str:
@@ -166,7 +164,6 @@ class HistoryIndex:
         return str(self.hosts[resource].at(index))
 
     def in_database(self, key: KeyPath) -> bool:
-        """Whether the key belongs to the cluster database."""
         return self.ledger.in_database(key)
 
     def disk_failing(self, index: int) -> bool:

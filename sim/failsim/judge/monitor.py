@@ -115,13 +115,11 @@ class Monitor(Ledger):
         self.account[entry] = None
 
     def locate(self, command: int, location: Location) -> None:
-        """Keep the source location of a command."""
         self.locations[command] = location
 
     # --- queries
 
     def entries(self, status: Status) -> tuple[Entry, ...]:
-        """The entries of the account that have this status."""
         return tuple(entry for entry in self.account if entry.status is status)
 
     def rejected_changes(self) -> list[tuple[events.Command, events.ErrorCode]]:
@@ -130,7 +128,6 @@ class Monitor(Ledger):
         return [(each, error) for each, error in failed if each.is_change and error.number != Win32.IO_PENDING.value]
 
     def in_database(self, key: KeyPath) -> bool:
-        """Whether the key belongs to the cluster database."""
         return key.folded[:1] == (DATABASE,)
 
     def covering(self, event: events.Write) -> list[Checkpoint]:

@@ -87,7 +87,7 @@ class CommandWriter(msgspec.Struct, frozen=True):
         return self._line(words, "Move-ClusterGroup", Name=group, Node=node)
 
     def start(self, node: str) -> str:
-        """Start the cluster service of a node."""
+        """Start the Cluster service on a node."""
         return self._line(
             ("cluster node", QuotedArgument(node, optional=True), "/start /wait"), "Start-ClusterNode", Name=node
         )

@@ -69,7 +69,6 @@ def format_line_ranges(numbers: Iterable[int]) -> str:
 
 
 def describe_disturbance(key: str) -> str:
-    """The readable name of a disturbance, whose JSON key is `key`."""
     return f"{key.removeprefix(MOVES)} is moved" if key.startswith(MOVES) else key
 
 

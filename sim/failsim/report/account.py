@@ -32,7 +32,7 @@ def describe_entry(entry: Entry) -> str:
 
 
 def format_not_reached(entries: Iterable[Entry]) -> list[str]:
-    """A warning for each command that did not run for a known reason."""
+    """Return a warning for each command that did not run for a known reason."""
     return list(dict.fromkeys(f"Warning: {each.location} was not reached: {describe_entry(each)}" for each in entries))
 
 
@@ -84,5 +84,4 @@ def describe_condition(condition: OwnerCondition, *, passed: bool = True) -> str
 
 
 def format_guarded_condition(condition: OwnerCondition) -> str:
-    """An owner condition with its guard."""
     return f"{describe_condition(condition)} {condition.guard}" if condition.others else describe_condition(condition)

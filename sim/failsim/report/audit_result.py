@@ -37,7 +37,6 @@ _ACTIONS = {
 
 
 def headline(audit: Audit) -> str:
-    """The title of the report."""
     return f"Registry checkpoint audit of {audit.cluster or 'the cluster'}"
 
 
@@ -59,7 +58,6 @@ def decide_audit_result(audit: Audit) -> tuple[bool | None, str]:
 
 
 def list_unchecked_items(audit: Audit) -> list[str]:
-    """Return the items that were not checked."""
     return [*(f"{each.file}: {each.why}" for each in audit.unread), *audit.missed, *audit.inconclusive]
 
 
@@ -133,7 +131,6 @@ def _show(finding: Finding, out: Console) -> None:
 
 
 def format_fix_heading(finding: Finding) -> str:
-    """Return the line above a finding's commands."""
     verb = (
         f"To keep the version on {finding.node}, run this"
         if finding.kind in KEEP_VERSION_KINDS

@@ -73,7 +73,6 @@ def _span(low: float, high: float) -> str:
 
 
 def suggest_smaller_search(within: Document) -> Iterator[str]:
-    """Yield suggestions that reduce the number of schedules."""
     strikes = sum(may["at_most"] for may in within["may"])
     if strikes > 1:
         yield f"check one fault per scenario instead of {strikes} together"
@@ -114,7 +113,6 @@ def _label(
 
 
 def summarize_fates(writes: Document, *, complete: bool) -> str:
-    """Summarize the fates of a label's writes."""
     fates = writes["fates"]
     if not fates:
         return "never changes the registry" if complete else "made no registry change in the timings checked"

@@ -44,5 +44,4 @@ class CheckResultData:
 
     @property
     def shortest(self) -> Verdict | None:
-        """The shortest failing run, if there is one."""
         return next((each.run for each in self.failing if each.run is not None), None)

@@ -19,7 +19,7 @@ from failsim.report.terminal import STYLES, print_paragraph
 RunFunction = Callable[[str], Verdict]
 
 PageWriter = Callable[[Mapping[str, Verdict]], str]
-"""Puts runs side by side on a web page; the sentence that says where it is."""
+"""Writes runs side by side to a web page, and returns a sentence with its location."""
 
 
 def run_demo(

@@ -26,8 +26,6 @@ FACTS = "The numbered facts are listed in failsim's documentation, in `sim/docs/
 
 
 class SourceStrength(StrEnum):
-    """The strength of a clause's source."""
-
     MUST = "MUST"
     SHOULD = "SHOULD"
     DOCUMENTED = "documented"
@@ -79,13 +77,10 @@ class Disagreement(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
 
 
 class FidelityLedger(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """The whole ledger."""
-
     chapters: tuple[Chapter, ...]
     disagreements: tuple[Disagreement, ...]
 
     def clauses(self) -> Iterator[Clause]:
-        """All clauses, in the ledger's order."""
         for chapter in self.chapters:
             yield from chapter.clauses
 
@@ -103,14 +98,12 @@ def load_ledger() -> FidelityLedger:
 
 
 def summary(ledger: FidelityLedger) -> str:
-    """The counts in a sentence."""
     told = ", ".join(f"{count} {strength}" for strength, count in ledger.counts().items())
     fixed = sum(clause.fixed is not None for clause in ledger.clauses())
     return f"{sum(ledger.counts().values())} behaviors: {told}. Of the assumed behaviors, {fixed} are not configurable."
 
 
 def show_ledger(ledger: FidelityLedger, out: Console) -> None:
-    """Print the ledger."""
     sign = choose_symbols(out)
     for chapter in ledger.chapters:
         print_paragraph(out, chapter.title, style="bold")

@@ -59,7 +59,6 @@ def list_surviving_rows(verdict: Verdict) -> Iterator[FindingRow]:
 
 
 def list_warning_rows(verdict: Verdict) -> Iterator[FindingRow]:
-    """The changes that may be mistakes."""
     return (FindingRow(location, "warning", text) for _, location, text in account.format_warnings(verdict))
 
 

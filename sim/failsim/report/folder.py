@@ -26,8 +26,6 @@ MAX_NAME_LENGTH = 100
 
 
 class ReportFormat(StrEnum):
-    """A report format."""
-
     PAGE = "page"
     MARKDOWN = "markdown"
     JUNIT = "junit"
@@ -38,7 +36,6 @@ class ReportFormat(StrEnum):
 
 
 DEFAULT_FORMATS = tuple(form for form in ReportFormat if form is not ReportFormat.QUESTION)
-"""The default formats."""
 
 
 MATPLOTLIB_MISSING = "figures need matplotlib; install it with 'python -m pip install matplotlib'"

@@ -20,7 +20,7 @@ Line = tuple[str, str, int]
 
 
 def show_file(file: RegistryFile, out: Console) -> None:
-    """A line about the file, then each key with its values."""
+    """Print a line about the file, then each key with its values."""
     _print([(_headline(file), "bold", 0), *_contents(file)], out)
 
 

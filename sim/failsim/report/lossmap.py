@@ -40,7 +40,7 @@ MAX_REGIONS = 12
 
 
 def show_map(document: Document, cells: Cells, expect: Expect, out: Console, *, overlapping: bool) -> None:
-    """The picture of each label, the regions, and what fails or is incomplete."""
+    """Print each label's map, the regions, and any failures or reasons why the map is incomplete."""
     print_paragraph(out, document["scenario"], style="bold")
     for direction, (name, (low, high)) in zip(DIRECTIONS, document["windows"].items(), strict=False):
         print_paragraph(
@@ -69,7 +69,6 @@ def show_map(document: Document, cells: Cells, expect: Expect, out: Console, *, 
 
 
 def fates_by_label(document: Document) -> dict[str, list[str]]:
-    """All fates of each label on the map."""
     found: dict[str, list[str]] = {}
     for region in document["regions"]:
         for label, fate in region["fates"].items():

@@ -30,7 +30,6 @@ def escape_markdown(text: str) -> str:
 
 
 def inline_code(text: str) -> str:
-    """Return the text as an inline code span."""
     shown = "".join(char if char.isprintable() else " " for char in text)
     fence = "`" * (_longest_run(shown) + 1)
     gap = " " if shown[:1] in ("`", " ") or shown[-1:] in ("`", " ") else ""
@@ -38,7 +37,6 @@ def inline_code(text: str) -> str:
 
 
 def code_block(lines: tuple[str, ...]) -> Iterator[str]:
-    """Yield a fenced code block with these lines."""
     shown = ["".join(char if char.isprintable() else " " for char in line) for line in lines]
     fence = "`" * max(3, _longest_run("\n".join(shown)) + 1)
     yield from (fence, *shown, fence)

@@ -32,8 +32,6 @@ _SENTENCES = {
 
 
 class Explanation(NamedTuple):
-    """The sentences that explain a finding."""
-
     sentences: tuple[str, ...] = ()
 
     def lines(self, changes: int) -> list[str]:
@@ -70,7 +68,6 @@ def explain_change(verdict: Verdict, write: WriteVerdict) -> Explanation:
 
 
 def explain_rejection(verdict: Verdict, command: int) -> Explanation:
-    """The error with which a command fails."""
     error, location = verdict.monitor.refused[command], verdict.monitor.locations.get(command)
     where = "" if location is None else f" on {location}"
     return Explanation((f"The command{where} fails with error {error.number} ({error.name}).",))

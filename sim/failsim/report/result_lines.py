@@ -93,7 +93,6 @@ def summarize_scenario(verdict: Verdict) -> str:
 
 
 def summarize_scenarios(verdicts: Sequence[Verdict]) -> str:
-    """The summary of several scenarios."""
     results = Counter(verdict.passed for verdict in verdicts)
     words = {False: "failed", None: "could not be fully analyzed", True: "passed"}
     first, *rest = (result for result in words if results[result])

@@ -63,7 +63,6 @@ def strip_advice(verdict: Verdict) -> Verdict:
 
 
 def show_runbook(verdict: Verdict, context: RunbookContext, out: Console) -> None:
-    """Print the result of one run of a procedure."""
     listing = FindingPrinter(context.file, out, verbose=context.verbose)
     _timeline(verdict, context, out)
     if verdict.passed is not False or context.verbose:
@@ -148,7 +147,7 @@ def _rows(result: CheckResultData) -> Iterator[FindingRow]:
 
 
 def _shortest(result: CheckResultData, out: Console) -> None:
-    """How to get the first failure, if the default timing does not show it."""
+    """Print how to reproduce the first failure, if the default timing does not show it."""
     if result.failing and result.failing[0].departures:
         print_paragraph(out, f"Example of a failing timing: {'; '.join(result.failing[0].departures)}.", hang=2)
         out.print()
@@ -179,7 +178,7 @@ def _without_change(labels: Sequence[str]) -> str:
 
 
 def _unfinished(result: CheckResultData, disturbed: Mapping[str, CheckResultData], out: Console) -> None:
-    """How to let an incomplete search finish."""
+    """Print how to let an incomplete search finish."""
     if any(each.unfinished and not each.interrupted for each in (result, *disturbed.values())):
         hint = "To finish the check, raise --at-most or --within, or use a smaller --pace range."
         print_paragraph(out, hint, style="yellow", hang=2)
@@ -200,7 +199,7 @@ def _account(
 
 
 def _fix(verdict: Verdict, context: RunbookContext, out: Console, *, passed: bool = True) -> None:
-    """Warnings about the end state, and then the fix or the owner guard."""
+    """Print warnings about the end state, then the fix or the owner guard."""
     for line in terminal.describe_end_state(verdict):
         print_paragraph(out, f"Warning: {line}", style="yellow", hang=2)
     show_ignored(context.talk, out)

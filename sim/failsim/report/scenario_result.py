@@ -33,7 +33,6 @@ def show_outcome(verdict: Verdict, out: Console) -> None:
 
 
 def show_scenario_summary(verdict: Verdict, out: Console) -> None:
-    """Print the result of one of several scenarios."""
     line = f"{verdict.file}: {RESULT_WORDS[verdict.passed]}: {summarize_scenario(verdict)}"
     print_paragraph(out, line, style=STYLES[verdict.passed].removeprefix("bold "), hang=4)
     _details(verdict, out, indent=2)

@@ -18,7 +18,7 @@ Document = JsonObject
 def show_sweep(
     document: Document, replays: Sequence[str], expect: Expect, out: Console, *, verbose: bool = False
 ) -> None:
-    """The whole result, from its JSON document. `replays`: the token of the first run with each failure."""
+    """Print the result from its JSON document. `replays`: the token of the first run with each failure."""
     runs = format_count(document["seeds"], "run")
     print_paragraph(out, document["scenario"], style="bold")
     file = f"{document['file']}: " if document["file"] else ""

@@ -107,7 +107,7 @@ def format_subtitle(verdict: Verdict) -> str:
 
 
 def show_conditions(conditions: Iterable[OwnerCondition], out: Console, *, passed: bool = True) -> None:
-    """The owners on which a pass depends, each with the guard to add."""
+    """Print the owners on which a pass depends, each with the guard to add."""
     for condition in conditions:
         print_paragraph(out, account.describe_condition(condition, passed=passed), style="yellow", hang=2)
         if condition.others:

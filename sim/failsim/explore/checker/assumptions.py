@@ -27,15 +27,12 @@ class SearchAssumption(StrEnum):
 
 
 class AssumptionViolated(Exception):  # noqa: N818 - control flow, not an error
-    """A run violated an optimistic assumption."""
-
     def __init__(self, hope: SearchAssumption) -> None:
         super().__init__(hope)
         self.hope = hope
 
 
 def initial_assumptions(scenario: Scenario) -> frozenset[SearchAssumption]:
-    """Return the assumptions that are worth trying for this scenario."""
     acts = (*(step.act for step in scenario.steps), *(may.act for may in scenario.may))
     dies = any(isinstance(act, Fault) and act.kind in DEADLY for act in acts)
     return frozenset({SearchAssumption.LISTED} if dies else SearchAssumption)

@@ -57,7 +57,6 @@ def may_find_dead_process(world: World) -> bool:
 
 
 def has_dead_process(world: World) -> bool:
-    """Return whether a poll would find a dead or hung process now."""
     for each in world.cluster.resources.values():
         if (each.hung or not each.process) and each.state is State.ONLINE:
             return True

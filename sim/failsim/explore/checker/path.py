@@ -66,7 +66,7 @@ class SymbolicPath:
 
     @property
     def follows(self) -> bool:
-        """Whether forks ahead are decided already."""
+        """Whether the next forks are already decided."""
         return bool(self._pending)
 
     def before_fork(self) -> None:

@@ -29,7 +29,7 @@ class SymbolicDuration(Struct, frozen=True):
     begun: bool = False
 
     def length(self, times: Sequence[int]) -> int:
-        """How long the wait is where the variables have these values."""
+        """Return the wait's length for these variable values."""
         start, later = self.since
         return times[self.variable] - times[start] - later
 
@@ -47,7 +47,7 @@ class BeatGrid(Struct, frozen=True):
     interval: int
 
     def instant(self, times: Mapping[int, int]) -> int:
-        """When the beat is where the earlier variables have these values."""
+        """Return the beat's time for these values of the earlier variables."""
         passed = times[self.of] + self.later - times[self.base]
         return times[self.base] + passed - passed % self.interval
 

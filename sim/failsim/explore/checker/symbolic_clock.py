@@ -52,7 +52,6 @@ class SymbolicClock:
         return other
 
     def launch(self, flight: PendingEffect) -> None:
-        """Start an effect."""
         flight.order = self.next_order()
         self.flights.add(flight)
         if flight.on_disk:

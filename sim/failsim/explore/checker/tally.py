@@ -57,7 +57,6 @@ class Tally(Struct):
         return sum(each.schedules for each in self.found.values())
 
     def add(self, leaf: Leaf) -> None:
-        """Count one more schedule."""
         self.accounts.add(leaf.monitor)
         come_to, least = leaf.outcome(), leaf.region.departures
         known = self.found.get(come_to)
@@ -68,7 +67,6 @@ class Tally(Struct):
             self.count(come_to, OutcomeCount(1, ExampleSchedule.of(leaf.choices(times), leaf.history(times)), least))
 
     def merge(self, other: Tally) -> None:
-        """Count the schedules of another part of the search as well."""
         self.accounts.merge(other.accounts)
         for come_to, found in other.found.items():
             self.count(come_to, found)

@@ -65,7 +65,6 @@ class Adviser:
         self._scripted: dict[object, Advice] = {}
 
     def __call__(self, verdict: Verdict, write: int) -> Advice:
-        """Return the advice for the step that made the write."""
         told = verdict.writes[write]
         step = find_step_index(verdict, told)
         steps = self._repeat[0].steps

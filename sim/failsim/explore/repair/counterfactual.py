@@ -127,7 +127,6 @@ class LossCase:
         return self.run.scenario.steps[self.index]
 
     def command(self, write: WriteVerdict) -> events.Command:
-        """The command that made a write."""
         reading = self.verdict.reading
         return reading.commands[reading.writes[write.id][1].command]
 

@@ -39,7 +39,6 @@ class Baseline:
 def run_baseline(
     scenario: Scenario, *, seed: int | None = None, policy: Policy | None = None, until: int | None = None
 ) -> Baseline:
-    """Run the scenario and keep its choices."""
     told = run_scenario(scenario, seed=seed, policy=policy, until=until)
     return Baseline(Verdict(told.history, monitor=told.monitor), told.taken, policy, until)
 
@@ -64,7 +63,6 @@ class Trial:
 
     @property
     def more_refused(self) -> bool:
-        """Whether more commands fail than in the original."""
         return len(self.verdict.monitor.refused) > len(self.original.monitor.refused)
 
     @cached_property
@@ -81,7 +79,6 @@ class Trial:
 
     @property
     def worse(self) -> bool:
-        """Whether it is worse in any of these ways."""
         return bool(self.down or self.more_unresolved or self.more_refused or self.lost or self.wipes)
 
 

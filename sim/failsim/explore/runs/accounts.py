@@ -29,7 +29,6 @@ class MergedAccounts(Struct):
             self.merge(MergedAccounts(unresolved, assumed, monitor.entries(Status.NOT_REACHED)))
 
     def merge(self, other: MergedAccounts) -> None:
-        """Include the runs of another part of the search."""
         self.unresolved |= other.unresolved
         self.assumptions |= other.assumptions
         if self.not_reached is None:

@@ -57,7 +57,6 @@ def run_scenario(
 
 
 def get_run_monitor(world: World) -> Monitor:
-    """Return the monitor that judges the run as it progresses."""
     monitor = world.recorder.ledger
     assert isinstance(monitor, Monitor), "an explored run is judged as it goes"
     return monitor
@@ -71,7 +70,6 @@ def make_recipe(
     policy: Policy | None = None,
     until: int | None = None,
 ) -> ReplayRecipe:
-    """Return the data needed to replay a run."""
     return ReplayRecipe(
         file=scenario.file,
         sha256=scenario.sha256,
@@ -93,7 +91,6 @@ def make_token(
     policy: Policy | None = None,
     until: int | None = None,
 ) -> str:
-    """The replay token of that run."""
     return encode_token(make_recipe(scenario, told, seed=seed, policy=policy, until=until))
 
 

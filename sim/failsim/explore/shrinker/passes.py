@@ -218,7 +218,6 @@ def _renamed(value: Any, old: str, new: str) -> Any:
 
 
 def _without_name(value: Any, name: str | None) -> Any:
-    """The value without entries of that name."""
     if isinstance(value, dict):
         return {key: _without_name(each, name) for key, each in value.items() if key != name}
     if isinstance(value, list):
@@ -251,7 +250,6 @@ def _at(value: Any, place: Where) -> Any:
 
 
 def _with(document: Any, place: Where, value: object) -> Any:
-    """The document with another value at a place."""
     if not place:
         return value
     changed = copy(document)

@@ -26,12 +26,10 @@ class WriteTarget(msgspec.Struct, frozen=True):
     cause: Cause | None
 
     def shown_by(self, verdict: Verdict) -> bool:
-        """Whether the run shows it."""
         return (self.fate, self.cause) in verdict.fates.get(self.label, ())
 
     @property
     def title(self) -> str:
-        """The scenario's title."""
         return f"The write '{self.label}' is {self.fate}{f' ({self.cause})' if self.cause else ''}"
 
     def expected(self, verdict: Verdict) -> Expected:
@@ -44,7 +42,6 @@ class WriteTarget(msgspec.Struct, frozen=True):
         return {"writes": {self.label: {"fate": _one(fates), "cause": _one(causes)}}}
 
     def story(self, verdict: Verdict) -> tuple[str, ...]:
-        """Return the explanation of the write's fate."""
         writes = [each for each in verdict.writes[self.label] if (each.fate, each.cause) == (self.fate, self.cause)]
         return tuple(writes[0].why)
 
@@ -56,12 +53,10 @@ class FailureTarget(msgspec.Struct, frozen=True):
     stated: JsonObject
 
     def shown_by(self, verdict: Verdict) -> bool:
-        """Whether the run shows it."""
         return self.line in verdict.failures
 
     @property
     def title(self) -> str:
-        """The scenario's title."""
         return f"An expectation fails: {self.line}"
 
     def expected(self, _: Verdict) -> Expected:
@@ -80,13 +75,11 @@ class AnomalyTarget(msgspec.Struct, frozen=True):
     kinds: tuple[AnomalyKind, ...]
 
     def shown_by(self, verdict: Verdict) -> bool:
-        """Whether the run shows it."""
         kinds = {each.kind for each in verdict.anomalies}
         return self.kind in kinds and kinds <= set(self.kinds)
 
     @property
     def title(self) -> str:
-        """The scenario's title."""
         return f"The run has a {self.kind} anomaly"
 
     def expected(self, verdict: Verdict) -> Expected:
@@ -145,7 +138,6 @@ def _named(verdict: Verdict, write: str) -> tuple[ShrinkTarget, int | None]:
 
 
 def enumerate_labels(monitor: Monitor) -> list[tuple[int, str | None]]:
-    """Each write's id and label."""
     return [(number, monitor.commands[course.event.command].label) for number, course in monitor.courses.items()]
 
 

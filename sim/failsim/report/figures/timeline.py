@@ -217,7 +217,7 @@ def _spread(data: Timeline, places: Mapping[float, float], apart: float) -> list
 
 
 def _draw_bands(data: Timeline, layout: _Layout, ax: Axes) -> None:
-    """A band for each node and one for the quorum disk, with its name; grey where the node is not up."""
+    """Draw a named band for each node and the quorum disk, gray where the node is not up."""
     left, right = ax.get_xlim()
     for name, top, bottom in layout.bands:
         ax.axhspan(top, bottom, facecolor=FAINT if name == "quorum disk" else "white", zorder=0)
@@ -240,7 +240,7 @@ def _draw_bands(data: Timeline, layout: _Layout, ax: Axes) -> None:
 
 
 def _draw_rows(data: Timeline, layout: _Layout, ax: Axes) -> None:
-    """States of resources and versions of images."""
+    """Draw resource states and image versions."""
     for span in data.states:
         y = layout.rows[span.row]
         _box(ax, span.start, span.end, y, STATES[span.what])
@@ -408,7 +408,7 @@ def _draw_commands(data: Timeline, ax: Axes) -> None:
 
 
 def _draw_legend(data: Timeline, ax: Axes) -> None:
-    """A legend for the states, arrows and crosses that occur, below the name of the axis."""
+    """Draw a legend for the states, arrows and crosses that occur, below the axis label."""
     names = {
         "Online": "online",
         "OnlinePending": "coming online",

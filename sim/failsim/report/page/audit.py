@@ -27,7 +27,6 @@ MAX_EXPANDED = 20
 
 
 def render_audit_page(audit: Audit) -> str:
-    """Return the audit as one HTML file."""
     passed, summary = decide_audit_result(audit)
     return fill_template(
         "audit.html",

@@ -161,7 +161,6 @@ def fill_template(body: str, script: str, **parts: str) -> str:
 
 @cache
 def read_asset(name: str) -> str:
-    """A file of `assets/`."""
     text = files("failsim.report.page").joinpath("assets", name).read_text(encoding="ascii")
     assert "</script" not in text or name.endswith(".html"), f"{name} must not contain '</script'"
     return text
