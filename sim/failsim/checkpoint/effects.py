@@ -77,13 +77,13 @@ class GiveUp(msgspec.Struct, frozen=True):
 
 
 class EnterList(msgspec.Struct, frozen=True):
-    """The claimed checkpoint enters the resource's list in the cluster database."""
+    """Add the claimed checkpoint to the resource's list in the cluster database."""
 
     checkpoint: Checkpoint
 
 
 class LeaveList(msgspec.Struct, frozen=True):
-    """The checkpoint leaves the list, and its image is deleted with it."""
+    """Remove the checkpoint from the list, and delete its image."""
 
     checkpoint: Checkpoint
 

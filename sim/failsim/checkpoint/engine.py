@@ -174,7 +174,7 @@ def reconciled(
 
 
 def save_merged(checkpoint: Checkpoint, found: Reconciled) -> Op[Image | None]:
-    """Store the image with the local changes in it, and read it back; None where the disk refuses."""
+    """Store the merged image and read it back. Return None if the disk refuses."""
     yield from record_merge(checkpoint, found.taken)
     error = yield from save_image(checkpoint, found.tree, Trigger.MERGE)
     if error is not None:

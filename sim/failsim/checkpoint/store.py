@@ -197,7 +197,6 @@ def _rival(epoch: int, writer: str) -> Op[Contested | None]:
 
 
 def _claims() -> Op[list[tuple[int, str]]]:
-    """Return all claims as (epoch, writer)."""
     return [claim for claim in map(_claim, (yield from list_folder(ROOT))) if claim is not None]
 
 
@@ -452,7 +451,7 @@ def aside_name(tenure: Tenure, name: str) -> str:
 
 
 def _epoch(name: str) -> int:
-    """Return the epoch that a file's name states, 0 where it states none."""
+    """Return the epoch in a file's name, or 0 if it has none."""
     found = re.search(r"-e(\d+)-", name)
     return int(found[1]) if found is not None else 0
 

@@ -20,7 +20,7 @@ class Condition(msgspec.Struct, frozen=True):
 
     @property
     def reads(self) -> tuple[str, ...] | None:
-        """The only resources (or `MEMBERSHIP`) that the condition depends on; None if it may depend on anything."""
+        """Return the only resources (or `MEMBERSHIP`) that the condition depends on; None if it may be any."""
         return None
 
     def holds(self, cluster: ClusterState) -> bool:

@@ -211,7 +211,6 @@ def resource_key(plan: ClusterPlan, resource: str) -> KeyPath:
 
 
 def checkpoint_list_key(plan: ClusterPlan, resource: str) -> KeyPath:
-    """Return the key that lists the resource's checkpoints."""
     return _below_resources(plan.resources[resource].guid, "RegSync")
 
 

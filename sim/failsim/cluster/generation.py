@@ -84,7 +84,6 @@ class Generation(msgspec.Struct, frozen=True, kw_only=True):
     images_source: str
 
     def at(self, number: Number, release: str) -> Number:
-        """Return the number's value and source in `release`."""
         order = list(self.releases)
         found = number
         for each in number.since:

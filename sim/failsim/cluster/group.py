@@ -41,8 +41,6 @@ class OnlineGroup(Operation, frozen=True):
 
 
 class MoveGroup(Operation, frozen=True):
-    """Move a group from its host to `target`."""
-
     group: str
     target: str
 

@@ -226,7 +226,6 @@ def drop_frozen_nodes(nodes: tuple[str, ...]) -> Op[None]:
 
 
 def filter_by_stage(cluster: ClusterState, nodes: tuple[str, ...], stage: Stage) -> tuple[str, ...]:
-    """Return the active nodes that are at `stage`."""
     return tuple(node for node in nodes if cluster.is_active(node) and cluster.nodes[node].stage is stage)
 
 

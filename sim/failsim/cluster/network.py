@@ -15,15 +15,12 @@ import msgspec
 
 
 class Role(StrEnum):
-    """The purpose of a network."""
-
     INTERNAL = "internal"
     MIXED = "mixed"
     CLIENT = "client"
 
     @property
     def between_nodes(self) -> bool:
-        """Whether the network carries traffic between nodes."""
         return self is not Role.CLIENT
 
 
@@ -34,8 +31,6 @@ DEFAULT: dict[str, Role] = {UNNAMED: Role.MIXED}
 
 
 class NetworkLink(msgspec.Struct, frozen=True, order=True):
-    """A directed link from `speaker` to `listener` on `network`."""
-
     speaker: str
     listener: str
     network: str

@@ -69,7 +69,6 @@ class GroupPlan(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def guid(self) -> str:
-        """The group's id in the cluster database."""
         return guid("group", self.name)
 
 
@@ -164,7 +163,6 @@ class ClusterPlan(msgspec.Struct, frozen=True, kw_only=True):
         return self.clocks.get(node, EXACT_CLOCK) if node else EXACT_CLOCK
 
     def first_owner(self, group: str) -> str:
-        """Return the group's initial owner."""
         plan = self.groups[group]
         return plan.owner or (plan.preferred_owners or self.nodes)[0]
 

@@ -36,7 +36,9 @@ def group_default(plan: ClusterPlan, name: str) -> int:
 
 
 def resource_property(plan: ClusterPlan, resource: str, name: str) -> int:
-    """A numeric common property of the resource, or its default. Poll intervals and PendingTimeout are timers too."""
+    """Return a numeric common property of the resource, or its default. Poll intervals and PendingTimeout are timers
+    too.
+    """
     return _number(plan.resources[resource].properties, name, resource_default(plan, name))
 
 

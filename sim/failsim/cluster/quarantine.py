@@ -30,7 +30,7 @@ SHARE = 4
 
 
 class LetDepartureLapse(Operation, frozen=True):
-    """A departure counts for an hour, then no longer."""
+    """Expire a departure after an hour."""
 
     node: str
     departure: int
@@ -45,7 +45,7 @@ class LetDepartureLapse(Operation, frozen=True):
 
 
 class EndQuarantine(Operation, frozen=True):
-    """The quarantine that followed the departure ends by itself, unless it was cleared before."""
+    """End the quarantine that followed the departure, unless it was already cleared."""
 
     node: str
     departure: int
@@ -80,6 +80,5 @@ def count_departures(lost: Sequence[str]) -> Op[None]:
 
 
 def can_quarantine_more(cluster: ClusterState) -> bool:
-    """Return whether one more node may be in quarantine."""
     nodes = cluster.belonging()
     return sum(bool(cluster.nodes[node].quarantine) for node in nodes) < max(1, len(nodes) // SHARE)

@@ -36,8 +36,6 @@ _CHECKPOINT = re.compile(r"Chk(\d+)\.tmp")
 
 
 class RecoveryFailure(StrEnum):
-    """The reason that recovery failed."""
-
     MISSING = "missing"
     LOG = "log"
     CHECKPOINT = "checkpoint"
@@ -117,7 +115,6 @@ def last_sequence(log: LogFile) -> int:
 
 
 def size(log: LogFile) -> int:
-    """Return the size of the log's records in bytes."""
     return sum(map(record_size, log.records))
 
 

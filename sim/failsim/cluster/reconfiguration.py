@@ -104,7 +104,7 @@ class SetPreferredOwners(ConfigChange, frozen=True, tag=True):
 
 
 def possible_owners(cluster: ClusterState, resource: str) -> tuple[str, ...]:
-    """Return the nodes that may host the resource, in plan order; none where there is no such resource."""
+    """Return the nodes that may host the resource, in plan order; empty if the resource does not exist."""
     if resource not in cluster.plan.resources:
         return ()
     return tuple(node for node in list_unevicted_nodes(cluster) if cluster.may_host(node, resource))
@@ -122,7 +122,7 @@ def _with_owners(cluster: ClusterState, resource: str, owners: set[str]) -> Clus
 
 
 def _in_use(cluster: ClusterState, resource: str, node: str) -> bool:
-    """Return whether the resource is online or on its way on its owner, or its group is not wholly offline there."""
+    """Return whether the resource is online or pending on its owner, or its group is not fully offline there."""
     if cluster.owner(resource) != node:
         return False
     names = cluster.plan.groups[cluster.plan.resources[resource].group].resources
@@ -522,7 +522,7 @@ def with_properties(cluster: ClusterState, resource: str, values: tuple[tuple[st
 
 
 def with_resource_plan(cluster: ClusterState, name: str, **changed: object) -> ClusterState:
-    """Return the cluster with the plan of one resource changed; unchanged where there is no such resource."""
+    """Return the cluster with one resource's plan changed; unchanged if the resource does not exist."""
     plan = cluster.plan
     if name not in plan.resources:
         return cluster
@@ -531,7 +531,7 @@ def with_resource_plan(cluster: ClusterState, name: str, **changed: object) -> C
 
 
 def with_group_plan(cluster: ClusterState, name: str, **changed: object) -> ClusterState:
-    """Return the cluster with the plan of one group changed; unchanged where there is no such group."""
+    """Return the cluster with one group's plan changed; unchanged if the group does not exist."""
     plan: ClusterPlan = cluster.plan
     if name not in plan.groups:
         return cluster

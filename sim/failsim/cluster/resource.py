@@ -263,7 +263,7 @@ def threshold_exceeded_text(cluster: ClusterState, group: str) -> str:
 
 
 class LetFailureLapse(Operation, frozen=True):
-    """A failure counts for RestartPeriod (milliseconds), then no longer."""
+    """Expire a failure after RestartPeriod (milliseconds)."""
 
     resource: str
     failure: int
@@ -279,7 +279,7 @@ class LetFailureLapse(Operation, frozen=True):
 
 
 class LetFailoverLapse(Operation, frozen=True):
-    """A failover counts for the group's failover period, then no longer (SDK98 cluprops_4n03)."""
+    """Expire a failover after the group's failover period (SDK98 cluprops_4n03)."""
 
     group: str
     failover: int

@@ -178,7 +178,6 @@ class ClusterState(msgspec.Struct, frozen=True):
     witness_revision: int = 0
 
     def owner(self, resource: str) -> str:
-        """Return the node that owns the resource's group."""
         return self.groups[self.plan.resources[resource].group].owner
 
     # --- connectivity ---
@@ -306,7 +305,6 @@ class ClusterState(msgspec.Struct, frozen=True):
 
     @property
     def votes(self) -> VoteAssignment:
-        """The current vote assignment."""
         return self.view.votes
 
     @property
@@ -325,11 +323,11 @@ class ClusterState(msgspec.Struct, frozen=True):
         return False
 
     def holds_witness(self, nodes: tuple[str, ...]) -> bool:
-        """Return whether the witness is there, and held by one of these nodes."""
+        """Return whether the witness is available and held by one of these nodes."""
         return self.witness_there and self.reservation.holder in nodes
 
     def is_behind_share(self, nodes: tuple[str, ...]) -> bool:
-        """Whether the share that is the witness bears a later time stamp than the database of any of these nodes."""
+        """Return whether the witness share has a later timestamp than the database of any of these nodes."""
         return max(self.nodes[node].revision for node in nodes) < self.witness_revision
 
     def touched(self, node: str) -> tuple[str, ...]:
@@ -417,7 +415,6 @@ class ClusterState(msgspec.Struct, frozen=True):
                 yield node
 
     def dependents(self, resource: str) -> tuple[str, ...]:
-        """Return the resources that depend on this one directly."""
         return tuple(name for name, plan in self.plan.resources.items() if resource in plan.depends_on)
 
     def all_dependents(self, resource: str) -> tuple[str, ...]:

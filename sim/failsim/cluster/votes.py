@@ -33,7 +33,6 @@ class Model(StrEnum):
 
 
 WITNESSED = (Model.NODE_AND_DISK, Model.NODE_AND_SHARE, Model.DISK_ONLY)
-"""The models that have a witness."""
 
 DISK = "Cluster Disk 1"
 """The default witness disk: the name of a cluster's first disk (Set-ClusterQuorum's page)."""
@@ -147,5 +146,5 @@ FEWEST_WITH_WITNESS = 3
 
 
 def _is_even(quorum: QuorumConfiguration, total: int) -> bool:
-    """Whether one node has to give up its vote: where the total is even, before 2012 R2 only for the last two nodes."""
+    """Return whether a node must give up its vote: if the total is even (before 2012 R2, only with two nodes left)."""
     return total % 2 == 0 and (quorum.tie_breaker or (total == 2 and not quorum.has_witness))

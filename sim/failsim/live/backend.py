@@ -57,7 +57,6 @@ class LiveBackend:
 
     @property
     def processes(self) -> dict[str, list[int]]:
-        """The ids of the processes of each node."""
         return {node: machine.processes for node, machine in self._nodes.items()}
 
     def copy(self, running: dict[int, RunningOperation]) -> LiveBackend:

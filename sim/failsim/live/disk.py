@@ -61,7 +61,6 @@ class LiveDisk(QuorumStore):
 
 
 def _flip(path: Path) -> None:
-    """Flip a bit in the middle of a file."""
     data = bytearray(path.read_bytes())
     data[len(data) // 2] ^= 1
     path.write_bytes(data)

@@ -88,7 +88,7 @@ class RealFiles:
 
 
 class DiskLock:
-    """The lock that the owner of the disk holds. It ends with the process that took it, however that ends."""
+    """The disk owner's lock. It is released when the process that took it ends, for any reason."""
 
     def __init__(self, disk: Path) -> None:
         self._path = disk / "reservation"

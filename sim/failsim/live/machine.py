@@ -164,7 +164,7 @@ class LiveMachine:
         self._system = worker
 
     def await_system(self) -> None:
-        """Wait until the system runs. Raises RunError where it cannot."""
+        """Wait until the system runs. Raises RunError if it cannot start."""
         assert self._system is not None, f"{self.name} is off"
         reason = self._system.told(BOOT_TIMEOUT)
         if reason is not None:
@@ -210,7 +210,6 @@ class LiveMachine:
 
     @property
     def processes(self) -> list[int]:
-        """The ids of the processes that run on the node now."""
         workers = [self._system, self.service, *self.applications.values()]
         programs = () if self._prefix is None else self._prefix.programs()
         return [*(worker.pid for worker in workers if worker is not None), *programs]
@@ -245,7 +244,7 @@ class LiveMachine:
                 os.kill(worker.pid, signal.SIGSTOP)
 
     def ask_service(self, *request: object) -> Any:
-        """A request to the cluster service. Raises Win32Error, UnreachableError."""
+        """Send a request to the Cluster service. Raises Win32Error, UnreachableError."""
         if self.service is None:
             raise UnreachableError(self.name, service=True)
         try:

@@ -105,7 +105,7 @@ class Worker:
         return receive_reply(self.connection, patience)
 
     def kill(self) -> None:
-        """SIGKILL, and reap it."""
+        """Send SIGKILL and reap the process."""
         self._template.kill(self.pid)
         self.connection.close()
 

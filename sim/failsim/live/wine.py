@@ -150,7 +150,6 @@ class Agent:
         return _read_tree(self._ask("dump", _key(key)))
 
     def query_value(self, key: KeyPath | int, name: str) -> Value:
-        """RegQueryValueEx."""
         kind, data = self._ask("query", _key(key), _text(name))
         return Value(int(kind), _bytes(data))
 
@@ -169,7 +168,7 @@ class Agent:
     def create_key(
         self, key: KeyPath, *, volatile: bool = False, class_name: str | None = None, below: int | None = None
     ) -> bool:
-        """RegCreateKeyEx, relative to a handle where `below` is one; whether it was created."""
+        """Call RegCreateKeyEx, relative to the handle `below` if given. Return whether the key was created."""
         named = "-" if class_name is None else _text(class_name)
         (created,) = self._ask("create", _below(below), _text(str(key)), str(int(volatile)), named)
         return created == "1"
@@ -179,19 +178,15 @@ class Agent:
         self._ask("link", _text(str(key)), _text(rf"\Registry\Machine\{target}"))
 
     def set_value(self, key: KeyPath | int, name: str, value: Value) -> None:
-        """RegSetValueEx."""
         self._ask("set", _key(key), _text(name), str(value.type), _hex(value.data))
 
     def delete_value(self, key: KeyPath | int, name: str) -> None:
-        """RegDeleteValue."""
         self._ask("unset", _key(key), _text(name))
 
     def delete_key(self, key: KeyPath, *, below: int | None = None) -> None:
-        """RegDeleteKey."""
         self._ask("delete", _below(below), _text(str(key)))
 
     def delete_tree(self, key: KeyPath, *, below: int | None = None) -> None:
-        """RegDeleteTree."""
         self._ask("deltree", _below(below), _text(str(key)))
 
     def restore_key(self, key: KeyPath | int, tree: KeyTree, *, quiet: bool = True) -> None:
@@ -209,7 +204,7 @@ class Agent:
     # --- handles and watches ------------------------------------------------------------------------------
 
     def open_key(self, key: KeyPath) -> int:
-        """RegOpenKeyEx; the handle's number."""
+        """Call RegOpenKeyEx and return the handle's number."""
         (handle,) = self._ask("open", _key(key))
         return int(handle)
 
@@ -224,12 +219,12 @@ class Agent:
         subtree: bool = True,
         filter: Filter = Filter.NAME | Filter.LAST_SET,  # noqa: A002 - Win32's own word
     ) -> int:
-        """RegNotifyChangeKeyValue with an event, on a handle of its own; the watch's number."""
+        """Call RegNotifyChangeKeyValue with an event, on a separate handle. Return the watch's number."""
         (watch,) = self._ask("watch", _key(key), str(int(subtree)), str(int(filter)))
         return int(watch)
 
     def rearm(self, watch: int) -> None:
-        """Reset the event and ask for one signal more."""
+        """Reset the event and request another signal."""
         self._ask("rearm", str(watch))
 
     def unwatch(self, watch: int) -> None:
@@ -237,7 +232,7 @@ class Agent:
         self._ask("close", str(watch))
 
     def signalled(self, watch: int) -> bool:
-        """Whether the event is set; does not wait."""
+        """Return whether the event is set, without waiting."""
         return self.wait(watch, 0)
 
     def wait(self, watch: int, seconds: float) -> bool:
@@ -305,7 +300,6 @@ class Agent:
 
     @property
     def alive(self) -> bool:
-        """Whether the agent's process is still there."""
         return self._process.poll() is None
 
     def close(self) -> None:
@@ -425,7 +419,7 @@ class WinePrefix:
 
     @staticmethod
     def make(folder: Path) -> WinePrefix:
-        """Make a prefix in a folder that is not there yet, and wait until its registry is on the disk."""
+        """Create a prefix in a new folder, and wait until its registry is on disk."""
         _require_tools()
         prefix = WinePrefix(folder)
         prefix.folder.mkdir(parents=True)
@@ -457,7 +451,7 @@ class WinePrefix:
         return WinePrefix(folder)
 
     def copy_to(self, folder: Path) -> WinePrefix:
-        """A copy of a prefix that does not run. The programs of its `windows` folder are shared (hard links)."""
+        """Copy a stopped prefix. The programs in its `windows` folder are shared (hard links)."""
         if self.server() is not None:
             raise WineError(f"{self.folder} is in use; shut it down before you copy it")
         programs = str(self.folder / "drive_c" / "windows")
@@ -540,7 +534,7 @@ class WinePrefix:
         return None if kind == fcntl.F_UNLCK else int(process)
 
     def programs(self) -> tuple[int, ...]:
-        """The processes of this prefix, its server included: those whose environment names it (Linux: /proc)."""
+        """Return the pids whose environment names this prefix, including its server (Linux: /proc)."""
         wanted = b"WINEPREFIX=" + os.fsencode(self.folder)
         found = []
         for process in Path("/proc").glob("[0-9]*"):

@@ -92,7 +92,7 @@ class WineRegistry:
         return self.query_key(TOP)
 
     def query_key(self, key: KeyPath) -> KeyTree:
-        """The key with all below it. FILE_NOT_FOUND where the scenario has no such key."""
+        """Return the key's tree. FILE_NOT_FOUND if the scenario has no such key."""
         wines = self._shared.get(self._shown(key))
         if wines is None:
             return self._marked(key, self._agent.query_key(key))
@@ -152,7 +152,7 @@ class WineRegistry:
         self._volatile = {volatile for volatile in self._volatile if not key.covers(volatile)}
 
     def restore_key(self, key: KeyPath, tree: KeyTree) -> None:
-        """Replace what the scenario has in a key and below it. ACCESS_DENIED where one of them is held open."""
+        """Replace the scenario's contents of a key and its subkeys. ACCESS_DENIED if one of them is open."""
         self._shown(key)
         if any(key.covers(held) for _, held in self.open_handles()):
             raise Win32Error(Win32.ACCESS_DENIED, key.hklm)
@@ -237,7 +237,7 @@ class WineRegistry:
         return watch in self._told or self._agent.signalled(self._watch(watch))
 
     def take_signals(self) -> tuple[int, ...]:
-        """The watches that gave a signal since this was last asked, in order of their numbers."""
+        """Return and clear the pending signals, sorted by watch number."""
         signals = set(self._agent.signals())
         taken = sorted(number for number, watch in self._watches.items() if watch in signals)
         new = tuple(number for number in taken if number not in self._told)

@@ -50,7 +50,7 @@ HEADER = struct.Struct("<4sIIQIIIIIII64s")
 
 
 class HiveError(ValueError):
-    """A hive that cannot be read: where (the offset in the file), what is wrong, what would be right."""
+    """An unreadable hive. The message gives the file offset, the problem and what was expected."""
 
     def __init__(self, offset: int, message: str) -> None:
         super().__init__(offset, message)

@@ -224,7 +224,6 @@ class _Reader:
         return below
 
     def _text(self, at: int, length: int, latin: int) -> str:
-        """Decode a Latin-1 or UTF-16LE name."""
         if latin:
             return self.data[at : at + length].decode("latin-1")
         try:

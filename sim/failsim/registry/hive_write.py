@@ -153,7 +153,7 @@ class _Writer:
     # --- keys ---------------------------------------------------------------------------------------------
 
     def _node(self, name: bytes) -> int:
-        """Place a key of that name, to be filled in later."""
+        """Allocate a key node, to be filled in later."""
         return self._cell(bytes(NK.size - CELL.size) + name)
 
     def _key(self, tree: KeyTree, own: int, parent: int, flags: int, length: int, depth: int) -> list[_Key]:
@@ -196,7 +196,7 @@ class _Writer:
         return below, self._list(entries), longest
 
     def _list(self, entries: list[bytes]) -> int:
-        """Place a list of subkeys; a long one in parts, with a list of them above."""
+        """Write a subkey list. A long one is split into parts under an index list."""
         room = _LISTED[self.minor]
         signature = b"lf" if self.minor == 3 else b"lh"
         cells: list[int] = []
@@ -235,7 +235,7 @@ class _Writer:
         return self._cell(_numbers(cells)) if cells else NIL, 2 * longest, largest
 
     def _big_data(self, data: bytes) -> int:
-        """Place data in segments, and the record that names them."""
+        """Write data in segments, and the record that lists them."""
         starts = range(0, len(data), SEGMENT)
         if len(starts) > _COUNT_LIMIT:
             raise ValueError(f"a value has {len(data)} bytes; the limit is {SEGMENT * _COUNT_LIMIT}")

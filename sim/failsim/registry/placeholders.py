@@ -16,6 +16,5 @@ PLACEHOLDER = re.compile(r"\(masked(?: \w+)?\)|\(not collected\)")
 
 
 def is_placeholder(value: Value | None) -> bool:
-    """Return whether the value's real data is unknown."""
     plain = value.plain() if value is not None and value.type == Type.SZ else None
     return isinstance(plain, str) and PLACEHOLDER.fullmatch(plain) is not None

@@ -76,7 +76,7 @@ class RegSet(msgspec.Struct, frozen=True):
 
 
 class RegCreate(msgspec.Struct, frozen=True):
-    """`[KEY]`: create the key, with those missing above it, where it is absent."""
+    """`[KEY]`: create the key and any missing ancestors."""
 
     key: KeyPath
     line: int = 0
@@ -84,7 +84,7 @@ class RegCreate(msgspec.Struct, frozen=True):
 
 
 class RegDeleteKey(msgspec.Struct, frozen=True):
-    """`[-KEY]`: delete the key with all below it, where it is there."""
+    """`[-KEY]`: delete the key and its subkeys, if it exists."""
 
     key: KeyPath
     line: int = 0
@@ -92,7 +92,7 @@ class RegDeleteKey(msgspec.Struct, frozen=True):
 
 
 class RegDeleteValue(msgspec.Struct, frozen=True):
-    """`"Name"=-`: delete a value of `key`, where it is there."""
+    """`"Name"=-`: delete a value of `key`, if it exists."""
 
     key: KeyPath
     name: str
@@ -120,7 +120,7 @@ class RegFile(msgspec.Struct, frozen=True):
 
 
 class RegTextError(ValueError):
-    """A `.reg` file that cannot be read: where, what is wrong, what would be right."""
+    """An unreadable `.reg` file. The message gives the position, the problem and what was expected."""
 
     def __init__(self, line: int, column: int, message: str, source: str = "<reg>") -> None:
         super().__init__(line, column, message, source)
@@ -444,7 +444,6 @@ class _Reader:
         return blanks.end()
 
     def _is_rest(self, at: int) -> bool:
-        """Return whether only blanks and a comment are left of the line."""
         return _REST.fullmatch(self.line, at) is not None
 
     def _end(self, at: int) -> None:

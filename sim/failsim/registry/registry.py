@@ -88,10 +88,7 @@ class Registry:
     # --- reading ------------------------------------------------------------------------------------------
 
     def query_key(self, key: KeyPath) -> KeyTree:
-        """Return the key with all below it.
-
-        FILE_NOT_FOUND where it is not there, INVALID_PARAMETER where the first name that is not there is too long.
-        """
+        """Return the key's tree. FILE_NOT_FOUND if absent, INVALID_PARAMETER if the first missing name is too long."""
         tree = self.root.at(key)
         if tree is None:
             absent = key.names[self._deepest(key)[1]]
@@ -99,7 +96,7 @@ class Registry:
         return tree
 
     def query_value(self, key: KeyPath, name: str) -> Value:
-        """Return a value ("" is the default value). FILE_NOT_FOUND where key or value is not there."""
+        """Return a value ("" is the default value). FILE_NOT_FOUND if the key or value is absent."""
         value = self.query_key(key).value(name)
         if value is None:
             raise Win32Error(Win32.FILE_NOT_FOUND, f"{key.hklm}: {name or '(default)'}")
@@ -110,7 +107,7 @@ class Registry:
         return tuple(name for name, _ in self.query_key(key).keys.items())
 
     def enumerate_values(self, key: KeyPath) -> tuple[tuple[str, Value], ...]:
-        """Names and values, by folded name. FILE_NOT_FOUND if the key is absent."""
+        """Return names and values, by folded name. FILE_NOT_FOUND if the key is absent."""
         return self.query_key(key).values.items()
 
     # --- writing ------------------------------------------------------------------------------------------
@@ -140,7 +137,7 @@ class Registry:
         return True
 
     def _deepest(self, key: KeyPath) -> tuple[KeyTree, int]:
-        """Return the deepest key on that path that is there, and its depth."""
+        """Return the deepest existing key on the path, and its depth."""
         tree = self.root
         for depth, folded in enumerate(key.folded):
             entry = tree.keys.entry(folded)
@@ -152,7 +149,7 @@ class Registry:
     def set_value(self, key: KeyPath, name: str, value: Value) -> None:
         """Set a value of an existing key (winreg RegSetValueEx).
 
-        FILE_NOT_FOUND where the key is not there, INVALID_PARAMETER for a name or data over the limit.
+        FILE_NOT_FOUND if the key is absent, INVALID_PARAMETER for a name or data over the limit.
         """
         before = self.query_key(key).value(name)
         check_value(key, name, value)
@@ -163,16 +160,16 @@ class Registry:
             self._signal(key, Filter.LAST_SET)
 
     def delete_value(self, key: KeyPath, name: str) -> None:
-        """Delete a value. FILE_NOT_FOUND where key or value is not there."""
+        """Delete a value. FILE_NOT_FOUND if the key or value is absent."""
         self.query_value(key, name)
         self.root = self.root.without_value(key, name)
         if self._watches:
             self._signal(key, Filter.LAST_SET)
 
     def delete_key(self, key: KeyPath) -> None:
-        """Delete a key without subkeys (winreg RegDeleteKey).
+        """Delete a key (winreg RegDeleteKey).
 
-        ACCESS_DENIED where it has any (seen on Wine), FILE_NOT_FOUND where it is not there.
+        ACCESS_DENIED if it has subkeys (seen on Wine), FILE_NOT_FOUND if absent.
         """
         if self.query_key(key).keys:
             raise Win32Error(Win32.ACCESS_DENIED, key.hklm)
@@ -237,7 +234,7 @@ class Registry:
         del self._handles[handle]
 
     def open_handles(self) -> tuple[tuple[int, KeyPath], ...]:
-        """Return the handles whose keys are there, in the order in which they were opened."""
+        """Return the handles whose keys still exist, in the order in which they were opened."""
         return tuple((handle, key) for handle, key in self._handles.items() if key is not None)
 
     # --- watches ------------------------------------------------------------------------------------------

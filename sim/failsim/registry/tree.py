@@ -70,7 +70,7 @@ class NameMap(Generic[T]):
         return iter(self.items())
 
     def items(self) -> tuple[tuple[str, T], ...]:
-        """Names and items, in the order of the folded names; sorted once."""
+        """Return names and items, sorted by folded name. The order is cached."""
         if self._sorted is None:
             self._sorted = tuple([entry for _, entry in sorted(self._entries(), key=_by_name)])
         return self._sorted
@@ -316,7 +316,6 @@ class KeyTree:
             pending.extend(((*names, name), child) for name, child in reversed(tree.keys.items()))
 
     def count_values(self) -> int:
-        """Count the values in this key and its subkeys."""
         return sum(len(tree.values) for _, tree in self.walk())
 
     # --- equality -----------------------------------------------------------------------------------------
@@ -332,7 +331,7 @@ class KeyTree:
         return self._digest
 
     def _undigested(self) -> list[KeyTree]:
-        """This key and those below it that have no digest yet, each before all that is below it."""
+        """Return this key and its subkeys that have no digest yet, parents first."""
         found: list[KeyTree] = []
         pending = [self]
         while pending:
@@ -391,9 +390,9 @@ class KeyTree:
         return self if self.at(path) is None else self._changed(path, lambda tree: tree._without_value(name))
 
     def with_key(self, path: KeyPath | Iterable[str], tree: KeyTree | None = None) -> KeyTree:
-        """The tree with `tree` (an empty key) at that path, in place of what was there; missing keys are created.
+        """Return the tree with the key at `path` replaced by `tree` (by default an empty key).
 
-        A key that is there keeps the case of its name.
+        Missing keys are created. An existing key keeps the case of its name.
         """
         return self._changed(path, lambda _: EMPTY if tree is None else tree)
 
@@ -448,7 +447,6 @@ class KeyTree:
 
     @property
     def has_volatile(self) -> bool:
-        """Whether this key or one below it is volatile."""
         if self._has_volatile is None:
             unknown = [self]
             for tree in unknown:  # grows while it is walked
@@ -479,7 +477,6 @@ class KeyTree:
 
 
 EMPTY = KeyTree()
-"""A key without values and subkeys."""
 
 _Row = tuple[int, str, tuple[tuple[str, Value], ...], str | None, bool]
 """One key, flat: the row of its parent, its name, its values, class name and volatility."""
@@ -512,8 +509,6 @@ def _rebuilt(rows: tuple[_Row, ...]) -> KeyTree:
 
 
 class ChangeKind(StrEnum):
-    """The kind of difference in a key or value between two trees."""
-
     CREATED = "created"  # a key appeared
     SET = "set"  # a value appeared or has other data
     DELETED = "deleted"  # a key or value vanished

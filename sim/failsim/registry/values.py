@@ -107,12 +107,10 @@ class Value(msgspec.Struct, frozen=True, gc=False):  # holds nothing that could 
 
     @staticmethod
     def binary(data: bytes) -> Value:
-        """REG_BINARY."""
         return Value(Type.BINARY.value, data)
 
     @staticmethod
     def none(data: bytes = b"") -> Value:
-        """REG_NONE."""
         return Value(Type.NONE.value, data)
 
     def plain(self) -> int | str | list[str] | None:

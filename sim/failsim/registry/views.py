@@ -98,7 +98,7 @@ def physical(key: KeyPath, view: int = NATIVE) -> KeyPath:
 
 
 def as_typed(key: KeyPath) -> str:
-    r"""A physical key as people write it: `HKLM\SYSTEM\CurrentControlSet\...`, by its link where there is one."""
+    r"""Format a physical key as users write it, through its link if any: `HKLM\SYSTEM\CurrentControlSet\...`."""
     if key.folded[:2] == _LINKED:
         key = KeyPath((key.names[0], "CurrentControlSet", *key.names[2:]))
     return key.hklm

@@ -219,6 +219,5 @@ _WRITERS: dict[type, Callable[[QuorumDisk, Any], Win32 | None]] = {
 
 
 def _damaged(data: bytes) -> bytes:
-    """Return the bytes with one bit in the middle flipped."""
     middle = len(data) // 2
     return data[:middle] + bytes((data[middle] ^ 1,)) + data[middle + 1 :]

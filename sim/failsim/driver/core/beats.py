@@ -56,7 +56,6 @@ class Beats:
                 self._await_next(flight, flight.counting)
 
     def next_of(self, name: tuple[str, str]) -> int:
-        """Return the time of the next beat of the named series."""
         return self._series[name].next_after(self._clock.now)
 
     def launch(self, flight: PendingEffect, cluster: ClusterState) -> None:

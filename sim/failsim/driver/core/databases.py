@@ -42,7 +42,6 @@ class ActiveUpdate(Struct, frozen=True):
 
     @property
     def has(self) -> frozenset[str]:
-        """The nodes that have applied the update."""
         return frozenset(node for node, _ in self.before)
 
     def forgotten_by(self, node: str) -> ActiveUpdate:

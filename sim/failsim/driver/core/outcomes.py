@@ -51,7 +51,6 @@ class RegistryOutcome(msgspec.Struct, frozen=True):
 
 
 def group_by_call(edits: Iterable[Edit]) -> Iterator[tuple[Edit, ...]]:
-    """Group the edits by the API call that makes them."""
     for gone, together in groupby(edits, key=lambda edit: edit.gone):
         found = tuple(together)
         yield from ((each,) for each in found) if gone is None else (found,)

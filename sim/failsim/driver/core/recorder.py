@@ -51,11 +51,9 @@ class Recorder:
         return event.id
 
     def next_write(self) -> int:
-        """Allocate a write id."""
         self.writes += 1
         return self.writes
 
 
 def to_history_error(error: Win32) -> ErrorCode:
-    """Convert a Win32 error to its form in the history."""
     return ErrorCode(error.title, error.value)

@@ -65,14 +65,10 @@ class PendingSave(Struct, frozen=True):
 
 
 class OperationEnded(Struct, frozen=True):
-    """Notification that an operation has finished."""
-
     operation: Operation
 
 
 class OperationKilled(Struct, frozen=True):
-    """Notification that the operation with this number was killed."""
-
     number: int
 
 
@@ -188,7 +184,6 @@ class World:
 
     @property
     def plan(self) -> ClusterPlan:
-        """The current cluster configuration."""
         return self.cluster.plan
 
     def _stand_on(self, ground: Backend) -> None:

@@ -237,7 +237,6 @@ def format_cluster_property(cluster: ClusterState, name: str) -> str:
 
 
 def read_stored_properties(plan: ClusterPlan, root: KeyTree, name: str, *, common: bool) -> dict[str, Value]:
-    """Return a resource's properties from the cluster database."""
     tree = root.at(database.parameter_key(plan, name, common=common))
     if tree is None:
         return {}
@@ -248,7 +247,6 @@ def read_stored_properties(plan: ClusterPlan, root: KeyTree, name: str, *, commo
 
 
 def _defaults(plan: ClusterPlan, default: Callable[[ClusterPlan, str], int], names: Iterable[str]) -> dict[str, Value]:
-    """Return the default values of the common properties."""
     numbers = {name: Value.dword(default(plan, name)) for name in names}
     return {"Description": Value.sz(""), **numbers}
 

@@ -108,7 +108,6 @@ def inject_fault(world: World, fault: Fault, by: int = 0) -> NodeStarted | None:
 
 
 def end_fault(world: World, fault: Fault) -> None:
-    """End a fault that has a duration."""
     opposite = OPPOSITE.get(fault.kind)
     if opposite is not None:
         inject_fault(world, Fault(opposite, node=fault.node, key=fault.key, network=fault.network))

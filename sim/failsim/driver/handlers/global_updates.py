@@ -227,7 +227,6 @@ def abandon_update(world: World, ticket: int) -> None:
 
 
 def apply_update_to_root(root: KeyTree | None, update: LogRecord) -> KeyTree:
-    """Return HKEY_LOCAL_MACHINE with the update applied."""
     assert root is not None, f"update {update.sequence} changes a database that does not exist"
     return apply_reg(root, RegFile(5, update.entries))
 

@@ -111,7 +111,7 @@ def end_watches(world: World, node: str, because: tuple[int, ...]) -> None:
 
 
 def is_signalled(world: World, node: str, checkpoint: Checkpoint) -> bool:
-    """Whether the checkpoint's key has changed since its watch was armed."""
+    """Return whether the checkpoint's key has changed since its watch was armed."""
     machine = world.machines[node]
     watch = machine.watches.get(checkpoint)
     return watch is not None and ((node, checkpoint) in world.repeats or machine.registry.signalled(watch))

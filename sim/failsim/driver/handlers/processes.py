@@ -27,7 +27,7 @@ class Overdue(Struct, frozen=True):
 
 
 def is_running(world: World, node: str, resource: str) -> bool:
-    """Whether the resource's process runs on the node, for the cluster or started by hand."""
+    """Return whether the resource's process runs on the node, started by the cluster or manually."""
     seen = world.cluster.resources.get(resource)
     hosted = seen is not None and seen.process and not seen.hung and world.cluster.owner(resource) == node
     return hosted or (node, resource) in world.by_hand
