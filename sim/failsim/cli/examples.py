@@ -50,7 +50,7 @@ def _bundled() -> dict[str, bytes]:
 
 
 def _file_of(name: str, known: dict[str, str]) -> str:
-    """The file of an example that is named with or without its extension."""
+    """Return the file of an example, named with or without its extension."""
     if name.lower() in known.values():
         return name.lower()
     if name.lower() not in known:
@@ -78,7 +78,7 @@ def _list(titles: dict[str, str]) -> None:
 
 
 def _with_needed(chosen: list[str], files: dict[str, bytes]) -> list[str]:
-    """The chosen files, followed by the bundled files that they name, directly or not."""
+    """Return the chosen files, then the bundled files that they refer to, directly or indirectly."""
     found = list(chosen)
     for name in found:  # the list grows
         words = set(re.findall(r"[\w-]+\.\w+", files[name].decode("latin-1")))

@@ -132,7 +132,6 @@ def fail(line: str) -> NoReturn:
 
 
 def print_stderr(line: str) -> None:
-    """Print one line to standard error."""
     text = " ".join(line.split())
     encoding = sys.stderr.encoding or "ascii"
     print(text.encode(encoding, "replace").decode(encoding), file=sys.stderr)

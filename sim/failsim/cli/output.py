@@ -37,7 +37,7 @@ def print_verdict(verdict: Verdict, *, verbose: bool = False) -> None:
 
 
 def to_check_result_data(check: Check) -> CheckResultData:
-    """The data that reports need of a check, with the shortest run to each failure."""
+    """Return the report data for a check, with the shortest run to each failure."""
     tokens = dict.fromkeys(shown.replay for shown in check.failing.values() if shown.replay)
     runs = {token: api.replay(token, check.scenario) for token in tokens}
     return CheckResultData(
@@ -87,7 +87,7 @@ def write_reports(name: str, verdicts: Sequence[Verdict], asked: Sequence[str]) 
 
 
 def write_history(name: str, verdict: Verdict) -> None:
-    """Write a verdict's history as JSON Lines."""
+    """Write the history as JSON Lines."""
     write(name, to_lines(verdict.history))
 
 

@@ -14,7 +14,7 @@ STDIN = "<stdin>"
 
 
 def read_procedure(file: str) -> tuple[str, bytes]:
-    """The name that messages use, and the bytes. They are read once, because the file may be a pipe."""
+    """Return the display name and the bytes. The file is read only once, because it may be a pipe."""
     if file != "-":
         try:
             return file, read_bytes(Path(file), file, RUNBOOK_FILE)

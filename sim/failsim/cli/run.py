@@ -122,7 +122,7 @@ def run(
 
 
 def _other_timings(scenarios: Sequence[Scenario]) -> list[str]:
-    """A note if the scenarios allow more timings than the one that was run."""
+    """Return a note if the scenarios allow more timings than the one that was run."""
     found = [scenario.file for scenario in scenarios if open_choices.open_choice_names(scenario)]
     if not found:
         return []

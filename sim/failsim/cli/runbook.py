@@ -78,7 +78,6 @@ class _WithScriptArguments(click.Command):
         return []
 
     def collect_usage_pieces(self, ctx: click.Context) -> list[str]:
-        """The usage line."""
         return [*super().collect_usage_pieces(ctx), "[-- ARGUMENTS]"]
 
 
@@ -275,7 +274,7 @@ def runbook(
 
 
 def _refuse_conflicts(given: Mapping[str, object]) -> None:
-    """Raise a usage error for options that do not go together."""
+    """Raise a usage error for conflicting options."""
     has = {name for name, value in given.items() if value is not None and value is not False}
     every, fixes = "every" in has, "fixes" in has
     for wrong, why in (

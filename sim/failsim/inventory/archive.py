@@ -16,7 +16,6 @@ from failsim.overwrite_guard import protect
 
 MANIFEST = "cluster.json"
 MAX_FILE_BYTES = 1 << 30
-"""The maximum size of one file, in bytes."""
 MAX_FILES = 20_000
 """The maximum number of files in a folder without `cluster.json`."""
 EXPANSION, EXPANDS_FREELY = 200, 32 << 20

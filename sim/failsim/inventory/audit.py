@@ -57,7 +57,6 @@ class Kind(StrEnum):
 
 
 FAILING = (Kind.EDITED, Kind.MISSING)
-"""The kinds of finding that fail an audit."""
 
 
 class Finding(msgspec.Struct, frozen=True, kw_only=True):
@@ -327,7 +326,6 @@ def _passive_findings(
     host: tuple[str, KeyTree],
     other: tuple[str, CollectedRegistry, KeyTree],
 ) -> Iterator[Finding]:
-    """Yield the differences between a passive node and the owner node."""
     (owner, truth), (node, local, copy) = host, other
     (left, attempts), since = _last_departure(cluster, resource.name, node), cluster.states_since
     for path, name, here, right in _differences(copy, truth):
@@ -429,7 +427,6 @@ def _shared(cluster: Cluster) -> Iterator[Finding]:
 
 
 def strip_checkpointed_keys(cluster: Cluster) -> dict[str, KeyTree]:
-    """Return each node's collected registry without the checkpointed keys."""
     covered = {key for resource in cluster.resources for key in resource.checkpoints}
     return {node: _without(local.tree, covered) for node, local in cluster.registry.items()}
 

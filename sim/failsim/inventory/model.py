@@ -74,8 +74,6 @@ class StateChange(msgspec.Struct, frozen=True):
 
 
 class Unread(msgspec.Struct, frozen=True):
-    """A file that was not used, and the reason."""
-
     file: str
     why: str
 
@@ -147,7 +145,6 @@ class Cluster(msgspec.Struct, frozen=True):
         return bool(resource.state) and self.host(resource) in self.registry
 
     def owners(self, resource: Resource) -> tuple[str, ...]:
-        """Return the resource's possible owners."""
         return resource.possible_owners or tuple(node.name for node in self.nodes)
 
 

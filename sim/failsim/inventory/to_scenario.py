@@ -199,7 +199,7 @@ def _with_checkpoints(cluster: Cluster, node: str) -> KeyTree:
 
 
 def _merge_trees(trees: Iterable[KeyTree | None]) -> KeyTree:
-    """Merge trees. On a conflict, the first tree wins."""
+    """On a conflict, the first tree wins."""
     values: dict[str, tuple[str, Value]] = {}
     keys: dict[str, tuple[str, list[KeyTree]]] = {}
     for tree in filter(None, trees):

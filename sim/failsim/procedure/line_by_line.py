@@ -239,7 +239,6 @@ class Runbook:
 
 
 def _step(line: RunbookLine, *, first: bool) -> YamlNode:
-    """Return the scenario step for a line."""
     on = {} if line.node is None else {"on": line.node}
     does = line.script or {"do": "", "as": line.label, "line": line.command.line}
     step = to_yaml_node({**_when(line.after, first=first), **on, **does})

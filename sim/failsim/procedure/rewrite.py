@@ -156,7 +156,6 @@ class ProcedureEditor:
         return "\n".join([*self.lines[:line], made, *self.lines[line + 1 :]])
 
     def callers(self, line: int) -> list[int]:
-        """Return the lines that call the function that contains this line."""
         opened = [self.lines[part.first] for part in enclosing_items(self.root, line)]
         if not self.prose and not any(map(_FUNCTION.match, opened)):  # in a batch file it has a label
             opened = [each for each in self.lines[:line] if each.startswith(":")][-1:]

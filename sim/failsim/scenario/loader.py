@@ -29,7 +29,7 @@ NO_FILE = "<scenario>"
 
 
 def load(path: str | Path) -> Scenario:
-    """The scenario in a file. Raises ScenarioError."""
+    """Load a scenario file. Raises ScenarioError."""
     file, data = str(path), None
     try:
         data = read_bytes(Path(path), file)

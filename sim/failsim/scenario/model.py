@@ -171,7 +171,7 @@ class Scenario(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         return f"<scenario {self.file or self.title!r}: {len(self.cluster.nodes)} nodes, {len(self.steps)} steps>"
 
     def under(self, profile: Profile) -> Scenario:
-        """The same scenario on a cluster of that generation."""
+        """Return the same scenario with another profile."""
         if profile is self.cluster.profile:
             return self
         return msgspec.structs.replace(self, cluster=under(self.cluster, profile), generation=profile)
@@ -188,7 +188,7 @@ class Scenario(msgspec.Struct, frozen=True, kw_only=True, dict=True):
 
     @cached_property
     def database(self) -> KeyTree:
-        """The cluster database when time starts, the stated checkpoints listed."""
+        """Return the initial cluster database, including the scenario's checkpoints."""
         return database.initial_database(self.cluster)
 
 

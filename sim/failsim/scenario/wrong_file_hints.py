@@ -14,12 +14,12 @@ _SCENARIO_KEY = re.compile(rb"""(?m)^\W*scenario["']?:|\bcluster["']?:\s*(?:[{#]
 
 
 def quote_argument(name: str) -> str:
-    """A path as it is written on a command line, in cmd.exe, PowerShell or a Unix shell."""
+    """Quote a path for cmd.exe, PowerShell or a Unix shell."""
     return f'"{name}"' if re.search(r"[\s&();']", name) else name
 
 
 def suggest_command(name: str) -> str:
-    """The command that takes this path, judging by its name, as the second half of an error message."""
+    """Suggest the command that takes this path, judging by its name, as the end of an error message."""
     path, typed = Path(name), quote_argument(name)
     suffix = path.suffix.lower()
     if os.path.isdir(path) and any(path.glob("*.yaml")):

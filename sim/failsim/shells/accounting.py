@@ -46,7 +46,6 @@ def _is_marked(location: Location, text: str, surroundings: ScriptEnvironment) -
 
 
 def make_account_entry(asked: Skipped) -> Entry:
-    """Return the account entry for a skipped command."""
     location = asked.location or Location(asked.line)
     return Entry(Status.UNRESOLVED, location, asked.text, asked.why, asked.remedy, code=asked.code)
 

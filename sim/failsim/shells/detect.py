@@ -100,7 +100,7 @@ def detect(text: str, file: str, surroundings: ScriptEnvironment, *, line_by_lin
 
 
 def typed_lines_to_script(detected: DetectedProcedure) -> str:
-    """The script that does what the lines do when they are typed at a prompt."""
+    """Return a script that behaves like the lines typed at a prompt."""
     form, text, _ = detected
     return (
         to_batch_syntax(text)

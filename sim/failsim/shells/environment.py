@@ -176,7 +176,6 @@ class ScriptEnvironment(Struct, frozen=True):
 
 
 def collect_cluster_names(plan: ClusterPlan) -> ClusterNames:
-    """Return the cluster's object names, for resolving names in commands."""
     services = {}
     for name in plan.resources:
         services[plan.service_name(name)] = name

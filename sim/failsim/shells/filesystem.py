@@ -187,7 +187,6 @@ def get_file_text(content: FileContent) -> WrittenFile | None:
 
 
 def make_undecodable_text(error: TextError) -> WrittenFile:
-    """The unknown text of a file that cannot be decoded."""
     return WrittenFile("", f"depends on a file that cannot be read (line {error.line}: {error.problem})")
 
 
@@ -223,5 +222,4 @@ _SHARE = re.compile(r"\\\\(?P<machine>[^\\]+)\\(?P<name>[^\\]+)(?P<rest>.*)\Z", 
 
 
 def _ends(short: str, long: str) -> bool:
-    """Whether a path ends in another one."""
     return f"\\{long}".endswith(f"\\{short}")

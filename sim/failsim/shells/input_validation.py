@@ -48,7 +48,7 @@ def validate_inputs(
     env: Mapping[str, object] | None = None,
     harmless: Iterable[str] = (),
 ) -> Inputs:
-    """The inputs, as far as they can be validated without the procedure. Raises InputError."""
+    """Validate the inputs as far as possible without the procedure. Raises InputError."""
     if isinstance(arguments, str):
         raise InputError("arguments", f"{quoted(arguments)}: must be a list of strings, such as ['-Port', '8080']")
     if call is not None and not call.strip():
@@ -107,7 +107,7 @@ def check_inputs_for_shell(inputs: Inputs, shell: str | None, surroundings: Scri
 
 
 def join_text_and_inputs(text: str, inputs: Inputs) -> str:
-    """The text and its inputs together: either may name a file beside the script."""
+    """Join the text and its inputs, because either may name a file beside the script."""
     return "\n".join((text, *inputs.arguments, inputs.call, *inputs.environment.values()))
 
 
@@ -118,7 +118,7 @@ def inputs_to_step_keys(inputs: Inputs) -> JsonObject:
 
 
 def input_assumptions(inputs: Inputs) -> list[Entry]:
-    """The inputs as assumptions of a run. They belong to no line, which is line 0."""
+    """Return the inputs as assumptions of a run, on line 0 because they belong to no line."""
     words = " ".join(f'"{word}"' if not word or " " in word else word for word in inputs.arguments)
     found = [
         (words, "the script's arguments"),

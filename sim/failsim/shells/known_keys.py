@@ -66,14 +66,13 @@ class KnownRegistry(Struct, frozen=True):
         return "is not listed in the cluster file" if self.collected is None else "was not collected"
 
     def reason(self, key: KeyPath, name: str = "") -> Reason:
-        """The reason for whatever depends on an unknown key, or on an unknown value in it."""
+        """Return the reason for a command that depends on an unknown key, or on an unknown value in it."""
         if self.collected is None:
             return Reason(windows_defaults.not_listed_reason(key, name), self.remedy(key))
         what = f"the value {name} in {as_typed(key)}" if name else as_typed(key)
         return Reason(f"depends on {what}, which was not collected", self.remedy(key))
 
     def remedy(self, key: KeyPath) -> str:
-        """Return the advice for making the key known."""
         if self.collected is None:
             listing = f"list {as_typed(key)} and its values under 'registry:' in the cluster file"
             if self.listed.at(key) is None or not windows_defaults.can_have_unlisted_entries(key):

@@ -97,7 +97,7 @@ def is_analyzable(shell: str, text: str, around: ScriptEnvironment) -> bool:
 
 
 def _program(line: str) -> str:
-    """The program that a line starts. The quotes in the rest of the line are for its shell to read."""
+    """Return the program that a line starts. Quotes in the rest of the line are left to its shell."""
     first = re.match(r'\s*((?:"[^"]*"|\S)*)', line)
     return normalize_program_name(Word(first[1].replace('"', "") if first else "", 0))
 
@@ -223,7 +223,6 @@ def _node(word: Word, names: ClusterNames) -> str | None:
 
 
 def _each(apart: Sequence[LoweredCommand], names: ClusterNames, node: str) -> list[LoweredCommand] | None:
-    """Lower each statement."""
     found: list[LoweredCommand] = []
     for part in apart:
         inner = lower_line(part.text, shell_for_line(part.text), names, part.node or node)

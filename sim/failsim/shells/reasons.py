@@ -55,7 +55,6 @@ def stopped_reason(why: str) -> Reason:
 
 
 def failed_reason(error: str) -> Reason:
-    """The reason for the line on which the script meets an error."""
     return Reason(
         f"this line fails: {error}",
         "correct this line; if it is right, check --on NODE, the arguments after '--' and the cluster file",
@@ -64,12 +63,10 @@ def failed_reason(error: str) -> Reason:
 
 
 def needs_edit_reason(why: str, fix: str) -> Reason:
-    """The reason for a command that has to be rewritten, with the edit to make."""
     return Reason(why, fix, NEEDS_EDIT)
 
 
 def maybe_missing_reason(path: str) -> Reason:
-    """The reason for a command that depends on whether a file exists."""
     return Reason(f"depends on the existence of {path}, which is unknown", SUPPLY_FILE, MISSING_FILE)
 
 
@@ -86,16 +83,16 @@ def rejected_reason(error: CommandError) -> str:
 
 
 def prefix_reason(prefix: str, why: str) -> str:
-    """A reason with some words before it. It keeps its remedy and code, which an f-string would drop."""
+    """Prefix a reason, keeping its remedy and code, which an f-string would drop."""
     text = f"{prefix} {why}"
     return Reason(text, why.remedy, why.code) if isinstance(why, Reason) else text
 
 
 def get_remedy(why: str) -> str:
-    """The remedy of a reason; empty if it has none."""
+    """Return the remedy; empty if there is none."""
     return why.remedy if isinstance(why, Reason) else ""
 
 
 def get_reason_code(why: str) -> str:
-    """The code of a reason; empty if it has none."""
+    """Return the code; empty if there is none."""
     return why.code if isinstance(why, Reason) else ""

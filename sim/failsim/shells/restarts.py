@@ -83,7 +83,7 @@ class Restarts(Struct, frozen=True):
         return bool(mine) and not mine[0].leaves
 
     def _sleep(self, length: int) -> tuple[Restarts, tuple[ShellRequest | Answer, ...]]:
-        """A sleep, split by the commands that come due in it."""
+        """Split a sleep at the commands that come due during it."""
         asks, slept = _entered([each for each in self.due if each.after <= length], 0)
         later = tuple(replace(each, after=each.after - length) for each in self.due if each.after > length)
         return replace(self, due=later), (*asks, Pause(length - slept) if length > slept else Answer())

@@ -344,7 +344,7 @@ def _unresolved(line: int, text: str, why: str, remedy: str) -> Note:
 
 
 def _not_reached(skipped: Iterable[TicketItem], instead: str) -> Iterator[Note]:
-    """Notes for the changing commands that a false condition skips."""
+    """Report the state-changing commands that a false condition skips."""
     for part in skipped:
         for number, line in enumerate(part.text.split("\n") if isinstance(part, ShellSegment) else (), 1):
             if find_changes(line):
@@ -363,7 +363,7 @@ def _claim_mismatch(claim: Precondition, answer: Answer | None) -> str:
 
 
 def _status(thing: Entity) -> Command:
-    """The command that asks for the state of a role, a resource or a node."""
+    """Return the command that queries the state of a role, a resource or a node."""
     request: Request = OnNode(NodeVerb.STATUS, thing.name)
     if thing.kind != "Node":
         group = thing.kind == "Group"

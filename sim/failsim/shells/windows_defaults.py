@@ -50,7 +50,6 @@ def has_key(key: KeyPath, listed: KeyTree, services: Iterable[str]) -> bool | No
 
 
 def can_have_unlisted_entries(key: KeyPath) -> bool:
-    """Whether a key may have values and keys that no scenario lists."""
     path = "\\".join(key.folded)
     return _SHARED_PARENT.fullmatch(path) is not None or _WINDOWS_MANAGED.match(path) is not None
 
@@ -85,7 +84,6 @@ UNSUPPORTED_32_BIT = needs_edit_reason(
 
 
 def not_listed_reason(key: KeyPath, name: str = "") -> str:
-    """Return the reason for a command that depends on an unlisted key or value."""
     return (
         f"depends on {f'the value {name} in ' if name else ''}{as_typed(key)}, which is not listed in the cluster file"
     )
@@ -189,5 +187,4 @@ SERVER_SPECIFIC = {
 
 
 def server_specific_reason(name: str) -> str:
-    """Return the reason for a command that depends on a server-specific variable."""
     return f"depends on the value of %{name.upper()}% on the server, which is unknown"

@@ -15,7 +15,6 @@ _DOTS = re.compile(r"\s?\.{3,}:?\s+(?=\w)")
 
 
 def strip_inner_periods(text: str) -> str:
-    """Remove the periods that do not end a sentence."""
     text = _DOTS.sub(": ", text)
     return _COUNTED.sub(r"\1", _INITIAL.sub(r"\1", _ABBREVIATED.sub(r"\1", text)))
 

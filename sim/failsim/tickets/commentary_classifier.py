@@ -83,7 +83,7 @@ def is_english(text: str) -> bool:
 
 
 def find_set_value_names(commands: str) -> set[str]:
-    """Return the names of the values that commands set, in lower case."""
+    """Return the value names in lowercase."""
     return {name.lower() for name in _SETTING.findall(commands)}
 
 

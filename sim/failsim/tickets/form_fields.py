@@ -27,5 +27,4 @@ _LABELS = make_word_set("""
 
 
 def is_label(word: str) -> bool:
-    """Return whether a word before a colon is a form label."""
     return word.lower() in _LABELS

@@ -84,7 +84,7 @@ class TicketLayout:
         return self.lines[line].strip() if 0 <= line < len(self.lines) else ""
 
     def step(self, at: int) -> str:
-        """A line without its number."""
+        """Return a line without its step number."""
         mark = STEP_MARKER.match(self.lines[at])
         return self.lines[at][mark.end() if mark is not None else 0 :].strip()
 
@@ -209,7 +209,7 @@ def get_ticket_layout(text: str) -> TicketLayout:
 
 
 def _typed_at(line: str) -> str | None:
-    """Return the command that a line is, without its prompt."""
+    """Return the command on a line, without its prompt."""
     prompt = PROMPT.match(line)
     command = line[prompt.end() :] if prompt is not None else line
     return command if starts_with_command(command) else None

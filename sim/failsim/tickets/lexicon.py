@@ -22,7 +22,6 @@ CHANGE_VERBS = make_word_set("""
     put raise rebuild reconfigure recreate reduce register reinstall remove rename repair replace reset restore
     revert roll run set toggle undo uninstall update upgrade
 """)
-"""Verbs that change configuration."""
 
 IRREGULAR = {
     "bring": ("brought",),

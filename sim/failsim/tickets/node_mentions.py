@@ -117,7 +117,6 @@ _SHORT = 4
 
 
 def is_location_label(word: str) -> bool:
-    """Return whether a form label introduces a location."""
     return word.lower() in _WHERE.split("|")
 
 
@@ -169,7 +168,6 @@ def find_target_nodes(sentence: str, names: ClusterNames) -> tuple[str, ...]:
 
 
 def has_owner_or_passive_ref(text: str) -> bool:
-    """Return whether a text identifies a node as the owner or as a passive node."""
     return bool(_OWNER.search(text) or _OTHER.search(text))
 
 

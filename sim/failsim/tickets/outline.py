@@ -81,7 +81,6 @@ class OutlineItem(Struct, frozen=True):
     stays: bool = False
 
     def has(self, line: int) -> bool:
-        """Return whether the item contains a line."""
         return self.first <= line < self.after
 
 
@@ -136,7 +135,7 @@ def _code(lines: Sequence[str], first: int, after: int) -> OutlineBlock:
 
 
 def _bare(line: str) -> str:
-    """A line without the prompt before it."""
+    """Strip the prompt from a line."""
     prompt = PROMPT.match(line)
     return line if prompt is None else line[prompt.end() :]
 
@@ -265,7 +264,6 @@ def _led(lines: Sequence[str], at: int, limit: int) -> OutlineItem | None:
 
 
 def has_step_marker(line: str) -> bool:
-    """Return whether a line begins a step of a list or a plan."""
     return NUMBER.match(line) is not None or STEP_MARKER.match(line) is not None
 
 

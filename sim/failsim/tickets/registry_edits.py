@@ -238,7 +238,6 @@ class RegeditState:
         self.renames = self.went = False
 
     def go(self, key: str) -> None:
-        """Go to a key."""
         self.key, self.chosen, self.makes, self.renames = key, "", "", False
 
     def knows(self, name: str) -> bool:
@@ -342,7 +341,7 @@ class RegeditState:
         return [self._set(names[0], right[0])]
 
     def _make(self, piece: Sequence[EditToken], left: list[str], right: list[str], verb: str) -> list[str] | None:
-        """A new value or key, whose name and data may come later."""
+        """Create a value or key, whose name and data may come later."""
         said = {each.said for each in piece}
         kind = next((_TYPES[each.said] for each in piece if each.said in _TYPES), "")
         if verb in _ADDS or kind or not self.makes:

@@ -83,7 +83,6 @@ def needs_ticket_reader(lines: Sequence[str]) -> bool:
 
 
 def parse_prompt_node(prompt: re.Match[str], names: ClusterNames) -> str | None:
-    """Return the node that a prompt names."""
     profile = _PROFILE.match(prompt[0])
     return find_name(prompt["node"] or (profile["node"] if profile is not None else ""), names.nodes)
 
@@ -95,7 +94,6 @@ def normalize_session(typed: str) -> str:
 
 
 def is_error_message(line: str) -> bool:
-    """Return whether a line says that a command has failed."""
     return _REFUSED.match(line) is not None or _TROUBLE.fullmatch(line) is not None
 
 

@@ -37,7 +37,6 @@ def conjugate(base: str) -> Iterator[tuple[str, str]]:
 
 
 def list_verb_forms(base: str) -> frozenset[str]:
-    """Return all inflected forms of a verb."""
     return frozenset(form for form, _ in conjugate(base))
 
 

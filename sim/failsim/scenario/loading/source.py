@@ -204,7 +204,6 @@ class Source:
 
 
 def describe_duplicate(kind: str, name: str) -> str:
-    """Return the error message for a name that is used twice."""
     return f"duplicate {kind} {quoted(name)}; names must be unique and are not case-sensitive"
 
 

@@ -62,7 +62,6 @@ class BatchCoverage(Struct, frozen=True):
 
     @property
     def unresolved(self) -> int:
-        """The points that have a reason to be unresolved."""
         return _union(self.missed) | _union(self.doubted) & ~self.executed
 
 
@@ -88,7 +87,7 @@ class BatchAccount:
     # --- evidence
 
     def open(self, source: BatchSource, called_at: int) -> None:
-        """A text begins to run."""
+        """Record that a source starts to run."""
         if changes := source.inventory.changes:
             self._evidence[source] = replace(
                 self._evidence.get(source, BatchCoverage(0)), ahead=changes, called_at=called_at
@@ -114,7 +113,7 @@ class BatchAccount:
                     )
 
     def execute(self, source: BatchSource, command: SimpleCommand | For) -> None:
-        """A command was modelled, reported on the spot, or found harmless with its actual arguments."""
+        """Record that a command was modelled, reported immediately, or harmless with its actual arguments."""
         self._execute(source, source.points(command))
 
     def _execute(self, source: BatchSource, points: int) -> None:
@@ -122,7 +121,7 @@ class BatchAccount:
             self._evidence[source] = replace(found, pending=found.pending & ~points, executed=found.executed | points)
 
     def skip(self, source: BatchSource, nodes: Iterable[Node | None], why: str) -> None:
-        """These commands did not run, and would not have run on the real cluster either."""
+        """Record commands that did not run, and would not have run on the real cluster either."""
         if source in self._evidence:
             self._skip(source, _points(source, (each for node in nodes for each in list_commands(node))), why)
 
@@ -138,7 +137,7 @@ class BatchAccount:
         return replace(found, skipped=_with(found.skipped, points, why, found.called_at))
 
     def miss(self, source: BatchSource, nodes: Iterable[Node | None], why: str) -> None:
-        """These commands did not run, and nothing shows that this was meant."""
+        """Record commands that did not run, with no evidence that this was intended."""
         if source not in self._evidence:
             return
         inventory = source.inventory
@@ -162,11 +161,11 @@ class BatchAccount:
             self._evidence[source] = found if routine else replace(found, ahead=found.ahead & ~over)
 
     def abandon(self, source: BatchSource, after: int, why: str) -> None:
-        """A failure keeps execution from going on after this line."""
+        """Record that a failure stops execution after this line."""
         self.miss_points(source, source.inventory.following(after) & source.inventory.changes, why)
 
     def fail(self, source: BatchSource, why: str) -> None:
-        """The script has failed, so the changes that it has not made were not left out on purpose."""
+        """Record that the script failed, so its remaining changes were not skipped on purpose."""
         if (found := self._evidence.get(source)) is not None:
             left = (source.inventory.reachable(1) & ~found.executed) | found.pending
             self.miss_points(source, left & source.inventory.changes, why)
@@ -229,7 +228,7 @@ def _union(reasons: Reasons) -> int:
 
 
 def _with(reasons: Reasons, points: int, why: str, called_at: int) -> Reasons:
-    """The first reason for a point stays."""
+    """Add a reason for the points. A point keeps its first reason."""
     new = points & ~_union(reasons)
     return (*reasons, (new, why, called_at)) if new else reasons
 

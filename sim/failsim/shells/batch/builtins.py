@@ -269,7 +269,7 @@ def _shift(shell: BatchState, rest: str, _: int) -> ShellRequest | None:
 
 
 def run_if(shell: BatchState, node: If, letters: LoopVariables) -> ShellRequest | None:
-    """Run what follows an `if`, or its `else`."""
+    """Run the body of an `if`, or its `else` branch."""
     test = node.test
     left, right = shell.expand(test.left, letters), shell.expand(test.right, letters)
     holds = _holds(shell, test, left, right)

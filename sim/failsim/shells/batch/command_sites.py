@@ -124,12 +124,11 @@ class SiteIndex:
 
 @lru_cache(maxsize=256)
 def index_sites(lines: tuple[str, ...]) -> SiteIndex:
-    """The inventory of a text, which all runs share."""
+    """Return the index for a script, which all runs share."""
     return SiteIndex(lines)
 
 
 def site_numbers_in_mask(points: int) -> list[int]:
-    """The numbers of the points in a set."""
     return [number for number in range(points.bit_length()) if points >> number & 1]
 
 

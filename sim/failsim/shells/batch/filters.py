@@ -17,13 +17,13 @@ Filter = Callable[[BatchState, "list[str]"], "tuple[int, str]"]
 
 
 def _options(words: list[str]) -> tuple[str, list[str]]:
-    """The letters of the switches, and the other words."""
+    """Split the words into switch letters and other arguments."""
     letters = "".join(word[1:].lower() for word in words if word.startswith("/") and ":" not in word)
     return letters, [word for word in words if not word.startswith("/")]
 
 
 def _lines(shell: BatchState, files: list[str]) -> list[str]:
-    """The lines of the files, or of what comes through a pipe."""
+    """Return the lines of the files, or of the piped input."""
     texts = [shell.read or ""]
     if files:
         texts = [

@@ -67,7 +67,7 @@ _NO_ARGUMENTS = Reason("the script uses its arguments, but none were given", "pa
 
 
 class BatchInterpreter(BatchState):
-    """A batch file in progress, or what is typed at cmd.exe."""
+    """An interpreter for a batch file, or for commands typed at cmd.exe."""
 
     __slots__ = ()
 
@@ -81,7 +81,7 @@ class BatchInterpreter(BatchState):
         self.current, self.waiting = None, (*asks, *self.waiting)
 
     def resume(self, answer: Answer | None) -> ShellRequest:
-        """Run until the script asks for something. Before its end come the entries of its account."""
+        """Run until the script makes a request. Its account entries are returned before it ends."""
         if not self.closing:
             asked = self._declared(self._next(answer))
             if isinstance(asked, Skipped) and asked.location is not None:

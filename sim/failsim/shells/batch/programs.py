@@ -121,7 +121,6 @@ def _unsupported(text: str, why: str = "") -> Reason:
 
 
 def _is_allowed(shell: BatchState, text: str) -> bool:
-    """Whether the allow-list has this command with its arguments."""
     name, *arguments = (
         None if unknowns.UNKNOWN.search(word.text) else unknowns.decode_assumed(word.text)
         for word in split_arguments(text)
@@ -140,7 +139,6 @@ def _assume_unmodelled(shell: BatchState, tool: str, *, asks: bool = False) -> N
 
 
 def can_program_change_state(shell: BatchState, text: str) -> bool:
-    """Whether a program may change a registry, a service or the cluster."""
     words: list[Word] = []
     try:
         words = split_arguments(unknowns.format_with_unknowns(text))
@@ -257,7 +255,7 @@ ProgramHandler = Callable[[BatchState, str, "list[Word]", int], "ShellRequest | 
 
 
 def _rest(text: str, words: list[Word], at: int) -> str:
-    """The text from a word on, as it was typed."""
+    """Return the text from a word onward, as it was typed."""
     return text[words[at].offset :] if at < len(words) else ""
 
 
@@ -365,7 +363,7 @@ def _ping(shell: BatchState, text: str, words: list[Word], _: int) -> ShellReque
 
 
 def _choice(shell: BatchState, text: str, _: list[Word], __: int) -> ShellRequest | None:
-    """A confirmation is answered with yes (assumed). What is chosen from a menu is not known."""
+    """Assume yes for a confirmation. A menu choice is unknown."""
     listed = re.search(r"/c(?!s\b)[:\s]*(\w+)", text, re.IGNORECASE)
     keys = listed[1].upper() if listed else "YN"
     if len(keys) == 1 or ("Y" in keys and set(keys) <= set("YNCQ")):
@@ -446,7 +444,7 @@ def _wmic(shell: BatchState, text: str, _: list[Word], line: int) -> ShellReques
 
 
 def _schtasks(shell: BatchState, text: str, _: list[Word], line: int) -> ShellRequest | None:
-    """To switch a task on or off changes nothing by itself."""
+    """Enabling or disabling a task changes nothing by itself."""
     if not _is_allowed(shell, text):
         return shell.pass_over(line, text, _unsupported(text, "scheduled tasks are not analyzed"))
     _assume_unmodelled(shell, "schtasks", asks=re.search(r"/query\b.*/tn\b", text, re.IGNORECASE) is not None)
@@ -464,7 +462,7 @@ _IIS = ("W3SVC", "WAS", "IISADMIN", "FTPSVC", "MSFTPSVC", "SMTPSVC")
 
 
 def _iisreset(shell: BatchState, text: str, _: list[Word], line: int) -> ShellRequest | None:
-    """It restarts the services of IIS, which matters if one of them is a resource."""
+    """Restart the IIS services, which matters if one of them is a resource."""
     service = next((name for name in _IIS if find_name(name, shell.surroundings.names.services) is not None), None)
     if service is not None and not _is_allowed(shell, text):
         why = f"iisreset is not supported when {service} is a cluster resource"

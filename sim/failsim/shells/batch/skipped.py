@@ -82,12 +82,11 @@ def skip_branch(shell: BatchState, mark: str, *nodes: Node | None) -> None:
 
 
 def _plain(node: Node | None) -> list[SimpleCommand]:
-    """The commands within a command."""
+    """Return the commands nested in a command."""
     return [command for command in list_commands(node) if isinstance(command, SimpleCommand)]
 
 
 def may_change_or_jump(shell: BatchState, text: str) -> bool:
-    """Return whether a command may change a registry, a service, the cluster or the control flow."""
     from failsim.shells.batch import builtins, programs  # noqa: PLC0415 - they need this
 
     found = builtins.BUILTIN_NAME.match(text)

@@ -78,8 +78,6 @@ class ScriptFrame(Struct, frozen=True):
 
 
 class CommandTask(Struct, frozen=True):
-    """A command to run, with its loop variables."""
-
     node: Node
     letters: LoopVariables = ()
 
@@ -352,12 +350,12 @@ class BatchState:
     # --- evidence for the account
 
     def assume(self, status: int, what: str) -> None:
-        """The last command is assumed to have ended with this status."""
+        """Assume that the last command ended with this status."""
         self.status = AssumedStatus(status)
         self.status.what = what
 
     def consult_status(self) -> None:
-        """The current statement depends on the error level."""
+        """Record that the current statement depends on the error level."""
         if isinstance(self.status, AssumedStatus):
             self.guess = self.guess or self.status.what
 
@@ -372,29 +370,29 @@ class BatchState:
         )
 
     def executed(self) -> None:
-        """The current command has had its effect."""
+        """Record that the current command has taken effect."""
         command, self.current = self.current, None
         if command is not None and (text := self.text) is not None:
             self.account.execute(text.source, command)
 
     def without_effect(self, *, harmless: bool) -> None:
-        """The current command has ended and nothing was modelled, which is right only if it is harmless."""
+        """Record that the command ended with no modelled effect, which is correct only if it is harmless."""
         if not harmless and self.current is not None and (text := self.text) is not None:
             self.account.miss_points(text.source, text.source.points(self.current), NO_EVIDENCE)
         self.executed()
 
     def skip(self, why: str, *nodes: Node | None) -> None:
-        """Known facts keep these commands from running."""
+        """Record commands that are known not to run."""
         if (text := self.text) is not None:
             self.account.skip(text.source, nodes, self._unless_guessed(why))
 
     def miss(self, why: str, *nodes: Node | None) -> None:
-        """These commands do not run, and nothing shows that this was meant."""
+        """Record commands that do not run, with no evidence that this was intended."""
         if (text := self.text) is not None:
             self.account.miss(text.source, nodes, why)
 
     def fail(self, why: str) -> None:
-        """The whole script ends in a failure."""
+        """Record that the whole script fails."""
         if self.stack and isinstance(script := self.stack[0], ScriptFrame):
             self.account.fail(script.source, why)
 
@@ -484,7 +482,7 @@ class BatchState:
             self.end_local()
 
     def end_local(self) -> None:
-        """`endlocal`: the variables are what they were."""
+        """Restore the saved variables, as `endlocal` does."""
         (self.variables, self.delayed), self.locals = self.locals[-1], self.locals[:-1]
 
     def unwind(
@@ -600,7 +598,7 @@ class BatchState:
             self.waiting = (*self.waiting, left)
 
     def each(self, loop: For, rounds: tuple[LoopVariables, ...], letters: LoopVariables) -> None:
-        """Run a loop once for each of these."""
+        """Run a loop once for each round."""
         if not rounds:
             self.miss(empty_loop_reason(loop), loop.body)
         self.stack.append(ForEachTask(loop, rounds, letters))
@@ -703,12 +701,10 @@ def _left_of(task: BatchTask) -> tuple[Node, ...]:
 
 
 def empty_loop_reason(loop: For) -> str:
-    """The reason for the commands in a loop that has nothing to go over."""
     return Reason(f"the loop on line {loop.line} ran zero times", DESCRIBE_INPUT)
 
 
 def suggest_env_remedy(variable: str) -> str:
-    """The remedy for a variable whose value is not known."""
     return f"set it with --env {variable.upper()}=VALUE"
 
 
@@ -716,7 +712,7 @@ _WORD = re.compile(rf'(?:"[^"]*"?|[^{re.escape(BLANK)}"])+')
 
 
 def split_quoted_words(text: str) -> list[str]:
-    """The words of an argument list, with their quotes."""
+    """Split an argument list into words, keeping their quotes."""
     return _WORD.findall(text)
 
 
@@ -727,7 +723,7 @@ def split_call_arguments(command: str) -> tuple[list[str], str]:
 
 
 def _quoted(argument: str) -> str:
-    """An argument as the user has to type it for cmd.exe."""
+    """Quote an argument as the user must type it for cmd.exe."""
     return f'"{argument}"' if not argument or (re.search(r"[\s&|<>]", argument) and '"' not in argument) else argument
 
 

@@ -38,7 +38,6 @@ DOUBTFUL = re.compile("[\ue000-\ue1ff\U000f0000-\U000fffff]")
 
 
 def unknown(number: int) -> str:
-    """Return the placeholder for an unknown value."""
     return chr(_UNKNOWN + min(number, _MAX_PLACEHOLDER))
 
 
@@ -69,7 +68,6 @@ def derive_placeholder(mark: str, text: str) -> str:
 
 
 def decode_placeholder_index(mark: str) -> int:
-    """Return the index that a placeholder encodes."""
     code = ord(mark)
     return (code - _ASSUMED) >> 8 if code >= _ASSUMED else (code - _UNKNOWN) & 0xFF
 
