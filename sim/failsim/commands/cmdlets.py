@@ -182,8 +182,6 @@ Given = dict[str, Word]
 
 
 class _Call(Struct, frozen=True):
-    """One command of a pipeline."""
-
     name: Word
     arguments: list[Argument]
 
@@ -582,7 +580,7 @@ def _checkpoint(name: str, verb: str, given: Given, names: ClusterNames) -> Requ
 
 
 def _owners(name: str, verb: str, given: Given, names: ClusterNames) -> Request:
-    """Possible owners of a resource, preferred owners of a group."""
+    """Parse a cmdlet for the possible owners of a resource or the preferred owners of a group."""
     if ("Resource" in given) == ("Group" in given):
         raise CommandError(f"{name} requires either -Resource or -Group")
     resource = resolve_name(given["Resource"], names.resources, "resource") if "Resource" in given else None

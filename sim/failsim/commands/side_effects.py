@@ -129,7 +129,7 @@ def _listed(words: str, prefix: str = "") -> str:
 
 
 def _subcommands(allowed: str) -> HarmlessRule:
-    """Return the first argument selects what the program does. Without arguments it prints its state or its help."""
+    """Return a rule for a program whose first argument is a subcommand. Without arguments it prints state or help."""
 
     def allows(arguments: Arguments) -> bool:
         words = _known(arguments[:1])
@@ -155,7 +155,7 @@ def _without(refused: str) -> HarmlessRule:
 
 
 def _matching(when: str, pattern: str) -> HarmlessRule:
-    """Return the whole command line matches. Spaces within an argument become `_`, so that it stays one word."""
+    """Return a rule that matches the whole command line. Spaces in an argument become `_`, so it stays one word."""
 
     def allows(arguments: Arguments) -> bool:
         words = _known(arguments)

@@ -41,8 +41,6 @@ class SimpleCommand(Struct, frozen=True):
 
 
 class CommandBlock(Struct, frozen=True):
-    """Commands in parentheses."""
-
     commands: tuple[Node, ...]
     redirects: tuple[Redirect, ...] = ()
 

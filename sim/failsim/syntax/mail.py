@@ -38,7 +38,7 @@ def is_encoded_mail(text: str, *, unknown_encoding: bool) -> bool:
 
 
 def extract_mail_text(data: bytes, code_page: int) -> str:
-    """The subject and the body of a mail. Raises MailError."""
+    """Return the subject and the body. Raises MailError."""
     from email import message_from_bytes, policy  # noqa: PLC0415 - slow to import, and rarely needed
 
     try:

@@ -45,7 +45,7 @@ class ProcedureFile(Struct, frozen=True):
         return self.is_powershell and is_plain and not text.isascii()
 
     def with_endings(self, text: str) -> str:
-        """A changed text in which each line keeps its line ending, and a new line gets the commonest one."""
+        """Restore the line ending of each line in a changed text. New lines get the most common one."""
         usual = Counter(self.endings or ("\n",)).most_common(1)[0][0]
         own: defaultdict[str, deque[str]] = defaultdict(deque)
         for line, ending in zip(self.text.split("\n"), self.endings, strict=False):
@@ -54,7 +54,7 @@ class ProcedureFile(Struct, frozen=True):
         return "".join(line + (own[line].popleft() if own[line] else usual) for line in lines) + last
 
     def encode(self, text: str) -> bytes:
-        """A changed text with this file's encoding, byte order mark and line endings. Raises UnicodeEncodeError."""
+        """Encode text with this file's encoding, byte order mark and line endings. Raises UnicodeEncodeError."""
         text = "\ufeff" * (self.marked or self.needs_mark(text)) + self.with_endings(text)
         return encode_text(text, self.encoding) if self.console is None else encode_batch(text, self.console)
 

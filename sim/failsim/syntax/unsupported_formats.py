@@ -28,7 +28,7 @@ _ANSIBLE = re.compile(
 
 
 def explain_binary_format(data: bytes) -> str:
-    """Why a document with these bytes is refused; empty if it has no known signature."""
+    """Return why a document is refused, or "" if it has no known signature."""
     if _PDF.search(data, 0, _HEAD):
         return _refused("a PDF document", _AS_TEXT)
     if data.startswith(_COMPOUND):
@@ -41,7 +41,7 @@ def explain_binary_format(data: bytes) -> str:
 
 
 def explain_text_format(text: str) -> str:
-    """Why a file with this text is refused; empty if it may be a script or a ticket."""
+    """Return why a file is refused, or "" if it may be a script or a ticket."""
     if text.lstrip().startswith("{\\rtf"):
         return _refused("a Word or WordPad document (RTF)", _AS_TEXT)
     root = _ROOT.match(text)

@@ -256,12 +256,12 @@ def _scalar(text: str) -> object:
 
 
 def escape_to_one_line(text: str) -> str:
-    """The text on one line, unprintable characters escaped."""
+    """Escape unprintable characters so that the text is one line."""
     return "".join(char if char.isprintable() else char.encode("unicode_escape").decode("ascii") for char in text)
 
 
 def quoted(text: object, width: int = 60) -> str:
-    """The user's own text between quotes, shortened."""
+    """Quote and shorten the user's text."""
     shown = escape_to_one_line(str(text))
     return f"'{shown}'" if len(shown) <= width else f"'{shown[: width - 3]}...'"
 

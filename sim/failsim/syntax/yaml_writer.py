@@ -39,7 +39,6 @@ _NO_TEXT = re.compile(
 
 
 def write(document: JsonObject) -> str:
-    """Return the document as YAML text."""
     return "\n".join(_map(document, ())) + "\n"
 
 

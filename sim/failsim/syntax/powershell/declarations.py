@@ -113,7 +113,7 @@ class DeclarationParser(ExpressionParser):
             inside += self._member()
 
     def _member(self) -> list[Node]:
-        """The code in one property, method, constructor or enumeration member."""
+        """Parse one property, method, constructor or enum member, and return its code."""
         while self.attributes() or self.sees("[") or self.word() in ("hidden", "static"):
             if self.sees("["):
                 self.type_name()

@@ -113,7 +113,7 @@ class ExpressionParser(Scanner):
         return found["name"].lower()
 
     def literal_list(self) -> Node:
-        """`1, 2, 3`."""
+        """Parse a list of literals such as `1, 2, 3`."""
         return self._listed(self.unary)
 
     def _listed(self, one: Callable[[], Node]) -> Node:
@@ -325,7 +325,7 @@ class ExpressionParser(Scanner):
         return ast.Variable(begin, re.sub("`(.)", r"\1", name) if found["braced"] else name)
 
     def table(self, begin: int) -> Node:
-        """The entries of a hashtable, after its opening brace."""
+        """Parse the entries of a hashtable, after its opening brace."""
         entries: list[tuple[Node, Node]] = []
         self.deeper()
         while True:

@@ -78,7 +78,6 @@ class Script(Node, frozen=True):
 
     @property
     def named(self) -> dict[str, Nodes]:
-        """The named blocks, by name."""
         return dict(zip(self.block_names, self.blocks, strict=True))
 
 
@@ -273,7 +272,6 @@ class Command(Node, frozen=True):
 
     @property
     def values(self) -> list[Node]:
-        """The values among the arguments."""
         return [value for argument in self.arguments for value in argument.children()]
 
 
@@ -390,32 +388,22 @@ class Trap(Statement, frozen=True):
 
 
 class Break(Statement, frozen=True):
-    """`break`."""
-
     label: str | None
 
 
 class Continue(Statement, frozen=True):
-    """`continue`."""
-
     label: str | None
 
 
 class Return(Statement, frozen=True):
-    """`return`."""
-
     value: Node | None
 
 
 class Exit(Statement, frozen=True):
-    """`exit`."""
-
     value: Node | None
 
 
 class Throw(Statement, frozen=True):
-    """`throw`."""
-
     value: Node | None
 
 

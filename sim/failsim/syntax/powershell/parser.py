@@ -54,8 +54,6 @@ def parse_script(text: str) -> ast.Script:
 
 
 class Parser(DeclarationParser):
-    """The parser for scripts, statements and commands."""
-
     def whole(self) -> ast.Script:
         """Parse the entire text. Raises ParseError."""
         try:
@@ -108,7 +106,7 @@ class Parser(DeclarationParser):
         return ast.Script(begin, params, tuple(named), tuple(named.values()), body, tuple(said))
 
     def block(self, of: str) -> Nodes:
-        """Statements in braces."""
+        """Parse statements in braces."""
         self.needs("{", of)
         self.deeper()
         start = self.at
@@ -281,7 +279,7 @@ class Parser(DeclarationParser):
         return ast.Pipeline(begin, (ast.Command(begin, "", name, (ast.ValueArgument(begin, file),), self.at),))
 
     def _data(self, begin: int, _: str | None, word: str) -> Node | None:
-        """`data NAME { ... }`."""
+        """Parse `data NAME { ... }`."""
         self.breaks()
         name = self.word()
         self.at += len(name)
@@ -359,7 +357,7 @@ class Parser(DeclarationParser):
         return ast.Trap(begin, kinds, self.block(word))
 
     def _leave(self, begin: int, _: str | None, word: str) -> Node:
-        """`break LABEL`, `continue LABEL`."""
+        """Parse `break LABEL` or `continue LABEL`."""
         self.blank()
         name = self.word()
         self.at += len(name)
@@ -403,7 +401,7 @@ class Parser(DeclarationParser):
     # --- pipelines
 
     def chain(self) -> Node:
-        """Pipelines between `&&` and `||`."""
+        """Parse pipelines joined by `&&` and `||`."""
         begin = self.at
         first, rest = self.pipeline(), list[tuple[str, Node]]()
         while True:
@@ -499,7 +497,6 @@ class Parser(DeclarationParser):
         return number is not None and END_OF_NUMBER.match(self.text, number.end()) is not None
 
     def command(self) -> Node:
-        """A command with its arguments."""
         begin = self.at
         operator = ""
         if self.sees("&") or (self.sees(".") and self.text[self.at + 1 : self.at + 2] in (*" \t{($", *SINGLE, *DOUBLE)):
@@ -565,7 +562,7 @@ class Parser(DeclarationParser):
         return ast.ValueArgument(begin, self.argument())
 
     def argument(self) -> Node:
-        """One argument, or several with commas between them."""
+        """Parse one argument, or several separated by commas."""
         return self._listed(self._one_argument)
 
     def _one_argument(self) -> Node:

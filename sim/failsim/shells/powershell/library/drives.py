@@ -32,7 +32,6 @@ _SCRIPT_ITEM = re.compile(r"(env|variable|function):\\?([^*?\[]+)\Z", re.IGNOREC
 r"""Matches one variable or function of the script, such as `Env:\PATH`."""
 
 _FILE_PROPERTIES = ("isreadonly", "attributes", "lastwritetime", "lastaccesstime", "creationtime", "")
-"""Properties that a file has."""
 
 _MISTYPED_KEY = re.compile(
     r"(?:HKLM|HKEY_LOCAL_MACHINE)\\"

@@ -134,7 +134,6 @@ def _property(kind: str, name: str, value: Any) -> PSValue:
 
 
 def to_ps_value(value: object) -> PSValue:
-    """Convert a value from the simulator to a PowerShell value."""
     if isinstance(value, protocol.CmdletObject):
         text = value.properties.get("Name")
         properties = ((name, _property(value.kind, name, inner)) for name, inner in value.properties.items())

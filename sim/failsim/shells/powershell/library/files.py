@@ -75,7 +75,6 @@ def read(shell: PSState, stage: PipelineStage, name: str) -> PSValue:
 
 
 def make_file_readers(shell: PSState) -> FileReaders:
-    """Return the file readers for the current node."""
     return shell.surroundings.readers(shell.disks, shell.here)
 
 
@@ -122,7 +121,6 @@ def _paths(stage: PipelineStage) -> list[str]:
 
 
 def write_buffered_file(shell: PSState, stage: PipelineStage) -> None:
-    """Write the buffered content to the file."""
     given = stage.given
     unknown = next((one for one in stage.kept if type(one) is Unknown), None)
     objects = [one for one in stage.kept if isinstance(one, PSObject | Hashtable)]

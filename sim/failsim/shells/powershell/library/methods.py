@@ -140,7 +140,7 @@ def _call_unmodelled(shell: PSState, of: PSObject, name: str, given: list[PSValu
 
 
 def _invoke(shell: PSState, frame: CallFrame, what: str, block: ScriptBlock, given: list[PSValue]) -> None:
-    """`$block.Invoke(1)`, `$list.Where({ ... })`, `$list.ForEach({ ... })`."""
+    """Run `$block.Invoke(1)`, `$list.Where({ ... })` or `$list.ForEach({ ... })`."""
     found: list[PSValue] = []
     shell.frames.append(Continuation("invoked", [frame, found]))
     if what == "value":

@@ -82,7 +82,6 @@ def process_input(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
 
 
 def run_with_piped_input(shell: PSState, stage: PipelineStage) -> None:
-    """Run the program once all piped input has arrived."""
     _begin(shell, stage)
 
 

@@ -66,7 +66,6 @@ def resolve_node_name(shell: PSState, name: str) -> str | None:
 
 
 def new_session(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
-    """Run `New-PSSession`."""
     if _is_other_endpoint(shell, stage):
         return
     opened = []

@@ -43,7 +43,6 @@ def format_command(name: str, *given: tuple[str, PSValue]) -> str:
 
 
 def format_argument(value: PSValue) -> str:
-    """Format a value as a PowerShell argument."""
     if isinstance(value, list):
         return ",".join(map(format_argument, value)) or "@()"
     if isinstance(value, bool):

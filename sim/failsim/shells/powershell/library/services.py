@@ -93,7 +93,7 @@ def _can_model(shell: PSState, stage: PipelineStage, selected: _Selected) -> boo
 
 
 def _change(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
-    """`Start-Service`, `Stop-Service`, `Restart-Service`."""
+    """Run `Start-Service`, `Stop-Service` or `Restart-Service`."""
     for selected in reversed(_selected(shell, stage, item)):
         if stage.given.get("PassThru"):
             _write(shell, stage, selected, selected.machine or ".")

@@ -249,7 +249,6 @@ _STATEMENT = re.compile(r"(?:'[^'\n]*'|\"[^\"\n]*\"|\([^()\n]*\)|\{[^{}\n]*\}|[^
 
 
 def source_text(source: Compiler, node: Node) -> str:
-    """Return the source text of a command, method call or statement."""
     if isinstance(node, ast.Command):
         return source.text[node.at : node.end].strip()
     while isinstance(node, ast.MethodCall | ast.Member | ast.Index):

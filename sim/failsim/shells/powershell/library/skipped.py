@@ -247,7 +247,6 @@ def text_or_unknown(value: PSValue) -> PSValue:
 
 
 def find_unknown(value: PSValue) -> Unknown | None:
-    """Return the first Unknown in a value, or None."""
     if type(value) is Unknown:
         return value
     return next((each for each in value if type(each) is Unknown), None) if isinstance(value, list) else None

@@ -88,7 +88,7 @@ def _argument(kind: str, name: str, value: PSValue, written: str | None) -> bind
 
 
 def _message(wanted: Cmdlet, error: BindingError) -> str:
-    """A binding error as PowerShell words it."""
+    """Return PowerShell's message for a binding error."""
     typed, value, names = error.argument.name, error.argument.value, " -".join(error.parameters)
     match error.code:
         case CommandErrorCode.UNKNOWN_PARAMETER:

@@ -399,7 +399,7 @@ def _kind_of(key: PSObject, name: PSValue) -> str:
 
 
 def _names_of(key: PSObject) -> Array | Unknown:
-    """The names of its values; the default value has an empty one here."""
+    """Return the key's value names. The default value has an empty name here."""
     if key.has(MORE):
         return unknown_property(key, "values")
     held = key.get("*values")

@@ -143,7 +143,7 @@ class SiteInventory:
 
 
 def strip_scope_prefix(name: str) -> str:
-    """The name of a variable or function in lower case, without its scope."""
+    """Return the name of a variable or function in lowercase, without its scope."""
     return name.lower().rpartition(":")[2]
 
 

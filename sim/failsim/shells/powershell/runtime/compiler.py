@@ -143,7 +143,7 @@ class Compiler:
         self.functions: dict[str, str] = {}
 
     def line(self, offset: int) -> int:
-        """The line of the procedure that an offset belongs to."""
+        """Return the line of the procedure that an offset belongs to."""
         return bisect(self._breaks, offset - 1) + 1 if self._inside is None else self._inside
 
     def location(self, offset: int) -> Location:
@@ -153,12 +153,10 @@ class Compiler:
         return Location(bisect(self._breaks, offset - 1) + 1, self.file, self.line(offset))
 
     def script(self, node: ast.Script) -> Code:
-        """Compile the whole text."""
         self.inventory = SiteInventory(node)
         return self.body(node)
 
     def body(self, node: ast.Script) -> Code:
-        """Compile a script, function or block."""
         begin, params, named, body, bound = node.at, node.parameters, node.named, node.body, node.attributes
         number = self.inventory.point(BODY, begin).bit_length() - 1
         code = self.code([*body, *(each for statements in named.values() for each in statements)], number)
@@ -745,7 +743,7 @@ class Emitter:
             self.step(at, ops.CastOp(name))
 
     def _change(self, at: int, target: Node, by: int, after: bool) -> None:
-        """`$x++`, `--$x`."""
+        """Compile `$x++` or `--$x`."""
         self.value(target)
         if after:
             self.step(at, ops.CopyOp())
@@ -781,7 +779,6 @@ _ENUMERATES = ("keys", "values", "getenumerator")
 
 
 def _number(node: ast.Number) -> PSValue:
-    """Evaluate a numeric literal."""
     found = _unsigned(node)
     for _ in range(node.negations):
         found = type(found)(-found) if not isinstance(found, int) else fit_integer(-int(found))

@@ -29,7 +29,7 @@ class Scope:
         self.functions: dict[str, Code] = {}
 
     def holder(self, name: str) -> Scope | None:
-        """The nearest scope that has the variable."""
+        """Return the nearest scope that has the variable."""
         scope: Scope | None = self
         while scope is not None:
             if name in scope.variables and (scope is self or f"*private {name}" not in scope.variables):

@@ -30,8 +30,6 @@ class Op(Struct, frozen=True):
 
 
 class PushOp(Op, frozen=True):
-    """Push a constant."""
-
     value: PSValue
 
 
@@ -44,8 +42,6 @@ class CopyOp(Op, frozen=True):
 
 
 class GetOp(Op, frozen=True):
-    """Push the value of a variable."""
-
     name: str
 
 
@@ -97,8 +93,6 @@ class TextOp(Op, frozen=True):
 
 
 class ArrayOp(Op, frozen=True):
-    """Build an array from values."""
-
     count: int
 
 
@@ -109,27 +103,19 @@ class TableOp(Op, frozen=True):
 
 
 class BlockOp(Op, frozen=True):
-    """Push a script block."""
-
     code: Code
     text: str
 
 
 class UnaryOp(Op, frozen=True):
-    """Apply an operator to one value."""
-
     operator: str
 
 
 class BinaryOp(Op, frozen=True):
-    """Apply an operator to two values."""
-
     operator: str
 
 
 class CastOp(Op, frozen=True):
-    """Convert a value to a type."""
-
     type_name: str
 
 
@@ -341,8 +327,6 @@ class DefaultCaseOp(Op, frozen=True):
 
 
 class FunctionOp(Op, frozen=True):
-    """Define a function."""
-
     name: str
     code: Code
 
@@ -363,14 +347,10 @@ class RunOp(Op, frozen=True):
 
 
 class BreakOp(Op, frozen=True):
-    """Leave a loop."""
-
     label: str | None
 
 
 class ContinueOp(Op, frozen=True):
-    """Start the next iteration of a loop."""
-
     label: str | None
 
 

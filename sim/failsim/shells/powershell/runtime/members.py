@@ -45,7 +45,6 @@ NODE = "*node"
 
 
 def make_hklm_key(node: str | None = None, view: int = NATIVE) -> PSObject:
-    """Return HKEY_LOCAL_MACHINE as a .NET RegistryKey."""
     root = "HKEY_LOCAL_MACHINE"
     return PSObject(KEY, (("Name", root), (NODE, node), (VIEW, view), (WRITABLE, True)), root)
 
@@ -62,7 +61,7 @@ def matches_catch(thrown: PSValue, kind: str) -> bool:
 
 
 def get(of: PSValue, name: str) -> PSValue:
-    """`$of.name`."""
+    """Evaluate `$of.name`."""
     low = name.lower()
     if low in _INTRINSIC and of is not None and not (isinstance(of, PSObject | Hashtable) and of.has(name)):
         return _intrinsic(of, low)
@@ -128,7 +127,7 @@ def _intrinsic(of: PSValue, name: str) -> PSValue:
 
 
 def _of_table(of: Hashtable, name: str) -> PSValue:
-    """A property of the table itself."""
+    """Return a property of the hashtable itself, rather than an entry."""
     low = name.lower()
     if low in _OF_TABLES:
         return of.view(of_values=low == "values")
@@ -179,7 +178,7 @@ _OF_TABLES = ("keys", "values")
 
 
 def _of_each(items: list[PSValue], name: str) -> PSValue:
-    """The property of every element that has it."""
+    """Return the property of every element that has it."""
     found: list[PSValue] = []
     for item in items:
         if isinstance(item, list):

@@ -461,7 +461,7 @@ def resolve_type_name(kind: TypeLiteral) -> str:
 
 
 def like(text: PSValue, pattern: PSValue, cased: bool) -> bool:
-    """`text -like pattern`."""
+    """Evaluate `text -like pattern`."""
     _require_known(text, pattern)
     return wildcard(to_ps_string(pattern), cased).fullmatch(to_ps_string(text)) is not None
 

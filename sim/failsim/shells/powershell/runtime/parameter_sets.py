@@ -18,7 +18,6 @@ def is_in_set(parameter: Parameter, name: str) -> bool:
 
 
 def is_mandatory(parameter: Parameter, name: str) -> bool:
-    """Whether a parameter is mandatory in a set."""
     return any(mandatory and each.lower() in ("", name.lower()) for each, mandatory in parameter.sets)
 
 
@@ -31,7 +30,6 @@ def find_possible_sets(code: Code, given: Collection[str]) -> list[str]:
 
 
 def find_missing_mandatory(code: Code, name: str, given: Collection[str]) -> list[Parameter]:
-    """The mandatory parameters of a set that have no value."""
     return [each for each in code.parameters if is_mandatory(each, name) and each.name.lower() not in given]
 
 

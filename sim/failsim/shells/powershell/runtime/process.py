@@ -61,7 +61,6 @@ def _name(of: TypeLiteral) -> str:
 
 
 def is_process_type(of: TypeLiteral) -> bool:
-    """Return whether the static members of this type depend on the process."""
     return _name(of) in _PROCESS_TYPES
 
 

@@ -196,7 +196,6 @@ class PSState:
             self.evidence[stage.call.source].execute(stage.call.point)
 
     def location(self) -> Location:
-        """Return the current file and line."""
         stage = self.acting()
         if stage is not None:
             found: Location = stage.call.location
@@ -217,7 +216,6 @@ class PSState:
         return step.text if type(step) is MethodOp else ""
 
     def run_frame(self) -> CallFrame:
-        """Return the current call frame."""
         return next(self._runs())
 
     def _runs(self) -> Iterator[CallFrame]:
@@ -243,7 +241,6 @@ class PSState:
         return next((stage for stage in reversed(stages) if stage.scope is scope), None)
 
     def line(self) -> int:
-        """Return the current line number."""
         frame = next((frame for frame in reversed(self.frames) if type(frame) is CallFrame), None)
         return 1 if frame is None else self._line_of(frame)
 
@@ -259,13 +256,13 @@ class PSState:
 
     @property
     def process(self) -> ShellProcess:
-        """The process in which commands currently run."""
+        """Return the process in which commands currently run."""
         frame = next(self._runs(), None)
         return self.processes[None] if frame is None else frame.process
 
     @property
     def here(self) -> str:
-        """The node on which commands run now."""
+        """Return the node on which commands currently run."""
         return self.node or self.surroundings.node
 
     @property
@@ -277,7 +274,6 @@ class PSState:
     # --- output
 
     def write(self, items: list[PSValue], out: Any) -> None:
-        """Send objects to an output target."""
         if items and type(items[0]) is Unknown:
             self._may_fail(items[0], out)
         if not items or out is None:

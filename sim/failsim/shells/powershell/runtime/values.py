@@ -68,8 +68,6 @@ class Single(float):
 
 
 class Char(str):
-    """One character."""
-
     __slots__ = ()
 
 
@@ -83,7 +81,6 @@ INTEGER_RANGES: dict[type, tuple[int, int]] = {
     Byte: (0, 255),
     SByte: (-128, 127),
 }
-"""The minimum and maximum of each integer type."""
 
 
 class Array(list[PSValue]):
@@ -147,7 +144,7 @@ class Hashtable:
         return nothing_to_null(self.held(key))
 
     def held(self, key: PSValue) -> PSValue:
-        """The value as it was stored, which may be NOTHING."""
+        """Return the stored value, which may be NOTHING."""
         found = self.items.get(self._slot(key))
         return self.unknown or (None if found is None else found[1])
 
@@ -179,7 +176,7 @@ class Hashtable:
         return ((key, nothing_to_null(value)) for key, value in self.items.values())
 
     def view(self, *, of_values: bool) -> Array:
-        """Its `Keys` or its `Values`."""
+        """Return the hashtable's `Keys` or `Values`."""
         if not self.views:
             self.views = Array(of=KEYS), Array(of=KEYS)
             self._changed()
@@ -207,7 +204,7 @@ class PSObject:
         return nothing_to_null(self.held(name))
 
     def held(self, name: str) -> PSValue:
-        """The value as it was stored, which may be NOTHING."""
+        """Return the stored value, which may be NOTHING."""
         found = self.members.get(name.lower())
         return None if found is None else found[1]
 
@@ -219,7 +216,7 @@ class PSObject:
         self.members[name.lower()] = (name if known is None else known[0], value)
 
     def pairs(self) -> list[tuple[str, PSValue]]:
-        """The properties that a script can see."""
+        """Return the properties that a script can see."""
         return [(name, nothing_to_null(value)) for name, value in self.members.values() if not name.startswith("*")]
 
 
@@ -343,7 +340,7 @@ class UnknownValueError(Exception):
 
 
 def not_modelled_error(what: str) -> UnknownValueError:
-    """The exception for something that PowerShell can compute and this interpreter cannot."""
+    """Return the exception for something that PowerShell can compute and this interpreter cannot."""
     return UnknownValueError(Unknown(f"depends on {what}, which is not supported"))
 
 
@@ -360,7 +357,7 @@ NOTHING = Nothing()
 
 
 def nothing_to_null(value: PSValue) -> PSValue:
-    """The value, with `$null` for the output of an empty pipeline."""
+    """Replace the output of an empty pipeline with `$null`."""
     return None if value is NOTHING else value
 
 
@@ -453,7 +450,6 @@ def get_full_type_name(value: PSValue) -> str:
 
 
 def short_type_name(name: str) -> str:
-    """Return a type name without its namespace."""
     if name.endswith("[]"):
         return f"{short_type_name(name[:-2])}[]"
     return ALIASES.get(name.lower(), name).rpartition(".")[2]
@@ -528,7 +524,7 @@ def format_timespan(value: TimeSpan) -> str:
 
 
 def float_text(value: float) -> str:
-    """A Double with up to 15 digits, as Windows PowerShell shows it."""
+    """Format a Double with up to 15 digits, as Windows PowerShell does."""
     if math.isnan(value):
         return "NaN"
     if math.isinf(value):
@@ -636,7 +632,6 @@ def as_number(value: PSValue, wanted: str = "System.Int32") -> PSValue:
 
 
 def conversion_error(value: PSValue, wanted: str) -> ScriptError:
-    """Return the error for a failed conversion."""
     name = "InvalidCastFromStringToInteger" if isinstance(value, str) else "ConvertToFinalInvalidCastException"
     if isinstance(value, str) and wanted in ("System.Double", "System.Single"):
         name = "InvalidCastFromStringToDoubleOrSingle"
@@ -646,12 +641,11 @@ def conversion_error(value: PSValue, wanted: str) -> ScriptError:
 
 
 def round_half_even(number: float | Decimal) -> int:
-    """Round to the nearest integer, with ties to even."""
     return round(number)
 
 
 def to_integer(value: PSValue, kind: type, name: str) -> int:
-    """Convert a value to the given integer type. Raises ScriptError."""
+    """Raises ScriptError if the value cannot be converted."""
     number = as_number(value, name)
     if number is None:
         if isinstance(value, list) and len(value) == 1:
@@ -830,7 +824,7 @@ def version(text: str) -> PSObject:
 
 
 def is_instance(value: PSValue, name: str) -> bool:
-    """`value -is [name]`."""
+    """Evaluate `value -is [name]`."""
     full = ALIASES.get(name.lower(), name if name.lower().startswith("system.") else f"System.{name}").lower()
     if value is None:
         return False

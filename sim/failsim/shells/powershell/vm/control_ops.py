@@ -182,7 +182,6 @@ def _enumerate(shell: PSState, frame: CallFrame, op: ops.CheckEnumerationOp) -> 
 
 
 def _iterate(shell: PSState, frame: CallFrame, op: ops.IterateOp) -> None:
-    """Start iterating over the value on the stack."""
     over = frame.values.pop()
     if type(over) is Unknown:
         skip_branch(shell, frame, over, op.body, op.after)
@@ -431,4 +430,3 @@ STEPS: dict[type[ops.Op], Callable[..., None]] = {
     ops.SetSucceededOp: _set_succeeded,
     ops.CheckEnumerationOp: _enumerate,
 }
-"""The handler for each instruction class."""

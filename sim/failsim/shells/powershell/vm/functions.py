@@ -212,7 +212,6 @@ def process_input(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
 
 
 def run_end_block(shell: PSState, stage: PipelineStage) -> None:
-    """Run the `end` block."""
     code, scope = stage.where, stage.scope
     assert code is not None
     assert scope is not None

@@ -74,8 +74,6 @@ def _reason(trouble: ScriptError) -> str:
 
 
 class PowerShellVM(PSState):
-    """The interpreter for one running script."""
-
     __slots__ = ()
 
     def suspects(self, source: Compiler) -> int:

@@ -198,7 +198,6 @@ def _take(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
 
 
 def finish_stage(shell: PSState, stage: PipelineStage) -> None:
-    """Run a command's end phase."""
     pipeline_coverage.record_command_end(shell, stage)
     if stage.full:
         return

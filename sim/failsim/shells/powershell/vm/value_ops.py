@@ -347,7 +347,6 @@ STEPS: dict[type[ops.Op], Callable[..., None]] = {
     ops.ReferenceOp: _reference,
     ops.AttributeOp: _attribute,
 }
-"""The handler for each instruction class."""
 
 OPERAND_COUNTS: dict[type[ops.Op], int] = {
     ops.TextOp: 0, ops.ArrayOp: 0, ops.UnaryOp: 1, ops.BinaryOp: 2, ops.CastOp: 1, ops.MemberOp: 2, ops.IndexOp: 2,
