@@ -112,7 +112,7 @@ def test_broken_backend_is_detected(broken: str, tmp_path: Path, monkeypatch: py
 SABOTAGE = """
 from contextlib import nullcontext
 from failsim.live.wine import Agent
-from failsim.live.wine_registry import WineRegistry, Wines
+from failsim.live.wine_registry import WineRegistry, BuiltinNames
 from failsim.live.registry_service import RegistryService
 def keep(begin):
     def kept(self, setup):
