@@ -13,6 +13,7 @@ from failsim.history import events
 from failsim.scenario.model import Script, Step
 from failsim.shells.batch.interpreter import BatchInterpreter
 from failsim.shells.environment import ScriptEnvironment
+from failsim.shells.protocol import ScriptEnd
 
 CASES = [json.loads(line) for line in Path(__file__).with_name("batch.jsonl").read_text("utf-8").splitlines()]
 KEY = "HKLM\\SOFTWARE\\Contoso\\T"
@@ -161,7 +162,7 @@ def test_infinite_loop_is_a_one_line_error(cluster, text):
     names = ClusterNames(("NODE1",), (), ("Spooler",))
     batch = BatchInterpreter(text, ScriptEnvironment(names, "NODE1"))
     ask = batch.resume(None)
-    while type(ask).__name__ != "End":
+    while not isinstance(ask, ScriptEnd):
         ask = batch.resume(None)
     assert ask.status
     assert ask.why
@@ -204,7 +205,7 @@ def test_garbled_file_runs_or_gives_a_one_line_error():
         for _ in range(40):
             ask = batch.resume(None)
             assert "\n" not in getattr(ask, "why", "")
-            if type(ask).__name__ == "End":
+            if isinstance(ask, ScriptEnd):
                 break
 
 
