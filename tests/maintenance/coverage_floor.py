@@ -16,7 +16,7 @@ TESTS = (
         "stories",
         "checkpoint",
         "history",
-        "inventory/test_brought.py",
+        "inventory/test_loose_files.py",
         "crashes/test_sectors.py",
         "crashes/test_store.py",
     ),

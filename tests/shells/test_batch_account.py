@@ -98,7 +98,7 @@ def _nothing(*_, **__):
 @pytest.mark.parametrize(
     ("owner", "name"),
     [
-        *((builtins, "decide"), (loops, "begin"), (loops, "over_text"), (programs, "_known")),
+        *((builtins, "run_if"), (loops, "start_loop"), (loops, "loop_over_text"), (programs, "_run_modelled")),
         *(
             (BatchInterpreter, "_count"),
             (BatchInterpreter, "_in_turn"),
