@@ -22,6 +22,7 @@ TESTS = (
     ),
     *("laws/test_database.py", "laws/test_runs.py", "quality/test_advice.py", "snapshots/test_documents.py"),
     *("syntax/quoting/test_read_back.py", "report/test_terminal.py"),
+    *("explore/test_recommendation.py", "syntax/quoting/test_reports.py", "cli/test_wording.py", "cli/test_results.py"),
 )
 """What reaches those rooms' lines, few examples of each. All tests would take ten times as long, for a line or two."""
 
