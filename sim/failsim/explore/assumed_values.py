@@ -113,7 +113,7 @@ def _is_dword(text: str) -> bool:
 
 def _run(scenario: Scenario) -> Verdict:
     told = run_scenario(scenario)
-    return Verdict(told.history, monitor=told.monitor)
+    return told.verdict()
 
 
 def _values_to_remove(

@@ -214,7 +214,7 @@ def check(
     found = check_variant(scenario)
     if scenario.assumed_checkpoints or scenario.inferred:
         told = run_scenario(scenario, policy=policy, until=until)
-        return _with_alternatives(found, check_variant, Verdict(told.history, monitor=told.monitor))
+        return _with_alternatives(found, check_variant, told.verdict())
     return found
 
 
@@ -261,7 +261,7 @@ def _witnesses(found: Check) -> Iterator[Verdict]:
     shown = (each for writes in found.writes.values() for each in writes.fates.values())
     for token in dict.fromkeys(each.replay for each in (*shown, *found.failing.values()) if each.replay):
         told = replay_recipe(decode_token(token), found.scenario)
-        yield Verdict(told.history, monitor=told.monitor)
+        yield told.verdict()
 
 
 def _summarize(found: Check, runs: Iterable[Verdict]) -> Summary:

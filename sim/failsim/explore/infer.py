@@ -208,7 +208,7 @@ class _Inference:
             cluster,
             [*(loading if typed else ()), *running, *_arguments(trace)],  # loading also tries sentences as commands
             [*typed, *_requests(trace)],
-            Verdict(told.history, monitor=told.monitor),
+            told.verdict(),
             any(isinstance(act, Script) and act.shell == "prose" for act in acts),
         )
 

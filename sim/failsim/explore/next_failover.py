@@ -16,7 +16,7 @@ from failsim.scenario.model import Scenario
 def with_next_failover(runbook: Runbook | ScriptProcedure) -> Scenario:
     """Return the scenario of the procedure followed by a failover. It expects every change to survive."""
     told = run_scenario(runbook.scenario())
-    return runbook.scenario(failing=_host(Verdict(told.history, monitor=told.monitor)))
+    return runbook.scenario(failing=_host(told.verdict()))
 
 
 def _host(verdict: Verdict) -> str | None:

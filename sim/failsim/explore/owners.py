@@ -62,7 +62,7 @@ def check_other_owners(
 
     def run(each: Scenario) -> Verdict:
         told = run_scenario(each, policy=policy, seed=seed)
-        return Verdict(told.history, monitor=told.monitor, uncertainty=judge_alternatives(told, each, policy, None))
+        return told.verdict(judge_alternatives(told, each, policy, None))
 
     plan, verdict = cluster.cluster, verdict or run(scenario)
     conditions: list[OwnerCondition] = []

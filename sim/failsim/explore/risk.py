@@ -205,7 +205,7 @@ def _examples(checked: Check) -> list[Verdict]:
     """The shortest run to each failure."""
     tokens = dict.fromkeys(each.replay for each in checked.failing.values() if each.replay)
     runs = (replay_recipe(decode_token(token), checked.scenario) for token in tokens)
-    return [Verdict(each.history, monitor=each.monitor) for each in runs]
+    return [each.verdict() for each in runs]
 
 
 def _other_variants(checked: Check, policy: Policy | None) -> list[Scenario]:
@@ -214,7 +214,7 @@ def _other_variants(checked: Check, policy: Policy | None) -> list[Scenario]:
     if not scenario.assumed_checkpoints:
         return []
     told = run_scenario(scenario, policy=policy)
-    variants = list_variants(scenario, [Verdict(told.history, monitor=told.monitor), *_examples(checked)])
+    variants = list_variants(scenario, [told.verdict(), *_examples(checked)])
     return [each.apply(scenario) for each in variants[1:]]
 
 

@@ -58,7 +58,7 @@ def shrink(scenario: Scenario, recipe: ReplayRecipe, told: RunResult, *, write_l
     `write_label`: the label or id of the write whose fate and cause are preserved; by default `choose_target` decides.
     """
     document, folder = _document(scenario)
-    verdict = Verdict(told.history, monitor=told.monitor)
+    verdict = told.verdict()
     target, step = choose_target(verdict, document.get("expect", {}), write_label)
     document = _as_called(document, recipe, scenario, target)
     search = _Search(target, folder, len(_end(told).unfinished), _assumptions(scenario))
@@ -158,7 +158,7 @@ class _Search:
         unfinished = len(_end(told).unfinished)
         if not _assumptions(scenario) <= self.assumptions:
             return None
-        if unfinished > self.unfinished or not self.target.shown_by(Verdict(told.history, monitor=told.monitor)):
+        if unfinished > self.unfinished or not self.target.shown_by(told.verdict()):
             return None
         bare = {key: each for key, each in document.items() if key != "choices"}
         return bare | build_choices_section(
@@ -167,7 +167,7 @@ class _Search:
 
     def verdict(self, document: Document) -> Verdict:
         told = run_scenario(of_document(to_yaml_node(document), self.folder))
-        return Verdict(told.history, monitor=told.monitor)
+        return told.verdict()
 
 
 def _assumptions(scenario: Scenario) -> set[object]:

@@ -10,7 +10,6 @@ from failsim.explore.checker.strategy import FAILURES, FEW, CheckJob, RunCache
 from failsim.explore.checker.tally import MANY_DEVIATIONS, ExampleSchedule, OutcomeCount, Tally
 from failsim.explore.runs.deadline import is_out_of_time
 from failsim.explore.runs.outcome import Outcome, summarize_outcome
-from failsim.judge.verdict import Verdict
 
 
 def shorten_witnesses(
@@ -48,7 +47,7 @@ def _without_idle(runs: RunCache, come_to: Outcome, witness: ExampleSchedule) ->
         group = groups.pop()
         fewer = {name: option for name, option in witness.choices.items() if name not in group}
         told = runs.made(fewer)
-        if summarize_outcome(Verdict(told.history, monitor=told.monitor)) == come_to:
+        if summarize_outcome(told.verdict()) == come_to:
             witness = ExampleSchedule.of(fewer, told.history)
         elif half := len(group) // 2:
             groups += group[:half], group[half:]

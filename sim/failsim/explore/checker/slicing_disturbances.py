@@ -26,7 +26,6 @@ from failsim.explore.checker.tally import Tally
 from failsim.explore.runs.alternatives import list_variants
 from failsim.explore.runs.deadline import OutOfTimeError, require_time
 from failsim.explore.runs.rerun import run_scenario
-from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
 
 BRANCHES = 20_000
@@ -40,7 +39,7 @@ def find_idle_groups(scenario: Scenario, policy: Policy | None, groups: Iterable
         return frozenset()
     told = run_scenario(calm, policy=policy)
     try:
-        for variant in list_variants(calm, [Verdict(told.history, monitor=told.monitor)]):
+        for variant in list_variants(calm, [told.verdict()]):
             idle &= _find_idle(variant.apply(calm), policy, idle)
     except OutOfTimeError:
         return frozenset()

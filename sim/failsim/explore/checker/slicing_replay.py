@@ -25,7 +25,6 @@ from failsim.explore.checker.tally import ExampleSchedule, OutcomeCount, Tally
 from failsim.explore.runs.deadline import is_out_of_time
 from failsim.explore.runs.outcome import Outcome, summarize_outcome
 from failsim.explore.runs.rerun import RunResult
-from failsim.judge.verdict import Verdict
 
 SHIFTS = 8
 """A fault is moved by up to the length of the disk's queue, in this many steps each way."""
@@ -114,7 +113,7 @@ def confirm_outcomes(
         for told in (
             () if is_shown() or not each.witness.history else _attempts(work, sliced, full, each.witness.choices)
         ):
-            real = summarize_outcome(Verdict(told.history, monitor=told.monitor))
+            real = summarize_outcome(told.verdict())
             if not _is_shown(tally, real):
                 counted = counted or real == come_to
                 witness = ExampleSchedule.of(dict(told.taken), told.history)

@@ -31,7 +31,6 @@ from failsim.explore.runs.pinned_scenario import build_choices_section
 from failsim.explore.runs.rerun import RunResult, get_run_monitor, run_scenario
 from failsim.json_types import JsonObject
 from failsim.judge.monitor import Monitor
-from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Do, May, Scenario
 from failsim.simulated.backend import SimulatedBackend
 
@@ -160,7 +159,7 @@ def count_only_run(
     part: PartialSearch, told: RunResult, progress: Progress | None, news: OutcomeCallback | None
 ) -> None:
     """Count the only run of a scenario without open choices."""
-    come_to = summarize_outcome(Verdict(told.history, monitor=told.monitor))
+    come_to = summarize_outcome(told.verdict())
     part.tally.accounts.add(told.monitor)
     part.tally.count(come_to, OutcomeCount(1, ExampleSchedule.of({}, told.history), 0))
     part.beyond = []
@@ -256,7 +255,7 @@ def _join(
 def _count_default_run(work: CheckJob, tally: Tally) -> None:
     """Count the run without deviations, so that no branch is explored only to shorten a schedule for its outcome."""
     told = work.run({})
-    come_to = summarize_outcome(Verdict(told.history, monitor=told.monitor))
+    come_to = summarize_outcome(told.verdict())
     tally.accounts.add(told.monitor)
     tally.count(come_to, OutcomeCount(1, ExampleSchedule.of({}, told.history), 0))
 
@@ -283,7 +282,7 @@ def _runs_of(work: CheckJob, leaf: Leaf) -> Iterator[dict[str, int]]:
 def _show(work: CheckJob, tally: Tally, choices: dict[str, int], least: int) -> None:
     """Count the run of these choices if its outcome has a new aspect."""
     told = work.run(choices)
-    come_to = summarize_outcome(Verdict(told.history, monitor=told.monitor))
+    come_to = summarize_outcome(told.verdict())
     tally.accounts.add(told.monitor)
     if not tally.shortest.keys() >= set(split_outcome(come_to)):
         tally.count(come_to, OutcomeCount(1, ExampleSchedule.of(choices, told.history), least))

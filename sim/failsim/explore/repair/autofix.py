@@ -112,7 +112,7 @@ def find_correction(text: str, rehearse: Rehearse, policy: Policy | None = None)
     if search.uncertain:  # the corrected text may touch checkpoints that the original did not
         scenario = search.scenarios[best.run.text]
         told = run_scenario(scenario, policy=policy)
-        verdict = Verdict(told.history, monitor=told.monitor, uncertainty=judge_run(told, scenario, policy))
+        verdict = told.verdict(judge_run(told, scenario, policy))
     return Correction(best.run.text, verdict, best.summary, search.refusal(best))
 
 

@@ -41,14 +41,14 @@ class Baseline:
         policy = policy or self.policy
         told = run_scenario(changed, policy=policy, until=self.until, source=PinnedSource(self.taken))
         uncertainty = judge_alternatives(told, changed, policy, self.until)
-        return Trial(self.verdict, Verdict(told.history, monitor=told.monitor, uncertainty=uncertainty))
+        return Trial(self.verdict, told.verdict(uncertainty))
 
 
 def run_baseline(
     scenario: Scenario, *, seed: int | None = None, policy: Policy | None = None, until: int | None = None
 ) -> Baseline:
     told = run_scenario(scenario, seed=seed, policy=policy, until=until)
-    return Baseline(Verdict(told.history, monitor=told.monitor), told.taken, policy, until)
+    return Baseline(told.verdict(), told.taken, policy, until)
 
 
 class Trial:

@@ -118,14 +118,14 @@ def list_texts(scenario: Scenario) -> Iterator[str]:
 
 def judge_alternatives(told: RunResult, scenario: Scenario, policy: Policy | None, until: int | None) -> Uncertainty:
     """Repeat a run with the same choices on each other variant, and compare the results."""
-    verdict = Verdict(told.history, monitor=told.monitor)
+    verdict = told.verdict()
     own, *others = list_variants(scenario, [verdict])
     if not others:
         return CERTAIN
     results = [(own.facts, summarize_run(verdict))]
     for each in others:
         again = run_scenario(each.apply(scenario), policy=policy, until=until, source=PinnedSource(told.taken))
-        results.append((each.facts, summarize_run(Verdict(again.history, monitor=again.monitor))))
+        results.append((each.facts, summarize_run(again.verdict())))
     return compare(results)
 
 
@@ -135,7 +135,7 @@ def judge_run(
     """Everything that is uncertain about a run: the alternatives, and a guessed cluster."""
     if not (scenario.assumed_checkpoints or scenario.inferred):
         return CERTAIN
-    passed = Verdict(told.history, monitor=told.monitor).passed
+    passed = told.verdict().passed
     found = judge_alternatives(told, scenario, policy, until)
     return found.guessed(scenario.inferred, scenario.init_command, passed=passed)
 

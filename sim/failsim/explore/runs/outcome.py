@@ -89,7 +89,7 @@ class SweepJob(msgspec.Struct, frozen=True):
         try:
             told = self.told(seed)
             uncertainty = judge_run(told, self.scenario, self.policy, self.until)
-            verdict = Verdict(told.history, monitor=told.monitor, uncertainty=uncertainty)
+            verdict = told.verdict(uncertainty)
             return summarize_outcome(verdict), verdict.unresolved if self.scenario.scripted else uncertainty.unresolved
         except AssertionError as broken:
             return Outcome(failures=(f"{BUG}: {broken}",)), ()

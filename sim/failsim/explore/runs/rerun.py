@@ -18,6 +18,8 @@ from failsim.history.events import AnyEvent, Begin
 from failsim.history.facts import facts_digest
 from failsim.history.jsonl import digest
 from failsim.judge.monitor import Monitor
+from failsim.judge.uncertainty import CERTAIN, Uncertainty
+from failsim.judge.verdict import Verdict
 from failsim.scenario.loader import load
 from failsim.scenario.model import Scenario
 from failsim.simulated.run import start_run
@@ -33,6 +35,9 @@ class RunResult(msgspec.Struct, frozen=True, kw_only=True):
     monitor: Monitor
     taken: dict[str, int]
     departure: str | None = None
+
+    def verdict(self, uncertainty: Uncertainty = CERTAIN) -> Verdict:
+        return Verdict(self.history, monitor=self.monitor, uncertainty=uncertainty)
 
 
 def run_scenario(
