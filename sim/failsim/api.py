@@ -232,7 +232,7 @@ def replay(token: str, scenario: ScenarioOrPath | None = None) -> Run:
     `scenario` replaces the scenario that the token names, for example with an edited copy. Raises `failsim.TokenError`
     or `failsim.ScenarioError`.
     """
-    recipe = decode_token(token)
+    recipe = decode_token(token, scenario if isinstance(scenario, Scenario) else None)
     found = load_recipe_scenario(recipe) if scenario is None else as_scenario(scenario)
     told = replay_recipe(recipe, found)
     same = partial(pack_token, found, told, seed=recipe.seed, policy=recipe.policy, until=recipe.until)

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from functools import partial
+from functools import cached_property, partial
 from pathlib import Path
 
 from msgspec.structs import replace
@@ -25,6 +25,7 @@ from failsim.explore.repair.autofix import Correction, Rehearse, find_correction
 from failsim.explore.risk import accept_stops, list_unmeasured, measure_windows
 from failsim.explore.runs.alternatives import list_variants
 from failsim.explore.runs.deadline import OutOfTimeError, is_out_of_time
+from failsim.explore.runs.rerun import share_default_run
 from failsim.explore.stops import stops_halfway
 from failsim.history.account import STOPPED, Suppression
 from failsim.history.expect import Invariant
@@ -122,8 +123,15 @@ class Procedure:
             harmless=given.harmless,
         )
 
+    @cached_property
+    def own_scenario(self) -> Scenario:
+        """The scenario of the file itself."""
+        return share_default_run(self.scenario(self.data))
+
     def single_run(self, text: str) -> Scenario:
         """The scenario in which a fix is tried."""
+        if text == self.text and not (self.options.every and self.pace):
+            return self.own_scenario
         if self._last_tried is None or self._last_tried[0] != text:  # building one costs a run
             self._last_tried = text, self.scenario(text, single=True)
         return self._last_tried[1]
@@ -166,7 +174,7 @@ class Procedure:
     def check(self) -> ProcedureResult:
         """Run the procedure, or check every schedule, and then try the other owners and the disturbances."""
         given = self.options
-        found = self.scenario(self.data)
+        found = self.own_scenario
         remarks = found.remarks
         checked = self.explore(found) if given.every else None
         verdict = None if given.every else self._run(found)
@@ -208,7 +216,7 @@ class Procedure:
             said += " It is safe in each of these cases."
         return result.with_fix(fixed, said)
 
-    @property
+    @cached_property
     def text(self) -> str:
         return decode_transcript(self.data, self.file, self.cluster.code_page)
 

@@ -10,6 +10,7 @@ Assumed:  a resource that does not state its service runs one with the resource'
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import lru_cache
 
 from failsim.cluster.plan import ClusterPlan, ResourceType
 from failsim.commands.arguments import (
@@ -64,6 +65,7 @@ def is_per_node_sql_service(name: str) -> bool:
     return sql_services.PER_NODE.fullmatch(normalize_service_name(name)) is not None
 
 
+@lru_cache(1024)
 def _is_well_known(name: str) -> bool:
     """Return whether both names of this service are known."""
     return not has_wildcards(name) and find_display_name(name) is not None

@@ -260,7 +260,7 @@ def _witnesses(found: Check) -> Iterator[Verdict]:
     """The shortest run to each fate of a write."""
     shown = (each for writes in found.writes.values() for each in writes.fates.values())
     for token in dict.fromkeys(each.replay for each in (*shown, *found.failing.values()) if each.replay):
-        told = replay_recipe(decode_token(token), found.scenario)
+        told = replay_recipe(decode_token(token, found.scenario), found.scenario)
         yield told.verdict()
 
 

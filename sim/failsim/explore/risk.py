@@ -204,7 +204,7 @@ class _WindowSearch(MergingSearch):
 def _examples(checked: Check) -> list[Verdict]:
     """The shortest run to each failure."""
     tokens = dict.fromkeys(each.replay for each in checked.failing.values() if each.replay)
-    runs = (replay_recipe(decode_token(token), checked.scenario) for token in tokens)
+    runs = (replay_recipe(decode_token(token, checked.scenario), checked.scenario) for token in tokens)
     return [each.verdict() for each in runs]
 
 

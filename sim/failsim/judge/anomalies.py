@@ -124,10 +124,13 @@ class AnomalyState(msgspec.Struct):
 def _holders(monitor: Monitor, resource: str) -> list[str]:
     """The resources whose checkpoints a process reads. Those of a name or an address are read by its dependents."""
     known = monitor.begin.resources
-    passive = {name for name, each in known.items() if each.type in WITHOUT_SETTINGS}
-    if resource in passive and any(resource in each.depends_on for each in known.values()):
+
+    def is_passive(name: str) -> bool:
+        return name in known and known[name].type in WITHOUT_SETTINGS
+
+    if is_passive(resource) and any(resource in each.depends_on for each in known.values()):
         return []
-    return [resource, *(name for name in (known[resource].depends_on if resource in known else ()) if name in passive)]
+    return [resource, *filter(is_passive, known[resource].depends_on if resource in known else ())]
 
 
 def write_group_key(monitor: Monitor, write: int) -> WriteGroupKey:

@@ -11,7 +11,7 @@ Holds:    `PinnedSource(taken)` replays a run, even after the model has changed,
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from hashlib import blake2b
 from typing import Any
 
@@ -53,6 +53,13 @@ class PinnedSource:
         return self.others(name, low, high) if found is None else found
 
 
+def picks_defaults(source: ChoiceSource | None) -> bool:
+    """Return whether a source is known to pick the default of every choice."""
+    if isinstance(source, PinnedSource):
+        return not source.choices and picks_defaults(source.others)
+    return source is None or source is default_choice
+
+
 class Choices:
     """The choices of one run. `taken` lists the non-default ones in order, which is enough to replay the run."""
 
@@ -87,6 +94,10 @@ class Choices:
         """Return a number in [low, high], by default `low`. `drawn` lowers the bound passed to the source."""
         assert low <= high, f"{subject}: {low} > {high}"
         return low if low == high else self._choose(subject, low, high, format_time, drawn)
+
+    def offered(self) -> Iterator[str]:
+        """Yield the name of every choice so far, whether or not it took its default."""
+        return (f"{subject}/{number}" for subject, count in self._counts.items() for number in range(1, count + 1))
 
     def departure(self, pinned: Mapping[str, int]) -> str | None:
         """Describe the first pinned choice that this finished run did not offer, or return None."""

@@ -38,12 +38,9 @@ def _leads_to(world: World, operation: Operation, touched: frozenset[str]) -> fr
 
 def find_tied_with_first(touched: Sequence[frozenset[str]]) -> list[int]:
     """Return the indexes of the footprints that overlap the first one, directly or transitively."""
-    tied, seen = [0], set(touched[0])
-    grown = True
-    while grown:
-        more = [each for each in range(len(touched)) if each not in tied and not seen.isdisjoint(touched[each])]
-        grown = bool(more)
-        tied += more
-        for each in more:
-            seen |= touched[each]
+    tied, seen = {0}, set(touched[0])
+    while more := [each for each in range(len(touched)) if each not in tied and not seen.isdisjoint(touched[each])]:
+        tied.update(more)
+        if len(tied) < len(touched):
+            seen.update(*{touched[each] for each in more})
     return sorted(tied)

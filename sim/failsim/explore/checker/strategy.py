@@ -28,7 +28,7 @@ from failsim.explore.runs.executors import process_pool
 from failsim.explore.runs.open_choices import windows
 from failsim.explore.runs.outcome import Outcome, summarize_outcome
 from failsim.explore.runs.pinned_scenario import build_choices_section
-from failsim.explore.runs.rerun import RunResult, get_run_monitor, run_scenario
+from failsim.explore.runs.rerun import RunResult, collect_result, run_scenario
 from failsim.json_types import JsonObject
 from failsim.judge.monitor import Monitor
 from failsim.scenario.model import Do, May, Scenario
@@ -108,7 +108,7 @@ class CheckJob(Struct, frozen=True):
         run.world.go_on_alone()
         while run.step():
             check_step(run.world)
-        return RunResult(history=tuple(run.end()), monitor=get_run_monitor(run.world), taken=choices.taken)
+        return collect_result(run, run.end())
 
 
 class RunCache:
@@ -134,17 +134,11 @@ class RunCache:
     @cached_property
     def sole(self) -> RunResult | None:
         """The only run of a scenario without open choices; None if it has any, or an assertion fails."""
-        asked = []
-
-        def noted(name: str, low: int, high: int) -> int:
-            asked.append(name)
-            return low
-
         try:
-            told = self._told[frozenset()] = self.work.run({}, noted)
+            told = self.made({})
         except AssertionError:
             return None
-        return None if asked else told
+        return told if told.is_only_run else None
 
 
 class PartialSearch(Struct):

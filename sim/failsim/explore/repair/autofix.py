@@ -13,6 +13,7 @@ from difflib import SequenceMatcher
 from itertools import islice
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
 from failsim.explore.repair.equivalence import TracedRun, collect_changes, find_difference, trace_effects
@@ -26,7 +27,7 @@ from failsim.explore.repair.fix_candidates import (
 )
 from failsim.explore.repair.protected_statements import find_layout_problem
 from failsim.explore.repair.rewrites import enable_what_if
-from failsim.explore.repair.trial import Baseline, Trial, run_baseline
+from failsim.explore.repair.trial import Baseline, Trial
 from failsim.explore.runs.alternatives import judge_run, list_variants
 from failsim.explore.runs.rerun import run_scenario
 from failsim.history.account import WRONG_KEY
@@ -34,7 +35,6 @@ from failsim.history.fates import Cause, Fate
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import MAX_LISTED
 from failsim.scenario.model import Scenario, Script
-from failsim.shells.tracing import record_trace
 from failsim.syntax.yaml_document import ScenarioError
 
 EFFORT = 20_000
@@ -135,13 +135,14 @@ class _Search:
         self.rehearse, self.shell = rehearse, _shell(scenario, rehearse)
         self.scenarios, self.uncertain = {text: scenario}, bool(scenario.assumed_checkpoints or scenario.inferred)
         self.scenario = scenario
-        with record_trace() as records:
-            self.base = run_baseline(scenario, policy=policy)
+        told = run_scenario(scenario, policy=policy, traced=True)
+        self.base = Baseline(told.verdict(), told.taken, policy)
         self.variants = list_variants(scenario, [self.base.verdict])
         others = (self._traced(text, each.apply(scenario), self.base) for each in self.variants[1:])
         first = TracedRun(
-            text, self.base.verdict, trace_effects(scenario, self.base.verdict, records), self.shell != "prose"
+            text, self.base.verdict, trace_effects(scenario, self.base.verdict, told.trace), self.shell != "prose"
         )
+        self._dry_runs: dict[tuple[str, int], list[str] | None] = {}
         self.original = _Version([first, *others], range(text.count("\n") + 1))
         self.seen, self.effort = {text}, EFFORT
         self.rejected: list[str] = []
@@ -240,20 +241,22 @@ class _Search:
                 elif version.losses < start.losses:
                     self.rejected.insert(0, harm)
 
-    def _run(self, text: str | None, base: Baseline) -> TracedRun | None:
+    def _run(self, text: str | None, base: Baseline, *, like: str | None = None) -> TracedRun | None:
+        """`like`: a text that has been run. If it is a script, this one replaces it and no failover follows."""
         self.effort -= len(self.base.verdict.history)
         if text is None:
             return None
         try:
-            self.scenarios[text] = self.rehearse(text)
+            alone = None if like is None else _replace_script(self.scenarios[like], like, text)
+            self.scenarios[text] = alone or self.rehearse(text)
         except ScenarioError:
             return None
         return self._traced(text, self.variants[0].apply(self.scenarios[text]), base)
 
     def _traced(self, text: str, scenario: Scenario, base: Baseline) -> TracedRun:
-        with record_trace() as records:
-            verdict = base.trial(scenario).verdict
-        return TracedRun(text, verdict, trace_effects(scenario, verdict, records), self.shell != "prose")
+        told = base.repeat(scenario, traced=True)
+        verdict = told.verdict()
+        return TracedRun(text, verdict, trace_effects(scenario, verdict, told.trace), self.shell != "prose")
 
     def _harm(self, olds: Sequence[TracedRun], news: Sequence[TracedRun], candidate: FixCandidate) -> str:
         """Why a change is unsafe on some variant; empty if it is safe on all."""
@@ -268,11 +271,17 @@ class _Search:
             return ""
         # A dry run stops nothing, so a loop that waits for the stop would run until the interpreter's limit.
         until = max((each.at for each in old.effects), default=0) + DRY_RUN_MARGIN
-        bounded = Baseline(self.base.verdict, self.base.taken, self.base.policy, until)
-        before, after = (self._run(enable_what_if(each.text), bounded) for each in (old, new))
-        if before is not None and (after is None or collect_changes(after) != collect_changes(before)):
+        if (before := self._dry_run(old.text, until)) is not None and self._dry_run(new.text, until) != before:
             return "the script would behave differently with -WhatIf"
         return ""
+
+    def _dry_run(self, text: str, until: int) -> list[str] | None:
+        """The changes that a text makes with -WhatIf; None if it cannot be run that way."""
+        if (text, until) not in self._dry_runs:
+            bounded = Baseline(self.base.verdict, self.base.taken, self.base.policy, until)
+            run = self._run(enable_what_if(text), bounded, like=text)
+            self._dry_runs[text, until] = None if run is None else collect_changes(run)
+        return self._dry_runs[text, until]
 
 
 def _shell(scenario: Scenario, rehearse: Rehearse) -> str:
@@ -284,6 +293,14 @@ def _shell(scenario: Scenario, rehearse: Rehearse) -> str:
     except ScenarioError:
         return "prose"
     return shells.pop() if len(shells) == 1 else "prose"
+
+
+def _replace_script(scenario: Scenario, old: str, new: str) -> Scenario | None:
+    """The scenario that runs only the `new` text; None unless its first step is the `old` text as a script."""
+    step = scenario.steps[0]
+    if not isinstance(step.act, Script) or step.act.text != old:
+        return None
+    return replace(scenario, steps=(replace(step, act=replace(step.act, text=new)),), text="")
 
 
 def _origins(old: Sequence[str], new: Sequence[str], changed: int) -> list[int]:

@@ -15,7 +15,7 @@ from failsim.checkpoint.policy import Policy
 from failsim.driver.core.choices import PinnedSource
 from failsim.explore.runs.alternatives import judge_alternatives
 from failsim.explore.runs.deadline import require_time
-from failsim.explore.runs.rerun import run_scenario
+from failsim.explore.runs.rerun import RunResult, run_scenario
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.write_record import ONLINE
 from failsim.scenario.model import Scenario
@@ -37,11 +37,14 @@ class Baseline:
 
         Raises OutOfTimeError after the command's time limit.
         """
+        told = self.repeat(changed, policy)
+        return Trial(self.verdict, told.verdict(judge_alternatives(told, changed, policy or self.policy, self.until)))
+
+    def repeat(self, changed: Scenario, policy: Policy | None = None, *, traced: bool = False) -> RunResult:
+        """Return the run of `trial`, without its alternatives."""
         require_time()
-        policy = policy or self.policy
-        told = run_scenario(changed, policy=policy, until=self.until, source=PinnedSource(self.taken))
-        uncertainty = judge_alternatives(told, changed, policy, self.until)
-        return Trial(self.verdict, told.verdict(uncertainty))
+        source = PinnedSource(self.taken)
+        return run_scenario(changed, policy=policy or self.policy, until=self.until, source=source, traced=traced)
 
 
 def run_baseline(

@@ -5,14 +5,17 @@ Holds:   `departure` is None only if the same events happen at the same times. O
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import nullcontext
+from functools import partial
 from pathlib import Path, PureWindowsPath
 
 import msgspec
 
 from failsim.checkpoint.policy import Policy
-from failsim.driver.core.choices import ChoiceSource, PinnedSource
+from failsim.driver.core.choices import ChoiceSource, PinnedSource, picks_defaults
 from failsim.driver.core.world import World
+from failsim.driver.run import ActiveRun
 from failsim.explore.runs.token import ReplayRecipe, TokenError, encode_token
 from failsim.history.events import AnyEvent, Begin
 from failsim.history.facts import facts_digest
@@ -22,22 +25,37 @@ from failsim.judge.uncertainty import CERTAIN, Uncertainty
 from failsim.judge.verdict import Verdict
 from failsim.scenario.loader import load
 from failsim.scenario.model import Scenario
+from failsim.shells.tracing import TraceRecord, record_trace
 from failsim.simulated.run import start_run
+
+_SHARED = "shared_runs"
 
 
 class RunResult(msgspec.Struct, frozen=True, kw_only=True):
     """A finished run: its history, the monitor that judged it, and its non-default choices (`taken`).
 
-    `departure`: where it diverged from the pinned choices.
+    `departure`: where it diverged from the pinned choices. `is_only_run`: the scenario left no choice open.
+    `trace`: everything that its scripts did, if that was recorded.
     """
 
     history: tuple[AnyEvent, ...]
     monitor: Monitor
     taken: dict[str, int]
     departure: str | None = None
+    is_only_run: bool = False
+    trace: Sequence[TraceRecord] = ()
 
     def verdict(self, uncertainty: Uncertainty = CERTAIN) -> Verdict:
         return Verdict(self.history, monitor=self.monitor, uncertainty=uncertainty)
+
+
+def share_default_run(scenario: Scenario) -> Scenario:
+    """Make `run_scenario` simulate this scenario's default run only once, and keep it as long as the scenario.
+
+    The check, the report and the search for a fix all need that run. A changed copy of the scenario shares nothing.
+    """
+    vars(scenario).setdefault(_SHARED, {})
+    return scenario
 
 
 def run_scenario(
@@ -49,16 +67,43 @@ def run_scenario(
     source: ChoiceSource | None = None,
     pinned: Mapping[str, int] | None = None,
     naive: bool = False,
+    traced: bool = False,
 ) -> RunResult:
     """Run the scenario to its end. `pinned`: the choices expected from `source`, by default the scenario's own."""
-    running = start_run(scenario, seed=seed, policy=policy, until=until, source=source, naive=naive, ledger=Monitor)
-    history = running.finish()
-    choices = running.world.choices
+    start = partial(start_run, scenario, seed=seed, policy=policy, until=until, source=source, naive=naive)
+    shared: dict[object, RunResult] | None = vars(scenario).get(_SHARED)
+    if shared is None or seed is not None or naive or pinned or scenario.choices or not picks_defaults(source):
+        return _finish(start, pinned, traced=traced)
+    key = policy or scenario.cluster.policy, until
+    if key not in shared:
+        shared[key] = _finish(start, None, traced=True)
+    return shared[key]
+
+
+def _finish(start: Callable[..., ActiveRun], pinned: Mapping[str, int] | None, *, traced: bool) -> RunResult:
+    with record_trace() if traced else nullcontext(list[TraceRecord]()) as trace:
+        running = start(ledger=Monitor)
+        history = running.finish()
+    scenario, choices = running.scenario, running.world.choices
     departure = choices.departure(scenario.choices if pinned is None else pinned)
     if departure is None and pinned is None:
         late = next((name for name in running.missed if name in scenario.choices), None)
         departure = late and f"choice '{late}' comes after the end of the run"
-    return RunResult(history=history, monitor=get_run_monitor(running.world), taken=choices.taken, departure=departure)
+    return collect_result(running, history, departure, trace)
+
+
+def collect_result(
+    ended: ActiveRun, history: Sequence[AnyEvent], departure: str | None = None, trace: Sequence[TraceRecord] = ()
+) -> RunResult:
+    choices = ended.world.choices
+    return RunResult(
+        history=tuple(history),
+        monitor=get_run_monitor(ended.world),
+        taken=choices.taken,
+        departure=departure,
+        is_only_run=all(name in ended.scenario.choices for name in choices.offered()),
+        trace=trace,
+    )
 
 
 def get_run_monitor(world: World) -> Monitor:

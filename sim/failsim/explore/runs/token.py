@@ -104,17 +104,21 @@ def encode_token(recipe: ReplayRecipe) -> str:
     return f"{VERSION}-{_letters(_checksum(data) + data)}"
 
 
-def decode_token(token: str) -> ReplayRecipe:
-    """Decode a token, ignoring white space. Raises TokenError."""
+def decode_token(token: str, known: Scenario | None = None) -> ReplayRecipe:
+    """Decode a token, ignoring white space. If it contains the `known` scenario, that is not parsed again.
+
+    Raises TokenError.
+    """
     body = _body("".join(token.split()))
     names = body.names.split("\n") if body.names else []
     if len(names) != len(body.numbers):
         raise TokenError("the replay token is damaged; copy the whole token")
+    is_known = known is not None and bool(body.packed) and body.packed == pack_scenario(known)
     try:
         return ReplayRecipe(
             file=body.file,
             sha256=body.sha256.hex(),
-            scenario=unpack_scenario(body.packed) if body.packed else None,
+            scenario=known if is_known else unpack_scenario(body.packed) if body.packed else None,
             policy=None if body.policy is None else Policy(body.policy),
             until=body.until,
             profile=None if body.profile is None else Profile(body.profile),

@@ -1,0 +1,94 @@
+"""The default run of a procedure is simulated once, and sharing it changes no result."""
+
+from __future__ import annotations
+
+import pytest
+from msgspec.structs import replace
+
+import failsim
+from failsim import procedure_check
+from failsim.checkpoint.policy import Policy
+from failsim.driver.core.choices import PinnedSource, SeededSource
+from failsim.driver.run import ActiveRun
+from failsim.explore.runs.rerun import run_scenario, share_default_run
+from failsim.explore.runs.token import decode_token
+from failsim.procedure_check import ProcedureOptions, check_procedure
+
+CLUSTER = r"""
+scenario: Two nodes
+cluster:
+  nodes: [A, B]
+  groups:
+    G: {resources: {App: {checkpoints: ['SOFTWARE\App']}}}
+registry:
+  all:
+    HKLM\SOFTWARE\App: {Port: 80}
+"""
+LOSING = "Stop-ClusterResource App\nSet-ItemProperty HKLM:\\SOFTWARE\\App Port 81\nStart-ClusterResource App\n"
+
+
+def paced():
+    return failsim.runbook("a.ps1", failsim.loads(CLUSTER), text=LOSING, pace="5s-10min")
+
+
+def test_default_run_is_shared():
+    scenario = share_default_run(paced())
+    first = run_scenario(scenario)
+    assert run_scenario(scenario, policy=scenario.cluster.policy, source=PinnedSource({}), traced=True) is first
+    assert first.trace == run_scenario(paced(), traced=True).trace != []
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        {"seed": 1},
+        {"until": 1},
+        {"naive": True},
+        {"policy": Policy.MERGE},
+        {"source": PinnedSource({"step/2/1": 9_000_000})},
+        {"source": PinnedSource({}, SeededSource(1))},
+        {"pinned": {"step/9/1": 1}},
+    ],
+)
+def test_other_runs_are_not_shared(options):
+    scenario = share_default_run(paced())
+    default, other = run_scenario(scenario), run_scenario(scenario, **options)
+    expected = run_scenario(paced(), **options)
+    assert other is not default
+    assert (other.history, other.departure) == (expected.history, expected.departure)
+    assert run_scenario(scenario) is default
+
+
+def test_changed_copy_shares_nothing():
+    scenario = share_default_run(paced())
+    whole = run_scenario(scenario)
+    assert len(run_scenario(replace(scenario, steps=scenario.steps[:1])).history) < len(whole.history)
+
+
+def test_token_reuses_only_the_scenario_that_it_contains():
+    scenario = paced()
+    token = failsim.run(scenario).replay
+    assert decode_token(token, scenario).scenario is scenario
+    assert decode_token(token, failsim.loads(CLUSTER)).scenario.text == scenario.text
+
+
+@pytest.mark.parametrize("every", [False, True])
+def test_procedure_is_simulated_once_with_the_same_result(every, monkeypatch):
+    simulated, start = [], ActiveRun.__init__
+
+    def counting(self, scenario, **options):
+        simulated.append(scenario)
+        start(self, scenario, **options)
+
+    def check():
+        options = ProcedureOptions(every=every)
+        result = check_procedure("a.ps1", failsim.loads(CLUSTER), options, text=LOSING.encode(), recommend=True)
+        return result.findings(), result.fix.text, sum(each.text == result.scenario.text for each in simulated), result
+
+    monkeypatch.setattr(ActiveRun, "__init__", counting)
+    findings, fixed, runs, result = check()
+    assert runs == 1
+    monkeypatch.setattr(procedure_check, "share_default_run", lambda scenario: scenario)
+    *expected, _, unshared = check()
+    assert [findings, fixed] == expected
+    assert result.to_json() == unshared.to_json()
