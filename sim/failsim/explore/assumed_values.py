@@ -23,7 +23,7 @@ from failsim.registry import EMPTY, KeyPath, Type, Value, as_typed
 from failsim.scenario.model import Scenario
 from failsim.sql_server.instance import PRODUCT_KEY, SERVICES_KEY
 from failsim.sql_server.settings import PARAMETERS, SETTINGS, mentioned_parameters, read_startup_parameters, setting_at
-from failsim.syntax.yaml_document import compose
+from failsim.syntax.yaml_document import parse_to_data
 from failsim.syntax.yaml_writer import write
 
 ValuePlace = tuple[KeyPath, str]
@@ -47,14 +47,15 @@ def with_values_to_change(cluster: Scenario, build: Callable[[Scenario], Scenari
     if not cluster.assumed_values.keys:
         return cluster
     defaults = _defaults(cluster)
+    without_text = replace(cluster, text="")  # a trial needs no replay token, so it needs no YAML
 
     def run(values: StartingValues) -> Verdict:
-        return _run(build(_starting_with(cluster, values)))
+        return _run(build(_starting_with(without_text, values)))
 
     def other(places: Iterable[ValuePlace]) -> StartingValues:
         return {place: _other_value(cluster, place, defaults[place]) for place in places}
 
-    scenario = build(cluster)
+    scenario = build(without_text)
     plain = _run(scenario)
     text = "\n".join(list_texts(scenario))
     found = _values_to_remove(cluster, text, plain, run)
@@ -229,7 +230,7 @@ def _starting_with(cluster: Scenario, values: StartingValues) -> Scenario:
 
 def _with_stated(cluster: Scenario, stated: Mapping[KeyPath, Mapping[str, object]]) -> str:
     """The cluster file with these values added for all nodes."""
-    document = compose(cluster.text.encode("utf-8", "surrogatepass"), cluster.file).data()
+    document = parse_to_data(cluster.text, cluster.file)
     section = document["registry"] = document.get("registry") or {}
     listed = section["all"] = section.get("all") or {}
     for key, values in stated.items():

@@ -31,7 +31,7 @@ from failsim.judge.wording import MOVES
 from failsim.scenario.loader import loads
 from failsim.scenario.model import Do, Fault, FaultKind, May, Scenario, Script
 from failsim.scenario.times import format_time
-from failsim.syntax.yaml_document import compose
+from failsim.syntax.yaml_document import parse_to_data
 from failsim.syntax.yaml_writer import write
 
 RESTART = 5 * MINUTE
@@ -55,7 +55,7 @@ def disturbed_scenarios(scenario: Scenario, policy: Policy | None = None) -> Ite
 
 def _written(text: str, scenario: Scenario) -> Scenario:
     """Rebuild the scenario from YAML text, which gives shorter tokens. The steps keep their original locations."""
-    document = compose(text.encode("utf-8", "surrogatepass"), "").data()
+    document = parse_to_data(text, "")
     act, expect = scenario.may[0].act, scenario.expect
     if isinstance(act, Do):
         entry = {"do": act.commands[0].text}

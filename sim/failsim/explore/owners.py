@@ -29,7 +29,7 @@ from failsim.judge.wording import format_line_ranges, join_with_and
 from failsim.registry import physical
 from failsim.scenario.model import Scenario, Script
 from failsim.syntax.quoting import TargetShell, quote_powershell
-from failsim.syntax.yaml_document import compose
+from failsim.syntax.yaml_document import parse_to_data
 from failsim.syntax.yaml_writer import write
 
 TRIALS = 4
@@ -98,7 +98,7 @@ def with_owner(cluster: Scenario, role: str, node: str) -> Scenario:
                 tree = tree.with_key(key, image)
     text = ""
     if cluster.text and tree is before:
-        document = compose(cluster.text.encode("utf-8", "surrogatepass"), cluster.file).data()
+        document = parse_to_data(cluster.text, cluster.file)
         groups = document["cluster"].setdefault("groups", {})
         groups[role] = {**(groups.get(role) or {}), "owner": node}
         text = write({key: value for key, value in document.items() if key != "about"})

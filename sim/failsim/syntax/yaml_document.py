@@ -12,6 +12,7 @@ from __future__ import annotations
 import difflib
 import re
 from collections.abc import Iterable
+from functools import lru_cache
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -145,8 +146,14 @@ def _missing_file_hint(path: Path, suffixes: tuple[str, ...]) -> str:
     return f"; did you mean '{names[close[0]]}'?" if close else "; check the path"
 
 
+def parse_to_data(text: str, file: str) -> Any:
+    """Parse a YAML text into plain data that the caller may change and write again. Raises ScenarioError."""
+    return compose(text.encode("utf-8", "surrogatepass"), file).data()
+
+
+@lru_cache(2)  # a cluster file, and the latest scenario that was derived from it
 def compose(data: bytes, file: str) -> YamlNode:
-    """Parse a YAML document and return its root node. Raises ScenarioError."""
+    """Parse a YAML document and return its root node, which is shared: do not change it. Raises ScenarioError."""
     if data.startswith((b"\xff\xfe", b"\xfe\xff")) or b"\0" in data[:2]:
         raise ScenarioError(
             file, 1, 1, "the file is UTF-16 (the default for '>' in Windows PowerShell); save it as UTF-8"
