@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING
 from failsim.explore import check, lossmap, sweep
 from failsim.json_types import JsonObject
 from failsim.judge.verdict import Verdict
+from failsim.judge.wording import RESULT_WORDS, format_count
 from failsim.scenario.model import Fault, Scenario
 from failsim.scenario.times import to_microseconds
 
@@ -70,7 +71,7 @@ class Check(check.Check, frozen=True, kw_only=True):
         return outcome_shares(_counted(self.to_json()), ax, unit="timing", title=self.scenario.title)
 
     def __repr__(self) -> str:
-        count = _many(self.schedules, "schedule")
+        count = format_count(self.schedules, "schedule")
         return _summary(self, f"check of {_name(self.scenario)}", count, _fates(self.writes))
 
     def _repr_html_(self) -> str:
@@ -94,7 +95,7 @@ class Sweep(sweep.Sweep, frozen=True, kw_only=True):
         return outcome_shares(self.to_json()["writes"], ax, title=self.scenario.title)
 
     def __repr__(self) -> str:
-        return _summary(self, f"sweep of {_name(self.scenario)}", _many(self.seeds, "run"), _fates(self.writes))
+        return _summary(self, f"sweep of {_name(self.scenario)}", format_count(self.seeds, "run"), _fates(self.writes))
 
     def _repr_html_(self) -> str:
         from failsim.report.notebook import render_sweep as shown  # noqa: PLC0415 - for notebooks
@@ -183,10 +184,6 @@ def _name(scenario: Scenario) -> str:
     return repr(scenario.file or scenario.title)
 
 
-def _many(count: int, what: str) -> str:
-    return f"{count:,} {what}" if count == 1 else f"{count:,} {what}s"
-
-
 def _fates(writes: Mapping[str, check.CheckedWrites] | Mapping[str, sweep.SweptWrites]) -> str:
     return _first_few(f"{label} {' or '.join(each.fates) or 'makes no write'}" for label, each in writes.items())
 
@@ -200,5 +197,4 @@ def _summary(result: Run | Check | Sweep | LossMap, subject: str, *details: str)
     """Build a one-line repr. An inconclusive result shows its first reason instead of the details."""
     if result.passed is None:
         details = (_first_few((shorten(each, 120, placeholder="...") for each in result.reasons), 1),)
-    word = {True: "PASS", False: "FAIL", None: "INCONCLUSIVE"}[result.passed]
-    return f"<{subject}: {'; '.join(filter(None, (word, *details)))}>"
+    return f"<{subject}: {'; '.join(filter(None, (RESULT_WORDS[result.passed], *details)))}>"

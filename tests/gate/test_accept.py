@@ -10,9 +10,9 @@ from rich.console import Console
 
 import failsim
 from failsim.gate.accept import accept
+from failsim.judge.wording import RESULT_WORDS
 from failsim.procedure_check import Procedure, ProcedureOptions
 from failsim.procedure_result import ProcedureResult
-from failsim.report.summary import RESULT_WORDS
 from failsim.scenario.loader import loads
 from failsim.scenario.model import Scenario
 from failsim.shells.markers import find_suppressions

@@ -10,6 +10,7 @@ import click
 
 from failsim.cli import options
 from failsim.cli.exit_codes import fail
+from failsim.judge.wording import format_count
 from failsim.report.terminal import console, make_printable, print_paragraph
 from failsim.syntax.yaml_document import compose, did_you_mean, quoted
 
@@ -102,4 +103,4 @@ def _copy(files: dict[str, bytes], folder: Path) -> None:
     except OSError as error:
         fail(f"{error.filename or folder}: cannot copy the examples ({error.strerror}); choose another folder")
     same = f" ({len(files) - len(new)} already up to date)" if len(new) < len(files) else ""
-    print_paragraph(console(), f"Copied {len(new)} file{'' if len(new) == 1 else 's'} to {folder}{same}")
+    print_paragraph(console(), f"Copied {format_count(len(new), 'file')} to {folder}{same}")

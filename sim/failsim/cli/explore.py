@@ -24,13 +24,13 @@ from failsim.explore.runs.outcome import Outcome
 from failsim.explore.sampling.journal import JournalError
 from failsim.explore.sweep import SweepError
 from failsim.judge.result import decide, exit_code
+from failsim.judge.wording import format_count
 from failsim.report.blame_result import find_masked_writes, show_blame
 from failsim.report.check_result import EVERY_TIMING, show_check
 from failsim.report.exploration_summary import show_conclusion
 from failsim.report.lossmap import fates_by_label, show_map
 from failsim.report.page import exploration
 from failsim.report.progress import progress_bar, search_progress
-from failsim.report.summary import format_count
 from failsim.report.sweep_result import show_sweep
 from failsim.report.terminal import console
 from failsim.scenario.model import Scenario

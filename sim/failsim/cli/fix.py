@@ -17,6 +17,7 @@ from failsim.cli.output import write
 from failsim.explore.repair.autofix import Correction, get_procedure_shell
 from failsim.judge.verdict import Verdict
 from failsim.judge.warnings import warn_of_wrong_cluster
+from failsim.judge.wording import RESULT_WORDS
 from failsim.overwrite_guard import check_output
 from failsim.procedure.load import taken_for_talk
 from failsim.procedure_check import Procedure
@@ -26,7 +27,6 @@ from failsim.report.findings import NOT_DECIDED, NOT_REACHED, NOT_RUN, WARNING, 
 from failsim.report.formats.lines import format_finding_lines
 from failsim.report.ignored_sentences import drop_unresolved, ignored_as_lines
 from failsim.report.result_lines import summarize_check, summarize_procedure
-from failsim.report.summary import RESULT_WORDS
 from failsim.syntax.procedure_file import ProcedureFile, read_procedure_file
 from failsim.syntax.yaml_document import escape_to_one_line
 

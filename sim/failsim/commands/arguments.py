@@ -66,6 +66,11 @@ class Word(msgspec.Struct, frozen=True):
     bare: bool = True
 
 
+def split_list(word: Word) -> list[Word]:
+    """Return the entries of a list: `1,2,0xff`."""
+    return [Word(part.strip(), word.offset) for part in word.text.split(",") if part.strip()]
+
+
 LOCALHOST_NAMES = (".", "localhost", "127.0.0.1", "::1")
 
 

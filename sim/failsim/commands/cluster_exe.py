@@ -41,6 +41,7 @@ from failsim.commands.arguments import (
     parse_number,
     resolve_name,
     show,
+    split_list,
 )
 from failsim.commands.requests import (
     FOREVER,
@@ -387,16 +388,12 @@ def _assignment(word: Word, known: dict[str, str], kind: str, *, others: bool) -
     return name or typed, made(msgspec.structs.replace(value, text=plain))
 
 
-def _parts(word: Word) -> list[Word]:
-    return [Word(part.strip(), word.offset) for part in word.text.split(",") if part.strip()]
-
-
 FORMATS: dict[str, Callable[[Word], Value]] = {
-    "binary": lambda word: Value.binary(bytes(parse_number(part, 0, 255, "a byte") for part in _parts(word))),
+    "binary": lambda word: Value.binary(bytes(parse_number(part, 0, 255, "a byte") for part in split_list(word))),
     "dword": lambda word: Value.dword(parse_number(word, 0, 2**32 - 1, "a DWORD")),
     **dict.fromkeys(("str", "string"), lambda word: Value.sz(word.text)),
     **dict.fromkeys(("expandstr", "expandstring"), lambda word: Value.expand_sz(word.text)),
-    **dict.fromkeys(("multistr", "multistring"), lambda word: Value.multi_sz([part.text for part in _parts(word)])),
+    **dict.fromkeys(("multistr", "multistring"), lambda word: Value.multi_sz([part.text for part in split_list(word)])),
     "ularge": lambda word: Value.qword(parse_number(word, 0, 2**64 - 1, "a ULARGE")),
 }
 """`Name=Value[,Value]:Format` (TechNet cc776201, with the abbreviations of its examples; `str` is assumed)."""
@@ -532,7 +529,7 @@ def _default(name: Word | None, switches: Switches, default: ParsedSwitch, names
         raise CommandError(f"/usedefault requires a resource and a property, as in {right}", default.offset)
     resource, common = resolve_name(name, names.resources, "resource"), switch.name == "/properties"
     known = {**COMMON, **IGNORED_PROPERTIES} if common else PRIVATE
-    values = tuple((find_name(each.text, known) or each.text, None) for each in _parts(switch.value))
+    values = tuple((find_name(each.text, known) or each.text, None) for each in split_list(switch.value))
     return SetParameters(resource, values, common)
 
 

@@ -50,6 +50,7 @@ from failsim.commands.arguments import (
     parse_target,
     resolve_name,
     show,
+    split_list,
 )
 from failsim.commands.binding import Argument, bind
 from failsim.commands.cluster_exe import parse_new_name, parse_property_value, resolve_resource_type
@@ -555,7 +556,7 @@ def _columns(calls: Sequence[_Call], names: ClusterNames) -> Request:
         )
     given = _given(source)
     columns = []
-    for each in (part for argument in table.arguments for part in _parts(_word(argument))):
+    for each in (part for argument in table.arguments for part in split_list(_word(argument))):
         column = find_name(each.text, NODE_PROPERTIES)
         if column is None:
             nearest = hint(each.text, NODE_PROPERTIES)
@@ -589,7 +590,7 @@ def _owners(name: str, verb: str, given: Given, names: ClusterNames) -> Request:
     if verb == "Get":
         return OnGroup(GroupVerb.OWNERS, group) if resource is None else OnResource(ResourceVerb.OWNERS, resource)
     word = _required(name, given, "Owners")
-    nodes = tuple(dict.fromkeys(resolve_name(each, names.nodes, "node") for each in _parts(word)))
+    nodes = tuple(dict.fromkeys(resolve_name(each, names.nodes, "node") for each in split_list(word)))
     if resource is not None:
         if not nodes:
             raise CommandError("a resource must have at least one possible owner; add a node to -Owners", word.offset)
@@ -650,7 +651,9 @@ def _event_log(given: Given, names: ClusterNames) -> ReadEventLog:
         raise CommandError(
             f"event log {show(log.text)} is not simulated; cluster events are in the System log", log.offset
         )
-    nodes = tuple(resolve_name(each, names.nodes, "node") for each in _parts(given.get("ComputerName", Word("", 0))))
+    nodes = tuple(
+        resolve_name(each, names.nodes, "node") for each in split_list(given.get("ComputerName", Word("", 0)))
+    )
     newest = parse_number(given["Newest"], 1, 10**6, "-Newest") if "Newest" in given else None
     return ReadEventLog(nodes, newest)
 
@@ -784,14 +787,9 @@ def _data(given: Given) -> Value:
         case Type.QWORD:
             return Value.qword(parse_number(word, 0, 2**64 - 1, "a QWord"))
         case Type.BINARY:
-            return Value.binary(bytes(parse_number(each, 0, 255, "a byte") for each in _parts(word)))
+            return Value.binary(bytes(parse_number(each, 0, 255, "a byte") for each in split_list(word)))
         case Type.MULTI_SZ:
-            return Value.multi_sz([each.text for each in _parts(word) if each.text])
+            return Value.multi_sz([each.text for each in split_list(word) if each.text])
         case Type.EXPAND_SZ:
             return Value.expand_sz(word.text)
     return Value.sz(word.text)
-
-
-def _parts(word: Word) -> list[Word]:
-    """Return the entries of a list: `1,2,0xff`."""
-    return [Word(part.strip(), word.offset) for part in word.text.split(",") if part.strip()]

@@ -89,7 +89,7 @@ def join_continued_lines(text: str) -> Iterator[SourceLine]:
         if PROMPT.match(whole) and every[number : number + 1] != [] and every[number].startswith(">>"):
             whole += " " if whole.rstrip().endswith(("|", ",")) else "\n"
             continue
-        if _BLOCK.match(whole) and _open(whole) > 0:
+        if _BLOCK.match(whole) and count_open_braces(whole) > 0:
             whole += "\n"
             continue
         if whole.strip():
@@ -162,7 +162,7 @@ def is_command_line(line: SourceLine) -> bool:
     return parse_command_name(line) in (*PROGRAMS, *_STARTS, *CONSOLE_COMMANDS) or _CMDLET.match(line.value) is not None
 
 
-def _open(text: str) -> int:
+def count_open_braces(text: str) -> int:
     """Return the number of unclosed braces."""
     bare = re.sub(r"\"[^\"]*\"|'[^']*'", "", text)
     return bare.count("{") - bare.count("}")

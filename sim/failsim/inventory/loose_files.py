@@ -20,6 +20,7 @@ from failsim.inventory.archive import COLLECT_HINT, Files
 from failsim.inventory.cmdlet_output import Row, is_truncated, parse_rows
 from failsim.inventory.model import ClusterError, Unread, is_same_name
 from failsim.json_types import JsonObject
+from failsim.judge.wording import join_with_and
 from failsim.registry import EMPTY, HiveError, KeyPath, KeyTree, RegTextError, apply_reg, import_reg, read_hive, upcase
 from failsim.registry.files import with_end, without_classes
 from failsim.registry.hive import SIGNATURE
@@ -320,8 +321,8 @@ def read_loose_files(path: str, files: Files, unread: list[Unread]) -> tuple[Jso
         "checkpoints": told.lists_checkpoints,
     }
     if lacking := [what for what in REQUIRED_LISTS if not told_of[what]]:
-        there = _and([what for what in told_of if told_of[what]])
-        commands = _and([f"'{REQUIRED_LISTS[what]} | ConvertTo-Json'" for what in lacking])
+        there = join_with_and([what for what in told_of if told_of[what]])
+        commands = join_with_and([f"'{REQUIRED_LISTS[what]} | ConvertTo-Json'" for what in lacking])
         tells = f"found {there}, but no list of {' or '.join(lacking)}" if there else "no cluster data found"
         more = f"add the output of {commands}, or " if there else ""
         if meant := [each for each in others if any(what[:-1] in each.file.lower() for what in lacking)]:
@@ -401,7 +402,3 @@ def _letters(text: str) -> str:
 
 def format_error_line(error: Exception) -> str:
     return " ".join(str(error).split()) or type(error).__name__
-
-
-def _and(names: list[str]) -> str:
-    return " and ".join([", ".join(names[:-1]), names[-1]] if len(names) > 2 else names)

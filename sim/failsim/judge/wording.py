@@ -1,4 +1,4 @@
-"""Formatting that all explanations and reports share: times, registry paths and lists of names."""
+"""Formatting that all explanations and reports share: times, counts, registry paths and lists of names."""
 
 from __future__ import annotations
 
@@ -14,6 +14,13 @@ MOVES = "somebody moves "
 """The start of the JSON key of a disturbance that moves a role."""
 
 DEFAULT_TIMING = "the default timing (as in 'failsim run')"
+
+RESULT_WORDS = {True: "PASS", False: "FAIL", None: "INCONCLUSIVE"}
+
+
+def format_count(number: int, noun: str) -> str:
+    """A number with its noun, such as `1 line` or `1,200 lines`."""
+    return f"{number:,} {noun}{'s' * (number != 1)}"
 
 
 def format_clock(at: int) -> str:

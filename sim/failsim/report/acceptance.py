@@ -12,9 +12,9 @@ from failsim.history.account import Suppression, find_suppression
 from failsim.json_types import JsonObject
 from failsim.judge.result import Result
 from failsim.judge.verdict import Verdict
+from failsim.judge.wording import format_count
 from failsim.report.file_report import Suppressed
 from failsim.report.findings import NOT_REACHED, WARNING, LineFinding, findings
-from failsim.report.summary import format_count
 
 WARNINGS = (WARNING, NOT_REACHED)
 """The values of `LineFinding.rule` that fail only with `--strict`."""

@@ -5,8 +5,8 @@ from __future__ import annotations
 from rich.console import Console
 
 from failsim.inventory.audit import FAILING, Audit, Coverage, Finding, Kind
+from failsim.judge.wording import format_count
 from failsim.registry import Value, as_typed
-from failsim.report.summary import format_count as counted
 from failsim.report.summary import show_last_line
 from failsim.report.terminal import choose_symbols, print_paragraph, show_command
 
@@ -45,9 +45,9 @@ def decide_audit_result(audit: Audit) -> tuple[bool | None, str]:
     failing = sum(finding.kind in FAILING for finding in audit.findings)
     others = len(audit.findings) - failing
     noun = "finding" if audit.baselined is None else "new finding"
-    parts = [f"{counted(failing, noun)} to fix before the next failover"] if failing else []
+    parts = [f"{format_count(failing, noun)} to fix before the next failover"] if failing else []
     if others:
-        parts.append(f"{counted(others, noun)} to review")
+        parts.append(f"{format_count(others, noun)} to review")
     if audit.inconclusive:
         parts = [*(parts or [f"no {noun}s"]), "the collected data is incomplete or conflicting"]
     elif not parts:
@@ -56,7 +56,7 @@ def decide_audit_result(audit: Audit) -> tuple[bool | None, str]:
             + (" in the keys that were checked" if list_unchecked_items(audit) else "")
         ]
     if audit.baselined:
-        parts.append(f"{counted(len(audit.baselined), 'finding')} in the baseline")
+        parts.append(f"{format_count(len(audit.baselined), 'finding')} in the baseline")
     if audit.fixed:
         parts.append(f"{len(audit.fixed):,} fixed")
     return {0: True, 1: False, 3: None}[audit.exit_code], "; ".join(parts) + "."
@@ -131,7 +131,8 @@ def _show_coverage(audit: Audit, out: Console) -> None:
 
 def _held(keys: list[Coverage]) -> str:
     held = [each for each in keys if each.held]
-    return f"{counted(len(held), 'key')} with {counted(sum(each.values for each in held), 'value')}" if held else "none"
+    values = sum(each.values for each in held)
+    return f"{format_count(len(held), 'key')} with {format_count(values, 'value')}" if held else "none"
 
 
 def _show(finding: Finding, out: Console) -> None:

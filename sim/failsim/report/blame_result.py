@@ -11,8 +11,7 @@ from failsim.json_types import JsonObject
 from failsim.judge.advice import LOSS_FATES
 from failsim.judge.expectations import MASKED
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.judge.wording import DEFAULT_TIMING
-from failsim.report.summary import format_count
+from failsim.judge.wording import DEFAULT_TIMING, format_count
 from failsim.report.terminal import STYLES, choose_symbols, make_printable, print_paragraph, show_command
 
 

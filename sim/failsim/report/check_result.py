@@ -10,9 +10,9 @@ from failsim.history.account import Location
 from failsim.history.expect import Expect
 from failsim.json_types import JsonObject
 from failsim.judge.verdict import Verdict, WriteGroup
-from failsim.judge.wording import DEFAULT_TIMING, describe_choice, format_seconds
+from failsim.judge.wording import DEFAULT_TIMING, describe_choice, format_count, format_seconds
 from failsim.report.exploration_summary import fate_style, is_expected_loss, show_conclusion, show_incomplete
-from failsim.report.summary import ReplayPrinter, format_count
+from failsim.report.summary import ReplayPrinter
 from failsim.report.terminal import choose_symbols, print_paragraph, show_command
 
 Document = JsonObject

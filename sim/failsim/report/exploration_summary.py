@@ -10,7 +10,8 @@ from rich.console import Console
 from failsim.history.account import DISPUTED, GUESSED
 from failsim.history.expect import Expect
 from failsim.history.fates import Fate
-from failsim.report.summary import format_count, show_last_line
+from failsim.judge.wording import format_count
+from failsim.report.summary import show_last_line
 from failsim.report.terminal import STYLES, print_paragraph
 
 Document = Mapping[str, Any]

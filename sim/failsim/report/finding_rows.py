@@ -15,7 +15,7 @@ from failsim.judge.expectations import Subject
 from failsim.judge.rule_ids import UNFINISHED, entry_rule_id
 from failsim.judge.uncertainty import Uncertainty
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import MAX_LISTED
+from failsim.judge.wording import MAX_LISTED, format_line_ranges
 from failsim.report.changes import describe_changes
 from failsim.report.file_report import Suppressed
 from failsim.report.findings import WARNING, LineFinding, locate_finding
@@ -148,8 +148,6 @@ class FindingPrinter:
 def _on_lines(rows: Sequence[FindingRow]) -> str:
     """` on lines 3-5, 8`, or only the first and last if there are many ranges."""
     known = {row.location.main_line for row in rows if row.location is not None}
-    firsts, lasts = ([each for each in sorted(known) if each + side not in known] for side in (-1, 1))
-    spans = [str(first) if first == last else f"{first}-{last}" for first, last in zip(firsts, lasts, strict=True)]
-    if len(spans) > MAX_LISTED:
-        return f" between lines {firsts[0]} and {lasts[-1]}"
-    return f" on line{'s' * (len(known) > 1)} {', '.join(spans)}" if known else ""
+    if sum(each - 1 not in known for each in known) > MAX_LISTED:
+        return f" between lines {min(known)} and {max(known)}"
+    return f" on {format_line_ranges(known)}" if known else ""

@@ -11,6 +11,7 @@ from datetime import UTC, datetime, timedelta
 
 from rich.console import Console
 
+from failsim.judge.wording import format_count
 from failsim.registry import Change, ChangeKind, Value, type_name
 from failsim.registry.files import RegistryFile, differences, other_classes, with_end
 from failsim.report.terminal import make_printable, print_paragraph
@@ -51,13 +52,9 @@ def _headline(file: RegistryFile) -> str:
     what = f".reg file for {file.key.hklm}" if file.key is not None else "hive"
     if file.header is not None:
         what = f"hive version 1.{file.header.minor}, {_time(file.header.written)}"
-    held = f"{_counted(keys, 'key')}, {_counted(file.tree.count_values(), 'value')}"
-    gone = f" ({_counted(file.deletions, 'deletion')} not shown)" if file.deletions else ""
+    held = f"{format_count(keys, 'key')}, {format_count(file.tree.count_values(), 'value')}"
+    gone = f" ({format_count(file.deletions, 'deletion')} not shown)" if file.deletions else ""
     return f"{file.source}: {what}, {held}{gone}"
-
-
-def _counted(number: int, noun: str) -> str:
-    return f"{number:,} {noun}{'' if number == 1 else 's'}"
 
 
 def _time(written: int) -> str:

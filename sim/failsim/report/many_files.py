@@ -10,11 +10,11 @@ from rich.text import Text
 
 from failsim.json_types import JsonObject
 from failsim.judge.result import combine_results
-from failsim.judge.wording import MAX_LISTED, summarize_names
+from failsim.judge.wording import MAX_LISTED, RESULT_WORDS, format_count, summarize_names
 from failsim.report.acceptance import format_tolerated
 from failsim.report.file_report import FileReport
 from failsim.report.findings import NOT_RUN, TOLERATED, locate_finding
-from failsim.report.summary import RESULT_WORDS, STYLES, format_count, show_last_line
+from failsim.report.summary import STYLES, show_last_line
 from failsim.report.terminal import make_printable, print_paragraph
 
 

@@ -10,6 +10,7 @@ from contextlib import contextmanager
 from rich.progress import BarColumn, MofNCompleteColumn, Progress, ProgressColumn, Task, TimeRemainingColumn
 from rich.text import Text
 
+from failsim.judge.wording import format_count
 from failsim.log_text import make_log_safe
 from failsim.report.terminal import console
 
@@ -56,7 +57,7 @@ def search_progress() -> Iterator[tuple[Callable[[Iterable[tuple[str, str]]], No
 
     def line(done: int, left: int) -> str:
         so_far = "; ".join(f"{label} {' or '.join(fates)}" for label, fates in found.items())
-        done_so_far = f"{done:,} timing{'' if done == 1 else 's'} checked"
+        done_so_far = f"{format_count(done, 'timing')} checked"
         return f"{done_so_far}, at least {left:,} to go{f'; found so far: {so_far}' if so_far else ''}"
 
     if sys.stderr.isatty():

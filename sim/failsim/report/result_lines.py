@@ -11,9 +11,9 @@ from failsim.judge.conditions import OwnerCondition
 from failsim.judge.expectations import Subject
 from failsim.judge.result import combine_results
 from failsim.judge.verdict import Verdict
+from failsim.judge.wording import format_count
 from failsim.report import account
 from failsim.report.check_result_data import CheckResultData
-from failsim.report.summary import format_count
 
 _ONE_TIMING = "the timing makes no difference"
 

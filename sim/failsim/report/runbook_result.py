@@ -17,7 +17,7 @@ from failsim.judge.loss_window import LossWindow, WindowKind
 from failsim.judge.result import combine_results
 from failsim.judge.uncertainty import Uncertainty
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import describe_disturbance, format_line_ranges, summarize_names
+from failsim.judge.wording import describe_disturbance, format_count, format_line_ranges, summarize_names
 from failsim.report import account, terminal
 from failsim.report.acceptance import WARNINGS, Acceptance
 from failsim.report.check_result import describe_bounds
@@ -35,7 +35,7 @@ from failsim.report.finding_rows import (
 from failsim.report.findings import NOT_REACHED
 from failsim.report.ignored_sentences import IgnoredText, show_ignored
 from failsim.report.result_lines import summarize_check, summarize_procedure
-from failsim.report.summary import ReplayPrinter, format_count, show_last_line
+from failsim.report.summary import ReplayPrinter, show_last_line
 from failsim.report.terminal import print_paragraph
 from failsim.report.uncertainty import show_alternatives, show_guess
 

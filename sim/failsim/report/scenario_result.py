@@ -8,9 +8,10 @@ from rich.console import Console
 
 from failsim.judge.result import combine_results
 from failsim.judge.verdict import Verdict
+from failsim.judge.wording import RESULT_WORDS
 from failsim.report import account
 from failsim.report.result_lines import summarize_scenario, summarize_scenarios
-from failsim.report.summary import RESULT_WORDS, STYLES, ReplayPrinter, show_last_line
+from failsim.report.summary import STYLES, ReplayPrinter, show_last_line
 from failsim.report.terminal import print_paragraph, show_run
 
 

@@ -5,15 +5,10 @@ from __future__ import annotations
 from rich.console import Console
 from rich.text import Text
 
+from failsim.judge.wording import RESULT_WORDS
 from failsim.report.terminal import make_printable, print_paragraph, show_command
 
-RESULT_WORDS = {True: "PASS", False: "FAIL", None: "INCONCLUSIVE"}
 STYLES = {True: "bold green", False: "bold red", None: "bold yellow"}
-
-
-def format_count(number: int, noun: str) -> str:
-    """A number with its noun, such as `1 line` or `1,200 lines`."""
-    return f"{number:,} {noun}{'s' * (number != 1)}"
 
 
 def show_last_line(out: Console, passed: bool | None, text: str) -> None:

@@ -8,8 +8,9 @@ from rich.console import Console
 
 from failsim.history.expect import Expect
 from failsim.json_types import JsonObject
+from failsim.judge.wording import format_count
 from failsim.report.exploration_summary import fate_style, is_expected_loss, show_conclusion, show_incomplete
-from failsim.report.summary import ReplayPrinter, format_count
+from failsim.report.summary import ReplayPrinter
 from failsim.report.terminal import choose_symbols, print_paragraph
 
 Document = JsonObject

@@ -21,7 +21,7 @@ from failsim.history.fates import Fate
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.explain import describe_bad_value
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.judge.wording import MAX_LISTED, format_clock, summarize_names
+from failsim.judge.wording import MAX_LISTED, format_clock, format_count, summarize_names
 from failsim.log_text import find_command_breaks, make_log_safe
 from failsim.registry import KeyPath
 from failsim.report import account
@@ -112,7 +112,7 @@ def format_subtitle(verdict: Verdict) -> str:
     file = f"{verdict.file}: " if verdict.file else ""
     policy = "" if begin.policy == "overwrite" else f", policy {begin.policy}"
     settings = f"profile {begin.profile}{policy}{seed}"
-    nodes = f"{len(begin.nodes)} node{'s' * (len(begin.nodes) > 1)}"
+    nodes = format_count(len(begin.nodes), "node")
     return f"{file}{nodes}, {settings}, {format_clock(verdict.ended_at)} simulated"
 
 

@@ -21,7 +21,7 @@ from msgspec.structs import replace
 
 from failsim.commands.arguments import ClusterNames, find_name
 from failsim.commands.hints import PROMPT
-from failsim.commands.transcript import COMMENT
+from failsim.commands.transcript import COMMENT, count_open_braces
 from failsim.registry import EMPTY, KeyTree
 from failsim.tickets.attachments import extract_reg_files
 from failsim.tickets.clause_handlers import ClauseHandler
@@ -282,13 +282,13 @@ class _Reader:
             self.notes.take(at, text[: there.start()], (node,))
             return at + 1
         self.notes.take(at, text)
-        depth = _open(text)
+        depth = count_open_braces(text)
         after = at + 1
         while after < len(self.page):
             line, last = self.page.lines[after], self.notes.out[-1] if self.notes.out else None
             if depth > 0 or self.page.lines[after - 1].rstrip().endswith(("^", " `")):
                 self.notes.take(after, line)
-                depth += _open(line)
+                depth += count_open_braces(line)
             elif _WRAPPED.match(line) and isinstance(last, Instruction) and last.line > at:
                 self.notes.out[-1] = replace(last, text=f"{last.text} {line.strip()}")
                 self.notes.hear(line)
@@ -300,9 +300,3 @@ class _Reader:
 
 def _indent(line: str) -> int:
     return len(line) - len(line.lstrip())
-
-
-def _open(text: str) -> int:
-    """Return the number of unclosed braces."""
-    bare = re.sub(r"\"[^\"]*\"|'[^']*'", "", text)
-    return bare.count("{") - bare.count("}")

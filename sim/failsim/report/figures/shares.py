@@ -7,6 +7,7 @@ from typing import Any
 
 from matplotlib.axes import Axes
 
+from failsim.judge.wording import format_count
 from failsim.report.figures.canvas import filling, into, rank, shown, wrapped
 
 
@@ -53,7 +54,7 @@ def _draw_shares(writes: Mapping[str, Any], ax: Axes, unit: str, title: str) -> 
 
 
 def _draw_share(ax: Axes, y: float, fate: str, outcome: Mapping[str, Any], unit: str) -> None:
-    share, text = 100 * outcome["share"], f"{outcome['count']:,} {unit}{'s' if outcome['count'] != 1 else ''}"
+    share, text = 100 * outcome["share"], format_count(outcome["count"], unit)
     ax.barh(y, share, height=0.62, edgecolor="black", linewidth=0.5, alpha=0.85, **filling(fate))
     if "ci95" in outcome:
         low, high = (100 * bound for bound in outcome["ci95"])

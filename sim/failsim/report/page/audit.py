@@ -9,6 +9,7 @@ import html
 from collections.abc import Iterable, Iterator
 
 from failsim.inventory.audit import Audit, Coverage, Finding
+from failsim.judge.wording import RESULT_WORDS, format_count
 from failsim.registry import as_typed
 from failsim.report.audit_result import (
     KIND_DESCRIPTIONS,
@@ -20,7 +21,6 @@ from failsim.report.audit_result import (
 )
 from failsim.report.page.document import fill_template, read_asset
 from failsim.report.page.escaping import escape_invisible
-from failsim.report.summary import RESULT_WORDS, format_count
 
 MAX_EXPANDED = 20
 """The findings of one kind start collapsed if there are more than this."""

@@ -17,6 +17,7 @@ from failsim.history.fates import Fate
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.result import Result, combine_results
 from failsim.judge.verdict import Verdict
+from failsim.judge.wording import RESULT_WORDS
 from failsim.report import account
 from failsim.report.acceptance import Acceptance
 from failsim.report.ignored_sentences import NO_IGNORED_TEXT, IgnoredText
@@ -24,7 +25,6 @@ from failsim.report.page import document
 from failsim.report.page.escaping import escape_invisible
 from failsim.report.result_lines import summarize_procedure
 from failsim.report.runbook_result import strip_advice
-from failsim.report.summary import RESULT_WORDS
 
 
 class _Mark(NamedTuple):

@@ -67,7 +67,7 @@ from failsim.shells.powershell.runtime.values import (
     PSValue,
     ScriptError,
     Unknown,
-    UnknownValueError,
+    not_modelled_error,
     to_ps_string,
     unroll,
 )
@@ -149,15 +149,11 @@ def _kind(value: object) -> str:
     return value.kind.rpartition(".")[2] if isinstance(value, PSObject) and value.kind.startswith(NAMESPACE) else ""
 
 
-def _unclear(what: str) -> UnknownValueError:
-    return UnknownValueError(Unknown(f"depends on {what}, which is not supported"))
-
-
 def process_input(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Run the cmdlet for a piped object, each `-InputObject`, or no input. Raises ScriptError and UnknownValueError."""
     for name, value in stage.given.items():
         if name not in _MAY_BE_NULL and value in (None, "", []):
-            raise _unclear(f"an empty -{name} argument to {stage.does}")
+            raise not_modelled_error(f"an empty -{name} argument to {stage.does}")
     given = dict(stage.given)
     if isinstance(given.get("InputObject"), str) and stage.does.endswith("-ClusterParameter"):
         items = [item]  # a resource by its name, as a plain line may give it
@@ -182,7 +178,7 @@ def _with_input(name: str, given: dict[str, PSValue], item: PSValue) -> tuple[di
         return {**given, "ResourceName": to_ps_string(item.get("Resource")), "CheckpointName": item.get("Name")}, None
     parameter = _PIPED.get((name, kind)) or _PIPED.get((noun, kind))
     if parameter is None or parameter in given:
-        raise _unclear(f"piping {f'a {kind} object' if kind else show(to_ps_string(item))} to {name}")
+        raise not_modelled_error(f"piping {f'a {kind} object' if kind else show(to_ps_string(item))} to {name}")
     return {**given, parameter: to_ps_string(item)}, None
 
 
@@ -219,7 +215,7 @@ def _look(shell: PSState, stage: PipelineStage, given: dict[str, PSValue], only:
         case _:
             asked = [_query(shell, stage, given)]
     if has_wildcards(to_ps_string(given.get("Cluster"))):
-        raise _unclear("a wildcard in a cluster name")
+        raise not_modelled_error("a wildcard in a cluster name")
     patterns = None if wanted is None else [to_ps_string(name) for name in unroll(wanted)]
     about = _selected(shell.surroundings.names, patterns, only)
     for request in reversed(asked):
@@ -251,7 +247,7 @@ def _query(shell: PSState, stage: PipelineStage, given: dict[str, PSValue]) -> R
         return _request(stage.does, given, shell.surroundings.names)
     except CommandError as error:
         if error.code is CommandErrorCode.CORE_OBJECT:
-            raise _unclear("a query for a core cluster group or resource") from None
+            raise not_modelled_error("a query for a core cluster group or resource") from None
         raise _failure("ClusterObjectNotFound", f"{stage.does}: {error.problem}") from None
 
 
@@ -276,7 +272,7 @@ def _looked_then(shell: PSState, stage: PipelineStage, patterns: list[str] | Non
     if only is not None:
         things = [thing for thing in things if to_ps_string(thing.get(only[0])).lower() == only[1].lower()]
         if not things and only[1].lower() in CORE_OBJECTS:
-            raise _unclear(f"a query for the resources of {show(only[1])}")
+            raise not_modelled_error(f"a query for the resources of {show(only[1])}")
     found: list[PSValue] = things if patterns is None else []
     for pattern in patterns or ():
         note_lookup(_NOUNS.get(noun, noun), pattern)
@@ -334,7 +330,7 @@ def _remove_checkpoint(shell: PSState, stage: PipelineStage, given: dict[str, PS
     """Run `Remove-ClusterCheckpoint`; without -ResourceName, search by name. Raises UnknownValueError."""
     key = to_ps_string(given.get("CheckpointName"))
     if "*" in key or "?" in key:
-        raise _unclear("a wildcard in -CheckpointName")
+        raise not_modelled_error("a wildcard in -CheckpointName")
     if not key or "ResourceName" in given:
         change(shell, stage, given)
         return
