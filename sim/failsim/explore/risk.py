@@ -61,7 +61,7 @@ Range = tuple[int, int]
 
 @dataclass
 class _Loss:
-    """What is known about the loss of one line's writes, on any node.
+    """The collected data about the loss of one line's writes, on any node.
 
     `spans`: the disturbance times that cause it. For each write, those after it, measured from it; for None, those
     before a write, measured from the start.

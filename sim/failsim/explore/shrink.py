@@ -171,7 +171,7 @@ class _Search:
 
 
 def _assumptions(scenario: Scenario) -> set[object]:
-    """What the file leaves open about its checkpoints. Removing an entry must not add to it."""
+    """The checkpoints that are assumed or unknown. Removing an entry must not add to them."""
     return {*scenario.assumed_checkpoints, *scenario.unknown_checkpoints}
 
 

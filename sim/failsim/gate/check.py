@@ -31,7 +31,7 @@ INVALID_INPUT = (ScenarioError, ClusterError, InputError, RunError)
 
 @dataclass(frozen=True, kw_only=True)
 class Detail:
-    """What a report contains besides the findings. `text` includes the search for a fix, which takes the most time."""
+    """A report's optional parts and format. `text` includes the search for a fix, which takes the most time."""
 
     text: bool = True
     document: bool = False

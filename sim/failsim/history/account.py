@@ -79,7 +79,7 @@ UNKNOWN_VALUE, UNKNOWN_NAME = "unknown-value", "unknown-name"
 """The codes of entries that depend on an unknown value, and that name something that the cluster does not have."""
 
 WRONG_KEY = "wrong-key"
-"""The code of an entry for a change to a key that its product does not read. The remedy is the fix."""
+"""The code of an entry for a change to a key that SQL Server does not read. The remedy is the fix."""
 
 REJECTED = "rejected"
 """The code of an entry for a change that is certain to be refused, so that a procedure fails. The remedy is the fix."""

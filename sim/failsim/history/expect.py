@@ -14,7 +14,7 @@ class Invariant(StrEnum):
     """The requirement on all changes of a procedure, in every run.
 
     `survive`: every write survives, and no command that changes something is rejected.
-    `survive-unless-rejected`: the same, but commands may be rejected, because whoever runs them sees the error.
+    `survive-unless-rejected`: the same, but commands may be rejected, because the operator sees the error.
     """
 
     SURVIVE = "survive"

@@ -2,7 +2,7 @@
 
 Holds:    the file has names and fingerprints, and no registry data. A finding is accepted only while its data is
           unchanged. Gaps in the collected data are not findings, so no baseline accepts them.
-Masked:   the collector's hashes differ in every collection. The last write time of the key stands in for masked data.
+Masked:   the collector's hashes differ in every collection. The key's last write time is used instead of masked data.
           Without that time, a change cannot be detected, so the finding is never accepted.
 """
 
@@ -40,7 +40,7 @@ class Accepted(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
     @property
     def place(self) -> tuple[str, ...]:
-        """What identifies the finding, whatever its data is."""
+        """The identity of the finding, which excludes its data."""
         names = (self.key, "" if self.value is None else f":{self.value}", self.kind, self.resource, self.node)
         return tuple(name.upper() for name in names)
 

@@ -1,4 +1,4 @@
-"""What a result owes to facts about the cluster that nobody has stated.
+"""The dependence of a result on unknown facts about the cluster.
 
 A scenario can leave checkpoints open, and a cluster can be guessed. The explorer runs each alternative; this module
 compares their results. A failure counts only if every alternative has it, and so does a pass.
@@ -54,7 +54,7 @@ class Summary(Struct, frozen=True):
 
     @property
     def answer(self) -> tuple[object, ...]:
-        """What two alternatives must share to agree. The cause of a loss may differ."""
+        """The fields that must be equal for two alternatives to agree. The cause of a loss may differ."""
         return self.passed, self.failing, self.losing
 
 

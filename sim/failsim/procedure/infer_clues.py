@@ -18,7 +18,7 @@ from failsim.sql_server.instance import DEFAULT_INSTANCE, INSTANCE_ID, INSTANCE_
 
 
 class Kind(Enum):
-    """What a clue says about its name or key."""
+    """The meaning of a clue's name or key."""
 
     NODE = auto()
     COMPUTER = auto()  # a node or a network name

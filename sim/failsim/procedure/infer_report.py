@@ -1,4 +1,4 @@
-"""What a user reads about a guessed cluster: its assumptions, and the `failsim init` command that writes it."""
+"""Describes a guessed cluster to the user: its assumptions, and the `failsim init` command that writes it."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What the tests of scenarios and scripts share: failures without a traceback. PYTEST_DONT_REWRITE"""
+"""Shared code of the scenario and script test items, which fail without a traceback. PYTEST_DONT_REWRITE"""
 
 from __future__ import annotations
 

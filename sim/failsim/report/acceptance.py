@@ -1,4 +1,4 @@
-"""What suppressions and `--strict` add to the result of a procedure.
+"""Applies suppressions and `--strict` to the result of a procedure.
 
 The judge applies suppressions to errors and inconclusive lines, in every run. Warnings are suppressed here.
 """

@@ -152,7 +152,7 @@ def _suppressions(text: str, shell: str, file: str, called: str) -> Iterator[Sup
 
 
 def _problem(ids: list[str], reason: str) -> str:
-    """What is wrong with a suppression; empty if it is valid."""
+    """Return the error message for an invalid suppression; empty if it is valid."""
     from failsim.rules import RULES  # noqa: PLC0415 - only for a script with suppressions
 
     for rule in ids:

@@ -1,1 +1,1 @@
-"""What failsim knows about SQL Server failover cluster instances, as data. The cluster model does not use it."""
+"""Reference data about SQL Server failover cluster instances. The cluster model does not use it."""

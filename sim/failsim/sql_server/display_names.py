@@ -1,4 +1,4 @@
-"""What SQL Server Configuration Manager and SSMS call the settings and their pages, as regular expressions.
+"""The names of settings and pages in SQL Server Configuration Manager and SSMS, as regular expressions.
 
 Sources:  the SQL Server documentation of each dialog box, such as "TCP/IP Properties (IP Addresses tab)".
 Assumed:  a dialog box writes only the boxes that were edited, and SSMS writes what SMO `Server` does.

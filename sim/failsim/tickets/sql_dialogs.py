@@ -31,7 +31,7 @@ class NotUnderstoodError(Exception):
 
 @dataclass
 class Selection:
-    """What is selected in the tool, from one sentence to the next.
+    """The current selection in the tool, which carries over from one sentence to the next.
 
     `box`, `protocol`: keys of `SETTINGS`. `switch`: a startup parameter. `service`: `engine` or `agent`.
     `verb`: the verb that introduced a list. `buttons`: the clicks that only complete the last step.

@@ -190,7 +190,7 @@ class _Search:
         return "moving the edit, running it on another node, and re-adding the checkpoint all still lose the change"
 
     def _hint(self, best: _Version, lost: Sequence[WriteVerdict]) -> str:
-        """What to do by hand about edits that a product's tool makes, or that are in a text that cannot be edited."""
+        """Return the manual fix for edits that a product's tool makes, or that are in a text that cannot be edited."""
         for entry in best.run.verdict.unresolved:
             if entry.code == WRONG_KEY:
                 return f"the key is wrong, and must be corrected by hand: {entry.remedy}"

@@ -94,7 +94,7 @@ def list_notes(report: FileReport) -> list[Item]:
 
 
 def _locate_error(report: FileReport) -> LineFinding:
-    """An error that names no line of the file itself, such as one in the cluster file, goes on the first line."""
+    """An error that names no line of the file itself, such as one in the cluster file, is reported at line 1."""
     place = re.match(rf"{re.escape(report.file)}(?::([0-9]{{1,9}}))?(?::[0-9]+)?: (?=.)", report.error)
     if place is None:
         return LineFinding(FIRST_LINE, INVALID, report.error)

@@ -54,7 +54,7 @@ class NotAnalyzedError(Exception):
 
 
 class Effect(NamedTuple):
-    """What a call does. `output`: the value of its OUTPUT argument, if it sets one. `mistake`: why it is useless."""
+    """A call's effect. `output`: the value of its OUTPUT argument, if it sets one. `mistake`: why it is useless."""
 
     requests: tuple[Request, ...] = ()
     output: tuple[SqlValue, ...] = ()

@@ -1,4 +1,4 @@
-"""What all dbatools commands share: their targets, argument checks and failures.
+"""Target selection, argument checks and error handling for all dbatools commands.
 
 Sources:  the source of dbatools 2.8.3.
 Assumed:  a confirmation prompt is answered with yes, and credentials are accepted.

@@ -34,7 +34,7 @@ class Method(Struct, frozen=True):
 
 
 class Target(Struct, frozen=True):
-    """What the methods of an object act on. `home`: the node that queried it. `cim`: it is a CimInstance."""
+    """The target of an object's methods. `home`: the node that queried it. `cim`: it is a CimInstance."""
 
     computer: str
     home: str

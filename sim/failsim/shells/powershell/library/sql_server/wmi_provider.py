@@ -1,4 +1,4 @@
-"""What SQL Server's WMI provider exposes. The WMI classes and SMO's `ManagedComputer` are two views of it.
+"""A model of SQL Server's WMI provider, used by both the WMI classes and SMO's `ManagedComputer`.
 
 Sources:  "WMI provider for Configuration Management classes", and the published source of SMO (`Smo.Wmi`).
 Assumed:  a property is stored in the registry value of the same name. The provider stops and starts a clustered
