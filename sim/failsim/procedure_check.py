@@ -133,7 +133,7 @@ class Procedure:
         if text == self.text and not (self.options.every and self.pace):
             return self.own_scenario
         if self._last_tried is None or self._last_tried[0] != text:  # building one costs a run
-            self._last_tried = text, self.scenario(text, single=True)
+            self._last_tried = text, share_default_run(self.scenario(text, single=True))
         return self._last_tried[1]
 
     def explore(self, scenario: Scenario, *, optional: bool = False) -> Check:

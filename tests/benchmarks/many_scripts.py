@@ -6,30 +6,19 @@ system, because Windows does not report the CPU time of child processes.
 
 from __future__ import annotations
 
-import os
-import subprocess
-import sys
 from collections.abc import Sequence
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from tests.benchmarks.cpu_time import time_runbook
 from tests.gate import sample_repository
-from tests.library import ROOT
 
 TARGET = 0.25
 
 
 def cpu_seconds(scripts: Sequence[str], folder: Path) -> float:
     """The CPU time of one call. Raises RuntimeError unless the call gives the expected result."""
-    variables = {**os.environ, "PYTHONPATH": str(ROOT / "sim")}
-    variables.pop("PYTHONDONTWRITEBYTECODE", None)  # compiling in each call would flatter the ratio
-    before = os.times()
-    command = [sys.executable, "-m", "failsim", "runbook", *scripts]
-    done = subprocess.run(command, cwd=folder, env=variables, capture_output=True, check=False)
-    after = os.times()
-    if done.returncode != bool(sample_repository.LOSING.intersection(scripts)):
-        raise RuntimeError(f"unexpected exit code {done.returncode} for {scripts}: {done.stderr!r}")
-    return after.children_user + after.children_system - before.children_user - before.children_system
+    return time_runbook(scripts, folder, int(bool(sample_repository.LOSING.intersection(scripts))))
 
 
 def main(scripts: Sequence[str] = sample_repository.SCRIPTS) -> None:

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import pytest
 
+import failsim
 from failsim.driver.core import world
 from failsim.history.jsonl import to_lines
 from failsim.simulated.run import run, start_run
-from tests.benchmarks import simulation
+from tests.benchmarks import scaling, simulation
 from tests.benchmarks.busy_cluster import busy, restless
 from tests.benchmarks.memory import peak
 from tests.benchmarks.throughput import bare, shares, throughput
@@ -42,6 +43,14 @@ def test_streamed_run_memory_does_not_grow_with_length(monkeypatch: pytest.Monke
 def test_streamed_history_equals_stored_history() -> None:
     plan = busy(2, 2, 600)
     assert to_lines(start_run(plan, seed=1).stream()) == to_lines(run(plan, seed=1)[0])
+
+
+@pytest.mark.parametrize("case", scaling.CASES, ids=lambda case: case.name)
+def test_scaling_input_loses_a_change_at_every_size(case, tmp_path) -> None:
+    small, large = (case.write(tmp_path / str(size), size) for size in (2, 3))
+    results = [failsim.run(failsim.runbook(each / scaling.SCRIPT, each / scaling.CLUSTER)) for each in (small, large)]
+    assert [each.passed for each in results] == [False, False]
+    assert results[0].history != results[1].history
 
 
 @pytest.mark.ci

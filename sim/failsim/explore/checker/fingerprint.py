@@ -307,9 +307,9 @@ class Fingerprints:
 
     def _beats(self, beats: Beats) -> object:
         counted: list[object] = []
-        for name, each in sorted(beats._series.items()):
-            if self._polled or name[0] not in POLLS:
-                counted += *name, each.since, each.interval
+        series = beats._series
+        for name in sorted(series if self._polled else [name for name in series if name[0] not in POLLS]):
+            counted += *name, series[name].since, series[name].interval
         return self._list(counted)
 
     def _disk(self, disk: QuorumDisk) -> object:
