@@ -71,6 +71,7 @@ PRINTED = [
     ("what independent readers make of hives, tool by tool", "tests.hives.test_agreement 1000"),
     ("reading and writing hives, as ratios in the same run", "tests.benchmarks.hives"),
     ("how long checks take as procedures grow", "tests.benchmarks.growth 100"),
+    ("runbook with ten times the roles, lines and values", "tests.benchmarks.scaling"),
     ("a disturbed check on a cluster of 30 roles", "tests.benchmarks.many_roles"),
     ("one call on 20 scripts, beside 20 separate calls", "tests.benchmarks.many_scripts"),
     ("the library checked whole, beside the first release", "tests.benchmarks.against_release"),
