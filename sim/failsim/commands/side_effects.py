@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Collection, Sequence
+from functools import lru_cache
 from typing import NamedTuple
 
 from failsim.commands import harmless_cmdlets as cmdlets
@@ -34,6 +35,7 @@ from failsim.commands.requests import (
 Arguments = Sequence["str | None"]
 
 
+@lru_cache(1024)
 def command_name(name: str) -> str:
     """A command's name in lower case, without its folder, module or `.exe`."""
     return re.split(r"[\\/]", name.strip('"'))[-1].lower().removesuffix(".exe").removesuffix(".com")
