@@ -26,17 +26,18 @@ from failsim.explore.risk import accept_stops, list_unmeasured, measure_windows
 from failsim.explore.runs.alternatives import list_variants
 from failsim.explore.runs.deadline import OutOfTimeError, is_out_of_time
 from failsim.explore.runs.rerun import share_default_run
-from failsim.explore.stops import stops_halfway
-from failsim.history.account import STOPPED, Suppression
-from failsim.history.expect import Invariant
+from failsim.explore.stops import accepting_rejections, list_left, list_not_undone, require_undoing
+from failsim.history.account import NOT_UNDONE, STOPPED, Suppression
+from failsim.history.temporary import Target
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.loss_window import LossWindow, WindowKind
 from failsim.judge.verdict import Verdict
 from failsim.procedure.line_by_line import RUNBOOK_FILE
 from failsim.procedure.load import is_script, taken_for_talk
-from failsim.procedure_result import ProcedureResult, list_examples
+from failsim.procedure_result import ProcedureResult, list_check_warnings, list_examples
 from failsim.report.acceptance import list_suppressed, list_used
 from failsim.report.file_report import Suppressed
+from failsim.report.findings import merge_findings
 from failsim.report.runbook_result import RunbookContext
 from failsim.scenario.model import Fault, Scenario, Script
 from failsim.shells.input_validation import validate_inputs
@@ -188,7 +189,7 @@ class Procedure:
         windows: dict[str, tuple[LossWindow, ...]] = {}
         if given.disturbed and checked and not checked.interrupted:
             with self.limits.applied(reserve=True):
-                for what, each, measured in self._disturb(found, checked, conditions):
+                for what, each, measured in self._disturb(found, checked, conditions, owners):
                     disturbed[what], windows[what] = each, measured
                     if each.interrupted:
                         break
@@ -235,7 +236,11 @@ class Procedure:
         for each in (scenario, *others):
             runs.append(self._run(each))
             runs += [self._run(variant.apply(each)) for variant in list_variants(each, runs[-1:])[1:]]
-        return list_suppressed((*runs, *(run for each in checks if each is not None for run in list_examples(each))))
+        made = [each for each in checks if each is not None]
+        intended = list_left(scenario, self.options.policy) if any(each.temporary for each in made) else frozenset()
+        entries = (entry for each in made for entry in list_not_undone(each, intended) if entry.code == NOT_UNDONE)
+        disturbed = (*merge_findings((), (), entries), *list_check_warnings(made))
+        return list_suppressed((*runs, *(run for each in made for run in list_examples(each))), disturbed)
 
     def _other_owners(
         self, scenario: Scenario, verdict: Verdict | None, used: tuple[Suppression, ...], tried: list[Scenario]
@@ -260,10 +265,13 @@ class Procedure:
         )
 
     def _disturb(
-        self, scenario: Scenario, undisturbed: Check, conditions: Sequence[OwnerCondition]
+        self, scenario: Scenario, undisturbed: Check, conditions: Sequence[OwnerCondition], owners: Sequence[Scenario]
     ) -> Iterator[tuple[str, Check, tuple[LossWindow, ...]]]:
-        """Check each disturbance. A procedure that fails without one has no windows to measure."""
-        given = self.options
+        """Check each disturbance. A procedure that fails without one has no windows to measure.
+
+        `owners`: the scenarios with other owners that were tried.
+        """
+        given, intended = self.options, list_left(scenario, self.options.policy)
         for what, other in disturbed_scenarios(scenario, given.policy):
             checked = self.explore(other, optional=True)
             if undisturbed.passed is False:
@@ -271,23 +279,28 @@ class Procedure:
             else:
                 watch = self.limits.watching(None)
                 checked, windows = measure_windows(checked, given.policy, given.tolerate, watch)
-                yield what, accept_stops(checked, undisturbed, given.policy, watch), windows
-        for condition in conditions if undisturbed.passed is not False else ():
-            for node in (*(each.node for each in condition.others), *condition.untried):
-                if moved := self._check_moved_before(scenario, condition.role, node):
-                    what = f"{condition.role} moves to {node} before the procedure starts"
+                yield what, require_undoing(accept_stops(checked, undisturbed, given.policy, watch), intended), windows
+        if undisturbed.passed is False:
+            return
+        moves = {each.role: [*(other.node for other in each.others), *each.untried] for each in conditions}
+        for plan in (each.cluster for each in owners if not list_left(each, given.policy) <= intended):
+            for role in plan.groups:
+                if plan.first_owner(role) != self.cluster.cluster.first_owner(role):
+                    moves.setdefault(role, []).append(plan.first_owner(role))
+        for role, nodes in moves.items():
+            for node in dict.fromkeys(nodes):
+                if moved := self._check_moved_before(role, node, intended):
+                    what = f"{role} moves to {node} before the procedure starts"
                     yield what, moved, list_unmeasured(moved, WindowKind.OPEN_ENDED)
                     if moved.failing:
                         break
 
-    def _check_moved_before(self, scenario: Scenario, role: str, node: str) -> Check | None:
+    def _check_moved_before(self, role: str, node: str, intended: frozenset[Target]) -> Check | None:
         """Check a move that ended before the procedure. None if it does no harm: a guard may stop the script."""
         moved = self.scenario(self.data, with_owner(self.cluster, role, node))
-        expect = replace(moved.expect, changes=Invariant.UNLESS_REJECTED)
-        checked = self.explore(replace(moved, expect=expect, text="", file=""), optional=True)
+        checked = require_undoing(self.explore(accepting_rejections(moved), optional=True), intended)
         doubts = (each for each in checked.unresolved if each.code != STOPPED or checked.writes)
-        halfway = stops_halfway(checked.unresolved, scenario, self.options.policy)
-        return checked if checked.failing or checked.unfinished or any(doubts) or halfway else None
+        return checked if checked.failing or checked.unfinished or any(doubts) else None
 
     def _context(self, scenario: Scenario, conditions: Sequence[OwnerCondition]) -> RunbookContext:
         last = scenario.steps[-1].act

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
@@ -19,7 +19,16 @@ from failsim.judge.wording import describe_disturbance
 from failsim.report.acceptance import WARNINGS, Acceptance, is_suppressed_warning
 from failsim.report.check_result_data import CheckFailure, CheckResultData
 from failsim.report.file_report import Suppressed
-from failsim.report.findings import FIRST_LINE, TOLERATED, LineFinding, findings, list_warnings, merge_findings, notes
+from failsim.report.findings import (
+    FIRST_LINE,
+    TOLERATED,
+    WARNING,
+    LineFinding,
+    findings,
+    list_warnings,
+    merge_findings,
+    notes,
+)
 from failsim.report.ignored_sentences import IgnoredText, drop_unresolved, ignored_as_json
 from failsim.report.page.procedure import render_procedure_page
 from failsim.report.runbook_result import CALM_START, RunbookContext, describe_windows, show_runbook, show_runbook_check
@@ -91,8 +100,11 @@ class ProcedureResult:
         left = (*broken, *(line for each in checks for line in each.unfinished))
         unresolved = (entry for each in checks for entry in each.unresolved)
         found = list(self._with_windows(merge_findings(runs, left, unresolved, self.check.not_reached)))
-        known = {(each.location, each.id) for each in found}  # a script without writes has no example run
-        return [*found, *(each for each in list_warnings(self.verdict) if (each.location, each.id) not in known)]
+        # A script without writes has no example run, and the examples do not show every disturbed run.
+        for warnings in (list_warnings(self.verdict), list_check_warnings(checks)):
+            known = {(each.location, each.id) for each in found}
+            found += (each for each in warnings if (each.location, each.id) not in known)
+        return found
 
     def _with_windows(self, found: list[LineFinding]) -> Iterator[LineFinding]:
         """Add the longest window to each loss, and drop the losses that are accepted under every disturbance."""
@@ -204,6 +216,12 @@ def _replay(token: str, check: Check) -> Verdict:
         runs[token] = api.replay(token, check.scenario)
         runs[token].uncertainty = check.uncertainty
     return runs[token]
+
+
+def list_check_warnings(checks: Iterable[Check]) -> list[LineFinding]:
+    """The likely mistakes in the writes of all disturbed runs."""
+    found = dict.fromkeys(each for check in checks for each in check.warnings)
+    return [LineFinding(location or FIRST_LINE, WARNING, each.text, each.id) for location, each in found]
 
 
 def list_examples(result: Check) -> Iterator[Verdict]:

@@ -13,7 +13,7 @@ from failsim.cli import main
 from failsim.explore.check import Check, StopSearch, check
 from failsim.explore.disturbances import disturbed_scenarios
 from failsim.explore.risk import DISTURBANCE, accept_stops, measure_windows
-from failsim.explore.stops import stops_halfway
+from failsim.explore.stops import require_undoing
 from failsim.gate.config import find_targets
 from failsim.judge.loss_window import WindowKind
 from failsim.procedure_check import Procedure, ProcedureOptions, check_procedure
@@ -93,41 +93,13 @@ def test_a_disturbance_may_stop_the_script_before_commands_that_run_without_it(r
     assert accept_stops(checked, undisturbed, None, lambda *_: None).passed is passed
 
 
-@pytest.mark.parametrize(
-    ("do", "undo"),
-    [
-        ("Stop-ClusterResource R\n", "Start-ClusterResource R\n"),
-        (
-            "Get-ClusterCheckpoint -ResourceName R -RegistryCheckpoint | Remove-ClusterCheckpoint -Confirm:$false\n",
-            "Add-ClusterCheckpoint -ResourceName R -RegistryCheckpoint 'SOFTWARE\\R'\n",
-        ),
-    ],
-    ids=["offline", "checkpoint"],
-)
-@pytest.mark.parametrize(("at", "halfway"), [(0, False), (1, True), (2, False)])
-def test_a_stop_is_halfway_between_a_command_and_its_reversal(do: str, undo: str, at: int, halfway: bool) -> None:
-    lines = [do, undo, EDIT]
-    lines.insert(at, "if ($env:AWAY -eq 'yes') { throw 'moved' }\n")
-    calm, away = (failsim.runbook("a.ps1", CLUSTER, text="".join(lines), env={"AWAY": each}) for each in ("no", "yes"))
-    skipped = failsim.run(away).unresolved
-    assert skipped
-    assert stops_halfway(skipped, calm, None) is halfway
-
-
-def test_a_caught_error_can_also_skip_the_reversal() -> None:
-    body = "Stop-ClusterResource R\nif ($env:AWAY -eq 'yes') { throw 'moved' }\nStart-ClusterResource R\n"
-    script = f"try {{\n{body}}} catch {{ Write-Host $_ }}\n"
-    calm, away = (failsim.runbook("a.ps1", CLUSTER, text=script, env={"AWAY": each}) for each in ("no", "yes"))
-    assert stops_halfway(failsim.run(away).unresolved, calm, None)
-
-
 @pytest.mark.ci
 def test_a_disturbance_that_leaves_the_resource_offline_is_inconclusive() -> None:
     guard = f"Start-Sleep 5\n{LOOKUP}if ($owner -ne 'A') {{ throw 'moved' }}\n"
     script = f"{EDIT}Start-Sleep 2\nStop-ClusterResource R\n{guard}Start-ClusterResource R\n"
     undisturbed = check(failsim.runbook("a.ps1", CLUSTER, text=script))
     checked, _ = measure_windows(disturbed(script, "somebody moves G"), None, SECOND)
-    assert accept_stops(checked, undisturbed, None, lambda *_: None).passed is None
+    assert require_undoing(accept_stops(checked, undisturbed, None, lambda *_: None), frozenset()).passed is None
 
 
 def test_the_memory_limit_applies_to_the_window_search() -> None:

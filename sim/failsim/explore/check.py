@@ -45,7 +45,7 @@ from failsim.explore.checker.strategy import (
 )
 from failsim.explore.checker.tally import OutcomeCount, Tally
 from failsim.explore.runs import open_choices
-from failsim.explore.runs.accounts import describe_unresolved, distinct_entries, entries_to_json
+from failsim.explore.runs.accounts import LocatedWarning, describe_unresolved, distinct_entries, entries_to_json
 from failsim.explore.runs.alternatives import list_variants, summarize_run
 from failsim.explore.runs.deviations import describe_deviations
 from failsim.explore.runs.open_choices import is_open_choice
@@ -54,6 +54,7 @@ from failsim.explore.runs.rerun import make_token, replay_recipe, run_scenario
 from failsim.explore.runs.token import decode_token
 from failsim.history.account import Entry
 from failsim.history.fates import Fate
+from failsim.history.temporary import TemporaryChange
 from failsim.json_types import JsonObject
 from failsim.judge.result import decide
 from failsim.judge.uncertainty import CERTAIN, Finding, Summary, Uncertainty, compare
@@ -107,7 +108,8 @@ class Check(Struct, frozen=True, kw_only=True, dict=True):
     `left`: the reasons why the check is incomplete. It combines `unfinished` (what the search did not explore) and
     `unresolved` (commands that could not be analyzed in some schedule). `not_reached`: commands that no schedule
     reaches. `assumptions`: the assumptions of all schedules. `uncertainty`: how the result differs on the other
-    clusters that the scenario allows; `failing` has only the failures that occur on all of them.
+    clusters that the scenario allows; `failing` has only the failures that occur on all of them. Under a disturbance,
+    `temporary` has the changes that some schedule does not undo, and `warnings` the likely mistakes of all schedules.
     """
 
     scenario: Scenario
@@ -123,6 +125,8 @@ class Check(Struct, frozen=True, kw_only=True, dict=True):
     not_reached: tuple[Entry, ...] = ()
     assumptions: tuple[Entry, ...] = ()
     uncertainty: Uncertainty = CERTAIN
+    temporary: tuple[TemporaryChange, ...] = ()
+    warnings: tuple[LocatedWarning, ...] = ()
 
     @property
     def complete(self) -> bool:
@@ -230,11 +234,14 @@ def _with_alternatives(found: Check, check_variant: Callable[[Scenario], Check],
     runs = [default, *_witnesses(found)]
     own, *others = list_variants(scenario, runs)
     results, last, unfinished = [(own.facts, _summarize(found, runs))], found, found.unfinished
+    temporary, warnings = dict.fromkeys(found.temporary), dict.fromkeys(found.warnings)
     for each in others:
         if last.interrupted:
             break
         last = check_variant(each.apply(scenario))
         results.append((each.facts, _summarize(last, _witnesses(last))))
+        temporary |= dict.fromkeys(last.temporary)
+        warnings |= dict.fromkeys(last.warnings)
         unfinished += tuple(line for line in last.unfinished if line not in unfinished)
     # An incomplete search that found no failure disagrees with nothing, but then no failure is known to be shared.
     uncertainty = compare(results) if not unfinished or any(each.failures for _, each in results) else CERTAIN
@@ -253,6 +260,8 @@ def _with_alternatives(found: Check, check_variant: Callable[[Scenario], Check],
         unresolved=unresolved,
         assumptions=(*found.assumptions, *uncertainty.assumptions),
         uncertainty=uncertainty,
+        temporary=(*temporary,),
+        warnings=(*warnings,),
     )
 
 
@@ -389,6 +398,8 @@ def _checked(
         unresolved=unresolved,
         not_reached=accounts.not_reached or (),
         assumptions=distinct_entries(accounts.assumptions),
+        temporary=(*accounts.temporary,),
+        warnings=(*accounts.warnings,),
     )
 
 

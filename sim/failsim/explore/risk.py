@@ -39,7 +39,6 @@ from failsim.explore.runs.accounts import describe_unresolved, distinct_entries
 from failsim.explore.runs.alternatives import list_variants
 from failsim.explore.runs.rerun import get_run_monitor, replay_recipe, run_scenario
 from failsim.explore.runs.token import decode_token
-from failsim.explore.stops import HALFWAY_REMEDY, stops_halfway
 from failsim.history.account import STOPPED, Entry, Location
 from failsim.history.fates import Cause, Fate
 from failsim.judge.loss_window import LossWindow, WindowKind
@@ -299,8 +298,8 @@ def _without_accepted(checked: Check, windows: list[LossWindow], losses: _Losses
 def accept_stops(checked: Check, undisturbed: Check, policy: Policy | None, watch: Progress) -> Check:
     """Accept that a disturbance stops the script with an error, which the operator sees, as for a rejected command.
 
-    This applies only if every skipped command runs without the disturbance, the script leaves nothing half changed,
-    and nothing else is in doubt.
+    This applies only if every skipped command runs without the disturbance, and nothing else is in doubt.
+    `explore.stops` checks what the script leaves behind.
     """
     unknown = {each.location for each in (*undisturbed.not_reached, *undisturbed.unresolved)}
 
@@ -315,7 +314,4 @@ def accept_stops(checked: Check, undisturbed: Check, policy: Policy | None, watc
             _search(each, policy, losses, watch)
     except (StopSearch, MemoryError):
         return checked
-    if stops_halfway((*checked.unresolved, *losses.unresolved), undisturbed.scenario, policy):
-        unresolved = tuple(replace(each, remedy=HALFWAY_REMEDY) for each in checked.unresolved)
-        return replace(checked, unresolved=unresolved, left=tuple(map(describe_unresolved, unresolved)))
     return replace(checked, unresolved=(), left=()) if only_stops(losses.unresolved) else checked

@@ -1,54 +1,82 @@
-"""Whether a script that stops with an error leaves the cluster half changed.
+"""Whether a disturbance makes a procedure end without undoing a change that it otherwise undoes.
 
-The operator sees the error, but not that a checkpoint is still removed or that a resource is still offline.
+The rule reads the cluster's state when the procedure ends (`driver.execution.temporary_changes`), so it does not matter
+whether an error, an `exit` or a condition is the reason. The result is inconclusive and not a failure, because state
+merging and slicing can include runs that do not exist.
+
+Assumed:  if a script dies with its node, the operator notices it and undoes its changes. No script can do that.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable
-from itertools import takewhile
+
+from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
+from failsim.explore.check import Check
+from failsim.explore.runs.accounts import describe_unresolved
 from failsim.explore.runs.rerun import run_scenario
-from failsim.history import events
-from failsim.history.account import STOPPED, Entry, Location
-from failsim.judge.write_record import ONLINE
+from failsim.history.account import NOT_UNDONE, Entry, Status, find_suppression
+from failsim.history.expect import Invariant
+from failsim.history.temporary import Condition, Target, TemporaryChange
+from failsim.judge.wording import summarize_names
+from failsim.registry import as_typed
 from failsim.scenario.model import Scenario
 
-FOLLOWS_STOP = "it is skipped after "
-"""The start of the reason for a later command. If the error is not caught, another entry has the first skipped one."""
-
-HALFWAY_REMEDY = "this can leave a checkpoint removed or a resource offline; restore it before the script stops"
-
-
-def stops_halfway(entries: Iterable[Entry], undisturbed: Scenario, policy: Policy | None) -> bool:
-    """Return whether an error may stop the script while it has removed a checkpoint or taken a resource offline."""
-    stopped = [each for each in entries if each.code == STOPPED]
-    errors = (each.why.partition(" stops the script") for each in stopped)
-    later = tuple(f"{FOLLOWS_STOP}{error}: " for error, is_uncaught, _ in errors if is_uncaught)
-    stops = {each.location for each in stopped if not each.why.startswith(later)}
-    changes = _list_changes(undisturbed, policy) if stops else []
-    exposed = {location for location, is_exposed in changes if is_exposed}
-    return bool(exposed) and not stops <= {location for location, _ in changes} - exposed
+REMEDIES = {
+    Condition.OFFLINE: "bring it online on every path, for example in a 'finally' block, and retry until it is online",
+    Condition.REMOVED: "add it again on every path, for example in a 'finally' block, and retry until it is listed",
+    Condition.PAUSED: "resume it on every path, for example in a 'finally' block, and retry until it is up",
+}
 
 
-def _list_changes(scenario: Scenario, policy: Policy | None) -> list[tuple[Location | None, bool]]:
-    """Return each command that changes something, and whether an earlier one still has to be undone at that time."""
-    told = run_scenario(scenario, policy=policy)
-    begin = told.history[0]
-    assert isinstance(begin, events.Begin)
-    online = {name for name, each in begin.resources.items() if each.state == ONLINE}
-    offline: set[str] = set()
-    removed: set[events.CheckpointRemoved] = set()
-    found = []
-    for event in takewhile(lambda event: not isinstance(event, events.Fault), told.history):
-        match event:
-            case events.Command(is_change=True):
-                found.append((told.monitor.locations.get(event.id), bool(offline or removed)))
-            case events.CheckpointRemoved(loaded=False):
-                removed.add(event)
-            case events.CheckpointAdded():
-                removed = {each for each in removed if not event.key.covers(each.key)}
-            case events.ResourceState() if event.resource in online:
-                (offline.discard if event.state == ONLINE else offline.add)(event.resource)
-    return found
+def accepting_rejections(scenario: Scenario) -> Scenario:
+    """Return the scenario with the expectation of a disturbed run."""
+    return replace(scenario, expect=replace(scenario.expect, changes=Invariant.UNLESS_REJECTED), text="", file="")
+
+
+def list_left(scenario: Scenario, policy: Policy | None) -> frozenset[Target]:
+    """Return what the procedure leaves offline, removed or paused in its default run."""
+    return frozenset(
+        each.target for each in run_scenario(accepting_rejections(scenario), policy=policy).monitor.temporary
+    )
+
+
+def list_not_undone(checked: Check, intended: frozenset[Target]) -> list[Entry]:
+    """Return an entry for each command whose change can outlast the procedure, unless that is `intended`."""
+    commands: dict[TemporaryChange, list[Target]] = {}
+    for each in checked.temporary:
+        if each.target not in intended:
+            commands.setdefault(replace(each, target=Target(each.target.condition, "")), []).append(each.target)
+    return [_to_entry(change, targets) for change, targets in commands.items()]
+
+
+def _to_entry(change: TemporaryChange, targets: Iterable[Target]) -> Entry:
+    condition = change.target.condition
+    names = sorted(
+        each.name if each.key is None else f"the checkpoint of {each.name} on {as_typed(each.key)}" for each in targets
+    )
+    state = f"{summarize_names(names)} {condition.value}"
+    if change.killed:
+        why = f"if the script's own node fails and leaves {state}, you undo that manually"
+        return Entry(Status.ASSUMED, change.location, change.text, why)
+    why = f"the procedure can end with {state}, which does not happen without the disturbance"
+    return Entry(Status.UNRESOLVED, change.location, change.text, why, REMEDIES[condition], code=NOT_UNDONE)
+
+
+def require_undoing(checked: Check, intended: frozenset[Target]) -> Check:
+    """Make the check of a disturbance inconclusive if the procedure can end halfway."""
+    entries = list_not_undone(checked, intended)
+    suppressions = checked.scenario.suppressions
+    doubts = [
+        each
+        for each in entries
+        if each.status is Status.UNRESOLVED and not find_suppression(suppressions, each.location, NOT_UNDONE)
+    ]
+    return replace(
+        checked,
+        unresolved=(*checked.unresolved, *doubts),
+        left=(*checked.left, *map(describe_unresolved, doubts)),
+        assumptions=(*checked.assumptions, *(each for each in entries if each.status is Status.ASSUMED)),
+    )

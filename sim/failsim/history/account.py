@@ -84,6 +84,9 @@ WRONG_KEY = "wrong-key"
 REJECTED = "rejected"
 """The code of an entry for a change that is certain to be refused, so that a procedure fails. The remedy is the fix."""
 
+NOT_UNDONE = "not-undone"
+"""The code of an entry for a command whose change a disturbed procedure may not undo. The remedy is the fix."""
+
 UNKNOWN_CHECKPOINTS = "unknown-checkpoints"
 """The code of an entry for a resource whose checkpoints are neither stated nor assumed."""
 

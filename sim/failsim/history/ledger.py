@@ -42,6 +42,8 @@ from failsim.history.events import (
     Trigger,
     Write,
 )
+from failsim.history.expect import Invariant
+from failsim.history.temporary import TemporaryChange
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value, diff, physical, upcase
 
 Cell = tuple[tuple[str, ...], str | None]
@@ -111,8 +113,12 @@ class Ledger:
     suppressions: tuple[Suppression, ...] = ()
     """The findings that a procedure's comments accept. Only a ledger that judges reads them."""
 
+    temporary: tuple[TemporaryChange, ...] = ()
+    """The changes that a procedure has not undone. They are tracked only if `is_disturbed`."""
+
     def __init__(self, begin: Begin) -> None:
         self.begin = begin
+        self.is_disturbed = begin.expect.changes is Invariant.UNLESS_REJECTED
         self.nodes = {node: Place(tree) for node, tree in begin.registry.items()}
         self.setup = dict(begin.registry)
         self.flushed = {node: place.copy() for node, place in self.nodes.items()}

@@ -28,6 +28,7 @@ from failsim.history.ledger import DATABASE, HistoryError, Ledger, cell
 from failsim.judge.anomalies import AnomalyState
 from failsim.judge.fate_database import UP
 from failsim.judge.rule_ids import entry_rule_id
+from failsim.judge.warnings import WriteWarning, find_write_warning
 from failsim.judge.write_record import (
     OFFLINE,
     ONLINE,
@@ -62,6 +63,7 @@ class Monitor(Ledger):
 
     `secured`, in a procedure only: for each edit, the resources that have secured it (see `WriteRecord`), each with the
     node of the edit. `replaces`: for each write, the writes that would still be in effect without it.
+    `warnings`, only if `is_disturbed`: the likely mistakes, by write.
     """
 
     def __init__(self, begin: events.Begin) -> None:
@@ -70,6 +72,7 @@ class Monitor(Ledger):
         self.commands: dict[int, events.Command] = {}
         self.account: dict[Entry, None] = {}
         self.locations: dict[int, Location] = {}
+        self.warnings: dict[int, WriteWarning] = {}
         self.refused: dict[int, events.ErrorCode] = {}
         self.secured: dict[WriteContent, frozenset[tuple[str, str | None]]] = {}
         self.replaces: dict[int, tuple[int, ...]] = {}
@@ -105,6 +108,8 @@ class Monitor(Ledger):
         """Process the event, and return it with `replaced`, `writes` and `undone` filled in."""
         if type(event) is events.ImageDamaged:
             self._strike(event)
+        elif self.is_disturbed and type(event) is events.Write:
+            self._warn(event)
         event = Ledger.take(self, event)
         reader = _READERS.get(type(event))
         if reader is not None:
@@ -175,6 +180,11 @@ class Monitor(Ledger):
     def _completed(self, event: events.Completed) -> None:
         if event.error is not None:
             self.refused[event.command] = event.error
+
+    def _warn(self, event: events.Write) -> None:
+        is_made = not event.rejected and self.commands[event.command].by == events.OPERATOR
+        if is_made and (warning := find_write_warning(self, event)) is not None:
+            self.warnings[event.write] = warning
 
     def _written(self, event: events.Write) -> None:
         step = self.commands[event.command].step

@@ -27,6 +27,7 @@ RULE_OF_CODE = {
     "not-connected": "script-error",
     "wrong-key": "wrong-key",
     "rejected": "rejected",
+    "not-undone": "not-undone",
     "unknown-checkpoints": "unknown-checkpoints",
     "disputed": "unknown-checkpoints",
     "guessed": "guessed-cluster",

@@ -58,12 +58,16 @@ def state_key(monitor: Monitor, ahead: FutureEvents = ANY_FUTURE) -> object:
         _registry_state(monitor, names, ahead),
         _anomaly_state(monitor, names, ahead),
     )
-    return *found, _account(monitor), _procedure(monitor, names)
+    return *found, _account(monitor, names), _procedure(monitor, names)
 
 
-def _account(monitor: Monitor) -> object:
+def _account(monitor: Monitor, names: Names) -> object:
     """The entries that hold for a check if any run has them. Commands that were not reached would only split states."""
-    return frozenset([entry for entry in monitor.account if entry.status is not Status.NOT_REACHED])
+    return (
+        frozenset([entry for entry in monitor.account if entry.status is not Status.NOT_REACHED]),
+        frozenset(monitor.temporary),
+        frozenset([(names[write], warning) for write, warning in monitor.warnings.items()]),
+    )
 
 
 def _procedure(monitor: Monitor, names: Names) -> object:

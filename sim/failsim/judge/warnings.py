@@ -43,7 +43,7 @@ def find_write_warnings(history: Sequence[AnyEvent]) -> dict[int, WriteWarning]:
     indexes: defaultdict[tuple[str | None, KeyPath], _NameIndex] = defaultdict(_NameIndex)
     for event in history[1:]:
         if isinstance(event, events.Write) and event.command in operators and not event.rejected:
-            warning = _doubt(ledger, event, indexes[event.node, event.key])
+            warning = find_write_warning(ledger, event, indexes[event.node, event.key])
             if warning is not None:
                 found[event.write] = warning
         ledger.take(event)
@@ -145,7 +145,8 @@ def _shortenings(name: str) -> set[int]:
     return {hash(low[:at] + low[at + 1 :]) for at in range(len(low) + 1)}
 
 
-def _doubt(ledger: Ledger, event: events.Write, index: _NameIndex) -> WriteWarning | None:
+def find_write_warning(ledger: Ledger, event: events.Write, index: _NameIndex | None = None) -> WriteWarning | None:
+    """Return the warning for a write that the ledger has not processed yet."""
     if event.change is not Change.SET or event.value is None or event.key.folded[:1] == (DATABASE,):
         return None
     assert event.node is not None
@@ -157,7 +158,8 @@ def _doubt(ledger: Ledger, event: events.Write, index: _NameIndex) -> WriteWarni
         return None if key is None else _typo(f"key {as_typed(event.key)}", as_typed(key))
     before = there.value(event.value)
     if before is None:
-        name = _like(event.value, index.near(event.value, there.values))
+        names = (each for each, _ in there.values.items()) if index is None else index.near(event.value, there.values)
+        name = _like(event.value, names)
         return None if name is None else _typo(f"value {event.value}", name)
     return _retyped(event.value, before, event.data)
 

@@ -70,9 +70,13 @@ def is_suppressed_warning(finding: LineFinding, suppressions: Sequence[Suppressi
     return finding.rule in WARNINGS and find_suppression(suppressions, finding.location, finding.id) is not None
 
 
-def list_suppressed(runs: Iterable[Verdict]) -> tuple[Suppressed, ...]:
-    """The suppressed findings of some runs: for each line and id, those of the first run that has any."""
+def list_suppressed(runs: Iterable[Verdict], others: Iterable[LineFinding] = ()) -> tuple[Suppressed, ...]:
+    """The suppressed findings of some runs: for each line and id, those of the first run that has any.
+
+    `others`: findings that belong to no single run.
+    """
     found: list[Suppressed] = []
+    suppressions: Sequence[Suppression] = ()
     for run in runs:
         suppressions, monitor = run.monitor.suppressions, run.monitor.copy()
         monitor.suppressions = ()
@@ -82,6 +86,10 @@ def list_suppressed(runs: Iterable[Verdict]) -> tuple[Suppressed, ...]:
             comment = find_suppression(suppressions, each.location, each.id)
             if comment is not None and each not in remaining and (each.location, each.id) not in known:
                 found.append(Suppressed(each, comment.reason))
+    for each in others:
+        comment = find_suppression(suppressions, each.location, each.id)
+        if comment is not None and all((each.location, each.id) != (old.location, old.id) for old, _ in found):
+            found.append(Suppressed(each, comment.reason))
     return tuple(sorted(found, key=lambda each: each.finding.location.main_line))
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
-from failsim.history.account import DISPUTED, GUESSED, REJECTED, UNKNOWN_CHECKPOINTS, WRONG_KEY, Entry
+from failsim.history.account import DISPUTED, GUESSED, NOT_UNDONE, REJECTED, UNKNOWN_CHECKPOINTS, WRONG_KEY, Entry
 from failsim.history.fates import Fate
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.expectations import Subject
@@ -153,10 +153,12 @@ def _unresolved(entries: Iterable[Entry]) -> Iterator[str]:
     commands = [
         each
         for each in entries
-        if not each.is_about_cluster and each.code not in (UNKNOWN_CHECKPOINTS, WRONG_KEY, REJECTED)
+        if not each.is_about_cluster and each.code not in (UNKNOWN_CHECKPOINTS, WRONG_KEY, REJECTED, NOT_UNDONE)
     ]
     if wrong := {each.location for each in entries if each.code == WRONG_KEY}:
         yield f"{format_count(len(wrong), 'line')} change{'s' * (len(wrong) == 1)} the wrong key"
+    if left := {each.location for each in entries if each.code == NOT_UNDONE}:
+        yield f"{format_count(len(left), 'command')} may not be undone"
     for name in dict.fromkeys(each.text for each in entries if each.code == UNKNOWN_CHECKPOINTS):
         yield f"the checkpoints of {name} are not known"
     if lines := {(each.location.file, each.location.line) for each in commands}:

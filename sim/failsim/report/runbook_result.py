@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from rich.console import Console
 
 from failsim.history import events
-from failsim.history.account import REJECTED, WRONG_KEY, Entry
+from failsim.history.account import NOT_UNDONE, REJECTED, WRONG_KEY, Entry
 from failsim.history.fates import Cause
 from failsim.judge.advice import Advice
 from failsim.judge.conditions import OwnerCondition
@@ -127,11 +127,17 @@ def show_runbook_check(
         for what, each in [(what, each) for what, each in disturbed.items() if each.uncertainty.alternatives][:1]:
             print_paragraph(out, f"If {what}:")
             _alternatives(listing, verdict, each.uncertainty, out)
-    unresolved = {(entry.location, entry.text): entry for each in checks[:0:-1] for entry in each.unresolved}
+    unresolved = {
+        (entry.location, entry.text): entry
+        for each in checks[:0:-1]
+        for entry in each.unresolved
+        if entry.code != NOT_UNDONE
+    }
     known = {(entry.location, entry.text) for entry in result.unresolved}
     _account(listing, context.acceptance, result.unresolved, result.not_reached)
     added = (each for at, each in unresolved.items() if at not in known and not each.is_about_cluster)
     listing.entries("not analyzed after a simulated failure", added)
+    listing.entries("not undone", (entry for each in checks for entry in each.unresolved if entry.code == NOT_UNDONE))
     _unfinished(result, disturbed, out)
     _window_advice([window for each in disturbed.values() for window in each.windows], out)
     _fix(shown, context, out, passed=bool(passed))
@@ -196,6 +202,8 @@ def _disturbance(what: str, result: CheckResultData, same: Iterable[str], out: C
         False: (f"same findings as {like}" if like else "the procedure can fail", "bold red"),
         None: ("no loss found" if result.uncertainty.unconfirmed else "inconclusive", "yellow"),
     }[result.passed]
+    if result.passed is None and any(each.code == NOT_UNDONE for each in result.unresolved):
+        outcome += ", the procedure may end halfway"
     print_paragraph(
         out, f"If {what}: {outcome} ({format_count(result.schedules, 'timing')} checked).", style=style, hang=2
     )

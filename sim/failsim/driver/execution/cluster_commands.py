@@ -51,12 +51,14 @@ from failsim.driver.execution.results import (
     format_net_message,
     record_command,
 )
+from failsim.driver.execution.temporary_changes import track_command
 from failsim.driver.handlers import global_updates, processes
 from failsim.driver.handlers.cluster import pick_owner
 from failsim.driver.handlers.cluster_changes import intended_edits
 from failsim.driver.handlers.faults import start_service
 from failsim.driver.handlers.membership import has_quorum_after_leave
 from failsim.history import events
+from failsim.history.account import Location
 from failsim.registry import KeyPath, Win32, physical
 
 
@@ -102,12 +104,16 @@ class ClusterResponse(Struct):
     wanted: State | None = None
 
 
-def run_cluster_command(world: World, index: int, command: Command, node: str) -> IssuedCommand:
+def run_cluster_command(
+    world: World, index: int, command: Command, node: str, location: Location | None = None
+) -> IssuedCommand:
     """Record a cluster command and its response, and start the operations that it requests."""
     request = command.request
     if world.bystanders is not None:
         world.bystanders.check_request(world, request)
+    before, location = world.cluster, location or Location(world.steps[index].place.line)
     answer = compute_response(world, node, command)
+    track_command(world, index, command, node, location, before, accepted=answer.error is None)
     number = record_command(
         world,
         index,

@@ -255,7 +255,7 @@ def _enter(world: World, running: RunningOperation, effect: EnterCommand) -> Iss
     if isinstance(asked.command.request, RegistryRequest | SetParameters):
         started = run_registry_command(world, effect.index, Do((asked.command,), node), asked.command, location)
     else:
-        started = ask_cluster(world, effect.index, asked.command, node)
+        started = ask_cluster(world, effect.index, asked.command, node, location)
     running.because = (started.command,)
     world.recorder.ledger.locate(started.command, location)
     return started

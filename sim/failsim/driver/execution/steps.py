@@ -33,6 +33,7 @@ from failsim.driver.execution.name_resolution import KEY_FIELDS
 from failsim.driver.execution.registry_commands import run_registry_command
 from failsim.driver.execution.results import IssuedCommand, choose_command_node, get_resource_owner
 from failsim.driver.execution.scripts import BeginScript, RunScript
+from failsim.driver.execution.temporary_changes import track_step_end
 from failsim.driver.handlers import faults
 from failsim.history import events
 from failsim.history.account import UNKNOWN_NAME, Entry, Location, Status
@@ -244,6 +245,7 @@ def _relieve(world: World, _: RunningOperation, effect: EndFault) -> None:
 
 def _finish(world: World, _: RunningOperation, effect: FinishStep) -> None:
     world.done[effect.index] = world.now
+    track_step_end(world, effect.index)
     after = effect.index + 1
     if after < len(world.steps) and not isinstance(world.steps[after].when, At):
         world.start(RunStep(None, after), ())

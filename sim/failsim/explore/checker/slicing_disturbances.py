@@ -61,7 +61,7 @@ def _find_idle(scenario: Scenario, policy: Policy | None, groups: frozenset[str]
             if restless.beyond or restless.reasons:
                 break
             real, complete = confirm_outcomes(work, sliced, RunCache(CheckJob(scenario, policy)), restless.tally.found)
-            known = restless.tally.accounts.unresolved.keys() <= real.accounts.unresolved.keys()
+            known = real.accounts.includes(restless.tally.accounts)
             return sliced.removed if complete and known else frozenset()
         except GroupsNeeded as needed:
             groups -= needed.groups

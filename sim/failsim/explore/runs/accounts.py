@@ -6,31 +6,50 @@ from collections.abc import Iterable
 
 from msgspec import Struct
 
-from failsim.history.account import Entry, Status
+from failsim.history.account import NOT_UNDONE, Entry, Location, Status
+from failsim.history.temporary import TemporaryChange
 from failsim.json_types import JsonObject
 from failsim.judge.monitor import Monitor
+from failsim.judge.warnings import WriteWarning
+
+LocatedWarning = tuple[Location | None, WriteWarning]
 
 
 class MergedAccounts(Struct):
     """The entries of all runs so far. `not_reached` is None until a run has ended.
 
-    A search drops a run that arrives at a known state. That loses no unresolved or assumed entry, because these are
+    A search drops a run that arrives at a known state. That loses nothing, because everything except `not_reached` is
     part of the state's key (`failsim.judge.state_key`).
     """
 
     unresolved: dict[Entry, None] = {}
     assumptions: dict[Entry, None] = {}
     not_reached: tuple[Entry, ...] | None = None
+    temporary: dict[TemporaryChange, None] = {}
+    warnings: dict[LocatedWarning, None] = {}
 
     def add(self, monitor: Monitor | None) -> None:
         """Include a run that has ended; None: one that failsim could not finish."""
         if monitor is not None:
             unresolved, assumed = (dict.fromkeys(monitor.entries(each)) for each in (Status.UNRESOLVED, Status.ASSUMED))
             self.merge(MergedAccounts(unresolved, assumed, monitor.entries(Status.NOT_REACHED)))
+            self.temporary |= dict.fromkeys(monitor.temporary)
+            for write, warning in monitor.warnings.items():
+                self.warnings[monitor.locations.get(monitor.courses[write].event.command), warning] = None
+
+    def includes(self, other: MergedAccounts) -> bool:
+        """Whether `other` has nothing more that could change a result."""
+        return (
+            self.unresolved.keys() >= other.unresolved.keys()
+            and self.temporary.keys() >= other.temporary.keys()
+            and self.warnings.keys() >= other.warnings.keys()
+        )
 
     def merge(self, other: MergedAccounts) -> None:
         self.unresolved |= other.unresolved
         self.assumptions |= other.assumptions
+        self.temporary |= other.temporary
+        self.warnings |= other.warnings
         if self.not_reached is None:
             self.not_reached = other.not_reached
         elif other.not_reached is not None:
@@ -52,6 +71,8 @@ def describe_unresolved(entry: Entry) -> str:
     """An unresolved entry as a line of `left`."""
     if entry.is_about_cluster:
         return entry.describe_doubt()
+    if entry.code == NOT_UNDONE:
+        return f"{entry.location} may not be undone: {entry.text} ({entry.why})"
     return f"{entry.location} was not analyzed: {entry.text} ({entry.why})"
 
 

@@ -1,0 +1,118 @@
+"""Tracks the resources that a procedure takes offline, the checkpoints that it removes and the nodes that it pauses.
+
+Only runs that accept rejected commands are tracked (`--disturbed`). The list does not affect the run or its verdict.
+
+Holds:    when a step of the procedure ends, the ledger lists each such change that the cluster will not undo by itself.
+Assumed:  a person who types the commands repeats one that is rejected. A script repeats nothing by itself.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from msgspec.structs import replace
+
+from failsim.cluster import database
+from failsim.cluster.state import ClusterState, State
+from failsim.commands import requests
+from failsim.commands.requests import Command, GroupVerb, NodeVerb, Request, ResourceVerb
+from failsim.driver.core.world import World
+from failsim.history.account import Location
+from failsim.history.temporary import Condition, Target, TemporaryChange
+from failsim.registry import KeyPath
+from failsim.scenario.model import Do, Script
+
+
+def _is_tracked(world: World, index: int) -> bool:
+    step = world.steps[index]  # commands from `may:` have no label
+    of_procedure = isinstance(step.act, Script) or (isinstance(step.act, Do) and step.label is not None)
+    return of_procedure and world.recorder.ledger.is_disturbed
+
+
+def _is_typed(world: World, index: int) -> bool:
+    step = world.steps[index]
+    return not isinstance(step.act, Script) or step.act.shell == "prose" or bool(step.place.line)
+
+
+def track_command(
+    world: World, index: int, command: Command, node: str, location: Location, before: ClusterState, *, accepted: bool
+) -> None:
+    """Record what a command changes or undoes. `before`: the cluster before the command."""
+    if not _is_tracked(world, index):
+        return
+    ledger, request = world.recorder.ledger, command.request
+    made = [
+        each
+        for each in _list_changed(world, request, node)
+        if not _is_set(before, each) and (accepted or _is_set(world.cluster, each))  # it may fail and yet take effect
+    ]
+    # An accepted checkpoint can still fail to be added, so the end of the step decides.
+    is_done = _is_typed(world, index) or (accepted and not isinstance(request, requests.AddCheckpoints))
+    dropped = {*made, *(_list_undone(world.cluster, request, node) if is_done else ())}
+    others = (each for each in ledger.temporary if each.target not in dropped)
+    ledger.temporary = (*others, *(TemporaryChange(each, location, command.text) for each in made))
+
+
+def track_step_end(world: World, index: int) -> None:
+    """Keep only the changes that are still in effect."""
+    ledger = world.recorder.ledger
+    if ledger.temporary and _is_tracked(world, index):
+        killed = index in world.scripts and world.scripts[index].gone
+        left = (each for each in ledger.temporary if _is_in_effect(world, each.target))
+        ledger.temporary = tuple(replace(each, killed=True) if killed else each for each in left)
+
+
+def _list_changed(world: World, request: Request, node: str) -> Iterator[Target]:
+    cluster = world.cluster
+    match request:
+        case requests.OnResource(verb=ResourceVerb.OFFLINE, resource=str(name)) if name in cluster.resources:
+            yield from (Target(Condition.OFFLINE, each) for each in (name, *cluster.all_dependents(name)))
+        case requests.OnGroup(verb=GroupVerb.OFFLINE, group=str(name)) if name in cluster.groups:
+            yield from (Target(Condition.OFFLINE, each) for each in cluster.plan.groups[name].resources)
+        case requests.RemoveCheckpoints(resource=name, text=texts) if name in cluster.resources:
+            named = _parse_keys(texts)
+            yield from (Target(Condition.REMOVED, name, key) for key in _keys(world, name) if key in named or not texts)
+        case requests.OnNode(verb=NodeVerb.PAUSE | NodeVerb.DRAIN, node=name):
+            yield Target(Condition.PAUSED, name or node)
+
+
+def _list_undone(cluster: ClusterState, request: Request, node: str) -> Iterator[Target]:
+    match request:
+        case requests.OnResource(verb=ResourceVerb.ONLINE, resource=str(name)) if name in cluster.resources:
+            yield from (Target(Condition.OFFLINE, each) for each in (name, *cluster.all_dependencies(name)))
+        case requests.OnGroup(verb=GroupVerb.ONLINE, group=str(name)) if name in cluster.groups:
+            yield from (Target(Condition.OFFLINE, each) for each in cluster.plan.groups[name].resources)
+        case requests.AddCheckpoints(resource=name, text=texts):
+            yield from (Target(Condition.REMOVED, name, key) for key in _parse_keys(texts))
+        case requests.OnNode(verb=NodeVerb.RESUME, node=name):
+            yield Target(Condition.PAUSED, name or node)
+
+
+def _parse_keys(texts: tuple[str, ...]) -> list[KeyPath]:
+    return [KeyPath.parse(each.rstrip("\\")) for each in texts if not each.startswith("\\")]
+
+
+def _keys(world: World, resource: str) -> list[KeyPath]:
+    return [each.key for each in database.listed_checkpoints(world.plan, world.database.root, resource)]
+
+
+def _is_set(cluster: ClusterState, target: Target) -> bool:
+    """Whether the cluster has been told to keep the node paused or the resource offline."""
+    if target.condition is Condition.PAUSED:
+        return cluster.nodes[target.name].paused
+    return target.condition is Condition.OFFLINE and not cluster.resources[target.name].wanted
+
+
+def _is_in_effect(world: World, target: Target) -> bool:
+    cluster, name = world.cluster, target.name
+    if target.condition is Condition.PAUSED:
+        return _is_set(cluster, target)
+    if name not in cluster.resources:
+        return False
+    if target.key is not None:
+        changing = any(getattr(each.operation, "key", None) == target.key for each in world.about(name))
+        return changing or not any(key.covers(target.key) for key in _keys(world, name))
+    # A resource that went offline only with its dependency comes online after a move or a failover.
+    resource, group = cluster.resources[name], cluster.groups[cluster.plan.resources[name].group]
+    stays = not group.moving and cluster.answers(group.owner)
+    return not resource.wanted or (stays and resource.state in (State.OFFLINE, State.OFFLINE_PENDING))

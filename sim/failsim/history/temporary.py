@@ -1,0 +1,35 @@
+"""Cluster changes that a procedure normally undoes before it ends. They are not part of the history."""
+
+from __future__ import annotations
+
+from enum import Enum
+
+from msgspec import Struct
+
+from failsim.history.account import Location
+from failsim.registry import KeyPath
+
+
+class Condition(Enum):
+    """The state in which a command leaves a resource, a checkpoint or a node."""
+
+    OFFLINE = "offline"
+    REMOVED = "removed"
+    PAUSED = "paused"
+
+
+class Target(Struct, frozen=True):
+    """A resource that is offline, a node that is paused, or a resource whose checkpoint on `key` is removed."""
+
+    condition: Condition
+    name: str
+    key: KeyPath | None = None
+
+
+class TemporaryChange(Struct, frozen=True):
+    """A change that is still in effect, and the command that made it. `killed`: the script died with its node."""
+
+    target: Target
+    location: Location
+    text: str
+    killed: bool = False

@@ -1,0 +1,148 @@
+"""Procedures that a disturbance makes end halfway, and warnings that only disturbed runs have."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+import failsim
+from failsim.explore.check import check
+from failsim.explore.disturbances import disturbed_scenarios
+from failsim.explore.stops import accepting_rejections, list_left, require_undoing
+from failsim.gate.accept import accept
+from failsim.history.temporary import Condition
+from failsim.judge.state_key import state_key
+from failsim.procedure_check import Procedure, ProcedureOptions
+from failsim.procedure_result import ProcedureResult
+from failsim.rules import CLUSTERS
+from tests.explore.test_risk import CLUSTER, LOOKUP, SECOND, disturbed
+
+MOVE = "somebody moves G"
+STOP, START = "Stop-ClusterResource R\n", "Start-ClusterResource R\n"
+RETRY = "while (-not (Start-ClusterResource R -ErrorAction SilentlyContinue)) { Start-Sleep 30 }\n"
+GUARD = f"{LOOKUP}if ($owner -ne 'A') {{ return }}\n"
+PAIRS = {
+    Condition.OFFLINE: (STOP, "Start-ClusterGroup G\n"),
+    Condition.REMOVED: (
+        "Get-ClusterCheckpoint -ResourceName R -RegistryCheckpoint | Remove-ClusterCheckpoint -Confirm:$false\n",
+        "Add-ClusterCheckpoint -ResourceName R -RegistryCheckpoint 'software\\r'\n",
+    ),
+    Condition.PAUSED: ("Suspend-ClusterNode B\n", "Resume-ClusterNode B\n"),
+}
+
+
+def left(script: str, name: str = "a.ps1", cluster: failsim.Scenario = CLUSTER) -> set[tuple[Condition, str]]:
+    return {(each.condition, each.name) for each in list_left(failsim.runbook(name, cluster, text=script), None)}
+
+
+@pytest.mark.parametrize("condition", PAIRS)
+@pytest.mark.parametrize(("at", "halfway"), [(0, False), (1, True), (2, False)])
+def test_an_end_is_halfway_between_a_command_and_its_reversal(condition: Condition, at: int, halfway: bool) -> None:
+    lines = list(PAIRS[condition])
+    lines.insert(at, "return\n")
+    assert [each for each, _ in left("".join(lines))] == [condition] * halfway
+
+
+@pytest.mark.parametrize(
+    ("name", "script"),
+    [
+        ("a.ps1", f"{STOP}throw 'moved'\n{START}"),
+        ("a.ps1", f"try {{\n{STOP}throw 'moved'\n{START}}} catch {{ Write-Host $_ }}"),
+        ("a.ps1", f"Stop-ClusterGroup G\nexit 0\n{START}"),
+        ("a.ps1", f"{STOP}if ($false) {{ {START} }}"),
+        ("a.ps1", f"Stop-ClusterResource R -Wait 0\n{START}"),
+        ("a.cmd", "cluster res R /offline /wait\nexit /b\ncluster res R /online"),
+    ],
+)
+def test_it_does_not_matter_how_the_script_ends(name: str, script: str) -> None:
+    assert left(script, name) == {(Condition.OFFLINE, "R")}
+
+
+def test_a_person_repeats_a_rejected_command() -> None:
+    lines = "cluster res R /offline /wait\ncluster node A /pause\ncluster res R /online\ncluster node A /resume"
+    assert (left(lines, "a.cmd"), left(lines, "a.txt")) == ({(Condition.OFFLINE, "R")}, set())
+
+
+def test_a_dependent_resource_is_offline_until_something_starts_it() -> None:
+    cluster = failsim.loads(CLUSTERS["sql-known"].yaml + "\nsteps: [{do: Get-Cluster}]")
+    restart = "$name = 'SQL Server'\nStop-ClusterResource $name\nStart-ClusterResource $name\n"
+    assert left(restart, cluster=cluster) == {(Condition.OFFLINE, "SQL Server Agent")}
+    assert not left(f"{restart}(Get-ClusterResource $name).OwnerGroup | Move-ClusterGroup", cluster=cluster)
+
+
+def test_states_that_differ_in_what_is_left_are_not_merged() -> None:
+    verdict = failsim.run(accepting_rejections(failsim.runbook("a.ps1", CLUSTER, text=STOP)))
+    other = verdict.monitor.copy()
+    other.temporary = ()
+    assert verdict.passed
+    assert state_key(other) != state_key(verdict.monitor)
+
+
+def test_a_quiet_guard_is_inconclusive_unless_the_resource_is_meant_to_stay_offline() -> None:
+    checked = disturbed(f"{STOP}Start-Sleep 5\n{GUARD}{RETRY}", MOVE)
+    (entry,) = require_undoing(checked, frozenset()).unresolved
+    assert (checked.passed, entry.location.line, entry.code) == (True, 1, "not-undone")
+    assert require_undoing(checked, list_left(failsim.runbook("a.ps1", CLUSTER, text=STOP), None)).passed
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize(("start", "passed"), [(START, None), (RETRY, True)])
+def test_a_script_must_retry_a_start_that_a_move_rejects(start: str, passed: bool | None) -> None:
+    cluster = failsim.loads(CLUSTER.text.replace("resources: {", "resources: {Other: {}, "))  # so a move takes time
+    scenario = failsim.runbook("a.ps1", cluster, text=STOP + start)
+    assert require_undoing(check(dict(disturbed_scenarios(scenario))[MOVE]), frozenset()).passed is passed
+
+
+@pytest.mark.ci
+def test_a_script_that_dies_with_its_node_passes_with_an_assumption() -> None:
+    checked = require_undoing(disturbed(STOP + START, "A fails"), frozenset())
+    assert (checked.passed, [each.location.line for each in checked.assumptions]) == (True, [1])
+
+
+def run_disturbed(script: str) -> ProcedureResult:
+    options = ProcedureOptions(every=True, disturbed=True, tolerate=10 * SECOND)
+    procedure = Procedure("a.ps1", CLUSTER, options, text=script.encode())
+    return accept(procedure, procedure.check(), strict=False)
+
+
+@pytest.mark.ci
+def test_a_move_before_the_procedure_can_also_skip_the_reversal() -> None:
+    result = run_disturbed(f"{LOOKUP}{STOP}if ($owner -eq 'A') {{ {RETRY} }}")
+    assert result.disturbed["G moves to B before the procedure starts"].passed is result.passed is None
+    assert [(each.location.line, each.id) for each in result.findings()] == [(2, "not-undone")]
+
+
+RETYPE = f"""Start-Sleep 5
+{LOOKUP}$type = if ($owner -eq 'A') {{ 'DWord' }} else {{ 'String' }}
+Invoke-Command $owner {{ Set-ItemProperty HKLM:\\SOFTWARE\\R Port 81 -Type $using:type }}"""
+
+
+@pytest.mark.ci
+def test_strict_fails_on_a_warning_that_only_a_passing_disturbed_run_has() -> None:
+    result = run_disturbed(RETYPE)
+    assert [(each.location.line, each.id) for each in result.findings()] == [(4, "type-change")]
+    assert (result.passed, replace(result, strict=True).passed) == (True, False)
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize(
+    ("script", "rule"),
+    [
+        (f"{RETYPE} # failsim: ignore[type-change] both work", "type-change"),
+        (f"# failsim: ignore[not-undone] attended\n{STOP}{GUARD}{START}", "not-undone"),
+    ],
+    ids=["warning", "halfway"],
+)
+def test_comments_accept_these_findings(script: str, rule: str) -> None:
+    result = run_disturbed(script)
+    assert (result.passed, result.findings()) == (True, [])
+    assert [each.id for each, _ in result.suppressed()] == [rule]
+
+
+@pytest.mark.ci
+def test_a_slice_finds_what_the_full_cluster_finds() -> None:
+    roles = "groups: {H: {resources: {S: {checkpoints: ['SOFTWARE\\S']}}}, "
+    text = CLUSTER.text.replace("groups: {", roles).replace("{all: {", "{all: {'HKLM\\SOFTWARE\\S': {Port: 1}, ")
+    scenario = failsim.runbook("a.ps1", failsim.loads(text), text=f"{STOP}Start-Sleep 5\n{GUARD}{RETRY}")
+    assert require_undoing(check(dict(disturbed_scenarios(scenario))[MOVE]), frozenset()).passed is None
