@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Mapping
 from itertools import pairwise
 from math import log1p
@@ -70,7 +71,7 @@ def thumbnail(data: Timeline, mark: str) -> bytes:
         figure = drawn(lambda ax: draw_timeline(data, ax), timeline_size(data))
         svg = saved(figure, "svg", {"Date": None, "Creator": None, "Identifier": mark})
         svg = svg.replace(b"'DejaVu Sans'", b"'DejaVu Sans', sans-serif")
-        svg = svg.replace(b"'DejaVu Sans Mono'", b"'DejaVu Sans Mono', monospace")
+        svg = svg.replace(b"'DejaVu Sans Mono'", b"'DejaVu Sans Mono', monospace; white-space: pre")
         return re.sub(rb"\s*\n\s*(?=[^<\s])", b" ", svg).strip() + b"\n"  # one tag per line, for diffs
 
 
@@ -248,6 +249,7 @@ def _draw_rows(data: Timeline, layout: _Layout, ax: Axes) -> None:
         alone = sum(row[0] == node for row in layout.rows) == 1
         short = span.what if alone else resource  # the filling says the rest
         _fitted(ax, span.start / 1e6, span.end / 1e6, y, f"{resource} {span.what}", short=short, color="#222222")
+    names = _name_checkpoints(data)
     shades = ("#FFFFFF", "#E8E8E8")
     for number, span in enumerate(data.images):
         y = layout.rows[span.row]
@@ -260,8 +262,17 @@ def _draw_rows(data: Timeline, layout: _Layout, ax: Axes) -> None:
             damaged if span.what == "damaged" else {"facecolor": shades[number % 2], "edgecolor": "#8C8C8C"},
         )
         short = span.what if span.what == "damaged" else f"v{span.what}"
-        long = f"{span.row[0]} checkpoint {short}"
+        long = f"{names[span.row]} {short}"
         _fitted(ax, span.start / 1e6, span.end / 1e6, y, long, short=short, color="#222222")
+
+
+def _name_checkpoints(data: Timeline) -> dict[tuple[str, str], str]:
+    """The label of each checkpoint's row. It includes the key's name if the resource has several."""
+    counts = Counter(resource for resource, _ in data.checkpoints)
+    return {
+        (resource, str(key)): f"{resource} checkpoint" + f" ({''.join(key.names[-1:])})" * (counts[resource] > 1)
+        for resource, key in data.checkpoints
+    }
 
 
 def _box(ax: Axes, start: int, end: int, y: float, look: Mapping[str, Any]) -> None:
@@ -392,9 +403,8 @@ def _draw_commands(data: Timeline, ax: Axes) -> None:
         )
     if len(lines) > LONGEST:
         lines = [*lines[:LONGEST], f"   and {len(lines) - LONGEST} more"]
-    short = [line if len(line) <= 128 else f"{line[:127]}…" for line in lines]
     ax.annotate(
-        "\n".join(map(shown, short)),
+        "\n".join(shown(_shorten(line)) for line in lines),
         (0, 0),
         xycoords="axes fraction",
         xytext=(0, -50),
@@ -405,6 +415,13 @@ def _draw_commands(data: Timeline, ax: Axes) -> None:
         family="DejaVu Sans Mono",
         linespacing=1.45,
     )
+
+
+def _shorten(line: str, width: int = 128) -> str:
+    """Fit a command into the width. The middle of its first path is dropped first, so that the value stays visible."""
+    if len(line) > width:
+        line = re.sub(r"""\\[^"'/:]+\\""", r"\\…\\", line, count=1)
+    return line if len(line) <= width else f"{line[: width - 1]}…"
 
 
 def _draw_legend(data: Timeline, ax: Axes) -> None:
