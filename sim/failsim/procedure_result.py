@@ -181,6 +181,7 @@ class ProcedureResult:
             conditions=self.context.conditions,
             recommended=self.context.recommended,
             acceptance=self.acceptance,
+            checked=[*self.findings(), *self.notes()] if self.check else (),
         )
 
     def _scope(self) -> Iterator[str]:
@@ -196,13 +197,13 @@ class ProcedureResult:
         if check is None:
             yield "One timing was simulated. Add --check to check every possible timing."
         elif check.passed:
-            yield f"No {other}change is lost in any possible timing ({check.schedules:,} checked)."
+            yield f"Result of --check: no {other}change is lost in any possible timing ({check.schedules:,} checked)."
         else:
             yield from (f"Result of --check: {line}" for line in check.failures or check.left)
         for what, each in self.disturbed.items():
             windows = self.windows.get(what, ())
             nothing = f"no {other}change is lost" + " outside the tolerated windows" * any(w.tolerated for w in windows)
-            outcome = "; ".join(each.failures or each.left) or nothing
+            outcome = "the procedure can fail" if each.failures else "; ".join(each.left) or nothing
             during = " during the procedure" * bool(each.scenario.may)
             yield " ".join((f"If {describe_disturbance(what)}{during}: {outcome}.", *describe_windows(windows)))
         if self.disturbed:

@@ -52,7 +52,9 @@ def test_an_edit_on_the_owner_that_was_looked_up_passes() -> None:
     assert [each.kind for each in result.windows["somebody moves G"]] == [WindowKind.DOUBLE_FAILURE]
     assert not result.findings()
     assert [each.rule for each in result.notes()] == ["tolerated"] * 2
-    assert "2 losses tolerated" in result.to_html(LOOKUP + REMOTE)
+    page = result.to_html(LOOKUP + REMOTE)
+    assert "2 losses tolerated" in page
+    assert page.count('<span class="note">tolerated: the change can be lost (unsaved); if A ') == 2
 
 
 def test_an_edit_of_a_fixed_node_fails_even_on_the_first_line() -> None:
@@ -61,7 +63,11 @@ def test_an_edit_of_a_fixed_node_fails_even_on_the_first_line() -> None:
     (finding,) = result.findings()
     assert finding.id == "wrong-node"
     assert finding.message.endswith("if G moves to B before the procedure starts, the window is open-ended")
-    assert "passes if" not in result.to_html(EDIT) + "".join(each.message for each in result.notes())
+    page = result.to_html(EDIT)
+    assert "passes if" not in page + "".join(each.message for each in result.notes())
+    assert f'<span class="note">lost (wrong-node): {finding.message}</span>' in page
+    assert '<td class="outcome failed">can fail</td>' in page
+    assert "<b>1</b> line can fail" in page
 
 
 def test_a_window_is_tolerated_up_to_its_length() -> None:

@@ -154,6 +154,13 @@ def test_strict_fails_on_warnings(every: bool) -> None:
     assert outcome(result) == (True, [], ["left-offline"])
 
 
+def test_the_page_lists_every_suppressed_finding_of_a_line() -> None:
+    text = f"{STOP}{SET}; {SET.replace('Port', 'Jobs')} # {IGNORE}\n{START}"
+    page = check(text).to_html(text)
+    assert "<b>2</b> changes lost (suppressed)" in page
+    assert page.count('<span class="note">offline-edit: ') == 2
+
+
 def test_suppression_that_other_arguments_use_is_not_unused() -> None:
     text = f"param([switch]$Stop)\nif ($Stop) {{ {STOP} }}\n{SET} # {IGNORE}\n{START}"
     procedure = Procedure("a.ps1", CLUSTER, ProcedureOptions(), text=text.encode())

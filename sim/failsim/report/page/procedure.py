@@ -10,16 +10,19 @@ import json
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from difflib import SequenceMatcher
+from itertools import product
 from typing import NamedTuple
 
 from failsim.history.account import Entry, Location
 from failsim.history.fates import Fate
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.result import Result, combine_results
+from failsim.judge.rule_ids import INCOMPLETE_CHECK
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import RESULT_WORDS
+from failsim.judge.wording import MAX_LISTED, RESULT_WORDS
 from failsim.report import account
 from failsim.report.acceptance import Acceptance
+from failsim.report.findings import FAILED, NOT_RUN, TOLERATED, WARNING, LineFinding
 from failsim.report.ignored_sentences import NO_IGNORED_TEXT, IgnoredText
 from failsim.report.page import document
 from failsim.report.page.escaping import escape_invisible
@@ -30,12 +33,13 @@ from failsim.report.runbook_result import strip_advice
 class _Mark(NamedTuple):
     """The outcome of a line. `kind`: its class in the style sheet."""
 
-    kind: str
-    outcome: str
-    why: str
+    kind: str = ""
+    outcome: str = ""
+    notes: tuple[str, ...] = ()
 
 
 _NOTHING_ACCEPTED = Acceptance()
+_CAN_FAIL = "can fail"
 _RANK = ("", "passed", "unclear", "failed")
 
 
@@ -50,15 +54,17 @@ def render_procedure_page(
     conditions: Sequence[OwnerCondition] = (),
     recommended: str = "",
     acceptance: Acceptance = _NOTHING_ACCEPTED,
+    checked: Sequence[LineFinding] = (),
 ) -> str:
     """Return the page. `corrected`: the fixed script, if this one loses a change. `rests_on`: assumptions and scope.
 
     `proved`: the combined result of the checks, if any. `conditions`: the owners on which a pass depends.
     `recommended`: what `--fix` does; it replaces each write's advice.
+    `checked`: the findings and notes of the checks, which cover other timings than `verdict`.
     """
     verdict = strip_advice(verdict) if recommended else verdict
     lines = text.splitlines()
-    told = _told(verdict, acceptance)
+    told = _told(verdict, acceptance, checked)
     parts = [
         '<section class="panel"><div class="panel-head"><h2>Line by line</h2></div>\n'
         f'<table class="procedure"><tbody>\n{"".join(_rows(lines, told, talk))}</tbody></table></section>\n'
@@ -87,21 +93,23 @@ def render_procedure_page(
         rests_on.append(f"Text on {where} was ignored as commentary. Check that it does not describe an action.")
     items = "".join(f"<li>{_text(each)}</li>" for each in rests_on)
     parts.append(f'<section class="panel"><h2>Assumptions and scope</h2><ul class="why">{items}</ul></section>\n')
+    summary = acceptance.conclude(combine_results(verdict.passed, proved), _summary(verdict, conditions, proved))
     return document.page(
         verdict,
-        heading=_headline(verdict, conditions, proved, acceptance),
+        heading=_headline(verdict, summary, _counts(verdict, told), checked),
         before=f'<section class="approval" aria-label="Script review">\n{"".join(parts)}</section>\n',
     )
 
 
-def _headline(verdict: Verdict, conditions: Sequence[OwnerCondition], proved: Result, acceptance: Acceptance) -> str:
+def _headline(
+    verdict: Verdict, result: tuple[Result, str], numbers: dict[str, int], checked: Sequence[LineFinding]
+) -> str:
     """The result that the exit code reports, with counts and any failures that are not about a single write."""
-    passed, summary = acceptance.conclude(
-        combine_results(verdict.passed, proved), _summary(verdict, conditions, proved)
-    )
-    word = RESULT_WORDS[passed]
-    counts = "".join(f"<li><b>{count:,}</b> {what}</li>" for what, count in _counts(verdict).items())
-    others = "".join(f"<li>{_text(str(each))}</li>" for each in verdict.failed if each.write is None)
+    word, summary = RESULT_WORDS[result[0]], result[1]
+    counts = "".join(f"<li><b>{count:,}</b> {what}</li>" for what, count in numbers.items())
+    failures = [str(each) for each in verdict.failed if each.write is None]
+    failures += [each.message for each in checked if each.rule == FAILED or each.id == INCOMPLETE_CHECK]
+    others = "".join(f"<li>{_text(each)}</li>" for each in dict.fromkeys(failures))
     return (
         f'<div class="headline {word.lower()}"><h1>{word}: {_text(summary)}</h1>'
         + (f'<ul class="counts">{counts}</ul>' if counts else "")
@@ -110,12 +118,18 @@ def _headline(verdict: Verdict, conditions: Sequence[OwnerCondition], proved: Re
     )
 
 
-def _counts(verdict: Verdict) -> dict[str, int]:
-    """The number of writes with each fate, and of lines that were not analyzed."""
-    fates = Counter(write.fate for write in verdict.writes if not write.disputed)
-    counts = {f"change{'s' * (fates[fate] > 1)} {fate}": fates[fate] for fate in Fate if fates[fate]}
-    lines = len({each.location for each in verdict.unresolved if not each.is_about_cluster})
-    return counts | ({f"line{'s' * (lines > 1)} not analyzed": lines} if lines else {})
+def _counts(verdict: Verdict, told: dict[int, _Mark]) -> dict[str, int]:
+    """The number of writes with each fate, and of lines that were not analyzed or can fail in another run."""
+    fates = Counter((write.fate, bool(write.suppressed)) for write in verdict.writes if not write.disputed)
+    counts = [
+        (fates[fate, suppressed], "change", f"{fate}{' (suppressed)' * suppressed}")
+        for fate, suppressed in product(Fate, (False, True))
+    ]
+    counts += [
+        (len({each.location for each in verdict.unresolved if not each.is_about_cluster}), "line", "not analyzed"),
+        (sum(each.outcome == _CAN_FAIL for each in told.values()), "line", _CAN_FAIL),
+    ]
+    return {f"{noun}{'s' * (count > 1)} {what}": count for count, noun, what in counts if count}
 
 
 def _summary(verdict: Verdict, conditions: Sequence[OwnerCondition], proved: Result) -> str:
@@ -127,16 +141,20 @@ def _summary(verdict: Verdict, conditions: Sequence[OwnerCondition], proved: Res
     return "the run shown here passes, but not every timing could be checked."
 
 
-def _told(verdict: Verdict, acceptance: Acceptance) -> dict[int, _Mark]:
+def _told(verdict: Verdict, acceptance: Acceptance, checked: Sequence[LineFinding]) -> dict[int, _Mark]:
     """Return each line's first worst outcome. A called file counts at the line that calls it."""
     told: dict[int, _Mark] = {}
 
-    def mark(location: Location | None, kind: str, outcome: str, why: str) -> None:
+    def mark(location: Location | None, kind: str, outcome: str, why: str, *, always: bool = False) -> None:
+        """`always`: add the note to the line's other notes, even if the line has a worse outcome."""
         if location is None:
             return
         before = told.get(location.main_line)
-        if before is None or _RANK.index(kind) > _RANK.index(before.kind):
-            told[location.main_line] = _Mark(kind, outcome, f"{location}: {why}" if location.file and why else why)
+        notes = (f"{location}: {why}" if location.file else why,) if why else ()
+        worst = before
+        if worst is None or _RANK.index(kind) > _RANK.index(worst.kind):
+            worst = _Mark(kind, outcome, notes)
+        told[location.main_line] = worst._replace(notes=before.notes + notes) if always and before else worst
 
     for write in (each for each in verdict.writes if not each.suppressed):
         why = write.doubt or ("" if write.survives else write.why[-1])
@@ -146,12 +164,27 @@ def _told(verdict: Verdict, acceptance: Acceptance) -> dict[int, _Mark]:
     for each in verdict.unresolved:
         outcome = "inconclusive" if each.location.main_line in told else "not analyzed"
         mark(each.location, "unclear", outcome, _reason(each))
+    for finding in checked:
+        if finding.rule in tuple(Fate):
+            cause = f" ({finding.id})" * (finding.id != finding.rule)
+            mark(finding.location, "failed", _CAN_FAIL, f"{finding.rule}{cause}: {finding.message}")
+        elif finding.rule == NOT_RUN:
+            mark(finding.location, "unclear", "inconclusive", finding.message)
+    for finding in (each for each in checked if each.rule == TOLERATED):
+        mark(finding.location, "", TOLERATED, f"{TOLERATED}: {finding.message}", always=True)
     for finding, reason in acceptance.suppressed:
-        mark(finding.location, "unclear", "suppressed", f"{finding.id}: {finding.message} [reason: {reason}]")
+        why = f"{finding.id}: {finding.message} [reason: {reason}]"
+        mark(finding.location, "unclear", "suppressed", why, always=True)
     for each in (*verdict.not_reached, *verdict.assumptions):
         mark(each.location, "", str(each.status), _reason(each))
     for finding in acceptance.warnings:
-        mark(finding.location, "failed" * acceptance.strict, finding.rule, finding.message)
+        mark(
+            finding.location,
+            "failed" * acceptance.strict,
+            finding.rule,
+            finding.message,
+            always=finding.rule == WARNING,
+        )
     return told
 
 
@@ -161,8 +194,10 @@ def _reason(entry: Entry) -> str:
 
 def _rows(lines: Sequence[str], told: dict[int, _Mark], talk: IgnoredText) -> Iterator[str]:
     for number, line in enumerate(lines, 1):
-        kind, fate, why = told.get(number, _Mark("", "", ""))
-        note = f'<span class="note">{_text(why)}</span>' if why else ""
+        kind, fate, notes = told.get(number, _Mark())
+        if len(notes) > MAX_LISTED:
+            notes = (*notes[:MAX_LISTED], f"and {len(notes) - MAX_LISTED:,} more")
+        note = "".join(f'<span class="note">{_text(each)}</span>' for each in notes)
         if number in talk and (fate or talk[number] != " ".join(line.split())):
             note += f'<span class="note">Ignored as commentary: {_text(talk[number])}</span>'
         elif number in talk:
