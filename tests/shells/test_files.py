@@ -117,6 +117,12 @@ Set-ItemProperty HKLM:\SOFTWARE\Contoso\S Port ([int]$old.Port + 2)"""
     assert ports(rehearsed(CLUSTER, "a.ps1", text))[0] == 82
 
 
+def test_exported_cluster_object_keeps_its_state():
+    text = r"""Get-ClusterResource Service | Export-Clixml C:\Temp\s
+if ((Import-Clixml C:\Temp\s).State -eq 'Online') { Set-ItemProperty HKLM:\SOFTWARE\Contoso\S Port 81 }"""
+    assert ports(rehearsed(CLUSTER, "a.ps1", text))[0] == 81
+
+
 @pytest.mark.parametrize(("moves", "there"), [("", 80), ("cluster group App /moveto:NODE2 /wait", 81)])
 def test_clustered_disk_follows_its_group(moves, there):
     cluster = failsim.loads(CLUSTER.replace("{Service: {}}", "{'Disk S:': {type: Physical Disk}, Service: {}}"))

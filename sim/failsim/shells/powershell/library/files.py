@@ -15,12 +15,14 @@ from failsim.shells import filesystem
 from failsim.shells.file_commands import copy_files, remove_files
 from failsim.shells.powershell.runtime import values
 from failsim.shells.powershell.runtime.binding import cmdlet
+from failsim.shells.powershell.runtime.enumerations import EnumMember
 from failsim.shells.powershell.runtime.frames import PipelineStage
 from failsim.shells.powershell.runtime.state import PSState
 from failsim.shells.powershell.runtime.values import (
     NOTHING,
     OPAQUE,
     Array,
+    Assumed,
     Hashtable,
     PSObject,
     PSValue,
@@ -242,12 +244,16 @@ def _serialize(value: PSValue) -> object:
         return value
     match value:
         case PSObject():
-            members = tuple((name, _serialize(values.nothing_to_null(held))) for name, held in value.members.values())
+            members = tuple((name, _serialize(value.get(name))) for name, _ in value.members.values())
             return "thing", value.kind, members, value.text
         case Hashtable():
             return "table", tuple((_serialize(key), _serialize(held)) for key, held in value.pairs())
         case list():
             return "list", tuple(map(_serialize, value))
+        case EnumMember():
+            return "enum", str(value), value.of, value.number
+        case Assumed():
+            return "assumed", str(value), str(value.why), value.marks
         case str():
             return "of", type(value).__name__, str(value)
         case int():
@@ -271,6 +277,10 @@ def _deserialize(data: Any) -> PSValue:
             return Hashtable((_deserialize(key), _deserialize(held)) for key, held in pairs)
         case ("list", items):
             return Array(map(_deserialize, items))
+        case ("enum", name, of, number):
+            return EnumMember(name, of, number)
+        case ("assumed", text, why, marks):
+            return Assumed(text, why, marks)
         case ("of", str(kind), plain):
             return getattr(values, kind)(plain)
     return data
