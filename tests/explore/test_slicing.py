@@ -57,17 +57,26 @@ def slices(monkeypatch: pytest.MonkeyPatch) -> list[set[str]]:
         ("Get-ClusterGroup GR | Get-ClusterResource", "GX0 GX1 GX2"),
         (r"Get-ItemProperty HKLM:\SOFTWARE\X1", "GX0 GX1 GX2"),
         (r"Get-ItemProperty HKLM:\SOFTWARE\X0", "GX1 GX2"),
-        ("Get-ClusterResource X0*", "GX1 GX2"),
+        ("(Get-ClusterResource X0*).State", "GX1 GX2"),
         ("Get-Service X1", "GX0 GX2"),
         ("Invoke-Command -ComputerName HOST0 { hostname }", "GX1 GX2"),
         (r"Set-ItemProperty HKLM:\SOFTWARE\X2 V 3", "GX0 GX1"),
-        ("Get-ClusterResource | Where-Object Name -eq R", ""),
+        ("(Get-ClusterResource | Where-Object Name -eq R).State", "GX0 GX1 GX2"),
+        ("foreach ($each in Get-ClusterGroup) { if ($each.Name -eq 'GX1') { $each.OwnerNode } }", "GX0 GX2"),
+        ("Get-ClusterResource | Where-Object State -eq Online", ""),
     ],
 )
 def test_script_after_a_failover_keeps_the_groups_that_it_uses(command: str, removed: str, slices) -> None:
     script = {"at": {"between": ["+30s", "+31s"]}, "on": "B", "script": f"{WRITE}\n{command}"}
     checking.check(cluster(CRASH, script), at_most=2)
     assert slices[-1] == set(removed.split())
+
+
+@pytest.mark.parametrize("listing", ["Get-ClusterGroup | Where-Object OwnerNode -eq B", "cluster group"])
+def test_incomplete_check_names_the_line_that_lists_the_other_roles(listing: str) -> None:
+    script = {"at": {"between": ["+13s", "+31s"]}, "on": "B", "script": f"{WRITE}\n{listing}"}
+    _, advice = checking.check(cluster(CRASH, script), at_most=1).unfinished
+    assert advice.startswith("line 2 reads the state or owner of ")
 
 
 def test_outcome_that_only_the_slice_has_is_not_reported(slices) -> None:
@@ -93,7 +102,7 @@ def test_random_scenarios_have_the_same_results_without_slicing() -> None:
 
 
 UNSOUND = {
-    "ignores what a script asks": ("check_request", lambda *_: None, 6),
+    "ignores what a script asks": ("withhold", lambda self, world, thing, line: thing, 6),
 }
 """Mistakes in `SliceState`: the method, its replacement, and a scenario that shows it."""
 

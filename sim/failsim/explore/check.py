@@ -30,7 +30,7 @@ from failsim.explore.checker.search import (
     incomplete_reasons,
 )
 from failsim.explore.checker.shortest import shorten_witnesses
-from failsim.explore.checker.slicing import GroupsNeeded
+from failsim.explore.checker.slicing import GroupsNeeded, describe_listings
 from failsim.explore.checker.slicing_plan import STATED_PREFIXES, plan_slice
 from failsim.explore.checker.slicing_replay import confirm_outcomes
 from failsim.explore.checker.strategy import (
@@ -290,7 +290,7 @@ def _check_one(
     validate_pins(work)
     runs, news = RunCache(work), None if news is None else cache(news)  # report each outcome only once
     groups = frozenset(work.scenario.cluster.groups if Reduction.SLICED in work.reductions else ())
-    confirmed = Tally()
+    confirmed, added = Tally(), list[GroupsNeeded]()
     while True:
         part = PartialSearch(Tally(), [()])
         sliced = plan_slice(work.scenario, work.policy, groups)
@@ -298,7 +298,8 @@ def _check_one(
             if sliced is None or runs.sole is not None:
                 part.tally.merge(confirmed)
                 ended = _explored(work, runs, part, at_most, jobs, progress, news)
-                return _checked(work, runs, part, _shortened(work, runs, part, ended, progress), at_most, ended)
+                found = _shortened(work, runs, part, ended, progress)
+                return _checked(work, runs, part, found, at_most, ended, describe_listings(added))
             small = RunCache(replace(work, hopes=work.hopes | {sliced}))
             ended = _explored(small.work, small, part, at_most, jobs, progress, None)
             found = _shortened(small.work, small, part, ended, progress)
@@ -309,11 +310,12 @@ def _check_one(
             if ended or part.beyond or (complete and not part.reasons):
                 part.tally.found = confirmed.found
                 part.tally.accounts.merge(confirmed.accounts)
-                return _checked(work, runs, part, confirmed.found, at_most, ended)
+                return _checked(work, runs, part, confirmed.found, at_most, ended, describe_listings(added))
             # The bounds allow something that only the full search can find or rule out.
             groups, confirmed = frozenset(), Tally() if complete else confirmed
         except GroupsNeeded as needed:
             groups -= needed.groups
+            added.append(needed.with_traceback(None))
         except AssumptionViolated as belied:
             work = replace(work, hopes=work.hopes - {belied.hope})
 
@@ -369,14 +371,15 @@ def _checked(
     outcomes: dict[Outcome, OutcomeCount],
     at_most: int,
     ended: str | None,
+    advice: tuple[str, ...] = (),
 ) -> Check:
-    """Build the result, rerunning the shortest schedule of each outcome."""
+    """Build the result, rerunning the shortest schedule of each outcome. `advice`: for a search that stopped early."""
     interrupted = ended == INTERRUPTED
     found = dict(sorted(outcomes.items(), key=lambda each: each[1].witness.rank))
     counted = _Counted(work, runs, found)
     accounts = part.tally.accounts
     unfinished, unresolved = (
-        incomplete_reasons(len(part.beyond), part.reasons, at_most, ended),
+        incomplete_reasons(len(part.beyond), part.reasons, at_most, ended) + (advice if part.beyond or ended else ()),
         distinct_entries(accounts.unresolved),
     )
     left = (*unfinished, *map(describe_unresolved, unresolved))

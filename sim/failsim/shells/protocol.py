@@ -7,7 +7,8 @@ read the time except through a request.
 
 from __future__ import annotations
 
-from typing import Any, Protocol
+from collections.abc import Callable
+from typing import Any, NoReturn, Protocol
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -15,7 +16,7 @@ from msgspec.structs import replace
 from failsim.cluster.plan import ClusterPlan
 from failsim.commands.requests import Command
 from failsim.history.account import Entry, Location
-from failsim.registry import KeyTree
+from failsim.registry import KeyPath, KeyTree
 from failsim.shells.filesystem import FileSystem
 
 
@@ -33,12 +34,20 @@ class CmdletObject(Struct, frozen=True):
         return next((value for known, value in self.properties.items() if known.lower() == name.lower()), None)
 
 
+class Withheld(Struct, frozen=True):
+    """A property value that the model checker has not simulated. A shell may store it, but must not look at it."""
+
+    def demand(self) -> NoReturn:
+        """Abandon the run, because the script reads the value."""
+        raise NotImplementedError
+
+
 class ClusterView(Struct, frozen=True):
     """The cluster at one instant, for a tool that reads before it writes. A script must not keep it in its state.
 
     `registries`: each node's HKEY_LOCAL_MACHINE. `running`: the nodes on which each resource's process runs.
     `network_names`: the node of each online network name. `reachable`: the nodes that each node can connect to.
-    `owners`: the owner node of each group.
+    `check_read`: call it before reading a key outside SQL Server's product key and the service keys.
     """
 
     plan: ClusterPlan
@@ -46,7 +55,7 @@ class ClusterView(Struct, frozen=True):
     running: dict[str, tuple[str, ...]]
     network_names: dict[str, str]
     reachable: dict[str, tuple[str, ...]]
-    owners: dict[str, str]
+    check_read: Callable[[KeyPath], None]
 
 
 # --- requests ---
@@ -74,6 +83,7 @@ class Query(Struct, frozen=True):
     `instant`: it takes no simulated time, so the history is the same as without it.
     `only_value`: a cmdlet looks up a key in order to change this value. The answer omits the output, the subkeys and
     the other values, so that its cost does not grow with the key.
+    `objects_only`: the script sees only the `things` of a successful answer, whose properties may be `Withheld`.
     `about`: the names of the only groups or resources of a listing that the script will see; None: all of them.
     """
 
@@ -82,6 +92,7 @@ class Query(Struct, frozen=True):
     instant: bool = False
     only_value: str | None = None
     about: tuple[str, ...] | None = None
+    objects_only: bool = False
 
 
 class Pause(Struct, frozen=True):

@@ -11,7 +11,7 @@ Assumed:  the engine's own process writes the registry. Tools that name a comput
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 
 from msgspec import Struct
 
@@ -49,11 +49,12 @@ class ConnectError(Exception):
 
 
 class Connection(Struct, frozen=True):
-    """An instance as one node has it now. `registry`: that node's HKEY_LOCAL_MACHINE."""
+    """An instance as one node has it now. `registry`: that node's HKEY_LOCAL_MACHINE. `check_read`: the view's."""
 
     instance: SqlInstance
     node: str
     registry: KeyTree
+    check_read: Callable[[KeyPath], None]
 
     @property
     def root(self) -> KeyTree:
@@ -119,7 +120,7 @@ def find_computer(view: ClusterView, name: str, here: str) -> str:
 def connect_computer(view: ClusterView, computer: str, instance: str, here: str) -> Connection:
     """Reach an instance's settings on a named computer, from the node `here`. Raises ConnectError."""
     node = find_computer(view, computer, here)
-    return Connection(_find_instance(view, node, instance, computer), node, view.registries[node])
+    return Connection(_find_instance(view, node, instance, computer), node, view.registries[node], view.check_read)
 
 
 def connect_engine(view: ClusterView, server: str, here: str) -> Connection:
@@ -140,7 +141,7 @@ def connect_running(view: ClusterView, instance: SqlInstance, node: str | None =
     if not running:
         why = f"cannot connect to the instance {instance.name}, because it is not running"
         raise ConnectError(Reason(why, f"bring {show(instance.resource)} online first", NOT_CONNECTED))
-    return Connection(_with_id(instance), running[0], view.registries[running[0]])
+    return Connection(_with_id(instance), running[0], view.registries[running[0]], view.check_read)
 
 
 def _same_host(one: str, other: str) -> bool:

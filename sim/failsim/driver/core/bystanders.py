@@ -12,6 +12,7 @@ from failsim.cluster.effects import Operation
 from failsim.cluster.profile import Span
 from failsim.commands.requests import Request
 from failsim.registry import KeyPath
+from failsim.shells.protocol import CmdletObject
 
 if TYPE_CHECKING:
     from failsim.driver.core.world import World
@@ -28,11 +29,17 @@ class Bystanders(Protocol):
     def widen(self, world: World, timer: str, node: str | None, span: Span) -> Span:
         """Return the durations that a timer on this node can have if the bystanders interfere."""
 
-    def check_request(self, world: World, request: Request, about: tuple[str, ...] | None = None) -> None:
-        """Check a request to the cluster. `about`: the only groups or resources of a listing that are used."""
+    def check_request(self, world: World, request: Request, line: int = 0) -> None:
+        """Check a request to the cluster, made on this line of a script or procedure."""
 
-    def check_keys(self, world: World, keys: Iterable[KeyPath], *, written: bool) -> None:
-        """Check an access to these physical keys and their subkeys."""
+    def withhold(self, world: World, thing: CmdletObject, line: int) -> CmdletObject:
+        """Return an object that this line has listed, with each property that is not simulated `Withheld`."""
+
+    def check_read(self, key: KeyPath) -> None:
+        """Check a read of this physical key and its subkeys."""
+
+    def check_write(self, key: KeyPath) -> None:
+        """Check a change to this physical key."""
 
     def guard(
         self, world: World, found: dict[str, T], sources: Callable[[], Iterable[tuple[str, str]]]

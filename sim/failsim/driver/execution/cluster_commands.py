@@ -109,9 +109,9 @@ def run_cluster_command(
 ) -> IssuedCommand:
     """Record a cluster command and its response, and start the operations that it requests."""
     request = command.request
-    if world.bystanders is not None:
-        world.bystanders.check_request(world, request)
     before, location = world.cluster, location or Location(world.steps[index].place.line)
+    if world.bystanders is not None:
+        world.bystanders.check_request(world, request, location.main_line)
     answer = compute_response(world, node, command)
     track_command(world, index, command, node, location, before, accepted=answer.error is None)
     number = record_command(

@@ -13,7 +13,7 @@ from failsim.cluster.state import State
 from failsim.commands.requests import Command, ExportKey, ImportFile, RestoreKey, SaveKey
 from failsim.driver.core.world import World
 from failsim.driver.handlers.processes import is_running
-from failsim.registry import RegFile
+from failsim.registry import KeyPath, RegFile
 from failsim.shells.filesystem import FileSystem, SavedKeyFile, parse_registry_file
 from failsim.shells.protocol import ClusterView
 
@@ -57,18 +57,21 @@ def network_name_owners(world: World) -> dict[str, str]:
     return _guarded(world, {name: world.cluster.owner(each) for name, each in online}, lambda: names)
 
 
+def _allow_read(key: KeyPath) -> None:
+    """Every key is exact if all groups are simulated."""
+
+
 def view_cluster(world: World) -> ClusterView:
     plan, cluster = world.plan, world.cluster
     up = tuple(name for name, each in cluster.nodes.items() if each.system and not each.frozen)
     running = {name: tuple(node for node in up if is_running(world, node, name)) for name in plan.resources}
-    owners = {name: group.owner for name, group in cluster.groups.items()}
     return ClusterView(
         plan,
         {node: machine.registry.root for node, machine in world.machines.items()},
         _guarded(world, running, lambda: ((name, name) for name in plan.resources)),
         network_name_owners(world),
         {one: tuple(other for other in up if other == one or cluster.connected(one, other)) for one in cluster.nodes},
-        _guarded(world, owners, lambda: ((each.group, name) for name, each in plan.resources.items())),
+        _allow_read if world.bystanders is None else world.bystanders.check_read,
     )
 
 

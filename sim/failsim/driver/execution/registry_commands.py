@@ -138,8 +138,10 @@ def resolve_outcome(world: World, node: str, act: Do | App, command: Command) ->
     if world.bystanders is not None:
         named = (getattr(request, field, None) for field in KEY_FIELDS)
         read = [KeyPath(())] if isinstance(request, ImportFile) else [each.key for each in named if each is not None]
-        world.bystanders.check_keys(world, read, written=False)
-        world.bystanders.check_keys(world, (edit.key for edit in found.edits), written=True)
+        for key in read:
+            world.bystanders.check_read(key)
+        for key in dict.fromkeys(edit.key for edit in found.edits):
+            world.bystanders.check_write(key)
     if elsewhere:
         text = f"ERROR: Error opening the file: it was written on {elsewhere} and is not on {node}."
         return replace(found, error=Win32.FILE_NOT_FOUND, status=1, output=text, restored=None)

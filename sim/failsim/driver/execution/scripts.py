@@ -132,7 +132,7 @@ def _begin(world: World, _: RunningOperation, effect: BeginScript) -> None:
 def _check_direct_reads(world: World, key: KeyPath) -> None:
     """Report that a script gets a registry in which it reads below this key without a request."""
     if world.bystanders is not None:
-        world.bystanders.check_keys(world, [key], written=False)
+        world.bystanders.check_read(key)
 
 
 def _resume(world: World, running: RunningOperation, effect: ResumeScript) -> ShellRequest:
@@ -196,11 +196,13 @@ def _answer_at_once(world: World, index: int, asked: ShellRequest) -> Answer | N
 def _query(world: World, index: int, asked: Query) -> Answer:
     playing, request = world.scripts[index], asked.command.request
     node = asked.node or playing.node
-    if world.bystanders is not None and not isinstance(request, RegistryRequest):
-        world.bystanders.check_request(world, request, asked.about)
+    if world.bystanders is not None and not (asked.objects_only or isinstance(request, RegistryRequest)):
+        world.bystanders.check_request(world, request, playing.machine.reached)
     answer = run_query(world, node, asked.command, asked.only_value)
-    if world.bystanders is not None and asked.about is not None and not answer.error:
-        answer = replace(answer, output="", things=_select(answer.things, asked.about))
+    if world.bystanders is not None and asked.objects_only and not answer.error:
+        things = answer.things if asked.about is None else _select(answer.things, asked.about)
+        line = playing.machine.reached
+        answer = replace(answer, output="", things=tuple(world.bystanders.withhold(world, t, line) for t in things))
     if isinstance(request, QueryKey) and answer.error == NOT_FOUND_ERROR:
         place = request.target.node or node, request.target.key
         if place not in playing.missed and is_missing_from_example(place[1], world.examples):

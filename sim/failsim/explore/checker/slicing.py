@@ -9,8 +9,9 @@ Proof:    by induction over the full run. A bystander can affect the rest only i
           1. Its operations. Only its polls, which find nothing, and its takeover from a stopped node are skipped. Any
              other operation raises, and so does a command that changes it or writes one of its keys. It therefore never
              fails, moves or saves, and no judged write is covered by its checkpoints.
-          2. Observation. A listing, a lookup of its network name, disk or service, a read of a key that its restore can
-             change, and a drain or shutdown that would wait for it raise while it is adrift.
+          2. Observation. A listing as text, a lookup of its network name, disk or service, a read of a key that its
+             restore can change, and a drain or shutdown that would wait for it raise while it is adrift. A cmdlet
+             lists the same objects in any state, so only a read of such an object's state or owner raises.
           3. Side effects of a takeover: on a frozen or split-off node, on overlapping keys, through failback or a
              failed start. Such a group is `Slice.fixed`, and raises instead of going adrift. The simulator chooses an
              owner without regard to other groups; a rule such as anti-affinity would have to be added here.
@@ -25,8 +26,9 @@ Never:    a proof that an outcome occurs. It is reported only with a run of the 
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterable
-from typing import Any, TypeVar
+from typing import Any, NoReturn, TypeVar
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -49,27 +51,52 @@ from failsim.driver.handlers.images import SaveOnChange
 from failsim.explore.checker.failure_reduction import nodes_at_power_risk
 from failsim.explore.checker.slicing_plan import Slice, longest, overlap, saves_when_disturbed
 from failsim.registry import KeyPath, physical
+from failsim.shells.protocol import CmdletObject, Withheld
 
 T = TypeVar("T")
 
 TRANSFERS = ("checkpoint_save", "checkpoint_restore")
 FLUSH = "registry_flush"
 
+STATIC_PROPERTIES = frozenset({"Name", "OwnerGroup", "ResourceType", "Id"})
+"""The properties of a group or resource object that a failover does not change."""
+
 Membership = tuple[int, tuple[bool, ...]]
 """The view's epoch and which nodes are paused. A group that is adrift starts only when this changes."""
 
 
 class GroupsNeeded(Exception):  # noqa: N818 - control flow, not an error
-    """A run needs these removed groups, so the search must restart with them."""
+    """A run needs these removed groups, so the search must restart with them. `line`: it lists them; else 0."""
 
-    def __init__(self, groups: frozenset[str]) -> None:
-        super().__init__(groups)
-        self.groups = groups
+    def __init__(self, groups: frozenset[str], line: int = 0) -> None:
+        super().__init__(groups, line)
+        self.groups, self.line = groups, line
 
 
-def _need(groups: Iterable[str]) -> None:
+def describe_listings(needed: Iterable[GroupsNeeded]) -> tuple[str, ...]:
+    """Return advice for each line whose listing has added several groups to the search."""
+    counts = Counter(each.line for each in needed for _ in each.groups if each.line)
+    return tuple(
+        f"line {line} reads the state or owner of several other roles, so their failovers had to be checked too; "
+        "name the role or resource there, as in 'Get-ClusterGroup NAME', or filter by name first"
+        for line, count in sorted(counts.items())
+        if count > 1
+    )
+
+
+def _need(groups: Iterable[str], line: int = 0) -> None:
     if found := frozenset(groups):
-        raise GroupsNeeded(found)
+        raise GroupsNeeded(found, line)
+
+
+class _UnknownState(Withheld, frozen=True):
+    """The state or owner of a group that is not simulated, or of one of its resources, as listed on `line`."""
+
+    group: str
+    line: int
+
+    def demand(self) -> NoReturn:
+        raise GroupsNeeded(frozenset({self.group}), self.line)
 
 
 class Settle(Operation, frozen=True):
@@ -118,7 +145,7 @@ class SliceState(Struct, frozen=True):
         if isinstance(operation, LeaveCluster):
             _need(self.unknown)
         if isinstance(operation, ChangeList):
-            self.check_keys(world, [physical(operation.key)], written=True)
+            self.check_write(physical(operation.key))
         group = group_of(world.plan, operation)
         if group not in self.of.removed or isinstance(operation, FailBack):  # without failback, it ends at once
             return False
@@ -140,6 +167,8 @@ class SliceState(Struct, frozen=True):
         cluster = world.cluster
         if self.unknown and (world.clock.flights.under(AwaitHour) or _has_outcast(cluster)):
             _need(self.unknown)  # the run's exact end, or a takeover's effect on a node, would matter
+        if self.adrift:  # a drain may still be waiting for a group that it could not move
+            _need(group for node in cluster.nodes.values() for group in node.drained if group in self.adrift)
         if self.adrift and self.settling != _membership(cluster):
             world.bystanders = replace(self, settling=_membership(cluster))
             world.kill(lambda operation: isinstance(operation, Settle), Settle(None, 0).subject)
@@ -184,13 +213,11 @@ class SliceState(Struct, frozen=True):
         )
         return online + max(world.counted(node, longest(plan.timing[FLUSH])) for node in plan.nodes) + 1
 
-    def check_request(self, world: World, request: Request, about: tuple[str, ...] | None = None) -> None:
+    def check_request(self, world: World, request: Request, line: int = 0) -> None:
         plan = world.plan
         match request:
             case requests.OnResource(resource=None) | requests.OnGroup(group=None):
-                names = {each.lower() for each in about or ()}
-                shown = {group: (group, *plan.groups[group].resources) for group in self.unknown}
-                _need(each for each in shown if about is None or not names.isdisjoint(map(str.lower, shown[each])))
+                _need(self.unknown, line)
             case requests.OnResource(resource=str(name), verb=verb):
                 self._check_named(plan, [name], changes=verb not in LISTING)
             case requests.OnGroup(group=str(group), verb=verb):
@@ -216,13 +243,30 @@ class SliceState(Struct, frozen=True):
         groups = {plan.resources[name].group for name in resources if name in plan.resources}
         _need(groups & (self.of.removed if changes else self.unknown))
 
-    def check_keys(self, world: World, keys: Iterable[KeyPath], *, written: bool) -> None:
-        if not written and not self.unknown:
-            return
-        among = [each for each in self.of.keys if written or (each.varies and each.group in self.unknown)]
-        for key in dict.fromkeys(keys):
-            _need(self.of.removed if written and overlap(key, database.ROOT) else ())
-            _need(each.group for each in among if overlap(each.key, key))
+    def withhold(self, world: World, thing: CmdletObject, line: int) -> CmdletObject:
+        if not self.unknown:
+            return thing
+        name, resources = thing.properties.get("Name"), world.plan.resources
+        group = name if thing.kind == "ClusterGroup" else None
+        if thing.kind == "ClusterResource" and name in resources:
+            group = resources[name].group
+        properties = dict(thing.properties)
+        for key, value in properties.items():
+            if group in self.unknown and key not in STATIC_PROPERTIES:
+                properties[key] = _UnknownState(group, line)
+            elif isinstance(value, CmdletObject):
+                properties[key] = self.withhold(world, value, line)
+        return CmdletObject(thing.kind, properties)
+
+    def check_read(self, key: KeyPath) -> None:
+        if unknown := self.unknown:
+            _need(
+                each.group for each in self.of.keys if each.varies and each.group in unknown and overlap(each.key, key)
+            )
+
+    def check_write(self, key: KeyPath) -> None:
+        _need(self.of.removed if overlap(key, database.ROOT) else ())
+        _need(each.group for each in self.of.keys if overlap(each.key, key))
 
     def guard(
         self, world: World, found: dict[str, T], sources: Callable[[], Iterable[tuple[str, str]]]

@@ -105,6 +105,7 @@ def _require_known(values: Sequence[SqlValue]) -> None:
 
 def _stored(key: KeyPath, name: str, connection: Connection, around: ScriptEnvironment) -> Value | None:
     """Return a value, or None if the real node lacks it too. Raises NotAnalyzedError if that is unknown."""
+    connection.check_read(key)
     tree, node = connection.registry.at(key), connection.node
     value = None if tree is None else tree.value(name)
     if is_placeholder(value):

@@ -127,7 +127,7 @@ Filter = tuple[str, str] | None
 
 def _property(kind: str, name: str, value: Any) -> PSValue:
     """Convert a property. A state becomes an enum member; a name or id that the scenario lacks becomes Assumed."""
-    if name == "State":
+    if name == "State" and not isinstance(value, protocol.Withheld):
         return enumerations.member(f"{NAMESPACE}.{kind}State", value) or value
     if (kind, name) == ("ClusterResource", "Id") or (kind, name, value) == ("Cluster", "Name", PLACEHOLDER):
         return Assumed(value, f"depends on the {name} property of a {kind} object, which is unknown")
@@ -219,7 +219,8 @@ def _look(shell: PSState, stage: PipelineStage, given: dict[str, PSValue], only:
     patterns = None if wanted is None else [to_ps_string(name) for name in unroll(wanted)]
     about = _selected(shell.surroundings.names, patterns, only)
     for request in reversed(asked):
-        query = Query(_command("", request, given), shell.node, about=about if request in _LISTINGS else None)
+        command, among = _command("", request, given), about if request in _LISTINGS else None
+        query = Query(command, shell.node, about=among, objects_only=True)
         shell.frames.append(Continuation("looked", [stage, patterns, only], query))
 
 
@@ -228,7 +229,7 @@ _LISTINGS = (OnResource(ResourceVerb.STATUS, None), OnGroup(GroupVerb.STATUS, No
 
 def _selected(names: ClusterNames, patterns: list[str] | None, only: Filter) -> tuple[str, ...] | None:
     """Return the groups and resources that can pass these filters of a listing; None if any can."""
-    if patterns is not None:
+    if patterns is not None and not any("`" in each for each in patterns):  # an escape hides the name
         return (*patterns, *_expanded(list[PSValue](patterns), (*names.groups, *names.resources)))
     return (only[1],) if only is not None and only[0] == "OwnerGroup" else None
 

@@ -241,9 +241,8 @@ def _set_property_then(shell: PSState, stage: PipelineStage, key: KeyPath, thing
     known = _queried_key(shell, thing)
     held = {} if known is None else {name.lower(): value for name, value in known.properties["Values"].items()}
     if stage.kept and "Name" not in stage.given:
-        changes = [
-            (name, infer_value(value)) for name, value in stage.kept[0].members.values() if not name.startswith("PS")
-        ]
+        names = [name for name, _ in stage.kept[0].members.values() if not name.startswith("PS")]
+        changes = [(name, infer_value(stage.kept[0].held(name))) for name in names]
     else:
         name = normalize_value_name(stage.given["Name"])
         before = held.get(name.lower())

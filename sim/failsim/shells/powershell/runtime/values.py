@@ -16,6 +16,7 @@ from typing import Any, TypeAlias
 
 from failsim.shells.powershell.runtime import enumerations
 from failsim.shells.powershell.runtime.enumerations import EnumMember
+from failsim.shells.protocol import Withheld
 
 PSValue: TypeAlias = Any
 """A run-time value: None, a bool, number, string or date, or a class from this module. Not checked by mypy."""
@@ -190,7 +191,8 @@ class Hashtable:
 class PSObject:
     """An object with properties. `kind`: its type name. `text`: its string form, if it has one.
 
-    Members whose names start with `*` are internal to the interpreter.
+    Members whose names start with `*` are internal to the interpreter. Read values only through the methods, which
+    keep a `Withheld` value from the script.
     """
 
     __slots__ = ("kind", "members", "text")
@@ -206,7 +208,9 @@ class PSObject:
     def held(self, name: str) -> PSValue:
         """Return the stored value, which may be NOTHING."""
         found = self.members.get(name.lower())
-        return None if found is None else found[1]
+        if found is None:
+            return None
+        return found[1].demand() if isinstance(found[1], Withheld) else found[1]
 
     def has(self, name: str) -> bool:
         return name.lower() in self.members
@@ -217,7 +221,7 @@ class PSObject:
 
     def pairs(self) -> list[tuple[str, PSValue]]:
         """Return the properties that a script can see."""
-        return [(name, nothing_to_null(value)) for name, value in self.members.values() if not name.startswith("*")]
+        return [(name, self.get(name)) for name, _ in self.members.values() if not name.startswith("*")]
 
 
 OPAQUE = "*opaque"
