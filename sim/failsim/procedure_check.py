@@ -19,6 +19,7 @@ from failsim.checkpoint.policy import Policy
 from failsim.commands.transcript import decode_transcript
 from failsim.explore.check import Check, skip_check
 from failsim.explore.checker.search import AT_MOST
+from failsim.explore.checker.slicing_disturbances import explain_listings
 from failsim.explore.disturbances import disturbed_scenarios
 from failsim.explore.owners import OwnerResults, check_other_owners, with_owner
 from failsim.explore.repair.autofix import Correction, Rehearse, find_correction
@@ -194,7 +195,8 @@ class Procedure:
                     if each.interrupted:
                         break
         verdict = verdict or self._run(found)
-        context = self._context(found, conditions)
+        slow = any(each.unfinished and not each.interrupted for each in disturbed.values())
+        context = self._context(found, conditions, explain_listings(found, given.policy) if slow else ())
         suppressed = self._suppressed(found, list(self._checks.values()), owners if given.any_owner else ())
         return ProcedureResult(
             self.cluster, found, verdict, checked, disturbed, context, remarks, accepted=suppressed, windows=windows
@@ -302,7 +304,9 @@ class Procedure:
         doubts = (each for each in checked.unresolved if each.code != STOPPED or checked.writes)
         return checked if checked.failing or checked.unfinished or any(doubts) else None
 
-    def _context(self, scenario: Scenario, conditions: Sequence[OwnerCondition]) -> RunbookContext:
+    def _context(
+        self, scenario: Scenario, conditions: Sequence[OwnerCondition], slow_lines: Sequence[str]
+    ) -> RunbookContext:
         last = scenario.steps[-1].act
         return RunbookContext(
             file=self.file,
@@ -310,6 +314,7 @@ class Procedure:
             script_node=_script_node(scenario),
             crashed_node=last.node if isinstance(last, Fault) else None,
             conditions=conditions,
+            slow_lines=slow_lines,
             pace=_in_words(self.pace or PACE) if self.pace is not None or not is_script(self.file) else "",
         )
 

@@ -12,6 +12,7 @@ import failsim
 from failsim.explore import check as checking
 from failsim.explore.checker.search import DEFAULT_REDUCTIONS, Reduction
 from failsim.explore.checker.slicing import SliceState
+from failsim.explore.checker.slicing_disturbances import explain_listings
 from failsim.explore.checker.slicing_plan import Slice
 from failsim.explore.disturbances import disturbed_scenarios
 from failsim.scenario.model import Scenario
@@ -94,6 +95,13 @@ def test_only_the_roles_that_matter_are_disturbed() -> None:
     text = f"{WRITE}\nif ((Get-ClusterResource X1).State -ne 'Online') {{ Stop-ClusterResource R }}"
     tried = dict(disturbed_scenarios(failsim.runbook("change.ps1", cluster(CRASH | {"node": "B"}), text=text)))
     assert {what for what in tried if what.endswith(" fails")} == {"A fails", "B fails", "R fails", "X1 fails"}
+
+
+@pytest.mark.parametrize(("test", "lines"), [("Name -eq GR", 0), ("State -ne Online", 1)])
+def test_listing_that_makes_every_role_matter_is_explained(test: str, lines: int) -> None:
+    text = f"{WRITE}\nGet-ClusterGroup | Where-Object {test}"
+    advice = explain_listings(failsim.runbook("change.ps1", cluster(CRASH | {"node": "B"}), text=text), None)
+    assert [each.partition(" reads ")[0] for each in advice] == ["line 2"] * lines
 
 
 @pytest.mark.ci

@@ -61,7 +61,7 @@ def resources(group: str, **members: Document) -> Document:
 def writes_if(condition: str, cluster: Document | None = None, before: str = "") -> Document:
     """A script that runs before or after the takeover, and writes only if it sees its effect."""
     step = {**between(12, 15), "on": "B", "script": f"{before}\nif ({condition}) {{\n{WRITE}\n}}"}
-    return scenario(TAKEOVER, step, cluster=cluster)
+    return scenario(TAKEOVER, step, cluster=cluster, until="16s")
 
 
 class Mistake(NamedTuple):
@@ -148,9 +148,9 @@ MISTAKES = {
     "overlapping keys": Mistake(  # the restore of X0 kills R
         scenario(
             TAKEOVER,
-            write(between(0.5, 13.5)),
+            write(between(0.5, 13.05)),
             cluster=resources("GR", R={"needs": {r"HKLM\SOFTWARE\Contoso\X0": {"V": 0}}, "reads": "always"}),
-            until="20s",
+            until="16s",
         ),
         slicing_plan,
         "overlap",
@@ -245,7 +245,8 @@ MISTAKES = {
     ),
 }
 
-QUICK = ("the lazy writer", "the end of the run", "overlapping keys", "a write to its key", "a read in T-SQL")
+QUICK = ("the lazy writer", "the end of the run", "a write to its key", "a read in T-SQL")
+LONG = ("a search from a parent key", "the owner in a nested object")
 
 
 def results(of: Scenario, reductions: frozenset[Reduction] = DEFAULT_REDUCTIONS) -> object:
@@ -254,7 +255,7 @@ def results(of: Scenario, reductions: frozenset[Reduction] = DEFAULT_REDUCTIONS)
     return {label: (set(each.fates), set(each.causes)) for label, each in found.writes.items()}
 
 
-@pytest.mark.parametrize("mechanism", late(MISTAKES, *(each for each in MISTAKES if each not in QUICK)))
+@pytest.mark.parametrize("mechanism", late(MISTAKES, *(each for each in MISTAKES if each not in QUICK), long=LONG))
 def test_slice_without_a_mechanism_gives_a_wrong_result(mechanism: str, monkeypatch: pytest.MonkeyPatch) -> None:
     mistake = MISTAKES[mechanism]
     of = failsim.loads(json.dumps(mistake.document))

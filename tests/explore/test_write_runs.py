@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import json
 from random import Random
+from typing import Any
 
 import pytest
 
 import failsim
 from failsim.checkpoint.policy import Policy
+from failsim.driver.core.world import World
 from failsim.driver.handlers.images import SaveOnChange
 from failsim.driver.run import ActiveRun
 from failsim.explore.checker import shortest, write_runs
@@ -101,6 +103,38 @@ def test_every_state_is_reached_at_any_time(saves: int) -> None:
 def test_dropping_a_branch_one_save_too_early_is_noticed(monkeypatch) -> None:
     monkeypatch.setattr(write_runs, "SAVES_UNTIL_GONE", write_runs.SAVES_UNTIL_GONE - 1)
     assert not agree(script(writes(14)), 4 * SAVE + 25_000)
+
+
+def always_changed(run: write_runs._Run, world: World, continues: Any = write_runs._Run.continues) -> bool:
+    run._changed = True
+    return continues(run, world)
+
+
+UNGUARDED = {
+    "the key changes during each save": (
+        [*writes(3), OTHER_LINES[1], OTHER_LINES[1], *writes(14)[3:]],
+        [],
+        {"continues": always_changed},
+    ),
+    "nothing else runs": (
+        writes(14),
+        [{"at": "105ms", **FAULTS[2]}],
+        {"_is_expected": lambda *_: True, "_progress_of_others": lambda _, world: []},
+    ),
+}
+"""For each condition: a script, its faults, and the methods of `_Run` without the condition.
+
+Whatever else runs both makes progress and records an event, so only the removal of both checks shows.
+"""
+
+
+@pytest.mark.parametrize("condition", late(UNGUARDED, *UNGUARDED))
+def test_dropping_a_branch_without_a_condition_is_noticed(condition: str, monkeypatch) -> None:
+    lines, faults, methods = UNGUARDED[condition]
+    assert agree(script(lines, *faults), 6 * SAVE + 25_000)
+    for name, wrong in methods.items():
+        monkeypatch.setattr(write_runs._Run, name, wrong)
+    assert not agree(script(lines, *faults), 6 * SAVE + 25_000)
 
 
 @pytest.mark.parametrize("seed", range(sized(3, 15, 400)))

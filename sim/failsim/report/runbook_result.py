@@ -52,6 +52,7 @@ class RunbookContext:
     `conditions`: the owners on which a pass depends. `recommended`: the fix, which replaces each write's advice.
     `pace`: the time between lines, in words; empty for a script that runs without pauses.
     `script_node`: where a script runs; None for a ticket. `crashed_node`: the node that loses power afterward.
+    `slow_lines`: advice for the lines that made an incomplete check slow.
     """
 
     file: str
@@ -64,6 +65,7 @@ class RunbookContext:
     acceptance: Acceptance = field(default_factory=Acceptance)
     timeline: bool = False
     verbose: bool = False
+    slow_lines: Sequence[str] = ()
 
 
 def strip_advice(verdict: Verdict) -> Verdict:
@@ -139,6 +141,8 @@ def show_runbook_check(
     listing.entries("not analyzed after a simulated failure", added)
     listing.entries("not undone", (entry for each in checks for entry in each.unresolved if entry.code == NOT_UNDONE))
     _unfinished(result, disturbed, out)
+    for line in context.slow_lines:
+        print_paragraph(out, f"Hint: {line}.", style="yellow", hang=2)
     _window_advice([window for each in disturbed.values() for window in each.windows], out)
     _fix(shown, context, out, passed=bool(passed))
     _assumptions(verdict, [entry for each in checks for entry in each.assumptions], context, out)

@@ -77,7 +77,7 @@ def describe_listings(needed: Iterable[GroupsNeeded]) -> tuple[str, ...]:
     """Return advice for each line whose listing has added several groups to the search."""
     counts = Counter(each.line for each in needed for _ in each.groups if each.line)
     return tuple(
-        f"line {line} reads the state or owner of several other roles, so their failovers had to be checked too; "
+        f"line {line} reads the state or owner of several other roles, so they had to be simulated too; "
         "name the role or resource there, as in 'Get-ClusterGroup NAME', or filter by name first"
         for line, count in sorted(counts.items())
         if count > 1

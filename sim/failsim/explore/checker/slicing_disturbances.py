@@ -18,7 +18,7 @@ from msgspec.structs import replace
 from failsim.checkpoint.policy import Policy
 from failsim.explore.checker.assumptions import AssumptionViolated, initial_assumptions
 from failsim.explore.checker.search import AT_MOST
-from failsim.explore.checker.slicing import GroupsNeeded
+from failsim.explore.checker.slicing import GroupsNeeded, describe_listings
 from failsim.explore.checker.slicing_plan import plan_slice
 from failsim.explore.checker.slicing_replay import confirm_outcomes
 from failsim.explore.checker.strategy import CheckJob, PartialSearch, RunCache, explore
@@ -44,6 +44,19 @@ def find_idle_groups(scenario: Scenario, policy: Policy | None, groups: Iterable
     except OutOfTimeError:
         return frozenset()
     return idle
+
+
+def explain_listings(scenario: Scenario, policy: Policy | None) -> tuple[str, ...]:
+    """Return advice for the first line that lists several groups in a way that requires disturbing each of them."""
+    calm, groups, added = replace(scenario, may=()), frozenset(scenario.cluster.groups), list[GroupsNeeded]()
+    while not describe_listings(added) and (sliced := plan_slice(calm, policy, groups, restless=True)) is not None:
+        try:
+            CheckJob(calm, policy, hopes=frozenset({sliced})).run({})
+            break
+        except GroupsNeeded as needed:
+            groups -= needed.groups
+            added.append(needed)
+    return describe_listings(added)
 
 
 def _find_idle(scenario: Scenario, policy: Policy | None, groups: frozenset[str]) -> frozenset[str]:
