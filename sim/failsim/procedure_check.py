@@ -23,7 +23,7 @@ from failsim.explore.checker.slicing_disturbances import explain_listings
 from failsim.explore.disturbances import disturbed_scenarios
 from failsim.explore.owners import OwnerResults, check_other_owners, with_owner
 from failsim.explore.repair.autofix import Correction, Rehearse, find_correction
-from failsim.explore.risk import accept_stops, list_unmeasured, measure_windows
+from failsim.explore.risk import accept_stops, drop_entries, list_unmeasured, measure_windows
 from failsim.explore.runs.alternatives import list_variants
 from failsim.explore.runs.deadline import OutOfTimeError, is_out_of_time
 from failsim.explore.runs.rerun import share_default_run
@@ -301,8 +301,9 @@ class Procedure:
         """Check a move that ended before the procedure. None if it does no harm: a guard may stop the script."""
         moved = self.scenario(self.data, with_owner(self.cluster, role, node))
         checked = require_undoing(self.explore(accepting_rejections(moved), optional=True), intended)
-        doubts = (each for each in checked.unresolved if each.code != STOPPED or checked.writes)
-        return checked if checked.failing or checked.unfinished or any(doubts) else None
+        if not checked.writes:
+            checked = drop_entries(checked, lambda each: each.code == STOPPED)
+        return None if checked.passed else checked
 
     def _context(
         self, scenario: Scenario, conditions: Sequence[OwnerCondition], slow_lines: Sequence[str]

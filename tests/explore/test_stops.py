@@ -16,7 +16,7 @@ from failsim.judge.state_key import state_key
 from failsim.procedure_check import Procedure, ProcedureOptions
 from failsim.procedure_result import ProcedureResult
 from failsim.rules import CLUSTERS
-from tests.explore.test_risk import CLUSTER, LOOKUP, SECOND, disturbed
+from tests.explore.test_risk import CLUSTER, EDIT, LOOKUP, SECOND, disturbed
 
 MOVE = "somebody moves G"
 STOP, START = "Stop-ClusterResource R\n", "Start-ClusterResource R\n"
@@ -101,7 +101,7 @@ def test_a_script_that_dies_with_its_node_passes_with_an_assumption() -> None:
 
 
 def run_disturbed(script: str) -> ProcedureResult:
-    options = ProcedureOptions(every=True, disturbed=True, tolerate=10 * SECOND)
+    options = ProcedureOptions(every=True, disturbed=True, tolerate=SECOND)
     procedure = Procedure("a.ps1", CLUSTER, options, text=script.encode())
     return accept(procedure, procedure.check(), strict=False)
 
@@ -113,7 +113,7 @@ def test_a_move_before_the_procedure_can_also_skip_the_reversal() -> None:
     assert [(each.location.line, each.id) for each in result.findings()] == [(2, "not-undone")]
 
 
-RETYPE = f"""Start-Sleep 5
+RETYPE = f"""Start-Sleep 5; if ((Get-ClusterResource R).State -ne 'Online') {{ return }}
 {LOOKUP}$type = if ($owner -eq 'A') {{ 'DWord' }} else {{ 'String' }}
 Invoke-Command $owner {{ Set-ItemProperty HKLM:\\SOFTWARE\\R Port 81 -Type $using:type }}"""
 
@@ -138,6 +138,30 @@ def test_comments_accept_these_findings(script: str, rule: str) -> None:
     result = run_disturbed(script)
     assert (result.passed, result.findings()) == (True, [])
     assert [each.id for each, _ in result.suppressed()] == [rule]
+
+
+def test_a_disturbed_scenario_keeps_the_suppressions() -> None:
+    scenario = failsim.runbook("a.ps1", CLUSTER, text=f"# failsim: ignore[not-undone] attended\n{STOP}")
+    _, first = next(disturbed_scenarios(scenario))
+    assert first.text
+    assert first.suppressions == scenario.suppressions != ()
+
+
+def test_a_script_does_not_start_on_a_node_that_has_failed() -> None:
+    assert disturbed("while (-not (Get-ClusterGroup G)) { Start-Sleep 600 }", "A fails").passed
+
+
+@pytest.mark.ci
+def test_a_connection_that_a_failure_refuses_is_a_rejected_command() -> None:
+    result = run_disturbed(f"Invoke-Command B {{ {START} }}")
+    assert (result.passed, result.findings()) == (True, [])
+
+
+@pytest.mark.ci
+def test_a_failing_disturbance_reports_nothing_twice_and_nothing_about_the_failover() -> None:
+    remove, add = PAIRS[Condition.REMOVED]
+    result = run_disturbed(f"$ErrorActionPreference = 'Stop'\n{remove}Invoke-Command A, B {{ {EDIT} }}\n{add}")
+    assert {each.id for each in result.findings()} == {"unprotected", "unflushed", "unsaved", "not-undone"}
 
 
 @pytest.mark.ci

@@ -54,7 +54,7 @@ def disturbed_scenarios(scenario: Scenario, policy: Policy | None = None) -> Ite
 
 
 def _written(text: str, scenario: Scenario) -> Scenario:
-    """Rebuild the scenario from YAML text, which gives shorter tokens. The steps keep their original locations."""
+    """Rebuild the scenario from YAML text, which gives shorter tokens. It has no locations and no suppressions."""
     document = parse_to_data(text, "")
     act, expect = scenario.may[0].act, scenario.expect
     if isinstance(act, Do):
@@ -69,7 +69,8 @@ def _written(text: str, scenario: Scenario) -> Scenario:
         stated["writes"] = {label: [str(fate) for fate in each.fates] for label, each in expect.writes.items()}
     if expect.changes is not None:
         stated["changes"] = str(expect.changes)
-    return replace(loads(write(document | {"may": [entry], "expect": stated})), steps=scenario.steps)
+    loaded = loads(write(document | {"may": [entry], "expect": stated}))
+    return replace(loaded, steps=scenario.steps, suppressions=scenario.suppressions)
 
 
 def _acts(scenario: Scenario, policy: Policy | None) -> Iterator[tuple[str, Fault | Do]]:

@@ -15,7 +15,7 @@ Units:    microseconds.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 
 from msgspec.structs import replace
@@ -298,20 +298,26 @@ def _without_accepted(checked: Check, windows: list[LossWindow], losses: _Losses
 def accept_stops(checked: Check, undisturbed: Check, policy: Policy | None, watch: Progress) -> Check:
     """Accept that a disturbance stops the script with an error, which the operator sees, as for a rejected command.
 
-    This applies only if every skipped command runs without the disturbance, and nothing else is in doubt.
-    `explore.stops` checks what the script leaves behind.
+    This applies to the skipped commands that run without the disturbance. `explore.stops` checks what is left behind.
     """
     unknown = {each.location for each in (*undisturbed.not_reached, *undisturbed.unresolved)}
 
-    def only_stops(entries: Iterable[Entry]) -> bool:
-        return all(each.code == STOPPED and each.location not in unknown for each in entries)
+    def is_stop(entry: Entry) -> bool:
+        return entry.code == STOPPED and entry.location not in unknown
 
-    if checked.passed is not None or checked.unfinished or not only_stops(checked.unresolved):
-        return checked
+    accepted = drop_entries(checked, is_stop)
+    if checked.passed or not accepted.passed:
+        return accepted
     losses = _Losses()
     try:
         for each in _other_variants(checked, policy):  # a check keeps only the doubts of its own cluster
             _search(each, policy, losses, watch)
     except (StopSearch, MemoryError):
         return checked
-    return replace(checked, unresolved=(), left=()) if only_stops(losses.unresolved) else checked
+    return accepted if all(map(is_stop, losses.unresolved)) else checked
+
+
+def drop_entries(checked: Check, is_accepted: Callable[[Entry], bool]) -> Check:
+    """Return the check without the unresolved commands that are accepted."""
+    kept = tuple(each for each in checked.unresolved if not is_accepted(each))
+    return replace(checked, unresolved=kept, left=(*checked.unfinished, *map(describe_unresolved, kept)))

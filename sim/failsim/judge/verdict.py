@@ -90,7 +90,8 @@ class WriteVerdict:
     @property
     def fails(self) -> bool:
         """Whether the change fails a procedure: it does not survive, and is neither disputed nor suppressed."""
-        return not (self.survives or self.disputed or self.suppressed)
+        is_accepted = self.fate is Fate.REJECTED and self._verdict.monitor.is_disturbed
+        return not (self.survives or self.disputed or self.suppressed or is_accepted)
 
     @property
     def disputed(self) -> bool:

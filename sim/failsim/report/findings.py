@@ -72,10 +72,13 @@ def _of_writes(verdict: Verdict) -> Iterator[LineFinding]:
 
 
 def list_warnings(verdict: Verdict) -> list[LineFinding]:
-    """The likely mistakes of a run, and the resources that it leaves offline."""
+    """The likely mistakes of a run, and the resources that it leaves offline.
+
+    What a disturbed run does not undo is judged for all runs together (`not-undone`), and is not listed here.
+    """
     doubts = find_write_warnings(verdict.history) if verdict.doubts else {}
     found = [(each.location, doubts[each.id].text, doubts[each.id].id) for each in verdict.told if each.id in doubts]
-    for command, text in find_removal_warnings(verdict.history).items():
+    for command, text in () if verdict.monitor.is_disturbed else find_removal_warnings(verdict.history).items():
         found.append((verdict.monitor.locations.get(command), text, rule_ids.CHECKPOINT_REMOVED))
     found += [(location, text, rule_ids.LEFT_OFFLINE) for location, text in _left_offline(verdict)]
     return [LineFinding(location or FIRST_LINE, WARNING, text, rule) for location, text, rule in dict.fromkeys(found)]
@@ -91,8 +94,8 @@ def _left_offline(verdict: Verdict) -> Iterator[tuple[Location | None, str]]:
     }
     down = dict.fromkeys(early, "Offline") | down
     for name, command in (find_stopping_commands(verdict.history) | early).items() if down else ():
-        if name in down:
-            misfit = misfits.get(name)
+        misfit = misfits.get(name)
+        if name in down and (misfit is not None or not verdict.monitor.is_disturbed):
             why = "" if misfit is None else f" Its process crashes: {describe_bad_value(misfit)}."
             location = None if command is None else verdict.monitor.locations.get(command)
             alike.setdefault((location, down[name], why), []).append(name)
@@ -128,7 +131,7 @@ def merge_findings(
     for verdict in verdicts:
         known = {(each.location, each.rule, each.id) for each in found}
         new = (each for each in findings(verdict) if (each.location, each.rule, each.id) not in known)
-        found += [each for each in new if each.rule != NOT_REACHED]
+        found += [each for each in new if each.rule not in (NOT_RUN, NOT_REACHED)]
     found += [*_of_entries(unresolved, NOT_RUN), *_of_entries(not_reached, NOT_REACHED)]
     found += [LineFinding(FIRST_LINE, NOT_DECIDED, said, rule_ids.INCOMPLETE_CHECK) for said in left]
     return list(dict.fromkeys(found))

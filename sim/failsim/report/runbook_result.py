@@ -139,7 +139,9 @@ def show_runbook_check(
     _account(listing, context.acceptance, result.unresolved, result.not_reached)
     added = (each for at, each in unresolved.items() if at not in known and not each.is_about_cluster)
     listing.entries("not analyzed after a simulated failure", added)
-    listing.entries("not undone", (entry for each in checks for entry in each.unresolved if entry.code == NOT_UNDONE))
+    left = [entry for each in checks for entry in each.unresolved if entry.code == NOT_UNDONE]
+    left.sort(key=lambda each: len(each.why))  # for each command, show the disturbance that leaves the most behind
+    listing.entries("not undone", {(each.location, each.text): each for each in left}.values())
     _unfinished(result, disturbed, out)
     for line in context.slow_lines:
         print_paragraph(out, f"Hint: {line}.", style="yellow", hang=2)
@@ -235,6 +237,9 @@ def _window_advice(windows: Iterable[LossWindow], out: Console) -> None:
     failing = [each for each in windows if not each.accepted]
     if any(Cause.WRONG_NODE in each.rules for each in failing):
         fix = "Fix: look up the owner node immediately before the change, and make the change on that node."
+        print_paragraph(out, fix, style="bold", hang=2)
+    if any(Cause.OFFLINE_EDIT in each.rules for each in failing):
+        fix = "Fix: check that the resource is online immediately before the change, and stop or wait if it is not."
         print_paragraph(out, fix, style="bold", hang=2)
     if any(each.kind is WindowKind.UNKNOWN for each in failing):
         hint = "A loss with an unknown window is never tolerated. To measure it, raise --within or --at-most."

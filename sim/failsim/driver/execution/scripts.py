@@ -235,8 +235,16 @@ def _note(world: World, index: int, entry: Entry) -> None:
 
 def _cannot_start(world: World, playing: RunningScript) -> bool:
     """Whether a disturbance cut the power of the script's node before it began. The operator sees that."""
-    accepted = world.recorder.begin.expect.changes is Invariant.UNLESS_REJECTED
-    return accepted and not playing.gone and not world.cluster.nodes[playing.node].system
+    return world.recorder.ledger.is_disturbed and not playing.gone and not world.cluster.nodes[playing.node].system
+
+
+def started_without_power(world: World) -> bool:
+    """Whether the script of a disturbed procedure began on a node that had already failed.
+
+    No real script does that, so a search skips the run. It covers the failure just after the start instead.
+    """
+    playing = world.scripts.get(0)
+    return playing is not None and _cannot_start(world, playing) and not world.steps[0].place.line
 
 
 def _tell(world: World, running: RunningOperation, index: int, text: str, status: int, output: str) -> None:

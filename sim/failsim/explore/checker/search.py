@@ -24,6 +24,7 @@ from msgspec import Struct
 
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.plan import ClusterPlan
+from failsim.driver.execution.scripts import started_without_power
 from failsim.driver.run import ActiveRun
 from failsim.explore.checker.assumptions import Assumptions, hold, prepare
 from failsim.explore.checker.fingerprint import Fingerprint, Fingerprints
@@ -264,6 +265,8 @@ class PathSearch:
         while run.step():
             self._moved = True
             hold(self.hopes, world)
+            if started_without_power(world):
+                return False
             new, forks = path.forks - forks, path.forks
             if new if path.write_runs is None else path.write_runs.after_step(world, new, take_branch):
                 may_meet = True

@@ -46,7 +46,9 @@ def _settle(shell: PSState, stage: PipelineStage) -> None:
     if stage.harmless or (stage.proved and not stage.failed):
         evidence.execute(point)
     elif stage.failed:
-        why = Reason(f"the command fails: {stage.failed}", DESCRIBE_INPUT)
+        why = stage.failed
+        if not isinstance(why, Reason):
+            why = Reason(f"the command fails: {why}", DESCRIBE_INPUT)
         evidence.miss(point, why)
         record_unrun_blocks(shell, stage, _blocks(shell, stage), why)
     elif stage.given.get("WhatIf"):

@@ -11,6 +11,7 @@ import re
 from collections.abc import Callable
 from typing import Any
 
+from failsim.history.account import STOPPED
 from failsim.shells.powershell.library import jobs
 from failsim.shells.powershell.library.native import report_skipped
 from failsim.shells.powershell.runtime.binding import cmdlet, expand_arguments
@@ -37,7 +38,7 @@ from failsim.shells.powershell.runtime.values import (
     unroll,
 )
 from failsim.shells.protocol import Query
-from failsim.shells.reasons import needs_edit_reason
+from failsim.shells.reasons import Reason, needs_edit_reason
 from failsim.shells.windows_defaults import UNSUPPORTED_32_BIT
 
 SESSION = "System.Management.Automation.Runspaces.PSSession"
@@ -227,6 +228,7 @@ def _remote_then(
     if answer is not None and answer.error:
         text = f"[{node}] Connecting to remote server {node} failed."
         shell.complain(ScriptError("NetworkPathNotFound,PSSessionStateBroken", text), stage.action)
+        stage.failed = Reason(f"the command fails: {text}", f"run it while {node} is up", STOPPED)
         return
     process = ShellProcess() if number is None else shell.processes.setdefault(number, ShellProcess())
     if process.closed:
