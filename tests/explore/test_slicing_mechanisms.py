@@ -148,9 +148,9 @@ MISTAKES = {
     "overlapping keys": Mistake(  # the restore of X0 kills R
         scenario(
             TAKEOVER,
-            write(between(0.5, 13.05)),
+            write(between(0.5, 13.5)),
             cluster=resources("GR", R={"needs": {r"HKLM\SOFTWARE\Contoso\X0": {"V": 0}}, "reads": "always"}),
-            until="16s",
+            until="20s",
         ),
         slicing_plan,
         "overlap",
@@ -246,7 +246,7 @@ MISTAKES = {
 }
 
 QUICK = ("the lazy writer", "the end of the run", "a write to its key", "a read in T-SQL")
-LONG = ("a search from a parent key", "the owner in a nested object")
+LONG = ("a search from a parent key", "the owner in a nested object", "its service")
 
 
 def results(of: Scenario, reductions: frozenset[Reduction] = DEFAULT_REDUCTIONS) -> object:
