@@ -17,6 +17,7 @@ from failsim.explore.check import check
 from failsim.explore.checker import slicing, slicing_plan
 from failsim.explore.checker.search import DEFAULT_REDUCTIONS, Reduction
 from failsim.explore.checker.slicing import SliceState
+from failsim.explore.checker.slicing_disturbances import find_idle_groups
 from failsim.scenario.model import Scenario
 from failsim.shells.powershell.library import failover
 from tests.sizes import late
@@ -263,3 +264,14 @@ def test_slice_without_a_mechanism_gives_a_wrong_result(mechanism: str, monkeypa
     assert results(of) == full
     monkeypatch.setattr(mistake.owner, mistake.name, mistake.wrong)
     assert results(of) != full
+
+
+def test_role_whose_move_can_delay_a_save_is_disturbed(monkeypatch: pytest.MonkeyPatch) -> None:
+    document = scenario(write({"at": "5s"}), {"at": "5250ms", **CRASH_B})
+    calm, moved = (
+        failsim.loads(json.dumps(document | more)) for more in ({}, {"may": [{"do": "Move-ClusterGroup GX0"}]})
+    )
+    assert results(moved, DEFAULT_REDUCTIONS - {Reduction.SLICED}) != results(calm)
+    assert not find_idle_groups(calm, None, ["GX0", "GX1"])
+    monkeypatch.setattr(SliceState, "widen", not_widened(*slicing.TRANSFERS))
+    assert find_idle_groups(calm, None, ["GX0", "GX1"]) == {"GX0", "GX1"}
