@@ -21,7 +21,7 @@ from failsim.explore.check import Check, skip_check
 from failsim.explore.checker.search import AT_MOST
 from failsim.explore.checker.slicing_disturbances import explain_listings
 from failsim.explore.disturbances import disturbed_scenarios
-from failsim.explore.owners import OwnerResults, check_other_owners, with_owner
+from failsim.explore.owners import OwnerResults, check_other_owners, list_other_owners, with_owner
 from failsim.explore.repair.autofix import Correction, Rehearse, find_correction
 from failsim.explore.risk import accept_stops, drop_entries, list_unmeasured, measure_windows
 from failsim.explore.runs.alternatives import list_variants
@@ -33,6 +33,7 @@ from failsim.history.temporary import Target
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.loss_window import LossWindow, WindowKind
 from failsim.judge.verdict import Verdict
+from failsim.judge.wording import MOVES
 from failsim.procedure.line_by_line import RUNBOOK_FILE
 from failsim.procedure.load import is_script, taken_for_talk
 from failsim.procedure_result import ProcedureResult, list_check_warnings, list_examples
@@ -274,7 +275,9 @@ class Procedure:
         `owners`: the scenarios with other owners that were tried.
         """
         given, intended = self.options, list_left(scenario, self.options.policy)
+        roles = []
         for what, other in disturbed_scenarios(scenario, given.policy):
+            roles += [what.removeprefix(MOVES)] if what.startswith(MOVES) else []
             checked = self.explore(other, optional=True)
             if undisturbed.passed is False:
                 yield what, checked, ()
@@ -285,10 +288,13 @@ class Procedure:
         if undisturbed.passed is False:
             return
         moves = {each.role: [*(other.node for other in each.others), *each.untried] for each in conditions}
-        for plan in (each.cluster for each in owners if not list_left(each, given.policy) <= intended):
-            for role in plan.groups:
-                if plan.first_owner(role) != self.cluster.cluster.first_owner(role):
-                    moves.setdefault(role, []).append(plan.first_owner(role))
+        for role, node in ((each, node) for each in roles for node in list_other_owners(self.cluster.cluster, each)):
+            if is_out_of_time():  # one skipped check is enough to prevent a pass
+                moves.setdefault(role, []).append(node)
+                break
+            tried = next((each for each in owners if each.cluster.first_owner(role) == node), None)
+            if list_left(tried or self._moved(role, node), given.policy) - intended:
+                moves.setdefault(role, []).append(node)
         for role, nodes in moves.items():
             for node in dict.fromkeys(nodes):
                 if moved := self._check_moved_before(role, node, intended):
@@ -297,10 +303,12 @@ class Procedure:
                     if moved.failing:
                         break
 
+    def _moved(self, role: str, node: str) -> Scenario:
+        return self.scenario(self.data, with_owner(self.cluster, role, node))
+
     def _check_moved_before(self, role: str, node: str, intended: frozenset[Target]) -> Check | None:
         """Check a move that ended before the procedure. None if it does no harm: a guard may stop the script."""
-        moved = self.scenario(self.data, with_owner(self.cluster, role, node))
-        checked = require_undoing(self.explore(accepting_rejections(moved), optional=True), intended)
+        checked = require_undoing(self.explore(accepting_rejections(self._moved(role, node)), optional=True), intended)
         if not checked.writes:
             checked = drop_entries(checked, lambda each: each.code == STOPPED)
         return None if checked.passed else checked

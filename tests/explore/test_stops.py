@@ -108,8 +108,10 @@ def run_disturbed(script: str) -> ProcedureResult:
 
 @pytest.mark.ci
 def test_a_move_before_the_procedure_can_also_skip_the_reversal() -> None:
-    result = run_disturbed(f"{LOOKUP}{STOP}if ($owner -eq 'A') {{ {RETRY} }}")
-    assert result.disturbed["G moves to B before the procedure starts"].passed is result.passed is None
+    remove, add = PAIRS[Condition.REMOVED]
+    result = run_disturbed(f"{LOOKUP}{remove}if ($owner -eq 'A') {{ {add} }}")
+    moved = result.to_json()["disturbed"]["G moves to B before the procedure starts"]
+    assert (result.passed, [each["code"] for each in moved["passed_over"]]) == (None, ["not-undone"])
     assert [(each.location.line, each.id) for each in result.findings()] == [(2, "not-undone")]
 
 

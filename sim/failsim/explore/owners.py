@@ -69,7 +69,7 @@ def check_other_owners(
     worst: dict[bool | None, Scenario] = {}
     left = len(plan.nodes) * len(plan.groups) if every else TRIALS
     for role in _touched(plan, verdict, every=every) if verdict.passed or verdict.uncertainty.unconfirmed else ():
-        nodes = list(_possible_owners(plan, role))
+        nodes = list(list_other_owners(plan, role))
         tried, untried = nodes[:left], nodes[left:]
         left -= len(tried)
         others = []
@@ -127,7 +127,7 @@ def _touched(plan: ClusterPlan, verdict: Verdict, *, every: bool) -> list[str]:
     return list(dict.fromkeys(plan.resources[name].group for name in names if name in plan.resources))
 
 
-def _possible_owners(plan: ClusterPlan, role: str) -> Iterator[str]:
+def list_other_owners(plan: ClusterPlan, role: str) -> Iterator[str]:
     """The other nodes that may host all of the role's resources. Preferred owners restrict nothing."""
     allowed = [plan.resources[name].possible_owners for name in plan.groups[role].resources]
     for node in plan.nodes:

@@ -132,5 +132,5 @@ class Entry(Struct, frozen=True, order=True):
     def to_json(self) -> JsonObject:
         """Return the entry as `passed_over`, `not_reached` and `assumptions` list it."""
         remedy = {"remedy": self.remedy} if self.remedy else {}
-        code = {"code": self.code} if self.is_about_cluster else {}
+        code = {"code": self.code} if self.is_about_cluster or self.code == NOT_UNDONE else {}
         return {**self.location.to_json(), "text": self.text, "why": self.why, **remedy, **code}
