@@ -12,6 +12,9 @@ from tests.library import ROOT
 
 QUIET = ("--quiet", "--disable-pip-version-check")
 
+UV = os.environ.get("FAILSIM_UV")
+"""The path of uv, which installs several times as fast as pip. An environment then has pip only if it names it."""
+
 
 class Environment:
     """The environment below `base`; `extra` is one of failsim's, `others` are packages beside it."""
@@ -19,19 +22,17 @@ class Environment:
     def __init__(self, base: Path, *others: str, extra: str = "") -> None:
         self.folder = base / "environment"
         self.python = self.folder / ("Scripts" if sys.platform == "win32" else "bin") / "python"
-        _call(sys.executable, "-m", "pip", "wheel", *QUIET, "--no-deps", "-w", str(base / "wheel"), str(ROOT))
-        _call(sys.executable, "-m", "venv", str(self.folder))
-        (wheel,) = (base / "wheel").glob("failsim-*.whl")
-        _call(
-            str(self.python),
-            "-m",
-            "pip",
-            "install",
-            "--no-compile",
-            *QUIET,
-            f"{wheel}[{extra}]" if extra else str(wheel),
-            *others,
-        )
+        wheels = base / "wheel"
+        if UV:
+            _call(UV, "build", "--wheel", "--python", sys.executable, "--out-dir", wheels, ROOT)
+            _call(sys.executable, "-m", "venv", "--without-pip", self.folder)
+            install: tuple[str | Path, ...] = (UV, "pip", "install", "--python", self.python)
+        else:
+            _call(sys.executable, "-m", "pip", "wheel", *QUIET, "--no-deps", "-w", wheels, ROOT)
+            _call(sys.executable, "-m", "venv", self.folder)
+            install = (self.python, "-m", "pip", "install", "--no-compile", *QUIET)
+        (wheel,) = wheels.glob("failsim-*.whl")
+        _call(*install, f"{wheel}[{extra}]" if extra else wheel, *others)
 
     def run(
         self, *arguments: str, folder: Path, variables: Mapping[str, str] | None = None
@@ -48,5 +49,5 @@ class Environment:
         )
 
 
-def _call(*arguments: str) -> None:
+def _call(*arguments: str | Path) -> None:
     subprocess.run(arguments, check=True, capture_output=True)

@@ -28,7 +28,7 @@ class Foreign:
     """An environment and a folder."""
 
     def __init__(self, base: Path) -> None:
-        self.environment = Environment(base, "pytest", "pytest-xdist")
+        self.environment = Environment(base, "pip", "pytest", "pytest-xdist")
         self.folder = base / "project"
         (self.folder / "scenarios").mkdir(parents=True)
         (self.folder / "scenarios" / "good.yaml").write_text(EDIT, encoding="utf-8")

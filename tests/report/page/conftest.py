@@ -16,7 +16,8 @@ from playwright.sync_api import Browser, Page, Playwright, Request, sync_playwri
 
 from failsim.report.page import write
 
-NAMES = ("chromium", "chromium-browser", "google-chrome", "chrome")
+NAMES = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome", "chrome")
+"""In order of preference. The headless shell has no user interface to draw, which saves a third of the time."""
 
 PAINTED = "() => new Promise((done) => requestAnimationFrame(() => setTimeout(() => done(performance.now()), 0)))"
 """Waits for the next frame, and says when that was."""
