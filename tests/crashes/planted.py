@@ -334,8 +334,7 @@ def _checks(wrap: Wrap) -> Iterator[tuple[str, Enumeration | Race]]:
     """What looks for a mistake, the quickest first; a race by its name."""
     yield "", Enumeration(wrap, twice=False, damaged=False)
     for name, race in RACES.items():
-        if len(race.parties) == 2:
-            yield name, Race(name, wrap, switches=2)
+        yield name, Race(name, wrap, switches=2 if len(race.parties) == 2 else 1)
     yield "", Enumeration(wrap, twice=False)
     for name in RACES:
         yield name, Race(name, wrap)

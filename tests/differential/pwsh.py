@@ -27,6 +27,14 @@ from tests.differential.traces import Change, Trace, cluster, save
 PWSH = shutil.which("pwsh") if os.name == "posix" else None
 """On Windows, a script could reach the real registry through .NET, so the tests do not run there."""
 
+SETTINGS = {
+    "POWERSHELL_TELEMETRY_OPTOUT": "1",
+    "POWERSHELL_UPDATECHECK": "Off",
+    "DOTNET_TieredPGO": "0",
+    "DOTNET_EnableWriteXorExecute": "0",
+}
+"""Environment variables for every `pwsh` process. The last two make compiling cheaper for a short-lived process."""
+
 
 class Condition(StrEnum):
     """A way in which a run differs from the normal one, where every command succeeds and every answer is yes."""
@@ -72,8 +80,7 @@ def execute(scripts: Sequence[Script], conditions: Sequence[Collection[Condition
         variables = {
             **{key: value for key, value in os.environ.items() if key.startswith(("DOTNET_", "LD_")) or key == "PATH"},
             **dict.fromkeys(("HOME", "TEMP", "TMPDIR"), name),
-            "POWERSHELL_TELEMETRY_OPTOUT": "1",
-            "POWERSHELL_UPDATECHECK": "Off",
+            **SETTINGS,
         }
         runner = Path(__file__).with_name("stubs") / "run.ps1"
         done = subprocess.run(

@@ -28,6 +28,9 @@ pytestmark = pytest.mark.ci
 MANIFEST = ROOT / ".pre-commit-hooks.yaml"
 HOOKS = {hook["id"]: hook for hook in yaml.safe_load(MANIFEST.read_text(encoding="utf-8"))}
 
+FEW = {*sample.LOSING, sample.FOURTH, "changes/billing/log level.cmd", "changes/sql/audit-logins.sql"}
+"""The scripts that the tests edit, a name with a space, and a script in each language."""
+
 Result = tuple[int, str]
 """An exit code and the output."""
 
@@ -51,7 +54,6 @@ def failsim(*arguments: str) -> Result:
 
 def assert_red_green_red(folder: Path, *gates: Callable[[], Result]) -> None:
     """Each gate reports the 3 losing scripts, then nothing after the fixes, then a newly broken script."""
-    assert len(sample.SCRIPTS) == 20
     assert [losing(gate()) for gate in gates] == [(1, sample.LOSING)] * len(gates)
     sample.fix(folder)
     assert [losing(gate()) for gate in gates] == [(0, set())] * len(gates)
@@ -59,21 +61,27 @@ def assert_red_green_red(folder: Path, *gates: Callable[[], Result]) -> None:
     assert [losing(gate()) for gate in gates] == [(1, {sample.FOURTH})] * len(gates)
 
 
-def test_command_pytest_and_hook_entries_agree(project: Project) -> None:  # noqa: F811
+@pytest.mark.parametrize(
+    "scripts", [pytest.param(FEW, id="few"), pytest.param(set(sample.SCRIPTS), id="all", marks=pytest.mark.long)]
+)
+def test_command_pytest_and_hook_entries_agree(project: Project, scripts: set[str]) -> None:  # noqa: F811
     def run_pytest() -> Result:
         done = project.run()
         failed = len(losing((done.ret, str(done.stdout)))[1])
-        done.assert_outcomes(passed=20 - failed, failed=failed)
+        done.assert_outcomes(passed=len(scripts) - failed, failed=failed)
         return done.ret, str(done.stdout)
 
     changed = [name for name in sample.FILES if re.search(HOOKS["failsim-changed"]["files"], name)]
     assert changed == sample.SCRIPTS
+    sample.write(project.folder)
+    for name in set(sample.SCRIPTS) - scripts:
+        (project.folder / name).unlink()
     assert_red_green_red(
-        sample.write(project.folder),
+        project.folder,
         lambda: failsim("runbook", "changes"),
         run_pytest,
         lambda: failsim(*HOOKS["failsim"]["entry"].split()[1:]),
-        lambda: failsim(*HOOKS["failsim-changed"]["entry"].split()[1:], *changed),
+        lambda: failsim(*HOOKS["failsim-changed"]["entry"].split()[1:], *sorted(scripts)),
     )
 
 

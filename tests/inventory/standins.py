@@ -24,7 +24,7 @@ from failsim.driver.run import ActiveRun
 from failsim.history import events
 from failsim.registry import KeyPath
 from failsim.shells.protocol import CmdletObject
-from tests.differential.pwsh import PWSH, require_pwsh
+from tests.differential.pwsh import PWSH, SETTINGS, require_pwsh
 
 SCRIPT = str(files("failsim").joinpath("data", "collector.ps1"))
 START = 134_116_992_000_000_000
@@ -171,8 +171,7 @@ def _server(*, compiles: bool) -> subprocess.Popen[str]:
     variables = {
         **{key: value for key, value in os.environ.items() if key.startswith(("DOTNET_", "LD_")) or key == "PATH"},
         **dict.fromkeys(("HOME", "TMPDIR"), home.name),
-        "POWERSHELL_TELEMETRY_OPTOUT": "1",
-        "POWERSHELL_UPDATECHECK": "Off",
+        **SETTINGS,
     }
     script = Path(__file__).with_name("stubs") / "serve.ps1"
     server = subprocess.Popen(

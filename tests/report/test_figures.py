@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import os
 import subprocess
 import sys
@@ -310,14 +311,11 @@ def test_figure_bytes_are_deterministic(tmp_path: Path) -> None:
         "for data in timeline_files(failsim.run(failsim.load(sys.argv[1]))): print(hashlib.sha256(data).hexdigest())"
     )
     call = [sys.executable, "-c", script, str(ROOT / "scenarios" / "offline-edit.yaml")]
-    variables = {**os.environ, "PYTHONPATH": str(ROOT / "sim"), "MPLCONFIGDIR": str(tmp_path)}
-    told = [
-        subprocess.run(
-            call, cwd=where, env={**variables, "PYTHONHASHSEED": seed}, capture_output=True, check=True
-        ).stdout
-        for where, seed in ((tmp_path, "1"), (ROOT, "2"))
-    ]
-    assert told[0] == told[1] != b""
+    seed = "2" if os.environ.get("PYTHONHASHSEED") == "1" else "1"
+    variables = {**os.environ, "PYTHONPATH": str(ROOT / "sim"), "PYTHONHASHSEED": seed}
+    there = subprocess.run(call, cwd=tmp_path, env=variables, capture_output=True, text=True, check=True).stdout
+    here = figures.timeline_files(failsim.run(scenario("offline-edit")))
+    assert there.split() == [hashlib.sha256(data).hexdigest() for data in here]
 
 
 def drawings() -> dict[str, tuple[Callable[[Any], object], tuple[float, float]]]:

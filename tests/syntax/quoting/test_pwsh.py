@@ -20,7 +20,7 @@ from failsim.registry import Value, as_typed, type_name
 from failsim.registry.values import Type
 from failsim.syntax.quoting import quote_powershell
 from tests import sizes
-from tests.differential.pwsh import PWSH, require_pwsh
+from tests.differential.pwsh import PWSH, SETTINGS, require_pwsh
 from tests.syntax.quoting import cases
 
 Calls = list[list[Any]]
@@ -40,7 +40,7 @@ def recorded(lines: list[str], folder: Path) -> list[Calls]:
     done = subprocess.run(
         [PWSH, "-NoProfile", "-NonInteractive", "-File", script, folder / "job.json", "results.json", program],
         cwd=folder,
-        env={**os.environ, "HOME": str(folder), "POWERSHELL_TELEMETRY_OPTOUT": "1", "POWERSHELL_UPDATECHECK": "Off"},
+        env={**os.environ, "HOME": str(folder), **SETTINGS},
         stdin=subprocess.DEVNULL,
         capture_output=True,
         timeout=120 + len(lines) / 20,
