@@ -33,7 +33,7 @@ from failsim.explore.runs.rerun import run_scenario
 from failsim.history.account import WRONG_KEY
 from failsim.history.fates import Cause, Fate
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.judge.wording import MAX_LISTED
+from failsim.judge.wording import MAX_LISTED, format_line_ranges
 from failsim.scenario.model import Scenario, Script
 from failsim.syntax.yaml_document import ScenarioError
 
@@ -319,13 +319,5 @@ def _origins(old: Sequence[str], new: Sequence[str], changed: int) -> list[int]:
 
 
 def _summary(candidate: FixCandidate, origins: Sequence[int]) -> str:
-    lines, other = (_numbered([origins[at] + 1 for at in each]) for each in (candidate.lines, candidate.other))
+    lines, other = (format_line_ranges(origins[at] + 1 for at in each) for each in (candidate.lines, candidate.other))
     return candidate.summary.replace("{lines}", lines).replace("{other}", other)
-
-
-def _numbered(numbers: Sequence[int]) -> str:
-    """`line 3`, `lines 3-5, 8`."""
-    known = sorted(set(numbers))
-    firsts, lasts = ([each for each in known if each + side not in known] for side in (-1, 1))
-    spans = (str(first) if first == last else f"{first}-{last}" for first, last in zip(firsts, lasts, strict=True))
-    return f"line{'s' * (len(known) > 1)} {', '.join(spans)}"
