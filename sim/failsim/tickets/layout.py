@@ -144,7 +144,8 @@ class TicketLayout:
 
     def is_answer(self, at: int) -> bool:
         """Return whether a line is one or two words of output from the command above it."""
-        return PROMPT.match(self.lines[at - 1] if at else "") is not None and len(self.lines[at].split()) <= _ANSWER
+        line, above = self.lines[at], self.lines[at - 1] if at else ""
+        return PROMPT.match(above) is not None and len(line.split()) <= _ANSWER and not starts_with_command(line)
 
     def paragraph(self, at: int, text: str) -> tuple[str, int]:
         """Return `text` joined with its continuation lines, and the next line number."""

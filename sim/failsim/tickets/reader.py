@@ -153,7 +153,10 @@ class _Reader:
             if self.notes.not_run is None and any(map(str.strip, inner)):
                 self.notes.aside(at + 1, " ".join(inner))
             return end + 1
+        unread = 0
         for number, line in enumerate(inner, at + 1):
+            if number < unread:
+                continue
             placed = NODE_COMMENT.fullmatch(line)
             if (
                 placed is not None
@@ -162,7 +165,7 @@ class _Reader:
             ):
                 self.notes.where = (node,)
             elif PROMPT.match(line) is not None:
-                self.pasted.prompt(number, line)
+                unread = self.pasted.prompt(number, line)
             elif not prompts or (
                 starts_with_command(line) and line.split()[1:2] != [":"]
             ):  # with a colon, it is an error message
@@ -212,7 +215,7 @@ class _Reader:
         elif (shown := self.pasted.named_prompt(rest)) is not None:
             self.notes.take(at, rest[shown.end() :], (str(find_name(shown[1], self.names.nodes)),))
         elif PROMPT.match(rest) is not None and not rest.startswith("$ "):
-            self.pasted.prompt(at, rest)
+            return self.pasted.prompt(at, rest)
         elif starts_with_command(rest):
             return self.command(at, rest)
         else:
