@@ -6,10 +6,11 @@ import random
 import re
 
 import pytest
-from hypothesis import given
+from hypothesis import assume, given
 from hypothesis import strategies as st
 
 import failsim
+from failsim.procedure.load import taken_for_talk
 from failsim.scenario.model import After, At, Do, Fault
 from tests import sizes
 from tests.library import RUNBOOKS, scenario
@@ -133,6 +134,7 @@ MISTAKES = {
     "rem x\n  cluster resource Spooler /ofline": "x.txt:2:28: 'cluster resource' has no switch '/ofline'; did you mean",
     f"C:\\> cls & {PORT} /k": f"x.txt:1:{len(PORT) + 13}: ",
     "reg add HKLM\\SOFTWARE\\X ^\n  /v Port ^\n    /t REG_WORD /d 1": "x.txt:3:8: unknown type 'REG_WORD'",
+    "reg add HKLM\\SOFTWARE\\X ^\n  /v Port ^\n/d 1 ^f": "x.txt:3:6: unexpected argument 'f'",
     "\n[NODE7]: PS C:\\> exit": "x.txt:2:2: unknown node 'NODE7'; did you mean 'NODE",
     f"Invoke-Command NODE1,NODE3 {{ {PORT} }}": "x.txt:1:22: unknown node 'NODE3'",
     "Enter-PSSession NODE3": "x.txt:1:17: unknown node 'NODE3'",
@@ -167,7 +169,15 @@ def test_error_location_points_to_the_word(before: list[str], prompt: str, words
     text = "\n".join([*before, f"{prompt}{command}/ofline"])
     at = text.rindex("/ofline")
     line, column = text.count("\n", 0, at) + 1, at - text.rfind("\n", 0, at)
-    assert str(mistake(text)).startswith(f"x.txt:{line}:{column}: ")
+    if (error := mistake(text)) is not None:
+        # A mix of batch and PowerShell syntax can have an error of its own.
+        assume(str(error) != str(mistake(text.replace("/ofline", "/offline"))))
+        assert str(error).startswith(f"x.txt:{line}:{column}: ")
+    else:  # a text that is read as a ticket has no load errors
+        ticket = failsim.runbook("x.txt", CLUSTER, text=text)
+        listed = [*(each.location.line for each in failsim.run(ticket).unresolved), *taken_for_talk(ticket)]
+        first_line = text.count("\n", 0, text.rindex("cluster")) + 1
+        assert any(first_line <= each <= line for each in listed)
 
 
 PIECES = [

@@ -211,7 +211,7 @@ class Runbook:
         """Add one command of a line as a step on its node."""
         command = line.cut(piece.offset, piece.offset + len(piece.text))
         if command.value != piece.text.strip():  # lowering reworded the command
-            command = SourceLine(piece.text, [(0, *line.place(piece.offset))])
+            command = SourceLine(piece.text, line.cut(piece.offset).parts)
         beside = [each for each in found if each.node == piece.node and line.place(each.offset)[0] == command.line]
         number = next(at for at, each in enumerate(beside, 1) if each is piece)
         of_several = f", command {number}" if len(beside) > 1 else ""
