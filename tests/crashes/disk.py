@@ -150,8 +150,8 @@ class Disk(msgspec.Struct, frozen=True):
                 for outcome in product(*(outcomes(self.files[inode]) for inode in inodes)):
                     left = dict(zip(inodes, outcome, strict=True))
                     disk = rest({path: None if inode == FOLDER else left[inode] for path, inode in names.items()})
-                    if disk.fingerprint not in seen:
-                        seen.add(disk.fingerprint)
+                    if (fingerprint := disk.fingerprint) not in seen:
+                        seen.add(fingerprint)
                         torn = {path: self.files[inode] for path, inode in names.items() if _is_torn(left.get(inode))}
                         yield Survival(survived, len(self.pending), torn), disk
 

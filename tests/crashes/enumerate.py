@@ -355,7 +355,8 @@ def _excuse(path: str, moment: Moment, whole: Shape, found: Recovered) -> str | 
 
 def _published(disk: Disk, slots: Iterable[Slot]) -> Shape:
     """What ordinary tools see."""
-    copies = {slot: disk.contents.get(slot.published) for slot in slots}
+    contents = disk.contents
+    copies = {slot: contents.get(slot.published) for slot in slots}
     return {
         slot: copy.tree if isinstance(copy, ImageFile) and copy.key == slot.key else None
         for slot, copy in copies.items()

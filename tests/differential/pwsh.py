@@ -1,19 +1,22 @@
 """Run scripts in real PowerShell against a stub cluster and registry, and record what they do.
 
-One `pwsh` process runs all scripts, each in a new runspace. A runspace has only the stubs in `stubs/` and the cmdlets
-that `stubs/run.ps1` lists, and starts no programs. This prevents accidents, but it is not a sandbox: .NET is available.
-Run only scripts that the tests wrote.
+One `pwsh` process runs all scripts of a test process, each in a new runspace. A runspace has only the stubs in `stubs/`
+and the cmdlets that `stubs/run.ps1` lists, and starts no programs. This prevents accidents, but it is not a sandbox:
+.NET is available. Run only scripts that the tests wrote.
 """
 
 from __future__ import annotations
 
+import atexit
 import json
 import os
 import shutil
 import subprocess
+import threading
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
+from functools import cache
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
@@ -67,34 +70,56 @@ def require_pwsh() -> None:
         pytest.skip("needs PowerShell 7 (pwsh) on the PATH, on Linux or macOS")
 
 
-def execute(scripts: Sequence[Script], conditions: Sequence[Collection[Condition]] = ()) -> list[Executed]:
-    """Run each script on the first node of a new copy of the cluster in `cluster.yaml`, under its own conditions."""
-    assert PWSH is not None
-    with TemporaryDirectory(prefix="failsim-") as name:
-        folder = Path(name)
-        runs = [
-            {"path": str(save(script, folder / str(number))), "conditions": sorted(given)}
-            for number, (script, given) in enumerate(zip(scripts, conditions or [()] * len(scripts), strict=True))
-        ]
-        (folder / "job.json").write_text(json.dumps({"runs": runs, **_initial_state()}), encoding="utf-8")
+class Server:
+    """A `pwsh` process whose script answers each line of JSON with one line. Starting one takes seconds."""
+
+    def __init__(self, script: Path, *arguments: str) -> None:
+        assert PWSH is not None
+        home = TemporaryDirectory(prefix="failsim-")
         variables = {
             **{key: value for key, value in os.environ.items() if key.startswith(("DOTNET_", "LD_")) or key == "PATH"},
-            **dict.fromkeys(("HOME", "TEMP", "TMPDIR"), name),
+            **dict.fromkeys(("HOME", "TEMP", "TMPDIR"), home.name),
             **SETTINGS,
         }
-        runner = Path(__file__).with_name("stubs") / "run.ps1"
-        done = subprocess.run(
-            [PWSH, "-NoProfile", "-NonInteractive", "-File", str(runner), "job.json", "results.json"],
-            cwd=folder,
+        self.process = subprocess.Popen(
+            [PWSH, "-NoProfile", "-NonInteractive", "-File", str(script), *arguments],
+            cwd=home.name,
             env=variables,
-            stdin=subprocess.DEVNULL,
-            capture_output=True,
-            text=True,
-            timeout=120 + 2 * len(scripts),
-            check=False,
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            encoding="utf-8",
         )
-        assert done.returncode == 0, done.stdout + done.stderr
-        results = json.loads((folder / "results.json").read_text(encoding="utf-8"))
+        atexit.register(home.cleanup)
+        atexit.register(self.process.communicate, timeout=60)  # runs first: the end of its input ends the server
+
+    def ask(self, job: dict[str, Any], *, timeout: float = 120) -> Any:
+        """The answer to a job. The process is killed if it takes more than `timeout` seconds."""
+        assert self.process.stdin is not None
+        assert self.process.stdout is not None
+        timer = threading.Timer(timeout, self.process.kill)
+        timer.start()
+        try:
+            print(json.dumps(job), file=self.process.stdin, flush=True)
+            answer = self.process.stdout.readline()
+        finally:
+            timer.cancel()
+        assert answer, f"pwsh ended or did not answer within {timeout} s; see its standard error"
+        return json.loads(answer)
+
+
+@cache
+def _server() -> Server:
+    return Server(Path(__file__).with_name("stubs") / "run.ps1")
+
+
+def execute(scripts: Sequence[Script], conditions: Sequence[Collection[Condition]] = ()) -> list[Executed]:
+    """Run each script on the first node of a new copy of the cluster in `cluster.yaml`, under its own conditions."""
+    with TemporaryDirectory(prefix="failsim-") as folder:
+        runs = [
+            {"path": str(save(script, Path(folder, str(number)))), "conditions": sorted(given)}
+            for number, (script, given) in enumerate(zip(scripts, conditions or [()] * len(scripts), strict=True))
+        ]
+        results = _server().ask({"runs": runs, **_initial_state()}, timeout=120 + 2 * len(scripts))
     return [Executed(_trace(each["trace"]), _trace(each["effects"]), tuple(each["problems"])) for each in results]
 
 

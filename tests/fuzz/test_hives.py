@@ -10,6 +10,7 @@ import random
 import struct
 import time
 import tracemalloc
+from functools import cache
 
 import pytest
 
@@ -25,6 +26,7 @@ BYTES = 1 << 20, 100  # as well
 INTERESTING = (0, 1, 2, 7, 8, 32, 0x7F, 0xFF, 0xFFFF, 0x10000, 0x7FFFFFFF, 0x80000000, 0xFFFFFFF8, 0xFFFFFFFF)
 
 
+@cache
 def seeds() -> tuple[list[bytes], list[bytes]]:
     """Hives and `.reg` files to start from: the smaller trees of the forest, and one in which everything is."""
     everything = KeyTree(
@@ -133,6 +135,7 @@ def test_a_mutated_file_is_read_or_refused_in_one_line(batch: int) -> None:
     assert all(read.values()), read
 
 
+@cache
 def hostile() -> list[bytes]:
     """Hives that would unfold without end, if cells could be reached twice: lists of lists of one list."""
     image = bytearray(write_hive(KeyTree(keys=NameMap.of((f"k{number}", EMPTY) for number in range(3000)))))

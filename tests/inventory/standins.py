@@ -6,15 +6,10 @@ program nor open a connection. One `pwsh` process serves all runs of a test proc
 
 from __future__ import annotations
 
-import atexit
-import json
-import os
-import subprocess
 from collections.abc import Mapping
 from functools import cache
 from importlib.resources import files
 from pathlib import Path
-from tempfile import TemporaryDirectory
 from typing import Any
 
 from failsim.cluster import database, reconfiguration
@@ -24,7 +19,7 @@ from failsim.driver.run import ActiveRun
 from failsim.history import events
 from failsim.registry import KeyPath
 from failsim.shells.protocol import CmdletObject
-from tests.differential.pwsh import PWSH, SETTINGS, require_pwsh
+from tests.differential.pwsh import Server, require_pwsh
 
 SCRIPT = str(files("failsim").joinpath("data", "collector.ps1"))
 START = 134_116_992_000_000_000
@@ -106,7 +101,7 @@ class Collector:
                 for names, key in world.machines[node].registry.root.walk()
             ],
         }
-        answer = _ask(_server(compiles=compiles), job)
+        answer = _server(compiles=compiles).ask(job)
         if answer["error"]:
             raise CollectorError(answer["error"])
         assert answer["output"] == [], "the script writes only to the console and to files"
@@ -165,32 +160,5 @@ def _resource(world: World, name: str, more: Mapping[str, object] | str) -> dict
 
 
 @cache
-def _server(*, compiles: bool) -> subprocess.Popen[str]:
-    assert PWSH is not None
-    home = TemporaryDirectory(prefix="failsim-")
-    variables = {
-        **{key: value for key, value in os.environ.items() if key.startswith(("DOTNET_", "LD_")) or key == "PATH"},
-        **dict.fromkeys(("HOME", "TMPDIR"), home.name),
-        **SETTINGS,
-    }
-    script = Path(__file__).with_name("stubs") / "serve.ps1"
-    server = subprocess.Popen(
-        [PWSH, "-NoProfile", "-NonInteractive", "-File", str(script), f"-Compiles:{compiles}"],
-        cwd=home.name,
-        env=variables,
-        stdin=subprocess.PIPE,
-        stdout=subprocess.PIPE,
-        encoding="utf-8",
-    )
-    atexit.register(home.cleanup)
-    atexit.register(server.communicate, timeout=60)  # runs first: the end of its input ends the server
-    return server
-
-
-def _ask(server: subprocess.Popen[str], job: dict[str, Any]) -> dict[str, Any]:
-    assert server.stdin is not None
-    assert server.stdout is not None
-    print(json.dumps(job), file=server.stdin, flush=True)
-    answer = server.stdout.readline()
-    assert answer, "pwsh ended; see its standard error"
-    return dict(json.loads(answer))
+def _server(*, compiles: bool) -> Server:
+    return Server(Path(__file__).with_name("stubs") / "serve.ps1", f"-Compiles:{compiles}")

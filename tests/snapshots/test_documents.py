@@ -75,6 +75,7 @@ def typed(page: Path, number: int, folder: Path) -> tuple[str, str]:
 
 def run(command: list[str], folder: Path) -> subprocess.CompletedProcess[str]:
     variables = {**os.environ, "PYTHONPATH": str(ROOT / "sim"), "COLUMNS": "80", "PYTHONIOENCODING": "utf-8"}
+    variables["HYPOTHESIS_STORAGE_DIRECTORY"] = str(ROOT / ".hypothesis")  # its index of the source takes seconds
     return subprocess.run(command, cwd=folder, env=variables, capture_output=True, encoding="utf-8", check=False)
 
 

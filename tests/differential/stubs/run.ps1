@@ -1,5 +1,5 @@
-# Runs the scripts of a job, each in a new runspace on a new stub cluster, and writes their traces. See ../pwsh.py.
-param([string]$JobFile, [string]$ResultFile)
+# Reads one job per line of standard input, runs each of its scripts in a new runspace on a new stub cluster, and answers
+# with their traces on one line. See ../pwsh.py.
 $ErrorActionPreference = 'Stop'
 Add-Type -Path "$PSScriptRoot/World.cs", "$PSScriptRoot/Registry.cs"
 
@@ -34,7 +34,6 @@ $accelerators = [psobject].Assembly.GetType('System.Management.Automation.TypeAc
 $accelerators::Add('Microsoft.Win32.Registry', [Stubs.Registry])
 $accelerators::Add('Microsoft.Win32.RegistryKey', [Stubs.RegistryKey])
 
-$job = Get-Content -Raw $JobFile | ConvertFrom-Json
 $null = New-Item modules/FailoverClusters/FailoverClusters.psm1 -Force
 $env:PSModulePath = "$PWD/modules"
 $env:PATH = ''
@@ -43,7 +42,7 @@ $env:PATH = ''
 $call = 'Set-Location (Split-Path $args[0]); $options = $args[1]; & $args[0] @options
     [Stubs.World]::Observe("exit", "", $(if ($?) { 0 } else { $LASTEXITCODE }))'
 
-$results = foreach ($run in $job.runs) {
+function Invoke-Run($job, $run) {
     [Stubs.World]::Conditions = $run.conditions
     [Stubs.World]::Reset($job.nodes)
     foreach ($each in $job.groups) { [Stubs.World]::AddGroup($each[0], $each[1]) }
@@ -65,4 +64,13 @@ $results = foreach ($run in $job.runs) {
     }
     @{ trace = [Stubs.World]::Trace.ToArray(); effects = [Stubs.World]::Effects.ToArray(); problems = [Stubs.World]::Problems.ToArray() }
 }
-ConvertTo-Json @($results) -Depth 5 -Compress | Set-Content $ResultFile
+
+# Scripts get an empty console, so that they can neither read a job nor write into an answer.
+$jobs, $answers = [Console]::In, [Console]::Out
+[Console]::SetIn([IO.TextReader]::Null)
+[Console]::SetOut([IO.TextWriter]::Null)
+while ($line = $jobs.ReadLine()) {
+    $job = ConvertFrom-Json $line
+    $results = foreach ($run in $job.runs) { Invoke-Run $job $run }
+    $answers.WriteLine((ConvertTo-Json @($results) -Depth 5 -Compress -EscapeHandling EscapeNonAscii))
+}
