@@ -1,4 +1,4 @@
-"""Check each package's minimum branch coverage: `python -m tests.maintenance.coverage_floor`."""
+"""Check each package's minimum branch coverage: `python -m tests.maintenance.coverage_floor [PYTEST_OPTION ...]`."""
 
 from __future__ import annotations
 
@@ -58,6 +58,7 @@ REDUNDANT = (
     "stories/test_generations.py::test_the_library_runs_under_both_generations",
     "stories/test_many_values.py::test_advice_repeats_the_import_instead_of_each_value",
     "stories/test_many_values.py::test_work_is_linear_in_file_size",
+    "stories/test_measured.py::test_key_can_be_deleted_on_every_node_after_checkpoint_removal",
     "stories/test_offline_at_start.py::test_runbook_does_not_report_an_offline_edit_as_kept",
     "stories/test_policies.py::test_skipping_heartbeats_preserves_policy_histories",
     "stories/test_survival.py::test_failure_tolerance_matches_the_documented_table",
@@ -65,11 +66,11 @@ REDUNDANT = (
 """Tests among them that are slow under coverage and add next to nothing to it. The other stages run them."""
 
 
-def main() -> int:
+def main(options: list[str]) -> int:
     """Print each room's coverage; 1 where one is below its floor, or a test fails."""
     measured = [f"--cov=sim/failsim/{room}" for room in FLOORS]
     tests = [f"tests/{each}" for each in TESTS] + [f"--deselect=tests/{each}" for each in REDUNDANT]
-    command = [sys.executable, "-m", "pytest", "-q", "-n", "logical", *measured, "--cov-report=", *tests]
+    command = [sys.executable, "-m", "pytest", "-n", "logical", *measured, "--cov-report=", *tests, *options]
     few = {**os.environ, "FAILSIM_TESTS": "few"}
     status = int(subprocess.run(command, check=False, env=few).returncode != 0)
     for room, floor in FLOORS.items():
@@ -81,4 +82,4 @@ def main() -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(main(sys.argv[1:]))
