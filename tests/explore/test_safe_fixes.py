@@ -4,6 +4,7 @@ import pytest
 
 import failsim
 from failsim.explore.repair.autofix import find_correction
+from failsim.explore.repair.rewrites import enable_what_if
 from failsim.shells.tracing import TracedCall, record_trace
 from tests.procedure.procedures import MAIL, SCAN
 
@@ -171,3 +172,17 @@ def test_an_edit_stays_on_the_node_whose_key_is_exported_afterwards():
     verdict = failsim.run(failsim.runbook("a.ps1", failsim.loads(MAIL), text=found.text))
     assert not found.refusal
     assert {write.node for write in verdict.writes} == set(verdict.begin.nodes)
+
+
+@pytest.mark.parametrize(
+    "head", ["using namespace System.IO\nparam($p)", "using module FailoverClusters", "param([ValidateScript({$_})]$p)"]
+)
+def test_a_dry_run_starts_below_using_and_param(head):
+    assert enable_what_if(f"{head}\n{EDIT}") == f"{head}\n$WhatIfPreference = $true; {EDIT}"
+
+
+def test_a_script_with_using_and_param_is_fixed():
+    found = fix(
+        "a.ps1", "using namespace System.IO", "[CmdletBinding(SupportsShouldProcess)]param()", STOP, EDIT, START
+    )
+    assert found.summary == ("move line 4 above line 3",)

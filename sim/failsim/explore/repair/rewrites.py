@@ -253,8 +253,5 @@ def wrap_batch_lines(
 
 def enable_what_if(text: str) -> str | None:
     """A PowerShell script with `$WhatIfPreference` set before its first statement; None if it has named blocks."""
-    statements = parse_script(text).body
-    if not statements:
-        return None
-    at = min(node.at for node in statements[0].walk())
-    return f"{text[:at]}$WhatIfPreference = $true; {text[at:]}"
+    script = parse_script(text)
+    return f"{text[: script.body_at]}$WhatIfPreference = $true; {text[script.body_at :]}" if script.body else None

@@ -68,13 +68,17 @@ class Parameter(Node, frozen=True):
 
 
 class Script(Node, frozen=True):
-    """The body of a script, function or script block. It has either named `blocks`, such as `begin`, or a `body`."""
+    """The body of a script, function or script block. It has either named `blocks`, such as `begin`, or a `body`.
+
+    `body_at`: the offset of the first statement after `using` and `param`.
+    """
 
     parameters: tuple[Parameter, ...]
     block_names: tuple[str, ...]
     blocks: tuple[Nodes, ...]
     body: Nodes
     attributes: tuple[str, ...]
+    body_at: int = 0
 
     @property
     def named(self) -> dict[str, Nodes]:

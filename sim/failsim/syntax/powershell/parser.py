@@ -95,6 +95,7 @@ class Parser(DeclarationParser):
             self.breaks()
             named[name] = self.block(name)
             self.skip(SEPARATORS)
+        body_at = self.at
         body = () if named else self.statements()
         if named:
             name = next(name for name in _BLOCKS if name in named)
@@ -103,7 +104,7 @@ class Parser(DeclarationParser):
             body = (*first, *self.not_run, *body)
         self.not_run = outer
         self.depth -= 1
-        return ast.Script(begin, params, tuple(named), tuple(named.values()), body, tuple(said))
+        return ast.Script(begin, params, tuple(named), tuple(named.values()), body, tuple(said), body_at)
 
     def block(self, of: str) -> Nodes:
         """Parse statements in braces."""
