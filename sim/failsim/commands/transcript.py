@@ -32,8 +32,7 @@ _LOOP = re.compile(r"\bfor\s+(?:/[a-z]\s+)?(?:\"[^\"]*\"\s+)?%[a-z]\s+in\b", re.
 _LETTER = re.compile(r"(?<!%)%(?=(?:~[a-z]*)?[a-z](?![\w%]))", re.IGNORECASE)
 
 _GOES_ON = re.compile(r"(?:(?<=\s)`|\^)\Z")
-_ASKS_FOR_MORE = re.compile(r"(?:>>|More\?) ?")
-"""A continuation prompt."""
+CONTINUATION_PROMPT = re.compile(r"(?:>>|More\?) ?")
 
 _BLOCK = re.compile(rf"(?:{PROMPT.pattern})?(?:Invoke-Command|icm)\b", re.IGNORECASE)
 """A command whose braces may hold several lines."""
@@ -78,7 +77,7 @@ def join_continued_lines(text: str) -> Iterator[SourceLine]:
     whole, parts = "", list[tuple[int, int, int]]()
     every = re.split(r"\r\n|\r|\n", text)
     for number, line in enumerate(every, 1):
-        asked = _ASKS_FOR_MORE.match(line) if parts else None
+        asked = CONTINUATION_PROMPT.match(line) if parts else None
         start = asked.end() if asked else len(line) - len(line.lstrip()) if whole.endswith((" ", "\t")) else 0
         parts.append((len(whole), number, start + 1))
         whole += line[start:]
@@ -86,7 +85,7 @@ def join_continued_lines(text: str) -> Iterator[SourceLine]:
         if goes_on is not None:
             whole = whole[: goes_on.start()]
             continue
-        if PROMPT.match(whole) and every[number : number + 1] != [] and every[number].startswith(">>"):
+        if PROMPT.match(whole) and number < len(every) and CONTINUATION_PROMPT.match(every[number]):
             whole += " " if whole.rstrip().endswith(("|", ",")) else "\n"
             continue
         if _BLOCK.match(whole) and count_open_braces(whole) > 0:
@@ -105,7 +104,7 @@ def strip_prompts(text: str) -> str:
     node: str | None = None
     key = ""
     for line in text.split("\n"):
-        prompt, more = PROMPT.match(line), _ASKS_FOR_MORE.match(line)
+        prompt, more = PROMPT.match(line), CONTINUATION_PROMPT.match(line)
         if prompt is None:
             kept = is_command_line(SourceLine(line.strip() or " ", [(0, 1, 1)]))
             found.append(" " * more.end() + line[more.end() :] if more else line if kept else "")

@@ -11,6 +11,7 @@ import re
 from collections.abc import Iterator, Sequence
 
 from failsim.commands.hints import PROMPT
+from failsim.commands.transcript import CONTINUATION_PROMPT
 from failsim.tickets import terminal_output
 from failsim.tickets.commentary_classifier import is_english
 from failsim.tickets.items import find_changes, is_shell_line, starts_with_command
@@ -30,7 +31,6 @@ _RULE = re.compile(r"\s*-{2,}(?:\s+-{2,})*\s*")
 _PROPERTY = re.compile(r"\s*(\w+)\s+:(?=\s|\Z)")
 _STARS = re.compile(r"\s*\*{10,}\s*")
 _NAMED_PROMPT = re.compile(r"[A-Za-z][\w-]+\s*[>#]")
-_CONTINUED = re.compile(r">>|More\?")
 
 _FAILURE = re.compile(
     r"(?!(?:NOTE|INFO|IMPORTANT|ATTENTION|CAUTION|WARNING|TODO|STEP)\b)[A-Z]{4,}\s?:\s"
@@ -59,7 +59,7 @@ def find_unrecognized_output(lines: Sequence[str], *, transcript: bool) -> Itera
         if FENCE.match(whole):
             fenced, attached, skip = not fenced, False, 0
             changed = changed and (first or not fenced)
-        elif _CONTINUED.match(line) or (at and lines[at - 1].rstrip().endswith(("^", " `"))):
+        elif CONTINUATION_PROMPT.match(line) or (at and lines[at - 1].rstrip().endswith(("^", " `"))):
             changed = changed or bool(find_changes(line))
         elif (
             prompt is not None

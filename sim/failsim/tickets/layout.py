@@ -7,7 +7,9 @@ from collections.abc import Iterator, Sequence
 from functools import cached_property, lru_cache
 
 from failsim.commands.hints import PROMPT
+from failsim.commands.transcript import CONTINUATION_PROMPT
 from failsim.sql_server.display_names import TOOL_NAMES
+from failsim.tickets.continuations import has_wrapped_command
 from failsim.tickets.failed_output import find_unrecognized_output
 from failsim.tickets.items import COMMAND, find_changes, is_shell_line, starts_with_command
 from failsim.tickets.markup import FENCE, STEP_MARKER, find_overlong_lines, heading_level, split_table_row, strip_markup
@@ -76,7 +78,7 @@ class TicketLayout:
             return True
         if (not has_command and _edits(lines)) or (pasted and _speaks_first(lines)):
             return True
-        if pasted and (any(map(_TELLS.fullmatch, lines)) or needs_ticket_reader(lines)):
+        if pasted and (any(map(_TELLS.fullmatch, lines)) or needs_ticket_reader(lines) or has_wrapped_command(lines)):
             return True
         return any(_is_said(line, pasted=pasted, has_command=has_command) for line in lines)
 
@@ -255,9 +257,6 @@ _HEADS = re.compile(r"\s*\w[\w .-]*(?:\([^)]*\))?\s*:\s*")
 
 _SQL_TOOL = re.compile(rf"(?:\A|\s)(?:{'|'.join(TOOL_NAMES.values())})(?:[\s,:]|\.?\Z)", re.IGNORECASE)
 
-_MORE = re.compile(r">>|More\?")
-"""A continuation prompt."""
-
 _IN_BRACKETS = re.compile(r"\s*\([A-Z][^()$|{}]*\)\s*")
 _SHORT = re.compile(r"\s*[A-Z]\w+\b(?!-[A-Z])[^\\/%$={}|<>]*")
 """A line that cannot be even a misspelled command: `Ledger down.`"""
@@ -281,7 +280,8 @@ def _is_said(line: str, *, pasted: bool, has_command: bool) -> bool:
         (has_command and not pasted and _HEADS.fullmatch(line))
         or (
             pasted
-            and not (starts_with_command(line) or PROMPT.match(line) or is_error_output(line) or _MORE.match(line))
+            and not (starts_with_command(line) or PROMPT.match(line) or is_error_output(line))
+            and not CONTINUATION_PROMPT.match(line)
             and _hides(line)
         )
         or (FENCE.match(line) or _NAMED.match(line) or re.match(r"##+\s", line))

@@ -3,21 +3,16 @@
 from __future__ import annotations
 
 import re
-from itertools import takewhile
 
 from failsim.commands.arguments import find_name
 from failsim.commands.hints import PROMPT
-from failsim.commands.transcript import apply_prompt_location, join_continued_lines
+from failsim.commands.transcript import apply_prompt_location
 from failsim.history.events import NO_COMMAND
 from failsim.tickets import terminal_output
 from failsim.tickets.context import TicketContext, makes_change
+from failsim.tickets.continuations import join_command
 from failsim.tickets.items import Instruction, Precondition, UnparsedInstruction, starts_with_command
-from failsim.tickets.markup import FENCE
 from failsim.tickets.node_mentions import OUTSIDE
-
-
-def _may_continue(line: str) -> bool:
-    return bool(line.strip()) and not (PROMPT.match(line) or FENCE.match(line))
 
 
 class SessionHandler:
@@ -33,15 +28,15 @@ class SessionHandler:
         found = re.match(rf"({'|'.join(map(re.escape, self.names.nodes))})\s*[>#]\s*", text, re.IGNORECASE)
         return found if found is not None and starts_with_command(text[found.end() :]) else None
 
+    def on_named_node(self, at: int, prompt: re.Match[str]) -> int:
+        """Record the command after a `named_prompt`. Return the line after its continuation lines."""
+        text, after = join_command(prompt.string[prompt.end() :], self.page.lines, at)
+        self.notes.take(at, text, (str(find_name(prompt[1], self.names.nodes)),))
+        return after
+
     def prompt(self, at: int, text: str) -> int:
         """Record the command after a prompt, which may name its node. Return the line after its continuation lines."""
-        lines = [text.rstrip()]
-        for line in takewhile(_may_continue, self.page.lines[at + 1 :]):
-            if not lines[-1].endswith(("^", " `")):
-                break
-            lines.append(line.rstrip())
-        if len(lines) > 1:
-            text = " ".join(each.value for each in join_continued_lines("\n".join(lines)))
+        text, after = join_command(text, self.page.lines, at)
         prompt = PROMPT.match(text)
         assert prompt is not None
         self.shown = True
@@ -51,7 +46,7 @@ class SessionHandler:
         self.asked = terminal_output.HOSTNAME_QUERY.fullmatch(typed) is not None
         typed, self.key = apply_prompt_location(prompt, typed, self.key)
         self.notes.take(at, typed, None if node is None else (node,), powershell="PS" in shown.upper().split())
-        return at + len(lines)
+        return after
 
     def output(self, at: int) -> int:
         """Handle terminal output, and return the next line number."""

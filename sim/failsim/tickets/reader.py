@@ -166,6 +166,8 @@ class _Reader:
                 self.notes.where = (node,)
             elif PROMPT.match(line) is not None:
                 unread = self.pasted.prompt(number, line)
+            elif prompts and (shown := self.pasted.named_prompt(line)) is not None:
+                unread = self.pasted.on_named_node(number, shown)
             elif not prompts or (
                 starts_with_command(line) and line.split()[1:2] != [":"]
             ):  # with a colon, it is an error message
@@ -213,7 +215,7 @@ class _Reader:
             if not any(self.is_too_long(at, cell) for cell in cells if not starts_with_command(cell)):
                 self.tables.row(at, cells)
         elif (shown := self.pasted.named_prompt(rest)) is not None:
-            self.notes.take(at, rest[shown.end() :], (str(find_name(shown[1], self.names.nodes)),))
+            return self.pasted.on_named_node(at, shown)
         elif PROMPT.match(rest) is not None and not rest.startswith("$ "):
             return self.pasted.prompt(at, rest)
         elif starts_with_command(rest):

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
-from itertools import pairwise
+from itertools import pairwise, takewhile
 
 from failsim.commands.arguments import ClusterNames, find_name
 from failsim.commands.hints import PROMPT
@@ -103,12 +103,13 @@ def is_error_output(line: str) -> bool:
 
 
 def find_output_end(lines: Sequence[str], at: int) -> int:
-    """Return the line after the output that starts at `at`, or `at` if that line is not output."""
+    """Return the line after the output that starts at `at`, or `at` if that is not output. A prompt ends it."""
     if _PRINTED.fullmatch(lines[at]):
         return at + 1
+    below = takewhile(lambda end: not PROMPT.match(lines[end]), range(at, len(lines)))
     if _STARS.fullmatch(lines[at]):
-        return next((end + 1 for end in range(at + 1, len(lines)) if _STARS.fullmatch(lines[end])), at + 1)
-    ends = next((end for end in range(at, len(lines)) if not lines[end].strip()), len(lines))
+        return next((end + 1 for end in below if end > at and _STARS.fullmatch(lines[end])), at + 1)
+    ends = at + sum(1 for _ in takewhile(lambda end: lines[end].strip(), below))
     colons = [found and found.end() for found in map(_PROPERTY.match, lines[at : at + 2])]
     if len(colons) > 1 and colons[0] and colons[0] == colons[1]:
         return ends
