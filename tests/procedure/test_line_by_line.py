@@ -210,3 +210,9 @@ def test_mutated_runbook_is_read_or_rejected_with_a_location(batch: int) -> None
         assert 1 <= error.column <= len(lines[error.line - 1]) + 1, data
         assert "\n" not in str(error)
     assert 0 < read < sizes.GARBLED_TEXTS
+
+
+@pytest.mark.parametrize("rest", ["% Terminate", "% { Stop-ClusterResource Spooler }"])
+def test_a_command_with_unknown_input_does_not_run_without_it(rest: str) -> None:
+    text = f"gwmi Win32_Process | {rest}\n{PORT}"
+    assert failsim.run(failsim.runbook("x.txt", CLUSTER, text=text)).passed is None

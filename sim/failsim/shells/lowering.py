@@ -142,8 +142,16 @@ def _typed(line: str, asked: Sequence[ShellRequest], names: ClusterNames, here: 
                     return None
                 found.append(_in_line(line, command.text, None if node == here else node))
             case Skipped(text=text):
+                if _runs_alone(text, ScriptEnvironment(names, here)):  # `% TakeOffline`, without its input
+                    return None
                 found.append(_in_line(line, text))
     return found
+
+
+def _runs_alone(text: str, around: ScriptEnvironment) -> bool:
+    """Return whether a command that is skipped in its line would not be skipped as a line of its own."""
+    ways = _dry_runs(shell_for_line(text), text, around)
+    return any(way is not None and not any(isinstance(ask, Skipped) for ask in way) for way in ways)
 
 
 def _in_line(line: str, text: str, node: str | None = None) -> LoweredCommand:
