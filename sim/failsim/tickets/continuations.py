@@ -31,7 +31,8 @@ def join_command(text: str, lines: Sequence[str], at: int) -> tuple[str, int]:
         line = lines[number].rstrip()
         if not line:  # a mail program may double the line breaks
             continue
-        if CONTINUATION_PROMPT.match(line.lstrip()):
+        is_attached = number == after or found[-1].endswith(tuple("^`|,{("))  # otherwise, `>>` may quote a mail
+        if is_attached and CONTINUATION_PROMPT.match(line.lstrip()):
             found.append(line.lstrip())
         elif PROMPT.match(line) or FENCE.match(line) or (number > after and STEP_MARKER.match(line)):
             break
