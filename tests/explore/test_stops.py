@@ -113,6 +113,7 @@ def test_a_move_before_the_procedure_can_also_skip_the_reversal() -> None:
     moved = result.to_json()["disturbed"]["G moves to B before the procedure starts"]
     assert (result.passed, [each["code"] for each in moved["passed_over"]]) == (None, ["not-undone"])
     assert [(each.location.line, each.id) for each in result.findings()] == [(2, "not-undone")]
+    assert result.findings()[0].kind == "not undone"
 
 
 RETYPE = f"""Start-Sleep 5; if ((Get-ClusterResource R).State -ne 'Online') {{ return }}

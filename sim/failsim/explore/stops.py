@@ -61,7 +61,7 @@ def _to_entry(change: TemporaryChange, targets: Iterable[Target]) -> Entry:
     if change.killed:
         why = f"if the script's own node fails and leaves {state}, you undo that manually"
         return Entry(Status.ASSUMED, change.location, change.text, why)
-    why = f"the procedure can end with {state}, which does not happen without the disturbance"
+    why = f"the procedure can end with {state}, unlike the default run without a disturbance"
     return Entry(Status.UNRESOLVED, change.location, change.text, why, REMEDIES[condition], code=NOT_UNDONE)
 
 

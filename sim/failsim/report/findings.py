@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 from pathlib import PurePath
 from typing import NamedTuple
 
-from failsim.history.account import REJECTED, Entry, Location
+from failsim.history.account import NOT_UNDONE, REJECTED, Entry, Location
 from failsim.history.events import ProcessEnded
 from failsim.history.fates import Fate
 from failsim.judge import rule_ids
@@ -45,6 +45,13 @@ class LineFinding(NamedTuple):
     rule: str
     message: str
     id: str = ""
+
+    @property
+    def kind(self) -> str:
+        """The fate, or the kind of finding, as people read it. SARIF's id for `not analyzed` stays `not-run`."""
+        if self.rule != NOT_RUN:
+            return self.rule
+        return "not undone" if self.id == NOT_UNDONE else "not analyzed"
 
 
 def findings(verdict: Verdict) -> Iterator[LineFinding]:

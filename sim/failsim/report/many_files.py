@@ -13,7 +13,7 @@ from failsim.judge.result import combine_results
 from failsim.judge.wording import MAX_LISTED, RESULT_WORDS, format_count, summarize_names
 from failsim.report.acceptance import format_tolerated
 from failsim.report.file_report import FileReport
-from failsim.report.findings import NOT_RUN, TOLERATED, locate_finding
+from failsim.report.findings import TOLERATED, locate_finding
 from failsim.report.summary import STYLES, show_last_line
 from failsim.report.terminal import make_printable, print_paragraph
 
@@ -89,12 +89,11 @@ def _show_findings(report: FileReport, out: Console) -> None:
         seen[each.rule] += 1
         if seen[each.rule] <= MAX_LISTED:
             file, line, message = locate_finding(each.location, each.message, report.file)
-            kind = "not analyzed" if each.rule == NOT_RUN else each.rule
-            rule = f" ({each.id})" * (each.id not in ("", kind.replace(" ", "-")))
+            rule = f" ({each.id})" * (each.id not in ("", each.kind.replace(" ", "-")))
             _show_line(
                 out,
                 (f"  {file}:{line}: ", ""),
-                (kind + rule, STYLES[False if report.passed is False else None]),
+                (each.kind + rule, STYLES[False if report.passed is False else None]),
                 (f": {message}", ""),
             )
     if more := sum(max(0, count - MAX_LISTED) for count in seen.values()):

@@ -43,11 +43,6 @@ class Item(NamedTuple):
     reason: str = ""
 
     @property
-    def kind(self) -> str:
-        """The fate, or the kind of finding, as people read it. SARIF's id for `not analyzed` stays `not-run`."""
-        return "not analyzed" if self.finding.rule == NOT_RUN else self.finding.rule
-
-    @property
     def text(self) -> str:
         """The message, followed by the rule id."""
         return f"{self.message} [{self.finding.id}]" if self.finding.id else self.message

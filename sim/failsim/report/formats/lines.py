@@ -22,7 +22,7 @@ def format_notes(report: FileReport) -> list[str]:
 
 def format_item(item: Item) -> str:
     """The line for one item."""
-    said = f"{item.kind}: {item.text}"
+    said = f"{item.finding.kind}: {item.text}"
     if item.reason:
         said = f"suppressed: {said} (reason: {item.reason})"
     return make_log_safe(f"{item.file}:{item.line}:1: {'note: ' * (item.level == 'note')}{said}")

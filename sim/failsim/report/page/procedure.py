@@ -138,7 +138,7 @@ def _summary(verdict: Verdict, conditions: Sequence[OwnerCondition], proved: Res
         return summarize_procedure(verdict, conditions)
     if proved is False:
         return "the script fails with some timings or faults, although not in the run shown here."
-    return "the run shown here passes, but not every timing could be checked."
+    return "the run shown here passes, but the check of other timings or faults is inconclusive."
 
 
 def _told(verdict: Verdict, acceptance: Acceptance, checked: Sequence[LineFinding]) -> dict[int, _Mark]:
