@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import math
+
 import pytest
 
 from tests import sizes
@@ -22,9 +24,8 @@ def test_no_planted_loss_passes_and_most_twins_do() -> None:
     results = [Result.of(generate(seed)) for seed in range(sizes.PLANTED_LOSSES)]
     assert not faults(results)
     passing = sum(each.twin.exit_code == 0 for each in results) / len(results)
-    assert passing >= (
-        TWINS_THAT_PASS if len(results) >= 100 else 0.5
-    )  # a small sample is too noisy for the real limit
+    sampling_error = math.sqrt(TWINS_THAT_PASS * (1 - TWINS_THAT_PASS) / len(results))
+    assert passing >= TWINS_THAT_PASS - 2 * sampling_error
 
 
 @pytest.mark.ci
