@@ -280,3 +280,21 @@ def test_a_declared_command_is_an_assumption_and_hides_nothing_else():
 def test_an_unresolved_line_names_the_option_that_settles_it(text, remedy):
     (told,) = (ask for ask in asks(text) if isinstance(ask, Skipped))
     assert remedy in told.why.remedy
+
+
+@pytest.mark.parametrize(
+    ("file", "text"),
+    [
+        ("a.cmd", 'powershell -c "Get-ClusterGroup{}" | find "NODE1" && EDIT'),
+        ("a.ps1", "if ((powershell -c 'Get-ClusterGroup{}') -match 'NODE1') {{ EDIT }}"),
+    ],
+)
+def test_objects_that_a_child_shell_prints_are_unknown_text(file, text):
+    def run(rest):
+        cluster = failsim.loads(json.dumps(CLUSTER))
+        return failsim.run(failsim.runbook(file, cluster, text=text.format(rest).replace("EDIT", EDIT)))
+
+    table, names = run(""), run(" | ForEach-Object OwnerNode | ForEach-Object Name")
+    assert table.passed is None
+    assert "formats an object as text" in table.unresolved[0].why
+    assert (names.passed, len(names.writes)) == (True, 1)

@@ -7,10 +7,11 @@ from typing import Any
 
 from failsim.shells.environment import ScriptEnvironment
 from failsim.shells.powershell.library import skipped
+from failsim.shells.powershell.library.output import format_for_console
 from failsim.shells.powershell.runtime.compiler import Code, Compiler
 from failsim.shells.powershell.runtime.frames import Continuation, deep_copy, state_key
 from failsim.shells.powershell.runtime.state import PSState
-from failsim.shells.powershell.runtime.values import Unknown, to_ps_string
+from failsim.shells.powershell.runtime.values import Unknown
 from failsim.shells.powershell.vm.interpreter import PowerShellVM
 from failsim.shells.powershell.vm.startup import launch
 from failsim.shells.protocol import Answer, ScriptMachine, ShellRequest, Skipped
@@ -71,12 +72,14 @@ class PowerShellScript:
 
     def written(self) -> str:
         """Return the collected output, one object per line."""
-        known = [item for item in self._state.result or () if type(item) is not Unknown]
-        return "\n".join([*map(to_ps_string, known), *self._state.said])
+        return "\n".join([*(line for line in self._output() if isinstance(line, str)), *self._state.said])
 
     def hidden(self) -> str:
         """Return why part of the output is unknown, or "" if all of it is known."""
-        return next((item.why for item in self._state.result or () if type(item) is Unknown), "")
+        return next((line.why for line in self._output() if isinstance(line, Unknown)), "")
+
+    def _output(self) -> list[str | Unknown]:
+        return [format_for_console(item) for item in self._state.result or ()]
 
     def unsure(self) -> str:
         """Return why the exit code is unknown, or "" if it is known."""
