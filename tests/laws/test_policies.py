@@ -172,7 +172,8 @@ def untold(verdict: Verdict) -> list[int]:
             key = physical(event.key)
             local = ledger.nodes[event.node].tree.without_volatile()
             base = EMPTY.with_key(key, bases.get((event.node, event.resource, event.key), EMPTY))
-            for write in event.undone:
+            is_deleted = local.at(key) is None and not kept.isdisjoint(event.undone)
+            for write in () if is_deleted else event.undone:  # the undo file deletes the whole key in one change
                 made = verdict.reading.writes[write][1]
                 changed = value_at(local, made) != value_at(base, made)
                 missing += [write] if changed and write not in kept and event.node not in said else []
