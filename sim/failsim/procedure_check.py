@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property, partial
 from pathlib import Path
@@ -20,20 +20,17 @@ from failsim.commands.transcript import decode_transcript
 from failsim.explore.check import Check, skip_check
 from failsim.explore.checker.search import AT_MOST
 from failsim.explore.checker.slicing_disturbances import explain_listings
-from failsim.explore.disturbances import disturbed_scenarios
-from failsim.explore.owners import OwnerResults, check_other_owners, list_other_owners, with_owner
+from failsim.explore.disturbed_checks import DisturbedChecks
+from failsim.explore.owners import OwnerResults, check_other_owners
 from failsim.explore.repair.autofix import Correction, Rehearse, find_correction
-from failsim.explore.risk import accept_stops, drop_entries, list_unmeasured, measure_windows
 from failsim.explore.runs.alternatives import list_variants
 from failsim.explore.runs.deadline import OutOfTimeError, is_out_of_time
 from failsim.explore.runs.rerun import share_default_run
-from failsim.explore.stops import accepting_rejections, list_left, list_not_undone, require_undoing
-from failsim.history.account import NOT_UNDONE, STOPPED, Suppression
-from failsim.history.temporary import Target
+from failsim.explore.stops import list_left, list_not_undone
+from failsim.history.account import NOT_UNDONE, Suppression
 from failsim.judge.conditions import OwnerCondition
-from failsim.judge.loss_window import LossWindow, WindowKind
+from failsim.judge.loss_window import LossWindow
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import MOVES
 from failsim.procedure.line_by_line import RUNBOOK_FILE
 from failsim.procedure.load import is_script, taken_for_talk
 from failsim.procedure_result import ProcedureResult, list_check_warnings, list_examples
@@ -190,8 +187,10 @@ class Procedure:
         disturbed: dict[str, Check] = {}
         windows: dict[str, tuple[LossWindow, ...]] = {}
         if given.disturbed and checked and not checked.interrupted:
+            build, explore = partial(self.scenario, self.data), partial(self.explore, optional=True)
+            checks = DisturbedChecks(found, self.cluster, build, explore, self.limits.watching(None), given.policy)
             with self.limits.applied(reserve=True):
-                for what, each, measured in self._disturb(found, checked, conditions, owners):
+                for what, each, measured in checks.run(checked, given.tolerate, conditions, owners):
                     disturbed[what], windows[what] = each, measured
                     if each.interrupted:
                         break
@@ -266,52 +265,6 @@ class Procedure:
             verdict=verdict,
             explore=self.explore if given.every and given.any_owner else None,
         )
-
-    def _disturb(
-        self, scenario: Scenario, undisturbed: Check, conditions: Sequence[OwnerCondition], owners: Sequence[Scenario]
-    ) -> Iterator[tuple[str, Check, tuple[LossWindow, ...]]]:
-        """Check each disturbance. A procedure that fails without one has no windows to measure.
-
-        `owners`: the scenarios with other owners that were tried.
-        """
-        given, intended = self.options, list_left(scenario, self.options.policy)
-        roles = []
-        for what, other in disturbed_scenarios(scenario, given.policy):
-            roles += [what.removeprefix(MOVES)] if what.startswith(MOVES) else []
-            checked = self.explore(other, optional=True)
-            if undisturbed.passed is False:
-                yield what, checked, ()
-            else:
-                watch = self.limits.watching(None)
-                checked, windows = measure_windows(checked, given.policy, given.tolerate, watch)
-                yield what, require_undoing(accept_stops(checked, undisturbed, given.policy, watch), intended), windows
-        if undisturbed.passed is False:
-            return
-        moves = {each.role: [*(other.node for other in each.others), *each.untried] for each in conditions}
-        for role, node in ((each, node) for each in roles for node in list_other_owners(self.cluster.cluster, each)):
-            if is_out_of_time():  # one skipped check is enough to prevent a pass
-                moves.setdefault(role, []).append(node)
-                break
-            tried = next((each for each in owners if each.cluster.first_owner(role) == node), None)
-            if list_left(tried or self._moved(role, node), given.policy) - intended:
-                moves.setdefault(role, []).append(node)
-        for role, nodes in moves.items():
-            for node in dict.fromkeys(nodes):
-                if moved := self._check_moved_before(role, node, intended):
-                    what = f"{role} moves to {node} before the procedure starts"
-                    yield what, moved, list_unmeasured(moved, WindowKind.OPEN_ENDED)
-                    if moved.failing:
-                        break
-
-    def _moved(self, role: str, node: str) -> Scenario:
-        return self.scenario(self.data, with_owner(self.cluster, role, node))
-
-    def _check_moved_before(self, role: str, node: str, intended: frozenset[Target]) -> Check | None:
-        """Check a move that ended before the procedure. None if it does no harm: a guard may stop the script."""
-        checked = require_undoing(self.explore(accepting_rejections(self._moved(role, node)), optional=True), intended)
-        if not checked.writes:
-            checked = drop_entries(checked, lambda each: each.code == STOPPED)
-        return None if checked.passed else checked
 
     def _context(
         self, scenario: Scenario, conditions: Sequence[OwnerCondition], slow_lines: Sequence[str]
