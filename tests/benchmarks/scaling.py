@@ -3,17 +3,22 @@
     python -m tests.benchmarks.scaling [WORD]    # only the cases whose name contains WORD
 
 Every script loses a change, so the time includes the search for a fix. Each time is the lowest of five calls, made in
-turn with those that it is compared with. The second ratio leaves out the time of a one-line script, which is mostly
-start-up. It needs a POSIX system, because Windows does not report the CPU time of child processes.
+turn with those that it is compared with, and includes start-up. The second ratio compares the numbers of Python
+function calls without start-up, which do not depend on the machine's load.
 """
 
 from __future__ import annotations
 
+import cProfile
 import sys
+from collections.abc import Sequence
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import NamedTuple
 
+from click.testing import CliRunner
+
+from failsim import cli
 from failsim.syntax.yaml_writer import write
 from tests.benchmarks.cpu_time import time_runbook
 
@@ -30,9 +35,8 @@ def make_script(kept: int = 1, rounds: int = 0, lost: int = 1) -> str:
     lines = [edit(f"Kept{number}", number) for number in range(kept)]
     if rounds:
         lines.append(f"foreach ($number in 1..{rounds}) {{ {edit('Round$number', '$number')} }}")
-    if lost:
-        offline = (edit(f"Lost{number}", number) for number in range(lost))
-        lines += ["Stop-ClusterResource Service0", *offline, "Start-ClusterResource Service0"]
+    offline = (edit(f"Lost{number}", number) for number in range(lost))
+    lines += ["Stop-ClusterResource Service0", *offline, "Start-ClusterResource Service0"]
     return "\n".join(lines) + "\n"
 
 
@@ -77,24 +81,28 @@ CASES = (
 )
 
 
-def measure(case: Case, folder: Path) -> tuple[float, ...]:
-    """The times of a one-line script, of the small input and of the large one."""
-    least = Case("one line", "lost", 0).write(folder / "least", 0)
-    small, large = (case.write(folder / str(size), size) for size in (case.size, 10 * case.size))
-    code = 0 if "--fix" in case.options else 1
-    plain = (SCRIPT, "--cluster", CLUSTER)
-    calls = ((plain, least, 0), *(((*plain, *case.options), each, code) for each in (small, large)))
-    return tuple(map(min, *([time_runbook(*each) for each in calls] for _ in range(CALLS))))
+def measure_times(case: Case, folders: Sequence[Path]) -> list[float]:
+    arguments, code = (SCRIPT, "--cluster", CLUSTER, *case.options), 0 if "--fix" in case.options else 1
+    return list(map(min, *([time_runbook(arguments, each, code) for each in folders] for _ in range(CALLS))))
+
+
+def count_function_calls(case: Case, folder: Path) -> int:
+    arguments = ["runbook", str(folder / SCRIPT), "--cluster", str(folder / CLUSTER), *case.options]
+    with cProfile.Profile() as profile:
+        CliRunner().invoke(cli.main, arguments, catch_exceptions=False)
+    return sum(each.callcount for each in profile.getstats())
 
 
 def main(word: str = "") -> None:
-    print(f"{'':<32}{'size':>14}{'CPU seconds':>16}{'ratio':>7}{'without start-up':>18}")
+    print(f"{'':<32}{'size':>14}{'CPU seconds':>16}{'ratio':>7}{'function calls':>16}")
     for case in (each for each in CASES if word in each.name):
         with TemporaryDirectory(prefix="failsim-") as folder:
-            least, small, large = measure(case, Path(folder))
-        sizes, times = f"{case.size} to {10 * case.size:,}", f"{small:.2f} to {large:.2f}"
-        net = f"{(large - least) / (small - least):.1f}" if small > least else "-"
-        print(f"{case.name:<32}{sizes:>14}{times:>16}{large / small:>7.1f}{net:>18}", flush=True)
+            sizes = (2, case.size, 10 * case.size)  # the first only imports the modules
+            folders = [case.write(Path(folder, str(size)), size) for size in sizes]
+            _, few, many = (count_function_calls(case, each) for each in folders)
+            small, large = measure_times(case, folders[1:])
+        span, times = f"{sizes[1]} to {sizes[2]:,}", f"{small:.2f} to {large:.2f}"
+        print(f"{case.name:<32}{span:>14}{times:>16}{large / small:>7.1f}{many / few:>16.1f}", flush=True)
 
 
 if __name__ == "__main__":
