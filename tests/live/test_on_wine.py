@@ -282,13 +282,24 @@ def gone(processes: set[int], seconds: float) -> None:
         time.sleep(0.02)
 
 
+def has_started(processes: set[int]) -> bool:
+    """Whether the fork server runs, and for each node its system, its cluster service and Wine's agent.
+
+    Wine's start-up leaves other processes for a moment. If one of them is killed, its wineserver never exits.
+    """
+    names = []
+    for pid in processes:
+        with contextlib.suppress(OSError):
+            names.append(Path(f"/proc/{pid}/comm").read_text(encoding="utf-8"))
+    return sum(name.startswith("python") for name in names) >= 5 and sum("agent" in name for name in names) == 2
+
+
 @pytest.fixture
 def running(tmp_path: Path) -> Iterator[tuple[subprocess.Popen[bytes], set[int]]]:
     """failsim, in the middle of a run, and all the processes below it."""
     with subprocess.Popen(command(tmp_path / "cluster"), stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as process:
         deadline = time.monotonic() + 120
-        # Of ours the template, and for each node its system and its cluster service: all of Wine has started.
-        while len((below := children_of(process.pid)) - wines(tmp_path)) < 5 or not wines(tmp_path) <= below:
+        while not has_started(below := children_of(process.pid)):
             assert time.monotonic() < deadline
             time.sleep(0.05)
         yield process, below
