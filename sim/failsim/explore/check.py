@@ -59,6 +59,7 @@ from failsim.json_types import JsonObject
 from failsim.judge.result import decide
 from failsim.judge.uncertainty import CERTAIN, Finding, Summary, Uncertainty, compare
 from failsim.judge.verdict import Verdict
+from failsim.judge.wording import format_count
 from failsim.scenario.model import Scenario
 from failsim.simulated.run import start_run
 
@@ -82,7 +83,7 @@ class Shown(Struct, frozen=True, kw_only=True):
     departures: tuple[str, ...]
 
     def __repr__(self) -> str:
-        return f"<Shown: {self.schedules:,} schedule{'s' * (self.schedules != 1)}>"
+        return f"<Shown: {format_count(self.schedules, 'schedule')}>"
 
     def to_json(self) -> JsonObject:
         """This outcome as it appears in `check --json`."""
@@ -137,7 +138,7 @@ class Check(Struct, frozen=True, kw_only=True, dict=True):
     def failures(self) -> tuple[str, ...]:
         """A line for each expectation that fails in a schedule."""
         return tuple(
-            f"{line} (in {shown.schedules:,} of {self.schedules:,} timing{'s' * (self.schedules != 1)})"
+            f"{line} (in {shown.schedules:,} of {format_count(self.schedules, 'timing')})"
             for line, shown in self.failing.items()
         )
 

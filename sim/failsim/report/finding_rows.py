@@ -18,15 +18,9 @@ from failsim.judge.verdict import Verdict
 from failsim.judge.wording import MAX_LISTED, format_line_ranges
 from failsim.report.changes import describe_changes
 from failsim.report.file_report import Suppressed
-from failsim.report.findings import WARNING, LineFinding, locate_finding
+from failsim.report.findings import WARNING, LineFinding, label_kind, locate_finding
 from failsim.report.reasons import Explanation, explain_change, explain_rejection
 from failsim.report.terminal import STYLES, make_printable, print_paragraph
-
-
-def label_kind(kind: str, rule: str) -> str:
-    """The kind of a row with its rule id, unless they are the same words."""
-    return kind if kind.replace(" ", "-") == rule else f"{kind} ({rule})"
-
 
 FAILED_KIND = label_kind("failed", UNFINISHED)
 

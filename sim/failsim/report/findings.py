@@ -53,6 +53,16 @@ class LineFinding(NamedTuple):
             return self.rule
         return "not undone" if self.id == NOT_UNDONE else "not analyzed"
 
+    @property
+    def label(self) -> str:
+        """The kind with its rule id, if it has one."""
+        return label_kind(self.kind, self.id) if self.id else self.kind
+
+
+def label_kind(kind: str, rule: str) -> str:
+    """The kind of a row with its rule id, unless they are the same words."""
+    return kind if kind.replace(" ", "-") == rule else f"{kind} ({rule})"
+
 
 def findings(verdict: Verdict) -> Iterator[LineFinding]:
     """Yield the changes that do not survive, the other failures, the warnings and the skipped commands."""

@@ -89,11 +89,10 @@ def _show_findings(report: FileReport, out: Console) -> None:
         seen[each.rule] += 1
         if seen[each.rule] <= MAX_LISTED:
             file, line, message = locate_finding(each.location, each.message, report.file)
-            rule = f" ({each.id})" * (each.id not in ("", each.kind.replace(" ", "-")))
             _show_line(
                 out,
                 (f"  {file}:{line}: ", ""),
-                (each.kind + rule, STYLES[False if report.passed is False else None]),
+                (each.label, STYLES[False if report.passed is False else None]),
                 (f": {message}", ""),
             )
     if more := sum(max(0, count - MAX_LISTED) for count in seen.values()):

@@ -25,7 +25,6 @@ from failsim.driver.execution.registry_commands import run_registry_command
 from failsim.driver.execution.results import IssuedCommand
 from failsim.history import events
 from failsim.history.account import UNKNOWN_VALUE, Entry, Location, Status
-from failsim.history.expect import Invariant
 from failsim.registry import KeyPath, as_typed
 from failsim.scenario.model import Do, Script
 from failsim.shells import tracing
@@ -168,11 +167,11 @@ def _interrupted(world: World, index: int) -> None:
     """Note that a script died with its node, if it is a procedure. Other scenarios state their expectations."""
     playing, act = world.scripts[index], world.steps[index].act
     assert isinstance(act, Script)
-    invariant, where = world.recorder.begin.expect.changes, Location(playing.machine.reached)
+    where = Location(playing.machine.reached)
     why = f"{playing.node} loses power while the script runs, so the remaining lines do not run"
-    if invariant is Invariant.UNLESS_REJECTED:  # the failure is a disturbance, and the operator sees it
+    if world.recorder.ledger.is_disturbed:  # the operator sees the failure
         _note(world, index, Entry(Status.NOT_REACHED, where, act.name, why))
-    elif invariant is not None:
+    elif world.recorder.begin.expect.changes is not None:
         remedy = "check the script without that fault, or run it on a node that stays up"
         _note(world, index, Entry(Status.UNRESOLVED, where, act.name, why, remedy))
 

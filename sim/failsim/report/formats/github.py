@@ -27,11 +27,10 @@ def render(reports: Sequence[FileReport]) -> str:
 
 def _annotation(item: Item) -> str:
     """The message repeats the location, because the job's log shows only the message."""
-    cause = f" ({item.finding.id})" if item.finding.id not in ("", item.finding.kind.replace(" ", "-")) else ""
     properties = {
         "file": to_repository_path(item.file).as_posix(),
         "line": str(item.line),
-        "title": f"failsim: {'suppressed: ' * bool(item.reason)}{item.finding.kind}{cause}",
+        "title": f"failsim: {'suppressed: ' * bool(item.reason)}{item.finding.label}",
     }
     listed = ",".join(f"{name}={make_log_safe(value).translate(_IN_PROPERTY)}" for name, value in properties.items())
     message = "\n".join(filter(None, (format_item(item), make_log_safe(item.fix))))

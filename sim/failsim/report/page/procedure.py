@@ -166,8 +166,7 @@ def _told(verdict: Verdict, acceptance: Acceptance, checked: Sequence[LineFindin
         mark(each.location, "unclear", outcome, _reason(each))
     for finding in checked:
         if finding.rule in tuple(Fate):
-            cause = f" ({finding.id})" * (finding.id != finding.rule)
-            mark(finding.location, "failed", _CAN_FAIL, f"{finding.rule}{cause}: {finding.message}")
+            mark(finding.location, "failed", _CAN_FAIL, f"{finding.label}: {finding.message}")
         elif finding.rule == NOT_RUN:
             mark(finding.location, "unclear", "inconclusive", finding.message)
     for finding in (each for each in checked if each.rule == TOLERATED):
