@@ -130,18 +130,21 @@ def survive(
 
     reviews = _Reviews(Limits(within), jobs or cpu_count())
     designs = _load_designs(clusters, classes)
+    baselines = []
     if baseline is not None:
         earlier = _load_designs([baseline], ())
         with exit_on(ValueError, prefix="failsim: --baseline: "):
-            designs += [find_baseline(design, earlier) for design in designs]
+            baselines = [find_baseline(design, earlier) for design in designs]
     with exit_on(ValueError, prefix="failsim: --redundant: "):
-        designs = with_redundant(designs, redundant)
+        both = with_redundant(designs + baselines, redundant)  # a name may occur in only one of them
+    designs, baselines = both[: len(designs)], both[len(designs) :]
     if cell is not None and out is not None:
         _write_scenario(designs, cell, Path(out))
         return 0
 
     if baseline is not None:
-        return _compare(designs, reviews, classes, max_downtime, full=full, markdown=markdown, as_json=as_json)
+        pairs = reviews.run_with_baselines(designs, baselines)
+        return reviews.finish(_compare(pairs, classes, max_downtime, full=full, markdown=markdown, as_json=as_json))
     results = reviews.run_all(designs, select_classes(() if full or as_json or has_files else classes))
 
     suggestions = reviews.suggest(results[0]) if suggests and len(results) == 1 else []
@@ -202,6 +205,12 @@ class _Reviews:
         pairs = [self.run(design, lambda tried: len(tried.failures) == 2 and only(tried)) for design in designs]
         return [Survival(one.design, one.cells + two.cells) for one, two in zip(singles, pairs, strict=True)]
 
+    def run_with_baselines(self, designs: list[Design], baselines: list[Design]) -> list[tuple[Survival, Survival]]:
+        """Review each design and its baseline. A baseline that several designs share is reviewed once."""
+        distinct = list({design.name: design for design in designs + baselines}.values())
+        by_name = {result.design.name: result for result in self.run_all(distinct, select_classes(()))}
+        return [(by_name[new.name], by_name[old.name]) for new, old in zip(designs, baselines, strict=True)]
+
 
 def _check_baseline_options(baseline: str | None, files: list[str | None], *, markdown: bool, as_json: bool) -> None:
     if baseline is not None and any(files):
@@ -211,21 +220,17 @@ def _check_baseline_options(baseline: str | None, files: list[str | None], *, ma
 
 
 def _compare(
-    designs: Sequence[Design],
-    reviews: _Reviews,
+    pairs: Sequence[tuple[Survival, Survival]],
     classes: Sequence[str],
     limit: int | None,
     *,
     full: bool,
     markdown: bool,
     as_json: bool,
-) -> int:
-    """Print the differences, and return the exit code. The second half of `designs` has the baselines of the first."""
-    distinct = list({design.name: design for design in designs}.values())
-    by_name = {result.design.name: result for result in reviews.run_all(distinct, select_classes(()))}
-    both = [by_name[design.name] for design in designs]
-    results = both[: len(both) // 2]
-    comparisons = list(map(compare, results, both[len(results) :]))
+) -> bool | None:
+    """Print the differences between each result and its baseline, and return whether all pass."""
+    results = [new for new, _ in pairs]
+    comparisons = [compare(new, old) for new, old in pairs]
     passed, text = conclude_comparisons(comparisons, _conclude(results, classes, limit) if classes else None)
 
     if as_json:
@@ -239,7 +244,7 @@ def _compare(
         for comparison in comparisons:
             show_comparison(comparison, console(), full=full)
         show_last_line(console(), passed, text)
-    return reviews.finish(passed)
+    return passed
 
 
 def _load_designs(clusters: Sequence[str], classes: Sequence[str]) -> list[Design]:
