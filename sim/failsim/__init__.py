@@ -41,6 +41,7 @@ if TYPE_CHECKING:
     from failsim.explore.runs.token import TokenError
     from failsim.explore.shrink import Shrunk
     from failsim.harness.applications import Stopping
+    from failsim.harness.programs.program import Program
     from failsim.harness.session import SimulationError
     from failsim.harness.simulation import Simulation
     from failsim.history.fates import AnomalyKind, Cause, Fate
@@ -66,6 +67,7 @@ __all__ = [
     "LossMap",
     "MapError",
     "ProcedureResult",
+    "Program",
     "Run",
     "Scenario",
     "ScenarioError",
@@ -112,6 +114,7 @@ _HOMES = {
     "LossMap": "failsim.results",
     "MapError": "failsim.explore.lossmap",
     "ProcedureResult": "failsim.runbook.result",
+    "Program": "failsim.harness.programs.program",
     "Run": "failsim.results",
     "Scenario": "failsim.scenario.model",
     "ScenarioError": "failsim.syntax.yaml_document",

@@ -1,4 +1,4 @@
-"""Applications in Python: generator functions that run as the processes of resources.
+"""Applications in Python: generator functions and programs that run as the processes of resources, and tools.
 
 The code runs between the driver's instants, like a test's own code. Its writes and failures become steps and its stop
 times become choices, so an exported scenario repeats the run without it.
@@ -12,16 +12,21 @@ Assumed:  a service that is stopped or started directly (`Stop-Service`) gets no
 Units:    microseconds.
 """
 
-import traceback
 import weakref
 from collections import Counter
 from collections.abc import Callable, Generator, Mapping
 from contextlib import suppress
+from dataclasses import dataclass
 from inspect import isgenerator, signature
 
 from failsim.driver.handlers.processes import STOP_CHOICE, PendingStop
 from failsim.harness.node_process import NodeProcess
+from failsim.harness.programs.instance import ProgramCode
+from failsim.harness.programs.process import ProgramProcess, format_traceback
+from failsim.harness.programs.program import Program
+from failsim.harness.programs.watchdog import format_stack
 from failsim.harness.session import Session, SimulationError
+from failsim.harness.views import CommandResult
 from failsim.history import events
 from failsim.json_types import Frozen
 from failsim.scenario.times import MAX_TIME, to_microseconds
@@ -62,12 +67,8 @@ class Process:
 Application = Callable[[Process], Generator[Sleep, None, object]]
 
 
-class _Instance:
-    """One process of an application, from its start to its end.
-
-    `due`: when it continues. `signal`: what is then raised in it. `exit`: why the cluster has ended it, if it has.
-    `stop`: the stop that waits for it, and the name of the choice that records its length.
-    """
+class _GeneratorCode:
+    """A running generator function. `due`: when it continues."""
 
     def __init__(self, session: Session, resource: str, node: str, application: Application) -> None:
         self.process = Process(resource, node, session.world.now)
@@ -76,19 +77,35 @@ class _Instance:
         # Left to the garbage collector, `finally` could write to another simulation, or to the real registry.
         self.close = weakref.finalize(self, _discard, self.code)
         self.due = session.world.now
-        self.signal: Stopping | None = None
-        self.exit: str | None = None
-        self.stop: tuple[PendingStop, str] | None = None
 
-    def resume(self, now: int) -> None:
+    def resume(self, *, stop: bool) -> None:
         """Run the code until it sleeps. Raises what it raises, and StopIteration if it returns."""
-        self.process.now, signal, self.signal = now, self.signal, None
+        now = self.process.now = self.system.session.world.now
         with self.system.running():
-            asked = next(self.code) if signal is None else self.code.throw(signal)
+            asked = self.code.throw(Stopping()) if stop else next(self.code)
         if not isinstance(asked, Sleep):
             name = self.process.resource
             raise SimulationError(f"the application of {name} yielded {asked!r}; write 'yield process.sleep(TIME)'")
         self.due = now + asked.length
+
+
+@dataclass(eq=False)
+class _Instance:
+    """One process, from its start to its end. A tool has "" as its `resource`.
+
+    `boot`: its node's count in `Session.boots`. `must_stop`: it has yet to be told of a stop.
+    `exit`: why the cluster has ended it, if it has. `status`: a tool's exit code.
+    `stop`: the stop that waits for it, and the name of the choice that records its length.
+    """
+
+    code: _GeneratorCode | ProgramCode
+    resource: str
+    node: str
+    boot: int
+    must_stop: bool = False
+    exit: str | None = None
+    status: object = 1
+    stop: tuple[PendingStop, str] | None = None
 
 
 def _discard(code: Generator[Sleep, None, object]) -> None:
@@ -100,7 +117,7 @@ def _discard(code: Generator[Sleep, None, object]) -> None:
 def _check_application(name: str, application: Application) -> None:
     """Refuse code that cannot start. It would only fail its resource, and a test could pass without running it."""
     if not callable(application):
-        raise SimulationError(f"the application of {name} is {application!r}; pass a generator function")
+        raise SimulationError(f"the application of {name} is {application!r}; pass a generator function or a Program")
     try:
         signature(application, follow_wrapped=False).bind(None)
     except (TypeError, ValueError):
@@ -117,21 +134,24 @@ def _start(application: Application, process: Process) -> Generator[Sleep, None,
 class Applications:
     """The applications of a simulation. They follow the start and end of their resources' processes."""
 
-    def __init__(self, session: Session, applications: Mapping[str, Application]) -> None:
+    def __init__(self, session: Session, applications: Mapping[str, Application | Program], seed: int | None) -> None:
+        self._seed, self._started = seed, 0
         self._session, self._world = session, session.world
         if not isinstance(applications, Mapping):
             raise SimulationError("'applications' must be a dictionary, such as {'RESOURCE': function}")
         names = tuple(self._world.plan.resources)
         self._applications = {session.find("resource", name, names): each for name, each in applications.items()}
         for name, application in self._applications.items():
-            _check_application(name, application)
+            if not isinstance(application, Program):
+                _check_application(name, application)
         self._instances: list[_Instance] = []
         self._stops: Counter[str] = Counter()
         self._seen = self._world.recorder.last
-        self._world.applications, self._world.on_stop = tuple(self._applications), self._begin_stop
+        if applications:
+            self._world.applications, self._world.on_stop = tuple(self._applications), self._begin_stop
         for name in self._applications:
             if self._world.cluster.resources[name].process:
-                self._add(name, self._world.cluster.owner(name))
+                self._add(self._applications[name], name, self._world.cluster.owner(name))
 
     def run(self) -> int:
         """Run the code that is due at this instant. Return when more is due."""
@@ -141,12 +161,39 @@ class Applications:
             self._follow_history()
         return min(map(self._get_due, self._instances), default=MAX_TIME)
 
-    def _add(self, resource: str, node: str) -> None:
-        self._instances.append(_Instance(self._session, resource, node, self._applications[resource]))
+    def run_tool(self, program: Program, node: str, deadline: int) -> CommandResult:
+        """Run a program to its end."""
+        instance = self._add(program, "", node)
+        process = instance.code.process
+        assert isinstance(process, ProgramProcess)
+        if not self._session.advance(deadline, lambda: instance not in self._instances):
+            stacks = "\nand\n".join(map(format_stack, process.tasks))
+            self._end(instance)
+            raise SimulationError(
+                f"{process.name} did not end in time; raise 'within', or see where it waits:\n{stacks}"
+            )
+        status, output = instance.status or 0, "".join(process.output)
+        return CommandResult(status, output) if isinstance(status, int) else CommandResult(1, f"{output}{status}\n")
+
+    def close(self) -> None:
+        """Discard all processes."""
+        while self._instances:
+            self._instances.pop().code.close()
+
+    def _add(self, application: Application | Program, resource: str, node: str) -> _Instance:
+        self._started += 1
+        session, seed = self._session, f"{self._seed}/{self._started}"
+        code = (
+            ProgramCode(ProgramProcess(application, session, node, resource or None, seed))
+            if isinstance(application, Program)
+            else _GeneratorCode(session, resource, node, application)
+        )
+        self._instances.append(_Instance(code, resource, node, session.boots[node]))
+        return self._instances[-1]
 
     def _find(self, resource: str, node: str | None) -> _Instance | None:
         alive = (each for each in self._instances if each.exit is None)
-        return next((each for each in alive if (each.process.resource, each.process.node) == (resource, node)), None)
+        return next((each for each in alive if (each.resource, each.node) == (resource, node)), None)
 
     def _follow_history(self) -> None:
         """Note the processes that have started and ended. This runs no user code, so the driver may be running."""
@@ -158,13 +205,14 @@ class Applications:
             if instance := self._find(event.resource, event.node):
                 instance.exit = event.reason if isinstance(event, events.ProcessEnded) else "killed"
             if isinstance(event, events.ProcessStarted) and event.resource in self._applications:
-                self._add(event.resource, str(event.node))
+                self._add(self._applications[event.resource], event.resource, str(event.node))
         self._seen = self._world.recorder.last
 
         # A process also ends with its resource, with its node's system, or when the role has another owner.
         for instance in self._instances:
-            name, node = instance.process.resource, instance.process.node
-            if name not in cluster.resources or cluster.owner(name) != node or not cluster.nodes[node].system:
+            name, node = instance.resource, instance.node
+            has_left = name and (name not in cluster.resources or cluster.owner(name) != node)
+            if has_left or not cluster.nodes[node].system or instance.boot != self._session.boots[node]:
                 instance.exit = "killed"
 
     def _begin_stop(self, stop: PendingStop) -> bool:
@@ -176,7 +224,7 @@ class Applications:
         if instance is None:
             return False
         choice = f"{STOP_CHOICE}/{name}/{self._stops[name]}"
-        instance.stop, instance.signal = (stop, choice), Stopping()
+        instance.stop, instance.must_stop = (stop, choice), True
         # Until `_end` knows the real length, record a stop that times out. An export at this point must not finish it.
         self._world.choices.taken[choice] = stop.patience + 1
         return True
@@ -185,33 +233,38 @@ class Applications:
         """Return when the instance needs attention: now to end it or to signal it, and never while it is paused."""
         if instance.exit is not None:
             return self._world.now
-        cluster, process = self._world.cluster, instance.process
-        is_paused = cluster.nodes[process.node].frozen or cluster.resources[process.resource].hung
-        if is_paused:
+        cluster = self._world.cluster
+        if cluster.nodes[instance.node].frozen or (instance.resource and cluster.resources[instance.resource].hung):
             return MAX_TIME
-        return instance.due if instance.signal is None else self._world.now
+        return self._world.now if instance.must_stop else instance.code.due
 
     def _continue(self, instance: _Instance) -> None:
         """Resume the code once, or end it. An error, or a return that no stop has caused, fails the resource."""
         # A process that was stopped directly runs up to its next sleep. One that died runs no more code.
-        if instance.exit == "stopped":
-            instance.signal = Stopping()
-        elif instance.exit is not None:
+        if instance.exit not in (None, "stopped"):
             self._end(instance)
             return
+        stop, instance.must_stop = instance.must_stop or instance.exit is not None, False
         try:
-            instance.resume(self._world.now)
-        except (StopIteration, Stopping, SystemExit):
-            is_expected = instance.stop is not None or instance.exit is not None
-            self._end(instance, "" if is_expected else "the application exited without being stopped")
+            instance.code.resume(stop=stop)
+        except (StopIteration, Stopping, SystemExit) as error:
+            instance.status = getattr(error, "code", None)
+            self._end(
+                instance, "" if instance.stop or instance.exit else "the application exited without being stopped"
+            )
         except SimulationError as error:
             self._end(instance, str(error))
             raise
-        except Exception as error:
-            self._end(instance, _format_traceback(error))
-        except BaseException as error:  # meant for the test, such as that of pytest.fail()
-            self._end(instance, _format_traceback(error))
-            raise
+        except BaseException as error:
+            instance.status = failure = format_traceback(error)
+            name = f"the application of {instance.resource}" if instance.resource else f"a program on {instance.node}"
+            if instance.stop or instance.exit:
+                self._session.prevent_pass(f"{name} failed during a stop:\n{failure}")
+            elif isinstance(error, AssertionError) or not instance.resource:
+                self._session.prevent_pass(f"{name} failed:\n{failure}")
+            self._end(instance, failure)
+            if not isinstance(error, Exception):  # meant for the test, such as that of pytest.fail()
+                raise
         else:
             if instance.exit is not None:
                 self._end(instance)
@@ -219,7 +272,7 @@ class Applications:
     def _end(self, instance: _Instance, failure: str = "") -> None:
         """Discard the instance, and complete a stop that waits for it. With `failure`, the resource then fails."""
         self._instances.remove(instance)
-        instance.close()
+        instance.code.close()
         if instance.stop is not None:
             # The stop ends just after this instant, because the export makes the last writes at the instant's end.
             stop, choice = instance.stop
@@ -227,14 +280,5 @@ class Applications:
             stop.finish(self._world, length)
             if length <= stop.usual:  # the stop takes its usual time, so the export needs no choice
                 del self._world.choices.taken[choice]
-        if failure:
-            self._session.start({"fault": "fail", "resource": instance.process.resource, "traceback": failure})
-
-
-def _format_traceback(error: BaseException) -> str:
-    """Format the error as Python does, without the frames of this module."""
-    report = traceback.TracebackException.from_exception(error)
-    report.stack[:] = [frame for frame in report.stack if frame.filename != __file__]
-    # An error during a stop is shown without the `Stopping` that was being handled.
-    report.__suppress_context__ |= isinstance(error.__context__, Stopping)
-    return "".join(report.format()).rstrip()
+        if failure and instance.resource:
+            self._session.start({"fault": "fail", "resource": instance.resource, "traceback": failure})

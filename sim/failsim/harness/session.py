@@ -9,7 +9,7 @@ Units:   microseconds.
 
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from threading import current_thread
+from threading import Thread, current_thread
 from typing import cast
 
 from msgspec.structs import replace
@@ -68,13 +68,14 @@ class Session:
         self.on_use: Callable[[], None] = lambda: None
         self.run_applications: Callable[[], int] = lambda: MAX_TIME
         self._nodes = self.world.cluster.nodes
+        self.guest: Thread | None = None  # the thread of a program, while it runs in place of the test
         self._thread = current_thread()
         self._is_in_driver = False
         self._is_advancing = False
         self._settle()
 
     def check_thread(self) -> None:
-        if current_thread() is not self._thread:
+        if current_thread() not in (self._thread, self.guest):
             raise SimulationError(f"a simulation can only be used by the thread that created it ({self._thread.name})")
         self.on_use()
 

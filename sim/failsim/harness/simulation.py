@@ -20,6 +20,7 @@ from failsim.harness.applications import Application, Applications
 from failsim.harness.documents import get_folder, read_document
 from failsim.harness.node_process import NodeProcess
 from failsim.harness.observers import report_use
+from failsim.harness.programs.program import Program
 from failsim.harness.session import Session, SimulationError, as_simulation_error
 from failsim.harness.views import CommandResult, Node, RegistryView, Role
 from failsim.history import events
@@ -55,7 +56,7 @@ class Simulation:
 
     `cluster` is what `failsim.run` takes, without `steps`, `may`, `until` and `cases`. Its `expect` is the default for
     `result`. The keywords are those of `failsim.run`. Times are strings such as `"5s"`, or microseconds.
-    `applications` has a generator function for each resource whose process is Python code.
+    `applications` has a `Program` or a generator function for each resource whose process is Python code.
     """
 
     def __init__(
@@ -63,7 +64,7 @@ class Simulation:
         cluster: ScenarioOrPath,
         seed: int | None = None,
         *,
-        applications: Mapping[str, Application] | None = None,
+        applications: Mapping[str, Application | Program] | None = None,
         choices: Mapping[str, int] | None = None,
         policy: str | None = None,
         profile: str | None = None,
@@ -101,8 +102,9 @@ class Simulation:
         report_use(self)
         self._world = self._session.world
         self._service, self._seen = ServiceState(self._world.recorder.begin), 0
+        self._applications = Applications(self._session, applications or {}, seed)
         if applications:
-            self._session.run_applications = Applications(self._session, applications).run
+            self._session.run_applications = self._applications.run
             self.advance(0)
 
     def __repr__(self) -> str:
@@ -123,6 +125,16 @@ class Simulation:
     def script(self, text: str, *, wait: bool = True, **step: Any) -> CommandResult:
         """Run a script to its end, like `do`. The keywords are those of a `script:` step, such as `shell="cmd"`."""
         return self._run_step({"script": text, **step}, None, wait=wait)
+
+    def run(self, program: Program, *, on: str, within: int | str = "1d") -> CommandResult:
+        """Run a program on a node to its end. An uncaught exception gives `status` 1, and prevents a pass."""
+        self._session.check_idle()
+        if not isinstance(program, Program):
+            raise SimulationError(f"the program is {program!r}; pass a failsim.Program")
+        if not self.node(on).running:
+            raise SimulationError(f"{on} is down, so no code can run on it")
+        self._session.run_applications = self._applications.run
+        return self._applications.run_tool(program, self._session.find_node(on), self._deadline(within, "within"))
 
     def fault(self, kind: str, **step: Any) -> None:
         """Inject a fault or begin a recovery. The keywords are those of a `fault:` step; write `for` as `for_`."""

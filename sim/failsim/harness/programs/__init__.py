@@ -1,0 +1,1 @@
+"""Ordinary Python programs, which run unmodified on simulated nodes."""

@@ -1,0 +1,65 @@
+"""Replacements for parts of the standard library. They are installed only while user code runs.
+
+A replaced function is a dispatcher, which calls the original unless the calling thread belongs to a program. It
+therefore stays correct where `from time import sleep` has kept it.
+"""
+
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from functools import wraps
+from threading import RLock
+from typing import Any, TypeVar
+
+from failsim.harness.programs.process import current
+
+Function = TypeVar("Function", bound=Callable[..., Any])
+
+_replacements: list[tuple[object, str, object]] = []
+_originals: list[tuple[object, str, object]] = []
+_users: list[None] = []
+_lock = RLock()
+
+
+def replace(owner: object, name: str, value: object) -> None:
+    """Declare a value for an attribute. Every thread sees it while a program, a generator or `on()` runs."""
+    _replacements.append((owner, name, value))
+
+
+def replaces(owner: object, *names: str) -> Callable[[Function], Function]:
+    """Declare what programs call instead of these functions, if they exist. It gets the process, then the arguments."""
+
+    def declare(function: Function) -> Function:
+        for name in names:
+            if hasattr(owner, name):
+                replace(owner, name, _dispatch(getattr(owner, name), function))
+        return function
+
+    return declare
+
+
+def _dispatch(original: Callable[..., Any], function: Callable[..., Any]) -> Callable[..., Any]:
+    @wraps(original, updated=())
+    def dispatcher(*arguments: Any, **keywords: Any) -> Any:
+        process = current()
+        return function(process, *arguments, **keywords) if process else original(*arguments, **keywords)
+
+    # Like the original, it must not become a method in `class Timer: clock = time.time`.
+    return dispatcher if hasattr(original, "__get__") else staticmethod(dispatcher)
+
+
+@contextmanager
+def installed() -> Iterator[None]:
+    """Install all replacements. Threads may leave in any order, so only the last one removes them."""
+    with _lock:
+        _users.append(None)
+        if len(_users) == 1:
+            for owner, name, value in _replacements:
+                _originals.append((owner, name, getattr(owner, name)))
+                setattr(owner, name, value)
+    try:
+        yield
+    finally:
+        with _lock:
+            while len(_users) == 1 and _originals:
+                setattr(*_originals.pop())
+            _users.pop()

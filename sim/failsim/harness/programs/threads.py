@@ -1,0 +1,151 @@
+"""Threads and locks of programs. Conditions, events, queues, timers and thread pools are built on them.
+
+A deadlock among locks and joins prevents a pass. A lock that was created outside any program stays real: a thread that
+blocks on it is reported as one that never waits.
+"""
+
+import _thread
+import queue
+import threading
+from _thread import allocate_lock, get_ident
+from collections.abc import Callable
+from concurrent.futures import Future
+from concurrent.futures.thread import _threads_queues
+from itertools import count
+from threading import Thread
+from typing import Any
+
+from failsim.harness.programs.patches import replace, replaces
+from failsim.harness.programs.process import ProgramProcess, current, format_traceback
+from failsim.harness.programs.watchdog import format_stack
+
+
+class Lock:
+    """A lock that blocks a program in simulated time. A library may keep it, so it also works outside programs."""
+
+    def __init__(self) -> None:
+        self._real = real = allocate_lock()
+        self._holder: int | None = None
+        self.release, self.locked = real.release, real.locked
+
+    def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:
+        if blocking and self.locked() and (process := current()):
+            # A thread that acquires its own lock again waits for a signal, as in `Condition.wait`.
+            self._wait(process, None if timeout < 0 else timeout, ignored=get_ident())
+            blocking, timeout = False, -1
+        if is_acquired := self._real.acquire(blocking, timeout):
+            self._holder = get_ident()
+        return is_acquired
+
+    def _wait(self, process: ProgramProcess, timeout: float | None = None, ignored: int = 0) -> None:
+        def find_holder() -> int | None:
+            return self._holder if self.locked() and self._holder != ignored else None
+
+        _wait_for_thread(process, find_holder, lambda: not self.locked(), timeout)
+
+    def __enter__(self) -> bool:
+        if self.locked() and (process := current()):
+            self._wait(process)
+        return self.acquire()
+
+    def __exit__(self, *_: object) -> None:
+        self.release()
+
+    def _at_fork_reinit(self) -> None:
+        self._real._at_fork_reinit()  # type: ignore[attr-defined]
+
+
+def _wait_for_thread(
+    process: ProgramProcess, awaited: Callable[[], int | None], is_ready: Callable[[], bool], timeout: float | None
+) -> None:
+    """Wait for something that only the thread `awaited()` can do, and report a cycle of such waits."""
+    process.check_alive()
+    task = other = process.tasks[get_ident()]
+    if timeout is None:
+        task.awaited = awaited
+    chain: list[int] = []
+    while (ident := other.awaited()) in process.tasks and ident not in chain:
+        chain.append(ident)
+        other = process.tasks[ident]
+    if task.ident in chain:
+        process.session.prevent_pass(f"{process.name} has a deadlock:\n" + "\nand\n".join(map(format_stack, chain)))
+    try:
+        process.wait(is_ready, timeout)
+    finally:
+        task.awaited = lambda: None
+
+
+def _replace_class(owner: object, name: str, simulated: type) -> None:
+    """Make programs create `simulated`. The name stays a class, for annotations and `isinstance`."""
+    real = getattr(owner, name)
+
+    class Dispatcher(type):
+        def __call__(cls, *arguments: Any, **keywords: Any) -> Any:
+            return super().__call__(*arguments, **keywords) if current() or cls is not replacement else real()
+
+        def __instancecheck__(cls, instance: object) -> bool:
+            return type(instance) is real or super().__instancecheck__(instance)
+
+    replacement = Dispatcher(name, (simulated,), {})
+    replace(owner, name, replacement)
+
+
+_replace_class(threading, "Lock", Lock)
+_replace_class(threading, "_allocate_lock", Lock)
+_replace_class(_thread, "allocate_lock", Lock)  # also the locks of imports
+_replace_class(threading, "_CRLock", vars(threading)["_PyRLock"])
+_replace_class(queue, "SimpleQueue", vars(queue)["_PySimpleQueue"])
+replaces(threading, "main_thread")(lambda process: process.main.thread)
+replaces(threading, "enumerate")(lambda process: [task.thread for task in process.tasks.values()])
+replaces(threading, "active_count")(lambda process: len(process.tasks))
+replaces(threading, "_counter")(lambda process: next(process.local(count)) + 1)
+
+
+@replaces(Thread, "start")
+def _start(process: ProgramProcess, thread: Thread) -> None:
+    if thread.ident is not None:
+        raise RuntimeError("threads can only be started once")
+    process.spawn(thread.run, thread)
+
+
+@replaces(_thread, "start_new_thread")
+def _start_function(process: ProgramProcess, function: Any, arguments: Any, keywords: Any = None) -> int | None:
+    return process.spawn(lambda: function(*arguments, **keywords or {})).ident
+
+
+@replaces(Thread, "join")
+def _join(process: ProgramProcess, thread: Thread, timeout: float | None = None) -> None:
+    if thread.ident is None or thread is threading.current_thread():
+        raise RuntimeError("cannot join the current thread, or one that has not started")
+    _wait_for_thread(
+        process, lambda: thread.ident if thread.is_alive() else None, lambda: not thread.is_alive(), timeout
+    )
+
+
+@replaces(Future, "__hash__")
+def _hash_future(process: ProgramProcess, future: Future[object]) -> Any:
+    """`as_completed` and `wait` use sets, whose order would depend on memory addresses."""
+    if "_hash" not in vars(future):
+        vars(future)["_hash"] = process.random.getrandbits(32)
+    return vars(future)["_hash"]
+
+
+_set_exception = Future.set_exception
+
+
+@replaces(Future, "set_exception")
+def _report_assertion(process: ProgramProcess, future: Future[object], error: BaseException) -> None:
+    """A pool keeps an exception in a future, which the program may never read."""
+    process.check_alive()
+    if isinstance(error, AssertionError):
+        process.session.prevent_pass(f"a thread of {process.name} failed:\n{format_traceback(error)}")
+    _set_exception(future, error)
+
+
+def join_threads(process: ProgramProcess) -> None:
+    """Do what Python does after the main code: shut down thread pools, and wait for all threads but daemons."""
+    process.check_alive()
+    for thread in threading.enumerate():
+        if thread in _threads_queues and (pool := vars(thread)["_args"][0]()):
+            pool.shutdown(wait=False)
+    process.wait(lambda: all(task.thread.daemon or task is process.main for task in process.tasks.values()), None)
