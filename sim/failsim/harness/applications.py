@@ -21,16 +21,15 @@ from inspect import isgenerator, signature
 
 from failsim.driver.handlers.processes import STOP_CHOICE, PendingStop
 from failsim.harness.node_process import NodeProcess
-from failsim.harness.programs.instance import ProgramCode
+from failsim.harness.programs.instance import ProgramCode, simulating
 from failsim.harness.programs.process import ProgramProcess, format_traceback
 from failsim.harness.programs.program import Program
-from failsim.harness.programs.watchdog import format_stack
+from failsim.harness.programs.watchdog import Watch, format_stack
 from failsim.harness.session import Session, SimulationError
 from failsim.harness.views import CommandResult
 from failsim.history import events
 from failsim.json_types import Frozen
 from failsim.scenario.times import MAX_TIME, to_microseconds
-from failsim.winreg.process import running
 
 SHORTEST_SLEEP = 1000
 """A shorter sleep is probably meant in seconds, and would make a simulation seem to hang."""
@@ -76,12 +75,13 @@ class _GeneratorCode:
         self.code = _start(application, self.process)
         # Left to the garbage collector, `finally` could write to another simulation, or to the real registry.
         self.close = weakref.finalize(self, _discard, self.code)
+        self._watch = Watch(f"the application of {resource}")
         self.due = session.world.now
 
     def resume(self, *, stop: bool) -> None:
         """Run the code until it sleeps. Raises what it raises, and StopIteration if it returns."""
         now = self.process.now = self.system.session.world.now
-        with self.system.running():
+        with simulating(self.system), self._watch:
             asked = self.code.throw(Stopping()) if stop else next(self.code)
         if not isinstance(asked, Sleep):
             name = self.process.resource
@@ -110,7 +110,7 @@ class _Instance:
 
 def _discard(code: Generator[Sleep, None, object]) -> None:
     """End the code. Python runs its `finally` blocks, which a dead process would not, so their calls fail."""
-    with running(None), suppress(Exception, SystemExit):
+    with simulating(None), suppress(Exception, SystemExit):
         code.close()
 
 
@@ -131,10 +131,18 @@ def _start(application: Application, process: Process) -> Generator[Sleep, None,
     return (yield from code)
 
 
+_abandoned: list[ProgramCode] = []
+"""The programs of simulations that no longer exist. The garbage collector may run while any lock is held, so it cannot
+end their threads; the next simulation does."""
+
+
 class Applications:
     """The applications of a simulation. They follow the start and end of their resources' processes."""
 
     def __init__(self, session: Session, applications: Mapping[str, Application | Program], seed: int | None) -> None:
+        while _abandoned:
+            _abandoned.pop().close()
+        self._programs: list[ProgramCode] = []
         self._seed, self._started = seed, 0
         self._session, self._world = session, session.world
         if not isinstance(applications, Mapping):
@@ -175,19 +183,25 @@ class Applications:
         status, output = instance.status or 0, "".join(process.output)
         return CommandResult(status, output) if isinstance(status, int) else CommandResult(1, f"{output}{status}\n")
 
+    def close_after(self, owner: object) -> None:
+        """End the programs once `owner` is gone. Their threads keep everything else alive."""
+        weakref.finalize(owner, _abandoned.extend, self._programs)
+
     def close(self) -> None:
         """Discard all processes."""
+        self._programs.clear()
         while self._instances:
             self._instances.pop().code.close()
 
     def _add(self, application: Application | Program, resource: str, node: str) -> _Instance:
         self._started += 1
         session, seed = self._session, f"{self._seed}/{self._started}"
-        code = (
-            ProgramCode(ProgramProcess(application, session, node, resource or None, seed))
-            if isinstance(application, Program)
-            else _GeneratorCode(session, resource, node, application)
-        )
+        code: _GeneratorCode | ProgramCode
+        if isinstance(application, Program):
+            code = ProgramCode(ProgramProcess(application, session, node, resource or None, seed))
+            self._programs.append(code)
+        else:
+            code = _GeneratorCode(session, resource, node, application)
         self._instances.append(_Instance(code, resource, node, session.boots[node]))
         return self._instances[-1]
 
@@ -272,6 +286,8 @@ class Applications:
     def _end(self, instance: _Instance, failure: str = "") -> None:
         """Discard the instance, and complete a stop that waits for it. With `failure`, the resource then fails."""
         self._instances.remove(instance)
+        if isinstance(instance.code, ProgramCode):
+            self._programs.remove(instance.code)
         instance.code.close()
         if instance.stop is not None:
             # The stop ends just after this instant, because the export makes the last writes at the instant's end.

@@ -1,7 +1,6 @@
 """The process in which user code runs on a node: the link between `failsim.winreg` and a simulation."""
 
 import sys
-from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -16,7 +15,6 @@ from failsim.history.events import Cell, cell
 from failsim.registry import KeyPath, KeyTree, Value, Win32
 from failsim.scenario.loading.registry_calls import RegistryCall
 from failsim.winreg.conversion import to_error
-from failsim.winreg.process import running
 
 
 @dataclass
@@ -41,10 +39,6 @@ class NodeProcess:
     application: str | None = None
     label: str | None = None
     _seen: dict[Cell, Value | None] = field(default_factory=dict)  # read, and not written since
-
-    def running(self) -> AbstractContextManager[None]:
-        """Return a context in which `winreg` calls are made by this process. Handles stay valid between contexts."""
-        return running(self)
 
     def connect(self, computer: str) -> str:
         nodes = {node: node for node in self.session.world.plan.nodes} | network_name_owners(self.session.world)

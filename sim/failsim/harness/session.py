@@ -69,6 +69,7 @@ class Session:
         self.run_applications: Callable[[], int] = lambda: MAX_TIME
         self._nodes = self.world.cluster.nodes
         self.guest: Thread | None = None  # the thread of a program, while it runs in place of the test
+        self.is_closed = False
         self._thread = current_thread()
         self._is_in_driver = False
         self._is_advancing = False
@@ -82,6 +83,8 @@ class Session:
     def check_idle(self) -> None:
         """Raise SimulationError unless the caller may drive the simulation."""
         self.check_thread()
+        if self.is_closed:
+            raise SimulationError("the simulation is closed; create another one")
         if self._is_advancing:
             raise SimulationError("a condition or an application cannot drive the simulation; do that in the test")
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import weakref
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import AbstractContextManager
 from typing import Any
@@ -20,6 +21,7 @@ from failsim.harness.applications import Application, Applications
 from failsim.harness.documents import get_folder, read_document
 from failsim.harness.node_process import NodeProcess
 from failsim.harness.observers import report_use
+from failsim.harness.programs.instance import simulating
 from failsim.harness.programs.program import Program
 from failsim.harness.session import Session, SimulationError, as_simulation_error
 from failsim.harness.views import CommandResult, Node, RegistryView, Role
@@ -98,11 +100,13 @@ class Simulation:
         loader = StepLoader(self._source, scenario.cluster, sites=sites)
         loader.recorded = True
         self._session = Session(scenario, loader, seed)
-        self._session.on_use = lambda: report_use(self)
+        reference = weakref.ref(self)  # the threads of programs keep the session alive
+        self._session.on_use = lambda: report_use(used) if (used := reference()) else None
         report_use(self)
         self._world = self._session.world
         self._service, self._seen = ServiceState(self._world.recorder.begin), 0
         self._applications = Applications(self._session, applications or {}, seed)
+        self._applications.close_after(self)
         if applications:
             self._session.run_applications = self._applications.run
             self.advance(0)
@@ -145,7 +149,7 @@ class Simulation:
     def on(self, node: str, *, label: str | None = None) -> AbstractContextManager[None]:
         """Return a context in which `winreg` works on this node. `label` names the writes, instead of their lines."""
         self._session.check_idle()
-        return NodeProcess(self._session, self._session.find_node(node), label=label).running()
+        return simulating(NodeProcess(self._session, self._session.find_node(node), label=label))
 
     def advance(self, time: int | str) -> None:
         """Let time pass. Events at exactly the end of that time are included."""
@@ -159,6 +163,12 @@ class Simulation:
         if not self._session.advance(self._deadline(within, "within"), condition):
             roles = "".join(f"; {name} is {self.role(name)}" for name in list(self._world.cluster.groups)[:3])
             raise SimulationError(f"the condition did not hold within {format_time(self._world.now - start)}{roles}")
+
+    def close(self) -> None:
+        """End all applications; results stay available. Needed only if a stand-in refers to the simulation."""
+        self._session.check_thread()
+        self._applications.close()
+        self._session.is_closed = True
 
     def _deadline(self, time: int | str, name: str) -> int:
         try:

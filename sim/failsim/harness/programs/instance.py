@@ -1,12 +1,25 @@
 """Starts, stops and discards the process of a program, with the standard library's replacements installed."""
 
+from collections.abc import Iterator
+from contextlib import contextmanager
+from importlib import _bootstrap
 from threading import Thread
 
-from failsim.harness.programs import patches
+from failsim.harness.programs import (
+    finalizers,  # noqa: F401
+    patches,
+)
 from failsim.harness.programs.loading import run_main
 from failsim.harness.programs.process import ProgramProcess
 from failsim.harness.programs.threads import join_threads
-from failsim.winreg.process import running
+from failsim.winreg.process import Process, running
+
+
+@contextmanager
+def simulating(system: Process | None) -> Iterator[None]:
+    """Run user code as this process. None refuses all registry calls."""
+    with running(system), patches.installed():
+        yield
 
 
 class ProgramCode:
@@ -14,6 +27,7 @@ class ProgramCode:
 
     def __init__(self, process: ProgramProcess) -> None:
         self.process = process
+        self._import_locks: dict[str, object] = {}
 
     @property
     def due(self) -> int:
@@ -22,7 +36,7 @@ class ProgramCode:
     def resume(self, *, stop: bool) -> None:
         """Run the program until it waits. Raises what ends it."""
         process = self.process
-        with process.system.running(), patches.installed():
+        with simulating(process.system):
             if not process.tasks:
                 process.spawn(self._run, Thread(name="MainThread", daemon=False))
                 process.resume()
@@ -30,8 +44,19 @@ class ProgramCode:
                 process.spawn(process.on_stop)
             process.resume()
 
+    @contextmanager
+    def _use_own_import_locks(self) -> Iterator[None]:
+        """A program that waits during an import must not block another process, which imports its own copy."""
+        table = vars(_bootstrap)
+        usual, table["_module_locks"] = table["_module_locks"], self._import_locks
+        try:
+            yield
+        finally:
+            table["_module_locks"] = usual
+
     def _run(self) -> None:
         process = self.process
+        process.while_running(self._use_own_import_locks)
         outcome: BaseException = SystemExit()
         try:
             try:
@@ -46,5 +71,5 @@ class ProgramCode:
         process.outcome = process.outcome or outcome
 
     def close(self) -> None:
-        with running(None), patches.installed():
+        with simulating(None):
             self.process.close()

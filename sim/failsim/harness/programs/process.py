@@ -11,9 +11,11 @@ from __future__ import annotations
 import traceback
 from _thread import allocate_lock, get_ident
 from collections.abc import Callable
+from concurrent.futures.thread import _threads_queues
 from contextlib import AbstractContextManager, ExitStack, suppress
 from hashlib import blake2b
 from math import ceil
+from pathlib import Path
 from random import Random
 from signal import SIGINT, default_int_handler
 from threading import Thread
@@ -22,7 +24,7 @@ from typing import Any, NoReturn, TypeVar, cast
 
 from failsim.harness.node_process import NodeProcess
 from failsim.harness.programs.program import Program
-from failsim.harness.programs.termination import FAILSIM, Killed, raise_in
+from failsim.harness.programs.termination import Forced, Killed, raise_in
 from failsim.harness.programs.watchdog import describe_busy, get_limit
 from failsim.harness.session import Session, SimulationError
 from failsim.scenario.times import MAX_TIME
@@ -39,9 +41,9 @@ def current() -> ProgramProcess | None:
 
 
 def format_traceback(error: BaseException) -> str:
-    """Format the error as Python does, without the frames of failsim."""
+    """Format the error as Python does, without the frames of the harness."""
     report = traceback.TracebackException.from_exception(error)
-    report.stack[:] = [frame for frame in report.stack if not frame.filename.startswith(FAILSIM)]
+    report.stack[:] = [frame for frame in report.stack if not frame.filename.startswith(str(Path(__file__).parents[1]))]
     # An error during a stop is shown without the `Stopping` or `KeyboardInterrupt` that was being handled.
     report.__suppress_context__ |= not isinstance(error.__context__, Exception)
     return "".join(report.format()).rstrip()
@@ -245,8 +247,11 @@ class ProgramProcess:
         is_busy, task.is_running = task.is_running, False
         if task.resumed.locked():
             task.resumed.release()
-        task.thread.join(0.1 if is_busy else self._limit)
-        if not task.is_done:
-            raise_in(task.ident, Killed)
-            task.thread.join(min(1, self._limit))
+        patience = min(2, self._limit)
+        task.thread.join(0.1 if is_busy else patience)
+        for error in (Killed, Forced):
+            if not task.is_done:
+                raise_in(task.ident, error)
+                task.thread.join(patience)
+        cast("dict[Thread, object]", _threads_queues).pop(task.thread, None)  # Python would wait for it at exit
         del self.tasks[task.ident]

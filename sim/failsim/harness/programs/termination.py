@@ -7,21 +7,31 @@ Libraries do clean up, because their locks and other state outlive the program.
 import ctypes
 import sys
 import sysconfig
+import threading
 import traceback
 from pathlib import Path
 from types import FrameType
 
 FAILSIM = str(Path(__file__).parents[2])
-_LIBRARIES = (FAILSIM, "<frozen", *map(sysconfig.get_path, ("stdlib", "purelib", "platlib")))
 
 
 class Killed(BaseException):
-    """Unwinds the thread that creates it."""
+    """Unwinds the user code of the thread that creates it. Files whose paths begin with one of `spared` clean up."""
+
+    spared: tuple[str, ...] = (FAILSIM, "<frozen", *map(sysconfig.get_path, ("stdlib", "purelib", "platlib")))
 
     def __init__(self) -> None:
         for frame, _ in traceback.walk_stack(sys._getframe()):
-            if not frame.f_code.co_filename.startswith(_LIBRARIES) and not isinstance(frame.f_trace, _Tracer):
+            if frame.f_globals.get("__name__") == "failsim.harness.applications":
+                break  # a generator runs in the test's thread, and the test continues
+            if not frame.f_code.co_filename.startswith(self.spared) and not isinstance(frame.f_trace, _Tracer):
                 _Tracer.attach(frame)
+
+
+class Forced(Killed):
+    """For a thread in which a library keeps catching `Killed`."""
+
+    spared = (FAILSIM, "<frozen", threading.__file__)
 
 
 class _Tracer:

@@ -1,14 +1,18 @@
 """Finds user code that never waits in simulated time, and would hang the test.
 
 The limit is 20 seconds of real time at one simulated instant, or `FAILSIM_BUSY_SECONDS`. A debugger suspends it.
+On Windows, or outside the main thread, a generator that is in a real call is stopped only when that call returns.
 """
 
 import os
+import signal
 import sys
 import threading
 import traceback
+from _thread import start_new_thread
+from time import monotonic, sleep
 
-from failsim.harness.programs.termination import FAILSIM
+from failsim.harness.programs.termination import FAILSIM, Killed, raise_in
 from failsim.harness.session import SimulationError
 
 
@@ -35,3 +39,54 @@ def describe_busy(name: str, thread: int) -> str:
         f"{name} never waits in simulated time: it is in a busy loop, or blocked in a real call; "
         f"add a sleep or a stand-in, or set FAILSIM_BUSY_SECONDS above {get_limit():g}\n{format_stack(thread)}"
     )
+
+
+class Watch:
+    """A context that applies the limit to a generator, which runs in the test's own thread."""
+
+    def __init__(self, name: str) -> None:
+        self._name, self._limit, self._thread = name, get_limit(), threading.get_ident()
+        self._message = ""
+
+    def __enter__(self) -> None:
+        self._deadline, self._trace = monotonic() + self._limit, sys.gettrace()
+        with _lock:
+            _watches.append(self)
+            if _is_polling.acquire(blocking=False):
+                start_new_thread(_poll, ())
+
+    def __exit__(self, *_: object) -> None:
+        with _lock:
+            _watches.remove(self)
+        if self._message:
+            sys.settrace(self._trace)
+            raise SimulationError(self._message) from None
+
+    def check(self) -> None:
+        if monotonic() < self._deadline:
+            return
+        self._deadline = monotonic() + self._limit
+        is_first, self._message = not self._message, describe_busy(self._name, self._thread)
+        if not self._message:
+            return
+        # Only a signal interrupts a real call, but the code may catch its KeyboardInterrupt.
+        if sys.platform != "win32" and is_first and self._thread == _MAIN and callable(_get_handler(signal.SIGINT)):
+            signal.pthread_kill(self._thread, signal.SIGINT)
+        else:
+            raise_in(self._thread, Killed)
+
+
+_MAIN, _get_handler = threading.main_thread().ident, signal.getsignal
+_watches: list[Watch] = []
+_lock, _is_polling = threading.Lock(), threading.Lock()
+
+
+def _poll() -> None:
+    """Check the watches, until there is none."""
+    while True:
+        sleep(0.1)
+        with _lock:
+            if not _watches:
+                _is_polling.release()
+                return
+            _watches[-1].check()
