@@ -179,6 +179,7 @@ class ProgramProcess:
 
     def _run_task(self, task: Task, function: Callable[[], object]) -> None:
         task.resumed.acquire()
+        cast("dict[Thread, object]", _threads_queues).pop(task.thread, None)  # Python would wait for it at exit
         _processes[task.ident] = self
         try:
             with suppress(SystemExit):
@@ -253,5 +254,4 @@ class ProgramProcess:
             if not task.is_done:
                 raise_in(task.ident, error)
                 task.thread.join(patience)
-        cast("dict[Thread, object]", _threads_queues).pop(task.thread, None)  # Python would wait for it at exit
         del self.tasks[task.ident]

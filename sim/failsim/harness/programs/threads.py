@@ -10,7 +10,7 @@ import threading
 from _thread import allocate_lock, get_ident
 from collections.abc import Callable
 from concurrent.futures import Future
-from concurrent.futures.thread import _threads_queues
+from concurrent.futures.thread import _worker
 from itertools import count
 from threading import Thread
 from typing import Any
@@ -146,6 +146,6 @@ def join_threads(process: ProgramProcess) -> None:
     """Do what Python does after the main code: shut down thread pools, and wait for all threads but daemons."""
     process.check_alive()
     for thread in threading.enumerate():
-        if thread in _threads_queues and (pool := vars(thread)["_args"][0]()):
+        if vars(thread).get("_target") is _worker and (pool := vars(thread)["_args"][0]()):
             pool.shutdown(wait=False)
     process.wait(lambda: all(task.thread.daemon or task is process.main for task in process.tasks.values()), None)
