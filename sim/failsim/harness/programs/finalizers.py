@@ -5,13 +5,14 @@ The garbage collector would otherwise run them later: in another process, or aga
 
 import builtins
 import weakref
+from logging import Logger, LogRecord
 from typing import Any
 
 from failsim.harness.programs.patches import replaces
 from failsim.harness.programs.process import ProgramProcess, current
 from failsim.harness.programs.termination import Killed
 
-_build_class, _initialize = builtins.__build_class__, weakref.finalize.__init__
+_build_class, _initialize, _handle = builtins.__build_class__, weakref.finalize.__init__, Logger.handle
 
 
 def _confine(process: ProgramProcess, finalizer: Any) -> Any:
@@ -37,3 +38,10 @@ def _define_class(process: ProgramProcess, /, *arguments: Any, **keywords: Any) 
 @replaces(weakref.finalize, "__init__")
 def _register(process: ProgramProcess, self: Any, target: Any, function: Any, /, *rest: Any, **keywords: Any) -> None:
     _initialize(self, target, _confine(process, function), *rest, **keywords)
+
+
+@replaces(Logger, "handle")
+def _log(process: ProgramProcess, logger: Logger, record: LogRecord) -> None:
+    """A process that has ended logs nothing. Thread pools and asyncio would log the exception that unwinds them."""
+    if process.outcome is None:
+        _handle(logger, record)
