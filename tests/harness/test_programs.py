@@ -9,6 +9,7 @@ import threading
 import pytest
 
 import failsim
+from failsim.cluster import database
 from tests.sizes import sized
 
 KEY = r"HKLM\SOFTWARE\Contoso\Orders"
@@ -90,6 +91,7 @@ def test_unclosed_simulations_leave_no_threads_or_objects(serve):
             crash(serve("start(pause)\nwrite(1)\nThreadPoolExecutor().submit(pause).result()"))
         gc.collect()
         failsim.Simulation(CLUSTER)
+        database._parse_checkpoint_list.cache_clear()  # a bounded cache, to which any simulation adds an entry
         gc.collect()
         return threading.active_count(), len(gc.get_objects())
 
