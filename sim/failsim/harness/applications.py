@@ -80,13 +80,13 @@ class _GeneratorCode:
 
     def resume(self, *, stop: bool) -> None:
         """Run the code until it sleeps. Raises what it raises, and StopIteration if it returns."""
-        now = self.process.now = self.system.session.world.now
+        self.process.now = self.system.session.world.now
         with simulating(self.system), self._watch:
             asked = self.code.throw(Stopping()) if stop else next(self.code)
         if not isinstance(asked, Sleep):
             name = self.process.resource
             raise SimulationError(f"the application of {name} yielded {asked!r}; write 'yield process.sleep(TIME)'")
-        self.due = now + asked.length
+        self.due = self.system.session.world.now + asked.length  # a child process takes time
 
 
 @dataclass(eq=False)

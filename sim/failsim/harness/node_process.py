@@ -1,6 +1,7 @@
 """The process in which user code runs on a node: the link between `failsim.winreg` and a simulation."""
 
 import sys
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -15,6 +16,7 @@ from failsim.history.events import Cell, cell
 from failsim.registry import KeyPath, KeyTree, Value, Win32
 from failsim.scenario.loading.registry_calls import RegistryCall
 from failsim.winreg.conversion import to_error
+from failsim.winreg.process import is_standard_library
 
 
 @dataclass
@@ -82,6 +84,11 @@ class NodeProcess:
             raise to_error(Win32.TIMEOUT)
         return world.visible(select_registry(world, node, key).root).at(key)
 
+    def wait(self, has_ended: Callable[[], object], timeout_seconds: float | None) -> bool:
+        """Wait for a child process, by default for a day. Return whether it has ended."""
+        seconds = 86400 if timeout_seconds is None else timeout_seconds
+        return self.session.wait_for_child(self.session.world.now + round(seconds * 1e6), has_ended)
+
     def note_read(self, node: str, key: KeyPath, name: str) -> None:
         if node == self.node:
             self._seen[cell(key, name)] = self._get_value(key, name)
@@ -91,7 +98,7 @@ class NodeProcess:
         return None if tree is None else tree.value(name)
 
     def write(self, request: RegistryCall) -> None:
-        location, key, reread = _find_caller(), request.target.key, False
+        location, key, reread = find_caller(), request.target.key, False
         # `reread`: the code has read this value since it last wrote it, and the value is still what it read.
         if isinstance(request, SetValue | DeleteValue) and cell(key, request.name) in self._seen:
             reread = self._seen.pop(cell(key, request.name)) == self._get_value(key, request.name)
@@ -102,10 +109,13 @@ class NodeProcess:
             raise to_error(error)
 
 
-def _find_caller() -> Location:
-    """Return the line that called `winreg`. Its file is relative to the working directory, if it is inside it."""
-    frame = sys._getframe(2)  # skip this function and `NodeProcess.write`
-    while frame.f_back and frame.f_globals.get("__name__", "").startswith("failsim.winreg."):
+def find_caller() -> Location:
+    """Return the current line of user code. Its file is relative to the working directory, if it is inside it."""
+    frame = sys._getframe(1)
+    while frame.f_back and (
+        frame.f_globals.get("__name__", "").startswith(("failsim.winreg.", "failsim.harness."))
+        or is_standard_library(frame.f_globals)
+    ):
         frame = frame.f_back
     file = Path(frame.f_code.co_filename)
     if file.is_relative_to(Path.cwd()):

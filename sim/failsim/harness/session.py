@@ -20,6 +20,7 @@ from failsim.driver.execution.registry_commands import resolve_outcome
 from failsim.driver.execution.steps import RunStep
 from failsim.driver.run import RunError
 from failsim.explore.runs.rerun import get_run_monitor
+from failsim.harness.child_writes import ChildWrites
 from failsim.history import events
 from failsim.history.account import Location
 from failsim.json_types import JsonObject
@@ -64,6 +65,7 @@ class Session:
         self.world.go_on_alone()
         self.monitor = get_run_monitor(self.world)
         self.steps: list[JsonObject] = []
+        self.child_writes = ChildWrites(self.world)
         self.boots = dict.fromkeys(scenario.cluster.nodes, 0)
         self.on_use: Callable[[], None] = lambda: None
         self.run_applications: Callable[[], int] = lambda: MAX_TIME
@@ -176,11 +178,39 @@ class Session:
                     return True
                 if self.world.now >= deadline:
                     return False
-                if not self._step(pause):
-                    cast("SimulatedClock", self.world.clock).skip_to(pause)
-                self._settle()
+                self._pass_instant(pause)
         finally:
             self._is_advancing = False
+
+    def wait_for_child(self, deadline: int, has_ended: Callable[[], object]) -> bool:
+        """Like `advance`, but a generator may call it. No application can run until that generator yields."""
+        if not self._is_advancing:
+            return self.advance(deadline, has_ended)
+        world = self.world
+
+        def list_processes() -> object:
+            cluster = world.cluster
+            return [(cluster.owner(name), cluster.resources[name].process) for name in world.applications]
+
+        before = list_processes()
+        while not has_ended() and world.now < deadline:
+            self._pass_instant(deadline)
+            if list_processes() != before:
+                message = "an application started or ended while a generator waited for a child process; use a Program"
+                self.prevent_pass(message)
+                raise SimulationError(message)
+        return bool(has_ended())
+
+    def _pass_instant(self, until: int) -> None:
+        """Run to the end of the next instant at which something is due, or else to `until`."""
+        if not self._step(until):
+            cast("SimulatedClock", self.world.clock).skip_to(until)
+        self._settle()
+        for name in self.child_writes.list_overwritten() if self.child_writes.steps else ():
+            self.prevent_pass(
+                f"an application's child process overwrote an operator's change to {name}; "
+                "failsim can tell whether the application had read that change only if it uses winreg"
+            )
 
     def _settle(self) -> None:
         """Process everything that is due at this instant."""

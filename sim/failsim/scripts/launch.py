@@ -10,6 +10,7 @@ SHELLS = {
     "cmd": "failsim.scripts.batch.script",
     "prose": "failsim.scripts.prose.ticket",
     "tsql": "failsim.scripts.tsql.script",
+    "process": "failsim.scripts.batch.child",
 }
 """Shell name to the lazily imported module that defines its `script`. `prose` is a ticket."""
 

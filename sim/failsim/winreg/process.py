@@ -107,7 +107,7 @@ def _install() -> None:
     usual_import = builtins.__import__
 
     def import_for_caller(name: str, *arguments: Any, **keywords: Any) -> Any:
-        if name != "winreg" or not _is_standard_library(sys._getframe(1).f_globals):
+        if name != "winreg" or not is_standard_library(sys._getframe(1).f_globals):
             return usual_import(name, *arguments, **keywords)
         if real is None:
             raise ModuleNotFoundError("No module named 'winreg'", name=name)
@@ -126,7 +126,7 @@ def _replace(table: dict[str, Any], name: str, value: object) -> None:
     table[name] = value
 
 
-def _is_standard_library(module_globals: dict[str, Any]) -> bool:
+def is_standard_library(module_globals: dict[str, Any]) -> bool:
     """The name alone does not decide: the user's `profile.py` or `secrets.py` must not get the real module."""
     if module_globals.get("__name__", "").partition(".")[0] not in sys.stdlib_module_names:
         return False

@@ -7,6 +7,7 @@ from threading import Thread
 
 from failsim.harness.programs import (
     finalizers,  # noqa: F401
+    guards,
     patches,
 )
 from failsim.harness.programs.loading import run_main
@@ -18,6 +19,7 @@ from failsim.winreg.process import Process, running
 @contextmanager
 def simulating(system: Process | None) -> Iterator[None]:
     """Run user code as this process. None refuses all registry calls."""
+    guards.add_audit_hook()
     with running(system), patches.installed():
         yield
 

@@ -10,7 +10,7 @@ from functools import wraps
 from threading import RLock
 from typing import Any, TypeVar
 
-from failsim.harness.programs.process import current
+from failsim.harness.programs.process import current, outside
 
 Function = TypeVar("Function", bound=Callable[..., Any])
 
@@ -35,6 +35,12 @@ def replaces(owner: object, *names: str) -> Callable[[Function], Function]:
         return function
 
     return declare
+
+
+def keep_real(owner: object, name: str) -> None:
+    """Declare that nothing is simulated or refused inside this function."""
+    original = getattr(owner, name)
+    replace(owner, name, lambda *arguments, **keywords: outside(original, *arguments, **keywords))
 
 
 def _dispatch(original: Callable[..., Any], function: Callable[..., Any]) -> Callable[..., Any]:

@@ -40,6 +40,16 @@ def current() -> ProgramProcess | None:
     return _processes.get(get_ident())
 
 
+def outside(function: Callable[..., State], /, *arguments: Any, **keywords: Any) -> State:
+    """Call a function as if this thread belonged to no program."""
+    caller = _processes.pop(get_ident(), None)
+    try:
+        return function(*arguments, **keywords)
+    finally:
+        if caller:
+            _processes[get_ident()] = caller
+
+
 def format_traceback(error: BaseException) -> str:
     """Format the error as Python does, without the frames of the harness."""
     report = traceback.TracebackException.from_exception(error)
@@ -166,13 +176,10 @@ class ProgramProcess:
         task, is_daemon = Task(thread, self._started), thread.daemon
         # The real thread is a daemon, so that Python can exit. The caller leaves its process to wait for the start.
         vars(thread).update(run=lambda: self._run_task(task, function), _daemonic=True)
-        caller = _processes.pop(get_ident(), None)
         try:
-            Thread.start(thread)
+            outside(Thread.start, thread)
         finally:
             vars(thread).update(_daemonic=is_daemon)
-            if caller:
-                _processes[get_ident()] = caller
         task.ident = cast("int", thread.ident)
         self.tasks[task.ident] = task
         return thread

@@ -127,7 +127,8 @@ class StepLoader:
 
         act: Do | App | Script | Fault
         if "script" in item.value:
-            self._check_keys(item, "script", (*WHEN, "shell", "on", "outside", "pace", "line", *INPUT_KEYS))
+            label_key = ("as",) if get_value(item, "shell") == "process" else ()
+            self._check_keys(item, "script", (*WHEN, *label_key, "shell", "on", "outside", "pace", "line", *INPUT_KEYS))
             act = self._load_script(item)
         elif "fault" in item.value:
             self._check_keys(item, "fault", (*WHEN, *FAULT))

@@ -138,6 +138,9 @@ class BatchInterpreter(BatchState):
     def report_next_change(self, reason: str, *, in_section: bool = False, here: bool = False) -> Skipped | None:
         return skipped.report_next_change(self, reason, in_section=in_section, here=here)
 
+    def report_error(self, text: str) -> None:
+        """Take an error message of a nested shell whose output is captured. A batch file does not see it."""
+
     def program(self, text: str, line: int) -> None:
         """Start one program for another shell, which has already read its command line."""
         self.current = SimpleCommand(text, line)
@@ -409,7 +412,9 @@ class BatchInterpreter(BatchState):
                 self._finish_inner(machine, request)
                 return Print("powershell", why, label) if why else None
             case Print(output=output, status=status) if self.out != CONSOLE:
-                if not status:
+                if status:
+                    self.report_error(output)
+                else:
                     self.write(output, self.out)
                 self.answer = Answer()
                 return None
