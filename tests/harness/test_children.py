@@ -143,3 +143,23 @@ def test_an_overwrite_by_the_child_of_an_application_prevents_a_pass():
     sim.do(rf"Set-ItemProperty HKLM:\{KEY} Port 8080")
     sim.advance("10s")
     assert "overwrote an operator's change to Port" in str(sim.result().reasons)
+
+
+@pytest.mark.parametrize("command", ["exit.cmd 3", "powershell -File exit.ps1 3", 'powershell -File "{}/exit.ps1" 3'])
+def test_script_files_are_interpreted(command, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "exit.cmd").write_text("exit /b %1", encoding="utf-8")
+    (tmp_path / "exit.ps1").write_text("exit $args[0]", encoding="utf-8")
+    with failsim.Simulation(CLUSTER).on("NODE1"):
+        assert subprocess.call(command.format(tmp_path)) == 3
+
+
+def test_a_crash_during_a_child_process_is_exported(program, tmp_path):
+    service = program(IMPORTS + "while True: run('powershell Start-Sleep 20'); check_output(QUERY)")
+    sim = failsim.Simulation(CLUSTER, seed=1, applications={"Orders": service})
+    sim.advance("30s")
+    sim.fault("crash", node="NODE1")
+    sim.advance("1min")
+    (tmp_path / "export.yaml").write_text(sim.to_yaml(), encoding="utf-8")
+    assert failsim.run(tmp_path / "export.yaml").history[1:] == sim.result().history[1:]
+    assert sim.result().passed, sim.result().reasons

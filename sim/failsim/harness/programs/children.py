@@ -1,4 +1,4 @@
-"""Child processes. `reg`, `sc`, `net`, `cluster`, `cmd` and PowerShell run as script steps on the caller's node.
+"""Child processes. `reg`, `sc`, `net`, `cluster`, `cmd`, batch files and PowerShell run as steps on the node.
 
 Any other program is real in `on()` and generators. A `Program` needs it in `allow` or `stand_ins`. A stand-in is the
 output, an exit code, a `CompletedProcess`, or a function that gets the list of arguments (without the program) and
@@ -34,7 +34,7 @@ from failsim.scripts.batch.child import ChildEnd
 from failsim.scripts.batch.unknowns import DOUBTFUL, format_with_unknowns
 from failsim.winreg.process import current_process
 
-_TOOLS = "reg|regedit|sc|net1?|cluster|cmd|powershell|pwsh"
+_TOOLS = r"reg|regedit|sc|net1?|cluster|cmd|powershell|pwsh|[\w.-]+\.(bat|cmd)"
 STARTS_TOOL = re.compile(
     rf'(^|[&|(;\n])[\s@]*((start|call)\s+(/\w+\s+|"[^"]*"\s+)*)?("[^"]*[\\/]|\S*[\\/]|")?({_TOOLS})(\.exe)?("|\s|$)',
     re.I,
@@ -73,7 +73,7 @@ def _route(command: Any, shell: bool, executable: Any = None) -> str | Completed
             return cast("CompletedProcess[Any] | None", given)
     if shell and (STARTS_TOOL.search(line) or (process and (is_chain or name in BUILTINS))):
         return f'cmd /c "{line}"'
-    if re.fullmatch(_TOOLS, name):
+    if re.fullmatch(_TOOLS, name) or name.endswith((".bat", ".cmd")):
         return line
     if process:
         process.refuse(
