@@ -204,7 +204,7 @@ def _interrupted(world: World, index: int) -> None:
     why = f"{script.node} loses power while the script runs, so the remaining lines do not run"
     if world.recorder.ledger.is_disturbed:  # the operator sees the failure
         _note(world, index, Entry(Status.NOT_REACHED, where, act.name, why))
-    elif world.expects_changes:
+    elif world.expects_changes and act.shell != "process":  # a child process dies with its parent
         remedy = "check the script without that fault, or run it on a node that stays up"
         _note(world, index, Entry(Status.UNRESOLVED, where, act.name, why, remedy))
 
