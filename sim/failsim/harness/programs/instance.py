@@ -6,8 +6,11 @@ from importlib import _bootstrap
 from threading import Thread
 
 from failsim.harness.programs import (
+    clocks,  # noqa: F401
+    event_loops,  # noqa: F401
     finalizers,  # noqa: F401
     guards,
+    identity,  # noqa: F401
     patches,
 )
 from failsim.harness.programs.loading import run_main

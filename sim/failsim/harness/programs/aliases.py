@@ -1,0 +1,66 @@
+"""Replaces a function in every module that has imported it, as `from time import sleep` does.
+
+A name that the test has mocked is left alone. A library that was imported before the program keeps the real function
+where it has stored it elsewhere, such as in a default argument.
+"""
+
+import sys
+from collections.abc import Callable
+from functools import wraps
+from types import ModuleType
+from typing import Any
+
+from failsim.harness.programs.patches import replace
+from failsim.harness.programs.process import current
+from failsim.harness.programs.real_effects import note_call
+
+_dispatchers: dict[int, Any] = {}
+"""By the `id` of the original, because a module's values may be unhashable."""
+
+
+def replace_everywhere(module: ModuleType, name: str, simulated: Callable[..., Any], effect: str = "") -> Any:
+    """Make programs call `simulated(process, ...)`. `effect`: what generators and `on()` are warned of."""
+    original = getattr(module, name)
+
+    @wraps(original)
+    def dispatcher(*arguments: Any, **keywords: Any) -> Any:
+        if process := current():
+            return simulated(process, *arguments, **keywords)
+        if effect:
+            note_call(effect)
+        return original(*arguments, **keywords)
+
+    return _dispatchers.setdefault(id(original), staticmethod(dispatcher))
+
+
+class _Aliases:
+    """All names of the replaced functions. Setting `are_replaced` switches them together."""
+
+    def __init__(self) -> None:
+        self._newest: object = None
+        self._searched: dict[str, int] = {}
+        self._names: list[tuple[dict[str, Any], str, object, object]] = []
+
+    def _search_new_modules(self) -> None:
+        for title, module in sys.modules.copy().items():
+            if self._searched.get(title) == id(module):
+                continue
+            self._searched[title] = id(module)
+            if issubclass(type(module), ModuleType) and not title.startswith(("failsim.", "_pytest.")):
+                names = object.__getattribute__(module, "__dict__")  # `vars` would load a lazy module
+                for name, value in names.copy().items():
+                    if id(value) in _dispatchers:
+                        self._names.append((names, name, value, _dispatchers[id(value)]))
+
+    def _switch(self, are_replaced: bool) -> None:
+        if are_replaced and self._newest != (newest := (len(sys.modules), id(next(reversed(sys.modules.values()))))):
+            self._newest = newest
+            self._search_new_modules()
+        for names, name, original, dispatcher in self._names:
+            if names.get(name) is (original if are_replaced else dispatcher):
+                names[name] = dispatcher if are_replaced else original
+
+    are_replaced = property(lambda _: False, _switch)
+
+
+replace(_Aliases(), "are_replaced", True)

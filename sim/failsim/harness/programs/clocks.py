@@ -1,0 +1,90 @@
+"""The sleeps and clocks of programs.
+
+No library fits. time-machine is a C extension; it and freezegun set one time for all threads, and neither lets a sleep
+wait for a simulation.
+
+Assumed:  a run starts at midnight on January 1, 2026, as it does for scripts, in the real computer's time zone.
+          All nodes agree on the time. Their monotonic clocks differ, and do not restart with the node.
+Limits:   time passes only while a program waits. File times, CPU times and the clocks of C extensions stay real.
+"""
+
+import ctypes
+import gc
+import sched
+import time
+from collections.abc import Callable
+from datetime import UTC, date, datetime
+from time import asctime, localtime, strftime
+from typing import Any
+
+from failsim.harness.programs.aliases import replace_everywhere
+from failsim.harness.programs.patches import replace
+from failsim.harness.programs.process import ProgramProcess, current
+from failsim.harness.programs.real_effects import note_call
+from failsim.scripts.powershell.runtime.date_text import RUN_START
+
+_START = int(RUN_START.timestamp()) * 10**6
+_HOUR = 3600 * 10**6
+_READS_CLOCK = "reads the real clock"
+
+
+def _sleep(process: ProgramProcess, seconds: float) -> None:
+    if not seconds >= 0:
+        raise ValueError("sleep length must be non-negative")
+    process.wait(None, seconds)
+
+
+def _get_uptime(process: ProgramProcess) -> int:
+    return process.now + _HOUR * (1 + list(process.session.world.plan.nodes).index(process.node))
+
+
+def _replace_clock(name: str, microseconds: Callable[[ProgramProcess], int]) -> Any:
+    replace_everywhere(time, f"{name}_ns", lambda process: microseconds(process) * 1000, _READS_CLOCK)
+    return replace_everywhere(time, name, lambda process: microseconds(process) / 1e6, _READS_CLOCK)
+
+
+def _default_to_now(name: str) -> None:
+    convert = getattr(time, name)
+    replace_everywhere(time, name, lambda _, seconds=None: convert(_time() if seconds is None else seconds))
+
+
+_time = _replace_clock("time", lambda process: _START + process.now)
+_monotonic = _replace_clock("monotonic", _get_uptime)
+_replace_clock("perf_counter", _get_uptime)
+_delay = replace_everywhere(time, "sleep", _sleep, "sleeps in real time, while no simulated time passes")
+replace(sched.scheduler.__init__, "__defaults__", (_monotonic, _delay))
+for _name in ("localtime", "gmtime", "ctime"):
+    _default_to_now(_name)
+replace_everywhere(time, "asctime", lambda _, when=None: asctime(when or localtime(_time())))
+replace_everywhere(time, "strftime", lambda _, layout, when=None: strftime(layout, when or localtime(_time())))
+
+
+class _ClockMethod:
+    """A class method that is replaced in the built-in class itself.
+
+    A subclass would miss earlier imports, and break `type(value) is datetime`, pickles and database adapters.
+    """
+
+    def __init__(self, owner: type, name: str, simulated: Callable[..., object]) -> None:
+        self._owner, self._name, self._simulated = ctypes.py_object(owner), name, simulated
+        (self._members,) = gc.get_referents(vars(owner))
+        self._original = self._members[name]
+        replace(self, "member", self)
+
+    def __get__(self, _instance: object, owner: type) -> Any:
+        real = self._original.__get__(None, owner)
+        if not current():
+            note_call(_READS_CLOCK)
+            return real
+        return lambda *zone, **named: self._simulated(owner, *zone, **named) if current() else real(*zone, **named)
+
+    def _store(self, member: object) -> None:
+        self._members[self._name] = member
+        ctypes.pythonapi.PyType_Modified(self._owner)
+
+    member = property(lambda self: self._original, _store)
+
+
+_ClockMethod(datetime, "now", lambda owner, tz=None: owner.fromtimestamp(_time(), tz))
+_ClockMethod(datetime, "utcnow", lambda owner: owner.fromtimestamp(_time(), UTC).replace(tzinfo=None))
+_ClockMethod(date, "today", lambda owner: owner.fromtimestamp(_time()))

@@ -1,0 +1,113 @@
+"""asyncio, `selectors` and `select.select` in programs. They poll their real sockets, and wait in simulated time.
+
+A timeout can therefore pass before a real peer answers. As on Windows, a loop has no `add_signal_handler`.
+"""
+
+import asyncio
+import select
+import selectors
+import signal
+import sys
+from collections.abc import Callable
+from contextlib import suppress
+from functools import partial
+from select import select as real_select
+from typing import Any
+
+from failsim.harness.programs.aliases import replace_everywhere
+from failsim.harness.programs.patches import replaces
+from failsim.harness.programs.process import ProgramProcess, format_traceback
+from failsim.harness.programs.real_effects import is_users
+from failsim.harness.programs.termination import Killed, _Tracer
+
+_run_forever, _run_callback = asyncio.BaseEventLoop.run_forever, asyncio.Handle._run
+_initialize = asyncio.BaseEventLoop.__init__
+
+
+def _wait(process: ProgramProcess, poll: Callable[[], object], timeout: float | None) -> None:
+    def is_ready() -> object:
+        try:
+            return poll()
+        except (OSError, ValueError):  # the program gets the error when it polls again
+            return True
+
+    process.wait(is_ready, timeout)
+
+
+def _select(process: ProgramProcess, read: Any, write: Any, errors: Any, timeout: float | None = None) -> Any:
+    _wait(process, lambda: any(real_select(read, write, errors, 0)), timeout)
+    return real_select(read, write, errors, 0)
+
+
+def _replace_selector(owner: Any) -> None:
+    poll = owner.select
+
+    @replaces(owner, "select")
+    def wait(process: ProgramProcess, selector: object, timeout: float | None = None) -> Any:
+        # On Windows, the byte with which another thread wakes a loop may arrive later than its callback.
+        loop: Any = asyncio._get_running_loop()
+        callbacks = loop._ready if timeout != 0 and getattr(loop, "_selector", None) is selector else ()
+        _wait(process, lambda: callbacks or poll(selector, 0), timeout)
+        return poll(selector, 0)
+
+
+replace_everywhere(select, "select", _select)
+replaces(signal, "set_wakeup_fd")(lambda *_, **_named: -1)
+if sys.platform == "win32":
+    _replace_selector(asyncio.IocpProactor)  # the only selector there calls `select.select`
+else:
+    for _owner in (selectors.SelectSelector, selectors.PollSelector, selectors.DefaultSelector):
+        _replace_selector(_owner)
+
+    @replaces(asyncio.SelectorEventLoop, "add_signal_handler")
+    def _refuse_handler(*_: object) -> None:
+        raise NotImplementedError("add_signal_handler does not exist on Windows; use signal.signal")
+
+
+class _Task(asyncio.Task[Any]):
+    """asyncio keeps tasks in sets, whose order would depend on memory addresses."""
+
+    def __init__(self, process: ProgramProcess, loop: Any, code: Any, **keywords: Any) -> None:
+        self._hash = process.random.getrandbits(32)
+        super().__init__(code, loop=loop, **keywords)
+
+        def report_assertion(task: Any) -> None:
+            if isinstance(task._exception, AssertionError):
+                process.session.prevent_pass(f"a task of {process.name} failed:\n{format_traceback(task.exception())}")
+
+        self.add_done_callback(report_assertion)
+
+    def __hash__(self) -> int:
+        return self._hash
+
+
+@replaces(asyncio.BaseEventLoop, "__init__")
+def _create_loop(process: ProgramProcess, loop: Any) -> None:
+    _initialize(loop)
+    loop.set_task_factory(partial(_Task, process))
+    process.at_exit(lambda: loop.is_running() or loop.close())
+
+
+@replaces(asyncio.Handle, "_run")
+def _run_if_alive(process: ProgramProcess, handle: asyncio.Handle) -> None:
+    process.check_alive()
+    _run_callback(handle)
+
+
+@replaces(asyncio.BaseEventLoop, "run_forever")
+def _run_loop(_process: ProgramProcess, loop: asyncio.BaseEventLoop) -> None:
+    """End the tasks with their process. The garbage collector would run their `finally` blocks in another one."""
+    try:
+        _run_forever(loop)
+    except Killed:
+        loop.set_exception_handler(lambda *_: None)
+        for task in asyncio.all_tasks(loop):
+            code: Any = task.get_coro()
+            awaited = code
+            while frame := getattr(awaited, "cr_frame", None):
+                if is_users(frame):
+                    _Tracer.attach(frame)
+                awaited = awaited.cr_await
+            with suppress(BaseException):
+                code.close()
+        raise

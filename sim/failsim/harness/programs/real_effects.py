@@ -1,0 +1,66 @@
+"""Warns when the user's own code in a generator or in `on()` does what only a `Program` simulates.
+
+Globals are compared only in the module that defines the generator or calls `on()`, and only one level into small
+lists, sets and dictionaries. Clocks that take an optional time, such as `time.strftime`, give no warning.
+"""
+
+import sys
+import warnings
+from collections.abc import Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
+from types import FrameType
+from typing import Any
+
+from failsim.harness.programs.termination import Killed
+from failsim.harness.session import SimulationError
+
+_effects: ContextVar[dict[str, tuple[str, int]] | None] = ContextVar("effects", default=None)
+"""The file and line of each kind of effect so far."""
+_CONTAINERS = {list, set, dict}
+
+
+def is_users(frame: FrameType) -> bool:
+    return not frame.f_code.co_filename.startswith(Killed.spared)
+
+
+def note_call(effect: str) -> None:
+    """Record an effect of the code that called the caller."""
+    if (effects := _effects.get()) is not None and is_users(frame := sys._getframe(2)):
+        effects.setdefault(effect, (frame.f_code.co_filename, frame.f_lineno))
+
+
+def _identify(names: dict[str, Any]) -> dict[str, object]:
+    """Return what to compare. Comparing the values themselves could run the user's code."""
+    return {
+        name: tuple(map(id, value.values() if type(value) is dict else value))
+        if type(value) in _CONTAINERS and len(value) < 100
+        else id(value)
+        for name, value in names.copy().items()
+        if name[:2] != "__"
+    }
+
+
+@contextmanager
+def warning_of_effects(frame: FrameType | None) -> Iterator[None]:
+    """Watch the code of this frame. The warnings come afterward, so that the code cannot catch them as errors."""
+    # At the top level of a script or a notebook, every variable is global.
+    names = frame.f_globals if frame and is_users(frame) and frame.f_code.co_name != "<module>" else {}
+    effects: dict[str, tuple[str, int]] = {}
+    before, outer = _identify(names), _effects.get()
+    _effects.set(effects)
+    try:
+        yield
+    finally:
+        _effects.set(outer)
+    if frame and (changed := _identify(names).items() - before.items()):
+        effect = f"changes the global variable {min(changed)[0]!r}, which all nodes share and no crash resets"
+        effects[effect] = frame.f_code.co_filename, frame.f_code.co_firstlineno
+    for effect, (file, line) in effects.items():
+        message = f"this code {effect}; to simulate that, run it as a failsim.Program"
+        try:
+            warnings.warn_explicit(
+                message, UserWarning, file, line, registry=names.setdefault("__warningregistry__", {})
+            )
+        except UserWarning:  # with `-W error`, it must fail the test, and not the resource
+            raise SimulationError(f"{file}:{line}: {message}") from None
