@@ -52,9 +52,9 @@ def test_a_wait_takes_simulated_time(start, wait):
 def test_dates_keep_their_class(start):
     _, log = start(
         "from datetime import date, datetime\ntime.sleep(1.5)\nnow = pickle.loads(pickle.dumps(datetime.now()))\n"
-        "note(now, date.today(), id(type(now)), socket.gethostname())"
+        "note(now, date.today(), id(type(now)), socket.gethostname(), socket.gethostbyname(socket.getfqdn()))"
     )
-    assert log.read_text("utf-8") == f"2026-01-01 00:00:01.500000 2026-01-01 {id(datetime)} NODE1\n"
+    assert log.read_text("utf-8") == f"2026-01-01 00:00:01.500000 2026-01-01 {id(datetime)} NODE1 127.0.0.1\n"
 
 
 def test_the_seed_decides_random_values(start):

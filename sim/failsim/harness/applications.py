@@ -17,13 +17,14 @@ from collections import Counter
 from collections.abc import Callable, Generator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
-from inspect import isgenerator, signature
+from inspect import isgenerator, signature, unwrap
 
 from failsim.driver.handlers.processes import STOP_CHOICE, PendingStop
 from failsim.harness.node_process import NodeProcess
 from failsim.harness.programs.instance import ProgramCode, simulating
 from failsim.harness.programs.process import ProgramProcess, format_traceback
 from failsim.harness.programs.program import Program
+from failsim.harness.programs.real_effects import RealEffects
 from failsim.harness.programs.watchdog import Watch, format_stack
 from failsim.harness.session import Session, SimulationError
 from failsim.harness.views import CommandResult
@@ -75,13 +76,15 @@ class _GeneratorCode:
         self.code = _start(application, self.process)
         # Left to the garbage collector, `finally` could write to another simulation, or to the real registry.
         self.close = weakref.finalize(self, _discard, self.code)
+        function = unwrap(getattr(application, "func", application))  # it may be a `partial`
+        self._effects = RealEffects(getattr(function, "__globals__", {}))
         self._watch = Watch(f"the application of {resource}")
         self.due = session.world.now
 
     def resume(self, *, stop: bool) -> None:
         """Run the code until it sleeps. Raises what it raises, and StopIteration if it returns."""
         self.process.now = self.system.session.world.now
-        with simulating(self.system), self._watch:
+        with self._effects.watch(simulating(self.system)), self._watch:
             asked = self.code.throw(Stopping()) if stop else next(self.code)
         if not isinstance(asked, Sleep):
             name = self.process.resource

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 import weakref
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import AbstractContextManager
@@ -23,6 +24,7 @@ from failsim.harness.node_process import NodeProcess
 from failsim.harness.observers import report_use
 from failsim.harness.programs.instance import simulating
 from failsim.harness.programs.program import Program
+from failsim.harness.programs.real_effects import RealEffects
 from failsim.harness.session import Session, SimulationError, as_simulation_error
 from failsim.harness.views import CommandResult, Node, RegistryView, Role
 from failsim.history import events
@@ -149,7 +151,9 @@ class Simulation:
     def on(self, node: str, *, label: str | None = None) -> AbstractContextManager[None]:
         """Return a context in which `winreg` works on this node. `label` names the writes, instead of their lines."""
         self._session.check_idle()
-        return simulating(NodeProcess(self._session, self._session.find_node(node), label=label))
+        caller = sys._getframe(1)  # at the top level of a script or a notebook, every variable is global
+        effects = RealEffects({} if caller.f_code.co_name == "<module>" else caller.f_globals)
+        return effects.watch(simulating(NodeProcess(self._session, self._session.find_node(node), label=label)))
 
     def advance(self, time: int | str) -> None:
         """Let time pass. Events at exactly the end of that time are included."""

@@ -18,7 +18,7 @@ from failsim.harness.programs.aliases import replace_everywhere
 from failsim.harness.programs.patches import replaces
 from failsim.harness.programs.process import ProgramProcess, format_traceback
 from failsim.harness.programs.real_effects import is_users
-from failsim.harness.programs.termination import Killed, _Tracer
+from failsim.harness.programs.termination import Killed, Tracer
 
 _run_forever, _run_callback = asyncio.BaseEventLoop.run_forever, asyncio.Handle._run
 _initialize = asyncio.BaseEventLoop.__init__
@@ -106,7 +106,7 @@ def _run_loop(_process: ProgramProcess, loop: asyncio.BaseEventLoop) -> None:
             awaited = code
             while frame := getattr(awaited, "cr_frame", None):
                 if is_users(frame):
-                    _Tracer.attach(frame)
+                    Tracer.attach(frame)
                 awaited = awaited.cr_await
             with suppress(BaseException):
                 code.close()

@@ -12,6 +12,7 @@ import sys
 import uuid
 from functools import partial
 from os import getpid
+from socket import gethostbyname
 from typing import Any
 
 from failsim.harness.programs.aliases import replace_everywhere
@@ -46,6 +47,14 @@ def _make_uuid(version: int, process: ProgramProcess, *_: object, **_named: obje
     return uuid.UUID(int=process.random.getrandbits(128), version=version)
 
 
+def _resolve(process: ProgramProcess, name: str) -> str:
+    """A node has a loopback address. The guard against network access checks any other name."""
+    nodes = [node.lower() for node in process.session.world.plan.nodes]
+    return f"127.0.0.{nodes.index(name.lower()) + 1}" if name.lower() in nodes else gethostbyname(name)
+
+
+replace_everywhere(socket, "gethostbyname", _resolve)
+replace_everywhere(uuid, "getnode", lambda process: random.Random(process.node).getrandbits(48))
 for _name in filter(str.islower, random.__all__):
     replace_everywhere(random, _name, partial(_call_random, _name))
 for _version in (1, 4):

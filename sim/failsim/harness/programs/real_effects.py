@@ -7,7 +7,7 @@ lists, sets and dictionaries. Clocks that take an optional time, such as `time.s
 import sys
 import warnings
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from contextvars import ContextVar
 from types import FrameType
 from typing import Any
@@ -41,26 +41,34 @@ def _identify(names: dict[str, Any]) -> dict[str, object]:
     }
 
 
-@contextmanager
-def warning_of_effects(frame: FrameType | None) -> Iterator[None]:
-    """Watch the code of this frame. The warnings come afterward, so that the code cannot catch them as errors."""
-    # At the top level of a script or a notebook, every variable is global.
-    names = frame.f_globals if frame and is_users(frame) and frame.f_code.co_name != "<module>" else {}
-    effects: dict[str, tuple[str, int]] = {}
-    before, outer = _identify(names), _effects.get()
-    _effects.set(effects)
-    try:
-        yield
-    finally:
-        _effects.set(outer)
-    if frame and (changed := _identify(names).items() - before.items()):
-        effect = f"changes the global variable {min(changed)[0]!r}, which all nodes share and no crash resets"
-        effects[effect] = frame.f_code.co_filename, frame.f_code.co_firstlineno
-    for effect, (file, line) in effects.items():
-        message = f"this code {effect}; to simulate that, run it as a failsim.Program"
+class RealEffects:
+    """Watches the code that has these globals."""
+
+    def __init__(self, names: dict[str, Any]) -> None:
+        self._file = str(names.get("__file__", "<input>"))
+        self._names = {} if self._file.startswith(Killed.spared) else names
+
+    @contextmanager
+    def watch(self, context: AbstractContextManager[None]) -> Iterator[None]:
+        """Enter `context`. The warnings come afterward, so that the code cannot catch them as errors."""
+        effects: dict[str, tuple[str, int]] = {}
+        before, outer = _identify(self._names), _effects.get()
+        _effects.set(effects)
         try:
-            warnings.warn_explicit(
-                message, UserWarning, file, line, registry=names.setdefault("__warningregistry__", {})
-            )
+            with context:
+                yield
+        finally:
+            _effects.set(outer)
+            if changed := _identify(self._names).items() - before.items():
+                name = min(changed)[0]
+                self._warn(f"changes the global {name!r}, which all nodes share and no crash resets", self._file, 0)
+            for effect, location in effects.items():
+                self._warn(effect, *location)
+
+    def _warn(self, effect: str, file: str, line: int) -> None:
+        message = f"this code {effect}; run it as a failsim.Program instead"
+        shown = self._names.setdefault("__warningregistry__", {})
+        try:
+            warnings.warn_explicit(message, UserWarning, file, line, registry=shown)
         except UserWarning:  # with `-W error`, it must fail the test, and not the resource
             raise SimulationError(f"{file}:{line}: {message}") from None

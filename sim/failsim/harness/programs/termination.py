@@ -24,8 +24,8 @@ class Killed(BaseException):
         for frame, _ in traceback.walk_stack(sys._getframe()):
             if frame.f_globals.get("__name__") == "failsim.harness.applications":
                 break  # a generator runs in the test's thread, and the test continues
-            if not frame.f_code.co_filename.startswith(self.spared) and not isinstance(frame.f_trace, _Tracer):
-                _Tracer.attach(frame)
+            if not frame.f_code.co_filename.startswith(self.spared) and not isinstance(frame.f_trace, Tracer):
+                Tracer.attach(frame)
 
 
 class Forced(Killed):
@@ -34,7 +34,7 @@ class Forced(Killed):
     spared = (FAILSIM, "<frozen", threading.__file__)
 
 
-class _Tracer:
+class Tracer:
     """Python discards a trace function that raises an exception, so this one then attaches its successor."""
 
     _interrupted: FrameType | None = None
