@@ -68,7 +68,8 @@ def test_the_seed_decides_random_values(start):
 def test_tasks_clean_up_only_in_a_graceful_stop(start, caplog, is_crash):
     sim, log = start(
         "async def work():\n try: await asyncio.sleep(999)\n finally: note('end')\n"
-        "async def main(): await asyncio.gather(work(), work())\nasyncio.run(main())"
+        "async def stream(): yield await work()\nasync def read(): await anext(stream())\n"
+        "async def main(): await asyncio.gather(work(), read())\nasyncio.run(main())"
     )
     if is_crash:
         sim.fault("crash", node="NODE1")

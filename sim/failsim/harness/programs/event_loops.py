@@ -101,13 +101,15 @@ def _run_loop(_process: ProgramProcess, loop: asyncio.BaseEventLoop) -> None:
         _run_forever(loop)
     except Killed:
         loop.set_exception_handler(lambda *_: None)
-        for task in asyncio.all_tasks(loop):
-            code: Any = task.get_coro()
-            awaited = code
-            while frame := getattr(awaited, "cr_frame", None):
+        coroutines: list[Any] = [task.get_coro() for task in asyncio.all_tasks(loop)]
+        generators = list(vars(loop)["_asyncgens"])
+        for awaited in coroutines + generators:
+            while frame := getattr(awaited, "cr_frame", None) or getattr(awaited, "ag_frame", None):
                 if is_users(frame):
                     Tracer.attach(frame)
-                awaited = awaited.cr_await
+                awaited = getattr(awaited, "cr_await", None) or getattr(awaited, "ag_await", None)
+        for coroutine in coroutines + [generator.asend(None) for generator in generators]:
             with suppress(BaseException):
-                code.close()
+                for _ in range(100):  # a library may await again while it cleans up
+                    coroutine.throw(Killed)
         raise
