@@ -8,7 +8,7 @@ Units:   microseconds.
 """
 
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from threading import Thread, current_thread
 from typing import cast
 
@@ -69,6 +69,7 @@ class Session:
         self.boots = dict.fromkeys(scenario.cluster.nodes, 0)
         self.on_use: Callable[[], None] = lambda: None
         self.run_applications: Callable[[], int] = lambda: MAX_TIME
+        self.while_advancing: Callable[[], AbstractContextManager[None]] = nullcontext
         self._nodes = self.world.cluster.nodes
         self.guest: Thread | None = None  # the thread of a program, while it runs in place of the test
         self.is_closed = False
@@ -172,13 +173,14 @@ class Session:
         self.check_idle()
         self._is_advancing = True
         try:
-            while True:
-                pause = min(deadline, self.run_applications())
-                if is_reached():
-                    return True
-                if self.world.now >= deadline:
-                    return False
-                self._pass_instant(pause)
+            with self.while_advancing():
+                while True:
+                    pause = min(deadline, self.run_applications())
+                    if is_reached():
+                        return True
+                    if self.world.now >= deadline:
+                        return False
+                    self._pass_instant(pause)
         finally:
             self._is_advancing = False
 

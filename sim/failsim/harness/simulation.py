@@ -22,6 +22,7 @@ from failsim.harness.applications import Application, Applications
 from failsim.harness.documents import get_folder, read_document
 from failsim.harness.node_process import NodeProcess
 from failsim.harness.observers import report_use
+from failsim.harness.programs import patches
 from failsim.harness.programs.instance import simulating
 from failsim.harness.programs.program import Program
 from failsim.harness.programs.real_effects import RealEffects
@@ -110,8 +111,12 @@ class Simulation:
         self._applications = Applications(self._session, applications or {}, seed)
         self._applications.close_after(self)
         if applications:
-            self._session.run_applications = self._applications.run
+            self._enable_applications()
             self.advance(0)
+
+    def _enable_applications(self) -> None:
+        self._session.run_applications = self._applications.run
+        self._session.while_advancing = patches.installed  # installing them at each sleep would double its cost
 
     def __repr__(self) -> str:
         return f"<simulation at {format_time(self._world.now)}: {len(self._session.steps)} steps>"
@@ -139,7 +144,7 @@ class Simulation:
             raise SimulationError(f"the program is {program!r}; pass a failsim.Program")
         if not self.node(on).running:
             raise SimulationError(f"{on} is down, so no code can run on it")
-        self._session.run_applications = self._applications.run
+        self._enable_applications()
         return self._applications.run_tool(program, self._session.find_node(on), self._deadline(within, "within"))
 
     def fault(self, kind: str, **step: Any) -> None:
