@@ -1,0 +1,112 @@
+"""Events and mutexes, their handles, and waits. The programs on a node share those that have a name.
+
+Assumed:  all programs run in one Windows session, so the prefixes Global and Local make no difference.
+"""
+
+import re
+import threading
+from collections.abc import Callable, Sequence
+from weakref import WeakSet
+
+from failsim.harness.programs.process import Task
+from failsim.harness.pywin32.errors import make_error
+from failsim.harness.pywin32.modules import get_process
+from failsim.registry import Win32
+
+WAIT_ABANDONED, WAIT_TIMEOUT = 128, 258
+
+last_error = threading.local()
+
+
+def get_task() -> Task:
+    return next(task for task in get_process().tasks.values() if task.is_running)
+
+
+class Waitable:
+    """`kind`: "Event" or "Mutex". `depth`: how often `owner` has acquired the mutex.
+
+    `triggers`: conditions that each set the event once. `waiters`: each tries to complete a wait.
+    """
+
+    def __init__(self, kind: str, *, is_manual: bool = False, is_set: bool = False) -> None:
+        self.kind, self.is_manual, self.is_set, self.depth = kind, is_manual, is_set, 0
+        self.owner: Task | None = None
+        self.triggers: list[Callable[[], bool]] = []
+        self.waiters: list[Callable[[], object]] = []
+
+    def is_signaled(self, task: Task) -> bool:
+        for trigger in [each for each in self.triggers if each()]:
+            self.triggers.remove(trigger)
+            self.is_set = True
+        return (self.owner is task or self.owner.is_done) if self.owner else self.is_set
+
+    def acquire(self, task: Task) -> int:
+        """Return WAIT_ABANDONED if the owner has ended, or else 0."""
+        previous, self.is_set = self.owner, self.is_manual
+        if self.kind == "Mutex":
+            self.owner, self.depth = task, self.depth + 1 if previous is task else 1
+        return 0 if previous in (None, task) else WAIT_ABANDONED
+
+    def signal(self) -> None:
+        """Waits complete now, so a reset before their threads run does not undo them."""
+        self.owner, self.is_set = None, True
+        for attempt in self.waiters:
+            attempt()
+
+
+class PyHANDLE:
+    """Opens the object of this name, or else `new`. It is closed when it is garbage collected or its process ends."""
+
+    def __init__(self, kind: str, name: str | None, new: Waitable | None = None) -> None:
+        self.process = process = get_process()
+        self.name = name and (id(process.session), process.node, re.sub(r"^(Global|Local)\\", "", name))
+        found = [each.target for each in _open if name and each.name == self.name and not each.process.outcome]
+        target = found[0] if found else new
+        if not target or target.kind != kind:
+            code = Win32.INVALID_HANDLE if target else Win32.FILE_NOT_FOUND
+            raise make_error(code, ("Create" if new else "Open") + kind)
+        self.target: Waitable = target
+        last_error.code = Win32.ALREADY_EXISTS.value if found and new else 0
+        _open.add(self)
+
+    def close(self) -> None:
+        _open.discard(self)
+
+    Close = close
+
+    def __bool__(self) -> bool:
+        return self in _open
+
+
+_open: WeakSet[PyHANDLE] = WeakSet()
+
+
+def resolve(handle: PyHANDLE, function: str, kind: str = "") -> Waitable:
+    get_process()
+    if handle not in _open or kind not in ("", handle.target.kind):
+        raise make_error(Win32.INVALID_HANDLE, function)
+    return handle.target
+
+
+def wait(targets: Sequence[Waitable], milliseconds: int, *, for_all: bool = False) -> int:
+    process, task = get_process(), get_task()
+    results: list[int] = []
+
+    def attempt() -> list[int]:
+        ready = [index for index, each in enumerate(targets) if each.is_signaled(task)]
+        if not (results or process.outcome):
+            if not for_all:
+                results.extend(index + targets[index].acquire(task) for index in ready[:1])
+            elif len(ready) == len(targets):
+                results.extend(each.acquire(task) for each in targets)
+        return results
+
+    for each in targets:
+        each.waiters.append(attempt)
+    try:
+        milliseconds &= 0xFFFF_FFFF
+        process.wait(attempt, None if milliseconds == 0xFFFF_FFFF else milliseconds / 1000)
+    finally:
+        for each in targets:
+            each.waiters.remove(attempt)
+    return max(results, default=WAIT_TIMEOUT)

@@ -1,0 +1,149 @@
+"""The registry functions, on `failsim.winreg`, and the few others that services use.
+
+Limits:   `RegNotifyChangeKeyValue` compares contents, so it misses a change that is undone before the program waits.
+"""
+# ruff: noqa: N802, N803 - the names are those of pywin32
+
+from collections.abc import Callable
+from functools import partial
+from typing import Any
+
+from failsim import winreg
+from failsim.harness.node_process import find_caller
+from failsim.harness.pywin32 import hosting, objects
+from failsim.harness.pywin32.errors import make_error
+from failsim.harness.pywin32.modules import get_process, refuse
+from failsim.registry import KeyTree
+from failsim.winreg.handles import Handle, resolve, resolve_subkey
+
+
+def _translate(function: Callable[..., Any], name: str = "") -> Callable[..., Any]:
+    """Make a registry function raise the errors of pywin32."""
+
+    def translated(*arguments: Any, **keywords: Any) -> Any:
+        try:
+            return function(*arguments, **keywords)
+        except OSError as failure:
+            if code := getattr(failure, "winerror", None):
+                raise make_error(code, name or "Reg" + function.__name__.removeprefix("Reg")) from None
+            get_process().refuse(f"{find_caller()}: {failure}")
+
+    return translated
+
+
+RegCloseKey = _translate(winreg.CloseKey)
+RegConnectRegistry = _translate(winreg.ConnectRegistry)
+RegCreateKey = _translate(winreg.CreateKey)
+RegDeleteKey = _translate(winreg.DeleteKey)
+RegDeleteValue = _translate(winreg.DeleteValue)
+RegEnumKey = _translate(winreg.EnumKey)
+RegFlushKey = _translate(winreg.FlushKey)
+RegOpenKey = RegOpenKeyEx = _translate(winreg.OpenKey, "RegOpenKeyEx")
+RegQueryInfoKey = _translate(winreg.QueryInfoKey)
+RegQueryValue = _translate(winreg.QueryValue)
+RegSetValue = _translate(winreg.SetValue)
+ExpandEnvironmentStrings = _translate(winreg.ExpandEnvironmentStrings)
+
+
+def _to_signed(data: Any, kind: int) -> tuple[Any, int]:
+    return data - 2**32 if kind == winreg.REG_DWORD and data >= 2**31 else data, kind
+
+
+@_translate
+def RegQueryValueEx(key: Handle, name: str | None) -> tuple[Any, int]:
+    return _to_signed(*winreg.QueryValueEx(key, name))
+
+
+@partial(_translate, name="PyRegEnumValue")
+def RegEnumValue(key: Handle, index: int) -> tuple[str, Any, int]:
+    name, data, kind = winreg.EnumValue(key, index)
+    return name, *_to_signed(data, kind)
+
+
+@_translate
+def RegSetValueEx(key: Handle, name: str | None, reserved: object, kind: int, data: Any) -> None:
+    if kind == winreg.REG_DWORD and isinstance(data, int) and -(2**31) <= data < 0:
+        data += 2**32
+    winreg.SetValueEx(key, name, reserved, kind, list(data) if isinstance(data, tuple) else data)
+
+
+@_translate
+def RegCreateKeyEx(Key: Handle, SubKey: str, samDesired: int, *options: object, **named: object) -> tuple[Handle, int]:
+    if any((*options, *named.values())):
+        refuse("win32api.RegCreateKeyEx", " with options")
+    is_new = resolve_subkey(Key, SubKey, samDesired).find() is None
+    disposition = winreg.REG_CREATED_NEW_KEY if is_new else winreg.REG_OPENED_EXISTING_KEY
+    return winreg.CreateKeyEx(Key, SubKey, 0, samDesired), disposition
+
+
+@_translate
+def RegDeleteTree(Key: Handle, SubKey: str | None) -> None:
+    key = winreg.OpenKey(Key, SubKey, 0, winreg.KEY_ALL_ACCESS) if SubKey else Key
+    tree = resolve(key).read()
+    for name, _ in tree.keys.items():
+        RegDeleteTree(key, name)
+    if SubKey:
+        winreg.DeleteKey(Key, SubKey)
+    else:
+        for name, _ in tree.values.items():
+            winreg.DeleteValue(key, name)
+
+
+@_translate
+def RegNotifyChangeKeyValue(handle: Handle, subtree: int, changes: int, event: Any, is_asynchronous: int) -> None:
+    key, process = resolve(handle, winreg.KEY_NOTIFY), get_process()
+    if key.node != process.node:
+        refuse("win32api.RegNotifyChangeKeyValue", " for another node")
+
+    def list_watched(tree: KeyTree) -> list[object]:
+        found: list[object] = [*tree.values.items()] if changes & winreg.REG_NOTIFY_CHANGE_LAST_SET else []
+        for name, child in tree.keys.items():
+            below = subtree and list_watched(child)
+            if below or changes & winreg.REG_NOTIFY_CHANGE_NAME:
+                found.append((name, below))
+        return found
+
+    def has_changed() -> bool:
+        tree = process.system.read(key.node, key.path)
+        return tree is None or list_watched(tree) != before
+
+    before = list_watched(key.read())
+    if is_asynchronous:
+        objects.resolve(event, "RegNotifyChangeKeyValue", "Event").triggers.append(has_changed)
+    else:
+        process.wait(has_changed, None)
+
+
+def Sleep(milliseconds: int, _is_alertable: int = 0) -> int:
+    objects.wait([], milliseconds)
+    return 0
+
+
+def GetComputerName() -> str:
+    return get_process().node.upper()
+
+
+def GetLastError() -> int:
+    """Only creating or opening an event or mutex sets this."""
+    return getattr(objects.last_error, "code", 0)
+
+
+def CloseHandle(handle: objects.PyHANDLE) -> None:
+    handle.Close()
+
+
+class _ConsoleHandlers(list[Callable[[int], object]]):
+    """They get Ctrl+C (0), newest first, until one returns true. If none does, Python gets it."""
+
+    def __init__(self) -> None:
+        process = get_process()
+        default = process.on_stop
+        process.on_stop = lambda: any(handler(0) for handler in self[::-1]) or default()
+
+
+def SetConsoleCtrlHandler(handler: Callable[[int], object] | None, add: int = 1) -> None:
+    if handler is None:
+        refuse("win32api.SetConsoleCtrlHandler", " without a handler")
+    if not get_process().local(hosting.Host).is_started:  # a service gets no Ctrl+C
+        handlers = get_process().local(_ConsoleHandlers)
+        (handlers.append if add else handlers.remove)(handler)
