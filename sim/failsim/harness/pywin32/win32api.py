@@ -6,6 +6,7 @@ Limits:   `RegNotifyChangeKeyValue` compares contents, so it misses a change tha
 
 from collections.abc import Callable
 from functools import partial
+from itertools import takewhile
 from typing import Any
 
 from failsim import winreg
@@ -45,26 +46,33 @@ RegSetValue = _translate(winreg.SetValue)
 ExpandEnvironmentStrings = _translate(winreg.ExpandEnvironmentStrings)
 
 
-def _to_signed(data: Any, kind: int) -> tuple[Any, int]:
-    return data - 2**32 if kind == winreg.REG_DWORD and data >= 2**31 else data, kind
-
-
 @_translate
 def RegQueryValueEx(key: Handle, name: str | None) -> tuple[Any, int]:
-    return _to_signed(*winreg.QueryValueEx(key, name))
+    """Unlike in `winreg`, a DWORD is signed, a list ends at an empty string, and a string can contain nulls."""
+    data, kind = winreg.QueryValueEx(key, name)
+    if kind == winreg.REG_DWORD and data >= 2**31:
+        data -= 2**32
+    elif kind == winreg.REG_MULTI_SZ:
+        data = list(takewhile(bool, data))
+    elif isinstance(data, str) and (value := resolve(key).read().value(name or "")):
+        data = value.data.decode("utf-16-le", "ignore").removesuffix("\0")
+    return data, kind
 
 
 @partial(_translate, name="PyRegEnumValue")
-def RegEnumValue(key: Handle, index: int) -> tuple[str, Any, int]:
-    name, data, kind = winreg.EnumValue(key, index)
-    return name, *_to_signed(data, kind)
+def RegEnumValue(key: Handle, index: int) -> tuple[Any, ...]:
+    name = winreg.EnumValue(key, index)[0]
+    return name, *RegQueryValueEx(key, name)
 
 
 @_translate
 def RegSetValueEx(key: Handle, name: str | None, reserved: object, kind: int, data: Any) -> None:
     if kind == winreg.REG_DWORD and isinstance(data, int) and -(2**31) <= data < 0:
         data += 2**32
-    winreg.SetValueEx(key, name, reserved, kind, list(data) if isinstance(data, tuple) else data)
+    try:
+        winreg.SetValueEx(key, name, reserved, kind, list(data) if isinstance(data, tuple) else data)
+    except ValueError as failure:
+        raise TypeError(*failure.args) from None
 
 
 @_translate
@@ -80,12 +88,12 @@ def RegCreateKeyEx(Key: Handle, SubKey: str, samDesired: int, *options: object, 
 def RegDeleteTree(Key: Handle, SubKey: str | None) -> None:
     key = winreg.OpenKey(Key, SubKey, 0, winreg.KEY_ALL_ACCESS) if SubKey else Key
     tree = resolve(key).read()
-    for name, _ in tree.keys.items():
+    for name in dict(tree.keys.items()):
         RegDeleteTree(key, name)
     if SubKey:
         winreg.DeleteKey(Key, SubKey)
     else:
-        for name, _ in tree.values.items():
+        for name in dict(tree.values.items()):
             winreg.DeleteValue(key, name)
 
 

@@ -2,7 +2,7 @@
 
 Limits:   installing, updating and removing a service need stand-ins, because the cluster defines its services.
 """
-# ruff: noqa: N802, N803, ARG001, ARG002 - the names are those of pywin32
+# ruff: noqa: N802, N803 - the names are those of pywin32
 
 import sys
 from collections.abc import Mapping, Sequence
