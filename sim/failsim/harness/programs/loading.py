@@ -1,10 +1,69 @@
-"""Loads and runs the code of a program."""
+"""Loads and runs the code of a program, as `python SCRIPT`, `python -m MODULE` or an entry point would."""
 
+import asyncio
+import os
+import re
+import runpy
+import sys
+import traceback
+from inspect import iscoroutine
 from pathlib import Path
+from pkgutil import resolve_name
+from types import ModuleType
 
+from failsim.harness.programs.imports import Imports
 from failsim.harness.programs.process import ProgramProcess
+from failsim.harness.programs.state import isolate
+from failsim.harness.pywin32 import host_service
+from failsim.harness.pywin32.win32serviceutil import ServiceFramework
+
+_TARGETS = "pass the path of a script, the name of a module on sys.path, or 'module:callable'"
 
 
 def run_main(process: ProgramProcess) -> None:
-    path = Path(process.program.target)
-    exec(compile(path.read_bytes(), path, "exec"), {"__name__": "__main__"})
+    target = process.program.target
+    is_name = isinstance(target, str) and re.fullmatch(r"[\w.]+(:[\w.]+)?(?<!\.py)(?<!\.pyw)", target)
+    module, _, function = str(target if is_name else "").partition(":")
+    script = Path(target).absolute()
+    if not module and not script.is_file():
+        process.refuse(f"{script} is not a file; {_TARGETS}")
+
+    isolate(process)
+    sys.argv = [module or str(script), *process.program.arguments]
+    sys.path.insert(0, os.getcwd() if module else str(script.resolve().parent))
+    imports = Imports(process, module.partition(".")[0])
+    main = sys.modules["__main__"] = ModuleType("__main__")
+    try:
+        imports.set_stand_ins("__main__" if function else module or script.stem)
+        if function:
+            _call(process, module, function)
+            return
+        if module:
+            _, spec, code = vars(runpy)["_get_module_details"](module, lambda why: process.refuse(f"{why}; {_TARGETS}"))
+            main.__spec__, main.__package__, sys.argv[0] = spec, spec.parent, spec.origin
+        else:
+            code = compile(script.read_bytes(), script, "exec")
+        main.__file__ = sys.argv[0]
+        exec(code, vars(main))
+        host_service(process, vars(main))
+    except ModuleNotFoundError as error:
+        frame = traceback.extract_tb(error.__traceback__)[-1]
+        where = target if frame.filename.startswith("<") else f"{frame.filename}:{frame.lineno}"
+        process.refuse(
+            f"{where}: {error}; install it, add it to sys.path, or pass stand_ins={{{error.name!r}: Mock()}}"
+        )
+
+
+def _call(process: ProgramProcess, module: str, name: str) -> None:
+    function = resolve_name(f"{module}:")
+    for part in name.split("."):
+        function = getattr(function, part, None)
+    if not callable(function):
+        process.refuse(f"{module} has no function or class {name!r}; {_TARGETS}")
+    if isinstance(function, type) and issubclass(function, ServiceFramework):
+        if not process.resource:
+            process.refuse(f"{name} is a service; make it the application of a resource")
+        host_service(process, {name: function})
+        return
+    result = function()
+    sys.exit(asyncio.run(result) if iscoroutine(result) else result)

@@ -66,9 +66,14 @@ class _Modules(dict[str, ModuleType]):
         return module
 
 
+@cache
+def has_module(name: str) -> bool:
+    return bool(re.fullmatch(outside(_load_data)["modules"], name, re.VERBOSE))
+
+
 def find_module(name: str) -> ModuleType | None:
     """Return the calling program's copy of a module, or None if pywin32 does not have it."""
-    if not re.fullmatch(outside(_load_data)["modules"], name, re.VERBOSE):
+    if not has_module(name):
         return None
     return outside(get_process().local(_Modules).__getitem__, name)
 

@@ -1,0 +1,123 @@
+"""What each process has for itself: arguments, environment, working directory, standard streams and logging.
+
+Streams:      the input is empty. A tool's output is its result, and an application's goes to the test's output.
+Environment:  Windows' usual variables, then the test's, then the program's. Names ignore case. On other systems,
+              `C:\\ProgramData` is a relative file name, so set such a variable if the program writes files there.
+Logging:      starts unconfigured, so pytest's `caplog` sees nothing.
+"""
+
+import io
+import logging
+import os
+import socket
+import sys
+import threading
+import warnings
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import Any
+from weakref import WeakValueDictionary
+
+from failsim.harness.programs.patches import replaces
+from failsim.harness.programs.process import ProgramProcess
+from failsim.windows.windows_defaults import ENVIRONMENT
+
+_ABSENT = object()
+_shutdown = logging.shutdown
+
+
+class Globals:
+    """Exchanges the values of the process and those of the test, when it is entered and when it is left."""
+
+    def __init__(self) -> None:
+        self._paused: list[tuple[object, str, object]] = []
+        self._folder, self._timeout = os.getcwd(), socket.getdefaulttimeout()
+
+    def add(self, owner: object, /, **values: object) -> None:
+        """Set attributes for the running process alone."""
+        self._paused += [self._exchange(owner, *each) for each in values.items()]
+
+    @staticmethod
+    def _exchange(owner: object, name: str, value: object) -> tuple[object, str, object]:
+        previous = vars(owner).get(name, _ABSENT)
+        if value is not _ABSENT:
+            setattr(owner, name, value)
+        elif previous is not _ABSENT:
+            delattr(owner, name)
+        return owner, name, previous
+
+    def _swap(self, *_: object) -> None:
+        self._paused = [self._exchange(*each) for each in reversed(self._paused)]
+        folder, timeout = os.getcwd(), socket.getdefaulttimeout()
+        if folder != self._folder and os.path.isdir(self._folder):
+            os.chdir(self._folder)
+        socket.setdefaulttimeout(self._timeout)
+        self._folder, self._timeout = folder, timeout
+
+    __enter__ = __exit__ = _swap
+
+
+class _Output(io.RawIOBase):
+    name = "<stdout>"
+
+    def __init__(self, process: ProgramProcess) -> None:
+        self._output = process.output
+
+    def writable(self) -> bool:
+        return True
+
+    def write(self, data: Any) -> int:
+        self._output.append(str(data, "utf-8", "replace"))
+        return len(data)
+
+
+def isolate(process: ProgramProcess) -> None:
+    """Give the calling process its own state."""
+    own = process.local(Globals)
+    if process.resource:
+        process.while_running(lambda: _show_output(process.output))
+    process.while_running(lambda: own)
+    own.add(sys, argv=[], path=sys.path[:], meta_path=sys.meta_path[:], excepthook=sys.__excepthook__)
+    own.add(sys, stdin=io.TextIOWrapper(io.BytesIO(), "utf-8"))
+    for name in ("stdout", "stderr"):
+        own.add(sys, **{name: io.TextIOWrapper(_Output(process), "utf-8", newline="", write_through=True)})
+    own.add(threading, excepthook=threading.excepthook)
+    own.add(warnings, filters=warnings.filters[:], showwarning=warnings.showwarning)
+
+    variables = {**ENVIRONMENT, **os.environ, "COMPUTERNAME": process.node}
+    encode = os.environ.encodekey
+    own.add(os.environ, _data={}, encodekey=lambda name: encode(name.upper()))
+    for name, value in (*variables.items(), *process.program.environment.items()):
+        os.environ[name] = str(value)
+
+    # The root logger stays the same object, because it is the parent of the libraries' loggers.
+    handlers: list[Any] = []
+    manager = logging.Manager(logging.root)
+    own.add(logging.root, handlers=[], filters=[], level=logging.WARNING, _cache={})
+    own.add(logging.Logger, manager=manager)
+    own.add(logging, _handlerList=handlers, _handlers=WeakValueDictionary(), _loggerClass=logging.Logger)
+    own.add(logging, _logRecordFactory=logging.LogRecord)
+    process.at_exit(lambda: _discard_handlers(manager, handlers))
+
+
+@contextmanager
+def _show_output(output: list[str]) -> Iterator[None]:
+    try:
+        yield
+    finally:
+        if output:
+            print("".join(output).encode("ascii", "backslashreplace").decode(), end="")
+            output.clear()
+
+
+def _discard_handlers(manager: logging.Manager, handlers: list[Any]) -> None:
+    """Close log files, without running the user's code. A library may keep a logger, but not its handlers."""
+    for reference in handlers:
+        if isinstance(handler := reference(), logging.FileHandler) and handler.stream:
+            handler.stream.close()
+    for logger in manager.loggerDict.values():
+        vars(logger)["handlers"] = []
+
+
+replaces(os, "putenv", "unsetenv")(lambda *_: None)
+replaces(logging, "shutdown")(lambda _: _shutdown(vars(logging)["_handlerList"]))
