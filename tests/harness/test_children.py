@@ -51,6 +51,8 @@ def run(program):
         rf"assert call(r'reg delete HKLM\{KEY} /v Missing /f') == 1",
         "child = Popen('powershell Start-Sleep 5'); assert child.poll() is None and child.wait(6) == 0",
         "check_call('powershell Get-ClusterGroup')",
+        "check_output('net session'); assert os.system('net session >nul 2>&1') == 0",
+        "assert check_output(['hostname']).strip() == b'NODE1'",
         "assert ctypes.windll.shell32.IsUserAnAdmin()",
     ],
 )
@@ -78,6 +80,8 @@ asyncio.run(main())
         ("check_output('powershell Get-ClusterGroup')", "has output that failsim does not know"),
         ("run('powershell Start-Sleep 5', timeout=1)", "is killed"),
         ("run('cmd', input=b'exit 1')", "standard input"),
+        ("os.system('echo a > a.txt')", "writes a simulated file"),
+        (rf"run(r'reg export HKLM\{KEY} a.reg /y')", "writes a simulated file"),
         ("os.execv('orders-tool', ['x'])", "os.exec"),
         ("os.startfile('orders-tool')", "os.startfile"),
         ("import multiprocessing; multiprocessing.Process(target=int).start()", "multiprocessing"),
@@ -131,18 +135,56 @@ def test_a_generator_runs_children_on_its_node():
     assert seen == ["NODE1\n", "NODE2\n"]
 
 
-def test_an_overwrite_by_the_child_of_an_application_prevents_a_pass():
+@pytest.mark.parametrize(
+    "write",
+    [rf"reg add HKLM\{KEY} /v Port /t REG_DWORD /d 80 /f", rf"powershell Set-ItemProperty HKLM:\{KEY} Port 80"],
+)
+@pytest.mark.parametrize(
+    ("read", "passes"),
+    [
+        (QUERY, True),
+        (QUERY[:-8], True),
+        (rf"powershell Get-ItemPropertyValue HKLM:\{KEY} Port", True),
+        (rf"powershell Test-Path HKLM:\{KEY}", False),
+    ],
+)
+def test_a_child_writes_as_its_application(read, write, passes, tmp_path):
     def service(process):
-        while True:
-            yield process.sleep("10s")
-            check_output(rf"reg add HKLM\{KEY} /v Port /t REG_DWORD /d {process.now} /f")
+        check_output(QUERY)
+        yield process.sleep("10s")
+        check_output(read)
+        check_output(write)
+        yield process.sleep("1h")
 
     sim = failsim.Simulation(CLUSTER, applications={"Orders": service})
-    sim.advance("25s")
-    assert sim.result().passed
+    sim.advance("5s")
     sim.do(rf"Set-ItemProperty HKLM:\{KEY} Port 8080")
-    sim.advance("10s")
-    assert "overwrote an operator's change to Port" in str(sim.result().reasons)
+    sim.advance("20s")
+    assert bool(sim.result().passed) == passes, sim.result().reasons
+    assert passes or "Lost update" in str(sim.result().reasons)
+    (tmp_path / "export.yaml").write_text(sim.to_yaml(), encoding="utf-8")
+    assert failsim.run(tmp_path / "export.yaml").history[1:] == sim.result().history[1:]
+
+
+def test_an_operators_unfinished_child_prevents_a_pass():
+    def service(process):
+        yield process.sleep("1h")
+
+    sim = failsim.Simulation(CLUSTER, applications={"Orders": service})
+    with sim.on("NODE1"):
+        Popen("powershell Start-Sleep 9000")
+    assert not sim.result().passed
+
+
+def test_a_script_file_inherits_the_variables_that_it_names(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("CODE", "3")
+    monkeypatch.setenv("UNUSED", "private")
+    (tmp_path / "code.cmd").write_text("exit /b %CODE%", encoding="utf-8")
+    sim = failsim.Simulation(CLUSTER)
+    with sim.on("NODE1"):
+        assert subprocess.call("code.cmd") == 3
+    assert "private" not in sim.to_yaml()
 
 
 @pytest.mark.parametrize("command", ["exit.cmd 3", "powershell -File exit.ps1 3", 'powershell -File "{}/exit.ps1" 3'])

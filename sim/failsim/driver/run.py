@@ -426,14 +426,14 @@ def _longest_delay(step: Step) -> int:
 def list_unfinished(world: World, steps: tuple[Step, ...]) -> tuple[str, ...]:
     """Describe the steps that have not completed. A simulation does not wait for a recovery, such as a boot."""
     left = ((index, step) for index, step in enumerate(steps) if index not in world.done)
-    awaited = ((index, step) for index, step in left if not (world.is_recorded and _is_background(world, step)))
+    awaited = ((index, step) for index, step in left if not (world.is_recorded and _is_background(step)))
     return tuple(_describe_step(step, index, world.scripts.get(index)) for index, step in awaited)
 
 
-def _is_background(world: World, step: Step) -> bool:
-    """Whether a step is a fault, or may be the child process of an application, which runs at any time."""
+def _is_background(step: Step) -> bool:
+    """Whether a step is a fault, or the child process of an application, which runs at any time."""
     act = step.act
-    return isinstance(act, Fault) or (isinstance(act, Script) and act.shell == "process" and bool(world.applications))
+    return isinstance(act, Fault) or (isinstance(act, Script) and act.resource is not None)
 
 
 def _describe_step(step: Step, index: int, script: RunningScript | None) -> str:

@@ -8,6 +8,7 @@ from pathlib import Path
 from failsim.commands.arguments import find_name
 from failsim.commands.requests import DeleteValue, SetValue
 from failsim.driver.execution.name_resolution import network_name_owners
+from failsim.driver.handlers.authors import read_cell
 from failsim.driver.handlers.node_registries import select_registry
 from failsim.harness.session import Session, SimulationError
 from failsim.history import events
@@ -88,6 +89,22 @@ class NodeProcess:
         """Wait for a child process, by default for a day. Return whether it has ended."""
         seconds = 86400 if timeout_seconds is None else timeout_seconds
         return self.session.wait_for_child(self.session.world.now + round(seconds * 1e6), has_ended)
+
+    def list_current_reads(self) -> list[str]:
+        """Return the paths of the values that are still as this process read them."""
+        current = (
+            each for each, value in self._seen.items() if value == read_cell(self.session.world, self.node, each)
+        )
+        return ["\\".join((*key, name or "")) for key, name in current]
+
+    def adopt_reads(self, step: int, inherited: list[str]) -> None:
+        """Take over what a child process has read and not written, in place of the reads that it inherited."""
+        kept = {
+            (key, name): each
+            for (key, name), each in self._seen.items()
+            if "\\".join((*key, name or "")) not in inherited
+        }
+        self._seen = kept | dict(self.session.world.scripts[step].seen)
 
     def note_read(self, node: str, key: KeyPath, name: str) -> None:
         if node == self.node:

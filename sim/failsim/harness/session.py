@@ -20,7 +20,6 @@ from failsim.driver.execution.registry_commands import resolve_outcome
 from failsim.driver.execution.steps import RunStep
 from failsim.driver.run import RunError
 from failsim.explore.runs.rerun import get_run_monitor
-from failsim.harness.child_writes import ChildWrites
 from failsim.history import events
 from failsim.history.account import Location
 from failsim.json_types import JsonObject
@@ -65,7 +64,6 @@ class Session:
         self.world.go_on_alone()
         self.monitor = get_run_monitor(self.world)
         self.steps: list[JsonObject] = []
-        self.child_writes = ChildWrites(self.world)
         self.boots = dict.fromkeys(scenario.cluster.nodes, 0)
         self.on_use: Callable[[], None] = lambda: None
         self.run_applications: Callable[[], int] = lambda: MAX_TIME
@@ -208,11 +206,6 @@ class Session:
         if not self._step(until):
             cast("SimulatedClock", self.world.clock).skip_to(until)
         self._settle()
-        for name in self.child_writes.list_overwritten() if self.child_writes.steps else ():
-            self.prevent_pass(
-                f"an application's child process overwrote an operator's change to {name}; "
-                "failsim can tell whether the application had read that change only if it uses winreg"
-            )
 
     def _settle(self) -> None:
         """Process everything that is due at this instant."""

@@ -68,6 +68,7 @@ class Script(Frozen):
 
     `shell`: `powershell` or `cmd`. `name`: its display name. `pace`: the delay after each command typed by hand.
     `files`: the files that it names, by lowercase name. `code_page`: for ANSI files. `inputs`: supplied by the user.
+    `resource`: the application whose child process it is. `has_read`: the paths of the current values that it knows.
     """
 
     shell: str
@@ -79,6 +80,8 @@ class Script(Frozen):
     code_page: int = WESTERN_CODE_PAGE
     inputs: Inputs = Inputs()
     owner_of: str | None = None
+    resource: str | None = None
+    has_read: tuple[str, ...] = ()
 
 
 class Fault(Frozen):

@@ -423,6 +423,7 @@ STEP = _object(
         "outside": {**WORD, "description": "the computer outside the cluster on which the script runs"},
         "app": {**WORD, "description": "the resource whose process makes the change, on its owner node"},
         "view": {"type": "integer", "enum": [32, 64], "description": "the registry view of 'app' (default: 64-bit)"},
+        "has_read": _list(WORD, description="the current values that 'app' has read when it starts a child process"),
         "reread": {"type": "boolean", "description": "whether 'app' has read the current value of what it writes"},
         "traceback": {**WORD, "description": "the error with which the fault 'fail' ends a Python application"},
         "as": {**WORD, "description": "a label for the step's writes, used in results and in 'expect'"},

@@ -7,8 +7,9 @@ from typing import NamedTuple
 from msgspec import Struct
 from msgspec.structs import replace
 
+from failsim.history.events import Cell
 from failsim.history.inquiry import Inquiry
-from failsim.registry import KeyPath, Win32
+from failsim.registry import KeyPath, Value, Win32
 from failsim.scripts.protocol import Answer, Execute, LoadedScript, Print, ShellRequest
 
 
@@ -52,6 +53,7 @@ class RunningScript(Struct, eq=False):
     last_pause: object = None  # its interpreter's state, or `Pause.endless_at`, at the latest of these that was a pause
     is_looping: bool = False  # that state has repeated
     extra_time: int = 0  # how much later than `until` the run ends because of varied timings
+    seen: tuple[tuple[Cell, Value | None], ...] = ()  # what the child of an application has read, and not written since
 
     def copy(self) -> RunningScript:
         return replace(self, machine=self.machine.copy(), inquiry=self.inquiry.copy())

@@ -11,9 +11,8 @@ from failsim.driver.core.world import CompletionHandlers, EffectHandlers, World
 from failsim.driver.execution.results import IssuedCommand, check_remote_registry, conclude_command, fail_command
 from failsim.driver.execution.writes import apply_edits
 from failsim.driver.handlers import global_updates
-from failsim.history import events
+from failsim.driver.handlers.authors import get_author
 from failsim.json_types import Frozen
-from failsim.scenario.model import App
 
 
 class MakeEdit(Frozen):
@@ -75,8 +74,7 @@ def _make_edit(world: World, running: RunningOperation, effect: MakeEdit) -> obj
         return False
     if not world.has_power(effect.node):
         return False
-    act = world.steps[getattr(running.operation, "index")].act  # noqa: B009 - only steps and their scripts make edits
-    by = act.resource if isinstance(act, App) else events.OPERATOR
+    by = get_author(world, getattr(running.operation, "index"))  # noqa: B009 - only steps and their scripts make edits
     update = apply_edits(world, effect.node, effect.call, effect.command, by)
     if update is None:
         return True

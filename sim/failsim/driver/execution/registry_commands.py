@@ -40,6 +40,7 @@ from failsim.driver.execution.results import (
 from failsim.driver.execution.unlisted_entries import compute_case_outcome
 from failsim.driver.execution.writes import apply_edits
 from failsim.driver.handlers import global_updates, node_registries
+from failsim.driver.handlers.authors import get_author
 from failsim.driver.handlers.global_updates import record_write
 from failsim.history import events
 from failsim.history.account import WRONG_KEY, Entry, Location, Status
@@ -67,7 +68,7 @@ def run_registry_command(
     if is_unresolved:
         outcome = RegistryOutcome(outcome.edits, Win32.BAD_NETPATH, 1, f"ERROR: {Win32.BAD_NETPATH.text}")
 
-    by = act.resource if isinstance(act, App) else OPERATOR
+    by = get_author(world, index)
     number = record_command(
         world,
         index,

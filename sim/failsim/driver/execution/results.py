@@ -16,6 +16,7 @@ from failsim.driver.core.pending_effects import RunningOperation
 from failsim.driver.core.recorder import to_history_error
 from failsim.driver.core.world import AwaitReply, World
 from failsim.driver.execution import listings
+from failsim.driver.handlers.authors import take_reads
 from failsim.driver.handlers.global_updates import record_write
 from failsim.driver.handlers.start_failures import is_assumed_to_fail
 from failsim.history import events
@@ -139,6 +140,9 @@ def record_command(
     # Commands from `may:` have no label.
     of_procedure = label is not None and world.recorder.ledger.begin.expect.changes is not None
     act = world.steps[index].act
+    reread = isinstance(act, App) and act.reread
+    if script is not None and script.seen and node == script.node:
+        reread = take_reads(world, script, [events.cell(e.key, e.name) for e in edits if e.name is not None])
     number = world.emit(
         events.Command,
         node,
@@ -151,7 +155,7 @@ def record_command(
         output=output,
         is_change=of_procedure and not is_read_only(command),
         repetition=repetition if repeat > 1 else 0,
-        reread=isinstance(act, App) and act.reread,
+        reread=reread,
     )
     if error is not None:
         for edit in edits:

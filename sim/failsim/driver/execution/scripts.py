@@ -27,6 +27,7 @@ from failsim.driver.execution.parallel_blocks import find_race
 from failsim.driver.execution.registry_commands import run_registry_command
 from failsim.driver.execution.results import IssuedCommand, doubt_remote_command
 from failsim.driver.execution.unknown_programs import advise_on_program
+from failsim.driver.handlers.authors import note_query, note_reads
 from failsim.driver.handlers.varied_times import allow_for_delay, take_command_delay, track_open_timing, track_polling
 from failsim.history import events
 from failsim.history.account import NO_ELEMENTS, STOPPED, UNKNOWN_VALUE, Entry, Location, Status
@@ -135,6 +136,8 @@ def _begin(world: World, _: RunningOperation, effect: BeginScript) -> None:
     world.scripts[effect.index] = RunningScript(
         machine, act.node, inquiry, open_start=open_start, extra_time=extra_time
     )
+    paths = (path.split("\\") for path in act.has_read)
+    note_reads(world, world.scripts[effect.index], (events.cell(KeyPath(tuple(key)), name) for *key, name in paths))
     for entry in loader.list_assumptions(act.inputs):
         world.recorder.ledger.note(entry)
 
@@ -204,7 +207,7 @@ def _interrupted(world: World, index: int) -> None:
     why = f"{script.node} loses power while the script runs, so the remaining lines do not run"
     if world.recorder.ledger.is_disturbed:  # the operator sees the failure
         _note(world, index, Entry(Status.NOT_REACHED, where, act.name, why))
-    elif world.expects_changes and act.shell != "process":  # a child process dies with its parent
+    elif world.expects_changes and not act.resource:  # an application's child dies with its parent
         remedy = "check the script without that fault, or run it on a node that stays up"
         _note(world, index, Entry(Status.UNRESOLVED, where, act.name, why, remedy))
 
@@ -239,6 +242,8 @@ def _answer_query(world: World, _: RunningOperation, effect: AnswerQuery) -> Non
     script = world.scripts[effect.index]
     assert isinstance(script.ask, protocol.Query)
     script.command, script.answer = None, _query(world, effect.index, script.ask)
+    if _get_script(world, effect.index).resource and script.ask.node in (None, script.node):
+        note_query(world, script, script.ask)
 
 
 def _query(world: World, index: int, asked: protocol.Query) -> Answer:

@@ -4,9 +4,10 @@ Any other program is real in `on()` and generators. A `Program` needs it in `all
 output, an exit code, a `CompletedProcess`, or a function that gets the list of arguments (without the program) and
 returns one of these. None leaves the command to failsim. Only direct children have stand-ins.
 
-No pass:  an unknown exit code, reading unknown output, standard input, and killing a simulated child that still runs.
-Limits:   output arrives when the child ends. It reads files as a script step does, and writes no real ones. Its
-          changes count as the operator's; if an application's child overwrites an operator's change, there is no pass.
+No pass:  an unknown exit code, reading unknown output, standard input, killing a simulated child that still runs, and
+          a child that writes a file, because Python code cannot see simulated files.
+Limits:   output arrives when the child ends. It reads files as a script step does. It gets the environment variables
+          that were given explicitly or that it names. An application's child writes as that application.
           While a generator waits for a child, other applications are paused.
 """
 
@@ -32,9 +33,10 @@ from failsim.harness.programs.process import current, outside
 from failsim.scripts.batch.builtins import BUILTINS
 from failsim.scripts.batch.child import ChildEnd
 from failsim.scripts.batch.unknowns import DOUBTFUL, format_with_unknowns
+from failsim.windows.filesystem import decode_unicode
 from failsim.winreg.process import current_process
 
-_TOOLS = r"reg|regedit|sc|net1?|cluster|cmd|powershell|pwsh|[\w.-]+\.(bat|cmd)"
+_TOOLS = r"hostname|reg|regedit|sc|net1?|cluster|cmd|powershell|pwsh|[\w.-]+\.(bat|cmd)"
 STARTS_TOOL = re.compile(
     rf'(^|[&|(;\n])[\s@]*((start|call)\s+(/\w+\s+|"[^"]*"\s+)*)?("[^"]*[\\/]|\S*[\\/]|")?({_TOOLS})(\.exe)?("|\s|$)',
     re.I,
@@ -71,7 +73,7 @@ def _route(command: Any, shell: bool, executable: Any = None) -> str | Completed
             return CompletedProcess(command, given) if isinstance(given, int) else CompletedProcess(command, 0, given)
         if given is not None or name in map(_get_name, process.program.allow):
             return cast("CompletedProcess[Any] | None", given)
-    if shell and (STARTS_TOOL.search(line) or (process and (is_chain or name in BUILTINS))):
+    if (shell or name == "hostname") and (STARTS_TOOL.search(line) or (process and (is_chain or name in BUILTINS))):
         return f'cmd /c "{line}"'
     if re.fullmatch(_TOOLS, name) or name.endswith((".bat", ".cmd")):
         return line
@@ -121,15 +123,27 @@ class _Child:
         self._targets = [options.get(name) for name in ("stdin", "stdout", "stderr")]
         self.stdin, self.stdout, self.stderr = map(self._open, range(3))
         if isinstance(route, str):
-            # Only the variables that the line names, so that an export does not contain this computer's environment.
-            named = re.findall(r"(?:%|env:)(?!computername|path\b)(\w+)", route.lower())
-            variables = {key: each for key, each in (options.get("env") or os.environ).items() if key.lower() in named}
-            step = {"script": route, "shell": "process", "on": parent.node, **({"env": variables} if variables else {})}
+            self._reads = parent.list_current_reads() if parent.application else []
+            step: dict[str, Any] = {"script": route, "shell": "process", "on": parent.node, "app": parent.application}
+            step |= {"env": self._select_variables(route), "has_read": self._reads}
+            step = {key: each for key, each in step.items() if each}
             self._step = parent.session.start(step, parent.label or str(self._caller))
-            if parent.application:
-                parent.session.child_writes.steps.add(self._step)
         if self._targets[0] not in (None, PIPE, subprocess.DEVNULL):
             self.doubt("gets standard input, which is not simulated")
+
+    def _select_variables(self, line: str) -> dict[str, str]:
+        """Leave out inherited variables that nothing names, so that an export lacks this computer's environment."""
+        files = self._parent.session.loader.read_named_files(line)
+        text = "\n".join([line, *map(decode_unicode, files.values())]).lower()
+        named = re.findall(r"""(?:[%!]|env:\\?|defined\s+|variable\(\s*\\?['"])(\w+)""", text)
+        if process := current():
+            named += map(str.lower, process.program.environment)
+        given = self._options.get("env")
+        return {
+            key: value
+            for key, value in (os.environ if given is None else given).items()
+            if (key.lower() in named or value != os.environ.get(key)) and key.lower() not in ("computername", "path")
+        }
 
     def _open(self, number: int) -> Any:
         if self._targets[number] != PIPE:
@@ -174,6 +188,9 @@ class _Child:
             self.returncode, self._streams = self._route.returncode, (self._route.stdout, self._route.stderr)
         elif isinstance(end := self._parent.session.world.scripts[self._step or 0].ask, ChildEnd):
             self.returncode, self._streams = end.status, end.streams
+            self._parent.adopt_reads(self._step or 0, self._reads)
+            if end.writes_files:
+                self.doubt("writes a simulated file, which Python code cannot see")
             if not end.is_known:
                 self.doubt("has an exit code that failsim does not know")
         for number, text in enumerate(self._streams, 1):

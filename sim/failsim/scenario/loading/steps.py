@@ -127,8 +127,8 @@ class StepLoader:
 
         act: Do | App | Script | Fault
         if "script" in item.value:
-            label_key = ("as",) if get_value(item, "shell") == "process" else ()
-            self._check_keys(item, "script", (*WHEN, *label_key, "shell", "on", "outside", "pace", "line", *INPUT_KEYS))
+            of_child = ("as", "app", "has_read") if get_value(item, "shell") == "process" else ()
+            self._check_keys(item, "script", (*WHEN, *of_child, "shell", "on", "outside", "pace", "line", *INPUT_KEYS))
             act = self._load_script(item)
         elif "fault" in item.value:
             self._check_keys(item, "fault", (*WHEN, *FAULT))
@@ -203,7 +203,13 @@ class StepLoader:
         pace = self._source.span(item.value["pace"]) if "pace" in item.value else 0
         files = self._source.named_in(join_text_and_inputs(script.value, inputs))
         role = self._load_role(item.get("on"))
-        return Script(shell, script.value, node, "script", pace, files, self._source.code_page, inputs, role)
+        act = Script(shell, script.value, node, "script", pace, files, self._source.code_page, inputs, role)
+        resource = self._source.known_or_none(item.get("app"), self.resources, "resource")
+        has_read = tuple(each.value for each in get_value(item, "has_read", default=()))
+        return replace(act, resource=resource, has_read=has_read)
+
+    def read_named_files(self, text: str) -> dict[str, bytes]:
+        return self._source.named_in(text)
 
     def _load_do(self, item: YamlNode) -> Do | App | Script:
         """Load `do:` as plain commands, lowering the lines if necessary, or else as a script."""

@@ -241,6 +241,8 @@ def _run_without_effect(
     shell.executed()
     if request.output:
         return shell.say(request.output, line, text)
+    if shell.is_elevated and tool == "net" and [word.text.lower() for word in words[1:]] == ["session"]:
+        return shell.say("There are no entries in the list.", line, text)  # the usual administrator check
     may_fail = _looks_up_name(tool, _texts(words), shell.surroundings.names)
     _assume_unmodelled(shell, f"{tool} {words[1].text}", may_fail=may_fail)
     return _note_node_setting(shell, text, line)

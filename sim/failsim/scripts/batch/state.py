@@ -228,6 +228,9 @@ class NestedShell(ScriptMachine, Protocol):
 class BatchState:
     """The state of a running batch file or interactive cmd.exe session."""
 
+    is_elevated = False
+    """Whether the script is assumed to run as an administrator."""
+
     surroundings: ScriptEnvironment
     node: str
     stack: list[BatchTask]

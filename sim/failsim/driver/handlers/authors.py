@@ -1,0 +1,49 @@
+"""Who makes a step's writes, and which values the child process of an application has read.
+
+Limit:  a PowerShell command counts as a read only if it names the value.
+"""
+
+from collections.abc import Iterable
+
+from failsim.commands.requests import QueryKey, Shell
+from failsim.driver.core.running_script import RunningScript
+from failsim.driver.core.world import World
+from failsim.driver.handlers.node_registries import select_registry
+from failsim.history.events import OPERATOR, Cell, cell
+from failsim.registry import KeyPath, KeyTree, Value
+from failsim.scripts.protocol import Query
+
+
+def get_author(world: World, index: int) -> str:
+    return getattr(world.steps[index].act, "resource", None) or OPERATOR
+
+
+def _get_key(world: World, node: str, key: KeyPath) -> KeyTree | None:
+    return world.visible(select_registry(world, node, key).root).at(key)
+
+
+def read_cell(world: World, node: str, place: Cell) -> Value | None:
+    tree = _get_key(world, node, KeyPath(place[0]))
+    return None if tree is None else tree.value(place[1] or "")
+
+
+def note_reads(world: World, script: RunningScript, places: Iterable[Cell]) -> None:
+    script.seen = tuple((dict(script.seen) | {each: read_cell(world, script.node, each) for each in places}).items())
+
+
+def note_query(world: World, script: RunningScript, asked: Query) -> None:
+    query = asked.command.request
+    if not isinstance(query, QueryKey) or query.target.node or query.search:
+        return
+    key, selected = query.target.key, asked.selected or query.name
+    if selected is not None:
+        note_reads(world, script, [cell(key, selected)])
+    elif asked.command.shell is Shell.REG and (tree := _get_key(world, script.node, key)) is not None:
+        note_reads(world, script, (cell(key, name) for name, _ in tree.values.items()))
+
+
+def take_reads(world: World, script: RunningScript, written: list[Cell]) -> bool:
+    """Return whether the script has read the current data of all these values, and forget those reads."""
+    seen = dict(script.seen)
+    script.seen = tuple(each for each in script.seen if each[0] not in written)
+    return bool(written) and all(each in seen and seen[each] == read_cell(world, script.node, each) for each in written)
