@@ -327,7 +327,7 @@ class Fingerprints:
         asked = script.inquiry.key(), script.open_start
         timing = script.delayed, script.is_late, script.timed_out, script.extra_time, script.accesses
         waiting = script.is_outlasted, script.extension, script.is_looping
-        return script.node, script.gone, script.missed, timing, waiting, script_key, asked
+        return script.node, script.gone, script.missed, script.seen, timing, waiting, script_key, asked
 
     def _flight(self, flight: PendingEffect) -> object:
         """Return the key of a pending effect. See `PendingEffect` for the fields."""
