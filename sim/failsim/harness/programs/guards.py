@@ -9,18 +9,16 @@ import ctypes
 import os
 import re
 import socket
-import subprocess
 import sys
-from functools import cache, partial
+from functools import cache
 from multiprocessing.process import BaseProcess
-from types import ModuleType, SimpleNamespace
 from typing import Any, NoReturn
 
 from failsim.harness.node_process import find_caller
 from failsim.harness.programs.children import STARTS_TOOL
-from failsim.harness.programs.patches import keep_real, replace, replaces
+from failsim.harness.programs.patches import keep_real, replaces
 from failsim.harness.programs.process import ProgramProcess, current, outside
-from failsim.harness.programs.termination import FAILSIM, Killed
+from failsim.harness.programs.windows import add_windows_names
 from failsim.harness.session import SimulationError
 
 _PROCESSES = {"os.system", "os.exec", "os.spawn", "os.posix_spawn", "os.fork", "os.forkpty", "os.startfile"}
@@ -123,37 +121,6 @@ keep_real(socket, "socketpair")  # on Windows, it connects through the loopback 
 replaces(BaseProcess, "start")(lambda *_: _refuse("multiprocessing"))
 
 
-def _add_windows_names(module: ModuleType, **values: object) -> None:
-    """Give the user's code names that only Windows has. Libraries must not conclude that they run on Windows."""
-    table = vars(module)
-
-    def make_property(name: str) -> property:
-        real = table.get(name)
-
-        def get(_: object) -> object:
-            file = sys._getframe(1).f_code.co_filename
-            is_user = file.startswith(FAILSIM) or not file.startswith(Killed.spared)
-            if is_user and table.get(name) is real and (real is None if module is subprocess else current()):
-                return values[name]
-            if name not in table:
-                raise AttributeError(name)
-            return table[name]
-
-        return property(get, lambda _, value: table.update({name: value}), lambda _: table.pop(name))
-
-    replace(module, "__class__", type("module", (ModuleType,), {name: make_property(name) for name in values}))
-
-
 _windll = _Library("ctypes.windll")
-_add_windows_names(ctypes, windll=_windll, WinDLL=_windll.LoadLibrary)
-_add_windows_names(os, startfile=lambda *_, **__: _refuse("os.startfile"))
-_add_windows_names(
-    subprocess,
-    STARTUPINFO=partial(SimpleNamespace, dwFlags=0),
-    STARTF_USESHOWWINDOW=1,
-    SW_HIDE=0,
-    DETACHED_PROCESS=8,
-    CREATE_NEW_CONSOLE=0x10,
-    CREATE_NEW_PROCESS_GROUP=0x200,
-    CREATE_NO_WINDOW=0x8000000,
-)
+add_windows_names(ctypes, windll=_windll, WinDLL=_windll.LoadLibrary)
+add_windows_names(os, startfile=lambda *_, **__: _refuse("os.startfile"))

@@ -23,7 +23,7 @@ from failsim.harness.programs.real_effects import is_users
 _initialize = random.Random.__init__
 
 
-class _Identity:
+class Identity:
     """Separate from `process.random`, so that the program's `random.seed(1)` does not repeat its UUIDs."""
 
     def __init__(self) -> None:
@@ -35,7 +35,7 @@ class _Identity:
 def _call_random(name: str, process: ProgramProcess, *arguments: Any, **keywords: Any) -> Any:
     if name == "seed" and arguments in ((), (None,)) and not keywords:
         arguments = (process.random.random(),)
-    return getattr(process.local(_Identity).random, name)(*arguments, **keywords)
+    return getattr(process.local(Identity).random, name)(*arguments, **keywords)
 
 
 @replaces(random.Random, "__init__")
@@ -62,5 +62,5 @@ for _version in (1, 4):
 for _module, _name in ((socket, "gethostname"), (socket, "getfqdn"), (platform, "node")):
     replace_everywhere(_module, _name, lambda process, name="": name or process.node)
 replace_everywhere(
-    os, "getpid", lambda process: process.local(_Identity).pid if is_users(sys._getframe(2)) else getpid()
+    os, "getpid", lambda process: process.local(Identity).pid if is_users(sys._getframe(2)) else getpid()
 )

@@ -10,7 +10,7 @@ from contextlib import contextmanager, suppress
 from functools import partial, reduce
 from importlib import import_module
 from importlib.abc import Loader
-from importlib.machinery import ModuleSpec, PathFinder
+from importlib.machinery import ExtensionFileLoader, ModuleSpec, PathFinder
 from importlib.util import find_spec
 from pkgutil import iter_modules, resolve_name
 from types import ModuleType
@@ -23,7 +23,7 @@ from failsim.harness.pywin32.modules import find_module, has_module
 
 
 def _is_users(spec: ModuleSpec | None) -> bool:
-    if spec is None:
+    if spec is None or isinstance(spec.loader, ExtensionFileLoader):  # an extension module loads only once
         return False
     # Iterating over the path of a namespace package would need its parent, which may be hidden.
     paths = [spec.origin] if spec.has_location else getattr(spec.submodule_search_locations, "_path", [])

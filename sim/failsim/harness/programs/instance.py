@@ -1,7 +1,7 @@
 """Starts, stops and discards the process of a program, with the standard library's replacements installed."""
 
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from importlib import _bootstrap
 from threading import Thread
 
@@ -13,6 +13,7 @@ from failsim.harness.programs import (
     identity,  # noqa: F401
     patches,
 )
+from failsim.harness.programs.exits import run_exit_functions, send_signal
 from failsim.harness.programs.loading import run_main
 from failsim.harness.programs.process import ProgramProcess
 from failsim.harness.programs.threads import join_threads
@@ -62,6 +63,7 @@ class ProgramCode:
     def _run(self) -> None:
         process = self.process
         process.while_running(self._use_own_import_locks)
+        process.on_stop = lambda: send_signal(process)
         outcome: BaseException = SystemExit()
         try:
             try:
@@ -73,6 +75,8 @@ class ProgramCode:
             pass
         except BaseException as error:
             outcome = error
+        with suppress(KeyboardInterrupt):
+            run_exit_functions(process)
         process.outcome = process.outcome or outcome
 
     def close(self) -> None:

@@ -21,6 +21,7 @@ _TARGETS = "pass the path of a script, the name of a module on sys.path, or 'mod
 
 
 def run_main(process: ProgramProcess) -> None:
+    isolate(process)
     target = process.program.target
     is_name = isinstance(target, str) and re.fullmatch(r"[\w.]+(:[\w.]+)?(?<!\.py)(?<!\.pyw)", target)
     module, _, function = str(target if is_name else "").partition(":")
@@ -28,7 +29,6 @@ def run_main(process: ProgramProcess) -> None:
     if not module and not script.is_file():
         process.refuse(f"{script} is not a file; {_TARGETS}")
 
-    isolate(process)
     sys.argv = [module or str(script), *process.program.arguments]
     sys.path.insert(0, os.getcwd() if module else str(script.resolve().parent))
     imports = Imports(process, module.partition(".")[0])

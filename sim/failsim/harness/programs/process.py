@@ -17,7 +17,6 @@ from hashlib import blake2b
 from math import ceil
 from pathlib import Path
 from random import Random
-from signal import SIGINT, default_int_handler
 from threading import Thread
 from time import monotonic
 from typing import Any, NoReturn, TypeVar, cast
@@ -90,7 +89,7 @@ class ProgramProcess:
         self.name = f"the application of {resource}" if resource else str(program.target)
         self.system = NodeProcess(session, node, application=resource)
         self.random = Random(seed)
-        self.on_stop: Callable[[], object] = lambda: self.interrupt(lambda: default_int_handler(SIGINT, None))
+        self.on_stop: Callable[[], object] = lambda: None
         self.output: list[str] = []
         self.outcome: BaseException | None = None
         self.tasks: dict[int, Task] = {}

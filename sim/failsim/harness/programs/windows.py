@@ -1,0 +1,122 @@
+"""Shows Windows to the user's code. Libraries see the real system, because they call it.
+
+Paths keep the real system's rules. Modules such as `msvcrt` need a stand-in where they do not exist.
+"""
+
+import asyncio
+import os
+import platform
+import signal
+import subprocess
+import sys
+from functools import partial
+from types import FrameType, ModuleType, SimpleNamespace
+from typing import Any, NamedTuple
+
+from failsim.harness.programs.patches import replace
+from failsim.harness.programs.process import current
+from failsim.harness.programs.real_effects import is_users
+from failsim.harness.pywin32.modules import get_process, refuse
+
+SIGBREAK = 21
+_VERSIONS = {"2016": 14393, "2019": 17763, "2022": 20348, "2025": 26100}
+_classes: dict[ModuleType, type] = {}
+
+
+def is_programs(frame: FrameType) -> bool:
+    """Return whether this is a program's own code, which includes the target's package if that is installed."""
+    process = current()
+    if process is None:
+        return False
+    package = str(process.program.target).replace(":", ".").partition(".")[0]
+    return is_users(frame) or frame.f_globals.get("__name__", "").partition(".")[0] in (package, "__main__")
+
+
+def add_windows_names(module: ModuleType, **values: object) -> None:
+    """Give a program's own code these values, unless it has a stand-in. `subprocess` also serves `on()`."""
+    table = vars(module)
+
+    def make_property(name: str) -> property:
+        real = table.get(name)
+
+        def get(_: object) -> object:
+            frame = sys._getframe(1)
+            is_shown = is_programs(frame) or (module is subprocess and is_users(frame))
+            if is_shown and table.get(name) is real:
+                return values[name]
+            if name not in table:
+                raise AttributeError(name)
+            return table[name]
+
+        return property(get, lambda _, value: table.update({name: value}), lambda _: table.pop(name))
+
+    if module not in _classes:
+        _classes[module] = type("module", (ModuleType,), {})
+        replace(module, "__class__", _classes[module])
+    for name in values:
+        setattr(_classes[module], name, make_property(name))
+
+
+class _Version(NamedTuple):
+    major: int
+    minor: int
+    build: int
+    platform: int = 2
+    service_pack: str = ""
+
+    @property
+    def product_type(self) -> int:
+        return 3  # a server
+
+
+def _get_version() -> _Version:
+    release = str(get_process().session.world.plan.release)
+    if release not in _VERSIONS:
+        refuse("sys.getwindowsversion", " unless the cluster's 'release' is 2016 or later")
+    return _Version(10, 0, _VERSIONS[release])
+
+
+def _format_version() -> str:
+    return "{}.{}.{}".format(*_get_version())
+
+
+def _get_release() -> str:
+    return f"{get_process().session.world.plan.release}Server"
+
+
+def _get_uname() -> Any:
+    return platform.uname_result("Windows", get_process().node, _get_release(), _format_version(), "AMD64")
+
+
+add_windows_names(sys, platform="win32", getwindowsversion=_get_version)
+add_windows_names(os, name="nt")
+add_windows_names(
+    platform,
+    system=lambda: "Windows",
+    machine=lambda: "AMD64",
+    architecture=lambda *_: ("64bit", "WindowsPE"),
+    release=_get_release,
+    version=_format_version,
+    uname=_get_uname,
+    platform=lambda *_, **__: f"Windows-{_get_release()}-{_format_version()}-SP0",
+    win32_ver=lambda: (_get_release(), _format_version(), "SP0", "Multiprocessor Free"),
+)
+# Programs have one kind of event loop. A policy of None selects the default.
+add_windows_names(
+    asyncio,
+    ProactorEventLoop=asyncio.SelectorEventLoop,
+    WindowsSelectorEventLoopPolicy=lambda: None,
+    WindowsProactorEventLoopPolicy=lambda: None,
+)
+if sys.platform != "win32":
+    add_windows_names(signal, SIGBREAK=SIGBREAK, CTRL_C_EVENT=0, CTRL_BREAK_EVENT=1)
+    add_windows_names(
+        subprocess,
+        STARTUPINFO=partial(SimpleNamespace, dwFlags=0),
+        STARTF_USESHOWWINDOW=1,
+        SW_HIDE=0,
+        DETACHED_PROCESS=8,
+        CREATE_NEW_CONSOLE=0x10,
+        CREATE_NEW_PROCESS_GROUP=0x200,
+        CREATE_NO_WINDOW=0x8000000,
+    )
