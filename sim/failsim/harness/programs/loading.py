@@ -6,7 +6,7 @@ import re
 import runpy
 import sys
 import traceback
-from inspect import iscoroutine
+from inspect import iscoroutine, isgeneratorfunction
 from pathlib import Path
 from pkgutil import resolve_name
 from types import ModuleType
@@ -60,6 +60,8 @@ def _call(process: ProgramProcess, module: str, name: str) -> None:
         function = getattr(function, part, None)
     if not callable(function):
         process.refuse(f"{module} has no function or class {name!r}; {_TARGETS}")
+    if isgeneratorfunction(function):
+        process.refuse(f"{name} is a generator; pass it as the application, without Program")
     if isinstance(function, type) and issubclass(function, ServiceFramework):
         if not process.resource:
             process.refuse(f"{name} is a service; make it the application of a resource")

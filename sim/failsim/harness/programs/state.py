@@ -1,6 +1,6 @@
 """What each process has for itself: arguments, environment, working directory, standard streams and logging.
 
-Streams:      the input is empty. A tool's output is its result, and an application's goes to the test's output.
+Streams:      the input is empty, also for `pdb`. A tool's output is its result; an application's is printed.
 Environment:  Windows' usual variables, then the test's, then the program's. Names ignore case. On other systems,
               `C:\\ProgramData` is a relative file name, so set such a variable if the program writes files there.
 Logging:      starts unconfigured, so pytest's `caplog` sees nothing.
@@ -22,6 +22,11 @@ from failsim.harness.programs.patches import replaces
 from failsim.harness.programs.process import ProgramProcess
 from failsim.windows.windows_defaults import ENVIRONMENT
 
+_USER = {
+    "username": "Administrator",
+    "appdata": r"C:\Users\Administrator\AppData\Roaming",
+    "localappdata": r"C:\Users\Administrator\AppData\Local",
+}
 _ABSENT = object()
 _shutdown = logging.shutdown
 
@@ -84,7 +89,7 @@ def isolate(process: ProgramProcess) -> None:
     own.add(threading, excepthook=threading.excepthook)
     own.add(warnings, filters=warnings.filters[:], showwarning=warnings.showwarning)
 
-    variables = {**ENVIRONMENT, **os.environ, "COMPUTERNAME": process.node}
+    variables = {**ENVIRONMENT, **_USER, **os.environ, "COMPUTERNAME": process.node}
     encode = os.environ.encodekey
     own.add(os.environ, _data={}, encodekey=lambda name: encode(name.upper()))
     for name, value in (*variables.items(), *process.program.environment.items()):
@@ -120,4 +125,4 @@ def _discard_handlers(manager: logging.Manager, handlers: list[Any]) -> None:
 
 
 replaces(os, "putenv", "unsetenv")(lambda *_: None)
-replaces(logging, "shutdown")(lambda _: _shutdown(vars(logging)["_handlerList"]))
+replaces(logging, "shutdown")(lambda *_: _shutdown(vars(logging)["_handlerList"]))

@@ -13,13 +13,14 @@ from functools import partial
 from types import FrameType, ModuleType, SimpleNamespace
 from typing import Any, NamedTuple
 
+from failsim.cluster.profile import GENERATIONS
 from failsim.harness.programs.patches import replace
 from failsim.harness.programs.process import current
 from failsim.harness.programs.real_effects import is_users
 from failsim.harness.pywin32.modules import get_process, refuse
 
 SIGBREAK = 21
-_VERSIONS = {"2016": 14393, "2019": 17763, "2022": 20348, "2025": 26100}
+_BUILDS = {"2008 R2": 7601, "2012": 9200, "2012 R2": 9600, "2016": 14393, "2019": 17763, "2022": 20348, "2025": 26100}
 _classes: dict[ModuleType, type] = {}
 
 
@@ -70,10 +71,11 @@ class _Version(NamedTuple):
 
 
 def _get_version() -> _Version:
-    release = str(get_process().session.world.plan.release)
-    if release not in _VERSIONS:
-        refuse("sys.getwindowsversion", " unless the cluster's 'release' is 2016 or later")
-    return _Version(10, 0, _VERSIONS[release])
+    plan = get_process().session.world.plan
+    major, minor = GENERATIONS[plan.profile].releases[plan.release].split(".")
+    if plan.release not in _BUILDS:
+        refuse("sys.getwindowsversion", f" for the release {plan.release}")
+    return _Version(int(major), int(minor), _BUILDS[plan.release])
 
 
 def _format_version() -> str:
@@ -81,14 +83,15 @@ def _format_version() -> str:
 
 
 def _get_release() -> str:
-    return f"{get_process().session.world.plan.release}Server"
+    year, _, revision = get_process().session.world.plan.release.partition(" ")
+    return f"{year}Server{revision}"
 
 
 def _get_uname() -> Any:
     return platform.uname_result("Windows", get_process().node, _get_release(), _format_version(), "AMD64")
 
 
-add_windows_names(sys, platform="win32", getwindowsversion=_get_version)
+add_windows_names(sys, platform="win32", winver="{}.{}".format(*sys.version_info), getwindowsversion=_get_version)
 add_windows_names(os, name="nt")
 add_windows_names(
     platform,
