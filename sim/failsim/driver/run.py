@@ -228,7 +228,8 @@ class ActiveRun:
             recorded = {"step": 0, "line": 0, "text": entry.text, "why": entry.why}  # for a history in a file
             world.recorder.emit(events.PassedOver, end, None, (), recorded)
 
-        world.recorder.emit(events.End, end, None, (), {"reason": "until", "unfinished": unfinished})
+        fields = {"reason": "until", "unfinished": unfinished, "problems": self.scenario.problems}
+        world.recorder.emit(events.End, end, None, (), fields)
         return world.recorder.take()
 
     def ends_at(self) -> int:

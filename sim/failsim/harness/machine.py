@@ -166,4 +166,5 @@ def _describe_problems(result: Run) -> Iterator[str]:
         if write.fate in (Fate.LOST, Fate.STRANDED) and not is_unavoidable:
             yield "\n".join((f"Lost update: a change is {write.fate} ({write.cause}).", *write.why))
     yield from (f"The application of {resource} failed:\n{text}" for resource, text in result.tracebacks)
+    yield from result.monitor.end.problems if result.monitor.end else ()
     yield from result.undecided

@@ -72,9 +72,17 @@ class Session:
         self.guest: Thread | None = None  # the thread of a program, while it runs in place of the test
         self.is_closed = False
         self._thread = current_thread()
+        self._problems: dict[tuple[str, Callable[[], object] | None], None] = {}
         self._is_in_driver = False
         self._is_advancing = False
         self._settle()
+
+    def prevent_pass(self, message: str, unless: Callable[[], object] | None = None) -> None:
+        """Make later results and exports fail with this message, except while `unless()`. Any thread may call this."""
+        self._problems[message, unless] = None
+
+    def list_problems(self) -> tuple[str, ...]:
+        return tuple(dict.fromkeys(message for message, unless in list(self._problems) if not (unless and unless())))
 
     def check_thread(self) -> None:
         if current_thread() not in (self._thread, self.guest):

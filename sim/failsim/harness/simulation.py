@@ -281,14 +281,18 @@ class Simulation:
             monitor.is_disturbed = expected.accepts_rejections
 
         # Only the copy of the monitor gets the `End` event, so that the real run can continue.
-        unfinished = list_unfinished(world, world.steps)
-        end = events.End(id=world.recorder.last + 1, at=world.now, reason="until", unfinished=unfinished)
+        unfinished, problems = list_unfinished(world, world.steps), self._session.list_problems()
+        end = events.End(
+            id=world.recorder.last + 1, at=world.now, reason="until", unfinished=unfinished, problems=problems
+        )
         history = (monitor.begin, *world.recorder.after(1), monitor.take(end))
 
         # Tokens, fixes and assumed checkpoints need more runs. They repeat the record, not the user's code.
         taken, policy = dict(world.choices.taken), self._session.scenario.cluster.policy
         changes = {"steps": world.steps, "until": world.now, "choices": taken, "expect": monitor.begin.expect}
-        scenario = replace(self._session.scenario, text="", file="", applications=world.applications, **changes)
+        scenario = replace(
+            self._session.scenario, text="", file="", applications=world.applications, problems=problems, **changes
+        )
         finished = RunResult(history=history, monitor=monitor, taken=taken)
         adviser, uncertainty = Adviser(scenario, taken, policy, None), judge_run(finished, scenario)
         return Run(history, lambda: run(scenario).replay, "", None, adviser, monitor, uncertainty)
@@ -312,6 +316,8 @@ class Simulation:
             document["cluster"] = document["cluster"] | {"policy": str(self._policy)}
         if self._world.applications:
             document["applications"] = list(self._world.applications)
+        if problems := self._session.list_problems():
+            document["problems"] = list(problems)
         document |= {"recorded": True, "steps": self._session.steps, "until": format_time(self._world.now)}
         document |= build_choices_section(self._world.choices.taken)
         if expect is not None:

@@ -571,10 +571,14 @@ class ForcedFailover(Event, kw_only=True, tag="forced-failover"):
 
 
 class End(Event, kw_only=True, tag="end"):
-    """The run ended. `unfinished` lists the steps that did not complete, and those that were skipped as a result."""
+    """The run ended. `unfinished` lists the steps that did not complete, and those that were skipped as a result.
+
+    `problems`: the errors and refused calls of the Python code in a simulation. Each fails the run.
+    """
 
     reason: Literal["until", "interrupted"]
     unfinished: tuple[str, ...] = ()
+    problems: tuple[str, ...] = ()
 
 
 AnyEvent = (

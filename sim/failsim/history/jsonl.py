@@ -28,6 +28,7 @@ ONLY_IF_SAID = (
     "assumed",
     "is_change",
     "repetition",
+    "problems",
     "reread",
     "traceback",
     "blocker",

@@ -80,8 +80,9 @@ Judge = Callable[[int], Judgment]
 
 def failures(monitor: Monitor, judged: Judge, found: tuple[Anomaly, ...]) -> tuple[Failure, ...]:
     """Every expectation that does not hold, and every step that was not run."""
-    left = () if monitor.end is None else monitor.end.unfinished
+    left, problems = ((), ()) if monitor.end is None else (monitor.end.unfinished, monitor.end.problems)
     failed = (
+        *(Failure(Subject.STEPS, "", problem) for problem in problems),
         *(Failure(Subject.STEPS, "", f"{step} {NEVER_COMPLETED}") for step in left),
         *_check_writes(monitor, judged),
         *_check_changes(monitor, judged),

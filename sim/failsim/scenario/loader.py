@@ -184,6 +184,7 @@ def _load_scenario(source: Source, document: YamlNode, digest: str) -> Scenario:
         applications=tuple(
             source.known(entry, steps.resources, "resource") for entry in entries(document.get("applications"))
         ),
+        problems=tuple(str(entry.value) for entry in entries(document.get("problems"))),
         init_command=get_value(cluster_item, "init_command", ""),
         assumed_values=without_stated_ports(
             unstated_values(source, stated_plan, registry_item, installed), installations

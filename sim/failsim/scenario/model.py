@@ -247,6 +247,7 @@ class Scenario(Frozen, kw_only=True, dict=True):
     `init_command`: the `failsim init` command that writes a guessed cluster.
     `suppressions`: the findings that the comments of a procedure accept.
     `applications`: the resources whose steps are a recording of a Python application.
+    `problems`: the errors and refused calls of the recorded Python code. Each fails the run.
     `variant`: its name in a matrix, which also ends `file` and `title`.
     `case`: the answers to a procedure's unknowns. If None, code that depends on an unknown value is skipped.
     `recorded`: the steps are those of a `Simulation`, which chooses each one after it has seen the cluster. So a step
@@ -282,6 +283,7 @@ class Scenario(Frozen, kw_only=True, dict=True):
     applications: tuple[str, ...] = ()
     failure_rates: tuple[FailureRate, ...] = ()
     operator: Operator | None = None
+    problems: tuple[str, ...] = ()
 
     def __repr__(self) -> str:
         return f"<scenario {self.file or self.title!r}: {len(self.cluster.nodes)} nodes, {len(self.steps)} steps>"

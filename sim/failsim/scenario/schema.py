@@ -523,6 +523,7 @@ SCENARIO = _object(
             "fixed timings and other choices for every run, by name, as written by 'failsim replay --shrink'",
         ),
         "applications": _list(WORD, description="the resources whose steps are a recording of a Python application"),
+        "problems": _list(WORD, description="the errors and refused calls of recorded Python code; each fails the run"),
         "cases": {
             "anyOf": [_words(["all"]), _map(WORD, "the answers of one case, by question, as failsim writes them")],
             "description": "'all' checks every answer to what a script cannot know; without this key, a result "
