@@ -1,0 +1,142 @@
+"""Services and tools that use pywin32."""
+
+from pathlib import Path
+
+import pytest
+
+import failsim
+
+KEY = r"HKLM\SOFTWARE\Contoso\Orders"
+RESOURCES = {"Orders": {"type": "Generic Service", "checkpoints": [KEY[5:]]}}
+CLUSTER = {
+    "cluster": {"release": 2022, "nodes": ["NODE1", "NODE2"], "groups": {"Orders": {"resources": RESOURCES}}},
+    "registry": {"all": {KEY: {"Log": ""}}},
+}
+IMPORTS = """
+import settings, servicemanager, threading, win32api, win32con, win32service, win32serviceutil
+from win32event import *
+def log(text):
+    settings.write("Log", f"{settings.read('Log')}{text} ")
+"""
+SERVICE = f"""{IMPORTS}
+class Orders(win32serviceutil.ServiceFramework):
+    _svc_name_ = _svc_display_name_ = "Orders"
+    def __init__(self, args):
+        super().__init__(args)
+        self.stop = CreateEvent(None, 0, 0, None)
+    def SvcStop(self):
+        SetEvent(self.stop)
+    def SvcDoRun(self):
+        servicemanager.LogMsg(servicemanager.EVENTLOG_INFORMATION_TYPE, servicemanager.PYS_SERVICE_STARTED, ("", ""))
+        log(win32api.GetComputerName())
+        WaitForSingleObject(self.stop, INFINITE)
+        log("stop")
+"""
+COMMAND_LINE = "win32serviceutil.HandleCommandLine(Orders)"
+DISPATCHER = "from servicemanager import *; Initialize(); PrepareToHostSingle(Orders); StartServiceCtrlDispatcher()"
+
+
+def start(application):
+    sim = failsim.Simulation(CLUSTER, applications={"Orders": application})
+    sim.advance("1s")
+    return sim
+
+
+def move(application):
+    sim = start(application)
+    sim.do("Move-ClusterGroup Orders -Node NODE2")
+    return sim
+
+
+def read_log(sim, node="NODE1"):
+    sim.advance("1s")
+    return sim.registry(node)[KEY]["Log"].strip()
+
+
+def test_calls_give_the_results_of_the_real_pywin32():
+    script = Path(__file__).with_name("pywin32_calls.py")
+    result = failsim.Simulation(CLUSTER).run(failsim.Program(script), on="NODE1")
+    assert result.output.splitlines() == script.with_suffix(".txt").read_text(encoding="utf-8").splitlines()
+
+
+@pytest.mark.parametrize("ending", [COMMAND_LINE, DISPATCHER, "", "class Derived(Orders): pass"])
+def test_a_service_moves_with_any_start_up_code(program, ending):
+    assert read_log(move(program(SERVICE + ending)), "NODE2") == "NODE1 stop NODE2"
+
+
+def test_a_service_ends_when_it_reports_that_it_has_stopped(program):
+    text = SERVICE.replace("SetEvent(self.stop)", "self.ReportServiceStatus(win32service.SERVICE_STOPPED)")
+    assert read_log(move(program(text)), "NODE2") == "NODE1 NODE2"
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "reason"),
+    [
+        ("SetEvent(self.stop)", "1 / 0", "ZeroDivisionError"),
+        ('log("stop")', "1 / 0", "ZeroDivisionError"),
+        ("SvcStop", "SvcHalt", "does not accept a stop"),
+    ],
+)
+def test_a_failed_stop_prevents_a_pass(program, old, new, reason):
+    assert reason in str(move(program(SERVICE.replace(old, new))).result().reasons)
+
+
+def test_a_tool_controls_the_service(program):
+    sim = start(program(SERVICE))
+    tool = program(f"{SERVICE}raise SystemExit({COMMAND_LINE})", name="tool.py").target
+    assert [sim.run(failsim.Program(tool, [verb]), on="NODE1").status for verb in ("start", "restart")] == [1056, 0]
+    assert read_log(sim) == "NODE1 stop NODE1"
+
+
+def test_a_mutex_is_shared_on_its_node_and_abandoned_by_a_stop(program):
+    sim = start(program(SERVICE + "mutex = CreateMutex(None, 1, 'Orders')"))
+    text = IMPORTS + "mutex = CreateMutex(None, 0, 'Orders'); log(WaitForSingleObject(mutex, 10))\n"
+    sim.run(program(text, name="other.py"), on="NODE2")
+    text += "win32serviceutil.StopService('Orders'); log(WaitForSingleObject(mutex, 10))"
+    sim.run(program(text, name="tool.py"), on="NODE1")
+    assert read_log(sim).startswith("NODE1 258 stop 128")
+    assert read_log(sim, "NODE2") == "0"
+
+
+def test_each_signal_releases_one_waiting_thread(program):
+    text = """
+event = CreateEvent(None, 0, 0, None)
+for _ in range(3):
+    threading.Thread(target=lambda: log(WaitForSingleObject(event, 100))).start()
+win32api.Sleep(1)
+SetEvent(event), SetEvent(event), ResetEvent(event)
+win32api.Sleep(INFINITE)
+"""
+    assert read_log(start(program(IMPORTS + text))) == "0 0 258"
+
+
+def test_an_edit_wakes_a_program_that_watches_the_key(program):
+    text = "while 1: win32api.RegNotifyChangeKeyValue(settings.key, 0, 4, None, 0); log(settings.read('Port'))"
+    sim = start(program(IMPORTS + text))
+    sim.do(f"reg add {KEY} /v Port /d 81 /f", on="NODE1")
+    assert read_log(sim) == "81"
+
+
+def test_a_console_handler_gets_the_stop(program):
+    text = "win32api.SetConsoleCtrlHandler(log, True); win32api.Sleep(INFINITE)"
+    assert read_log(move(program(IMPORTS + text)), "NODE2") == "0"
+
+
+@pytest.mark.parametrize(
+    ("code", "name"),
+    [
+        ("import win32com.client; win32com.client.Dispatch('a')", "win32com.client.Dispatch"),
+        ("from win32security import TOKEN_QUERY; 1 | TOKEN_QUERY", "win32security.TOKEN_QUERY"),
+        ("1 == win32con.WM_PAINT", "win32con.WM_PAINT"),
+        ("win32api.RegOpenKey(win32con.HKEY_CURRENT_USER, 'a')", "HKEY_CURRENT_USER"),
+    ],
+)
+def test_a_caught_refusal_prevents_a_pass(program, code, name):
+    sim = failsim.Simulation(CLUSTER)
+    sim.run(program(f"{IMPORTS}try: {code}\nexcept Exception: pass"), on="NODE1")
+    assert f"{name} is not simulated" in str(sim.result().reasons)
+
+
+def test_a_stand_in_replaces_an_unknown_name(program):
+    text = SERVICE + "log(win32api.GetUserName())"
+    assert read_log(start(program(text, stand_ins={"win32api.GetUserName": lambda: "me"}))) == "me NODE1"
