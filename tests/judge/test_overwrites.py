@@ -36,10 +36,12 @@ def app(port, **more):
         ([app(81), edit(8080), app(81)], [(3, 2)]),
         ([edit(8080), app(80, reread=True)], []),
         ([edit(8080), app(8080)], []),
-        ([edit(8080), app(8081)], []),
+        ([edit(8080), app(8081)], [(2, 1)]),
+        ([edit(80), app(81)], []),
+        ([edit(8080), edit(8080), app(81)], [(3, 2)]),
         ([edit(8080), edit(80)], []),
         ([app(81), app(80)], []),
-        ([app(81), edit(8080), app(80)], []),
+        ([app(81), edit(8080), app(80)], [(3, 2)]),
     ],
 )
 def test_warning(steps, expected):

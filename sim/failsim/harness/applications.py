@@ -157,6 +157,7 @@ class Applications:
                 _check_application(name, application)
         self._instances: list[_Instance] = []
         self._stops: Counter[str] = Counter()
+        self._waits: Counter[str] = Counter()  # by resource, how often its code has run without ending
         self._seen = self._world.recorder.last
         if applications:
             self._world.applications, self._world.on_stop = tuple(self._applications), self._begin_stop
@@ -283,6 +284,7 @@ class Applications:
             if not isinstance(error, Exception):  # meant for the test, such as that of pytest.fail()
                 raise
         else:
+            self._waits[instance.resource] += 1
             if instance.exit is not None:
                 self._end(instance)
 
@@ -300,4 +302,10 @@ class Applications:
             if length <= stop.usual:  # the stop takes its usual time, so the export needs no choice
                 del self._world.choices.taken[choice]
         if failure and instance.resource:
-            self._session.start({"fault": "fail", "resource": instance.resource, "traceback": failure})
+            self._fail(instance.resource, failure)
+
+    def _fail(self, name: str, failure: str) -> None:
+        """Fail the resource. That prevents a pass until its code runs again."""
+        waits = self._waits[name]
+        self._session.prevent_pass(f"the application of {name} failed:\n{failure}", lambda: self._waits[name] > waits)
+        self._session.start({"fault": "fail", "resource": name, "traceback": failure})

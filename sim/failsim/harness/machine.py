@@ -13,6 +13,7 @@ from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, 
 from failsim import winreg
 from failsim.api import ScenarioOrPath
 from failsim.harness.applications import Application
+from failsim.harness.programs.program import Program
 from failsim.harness.session import SimulationError
 from failsim.harness.simulation import Simulation
 from failsim.history.events import OPERATOR
@@ -41,7 +42,7 @@ class ClusterMachine(RuleBasedStateMachine):
 
     cluster: ClassVar[ScenarioOrPath]
     """The cluster, as `Simulation` takes it."""
-    applications: ClassVar[Mapping[str, Application]] = {}
+    applications: ClassVar[Mapping[str, Application | Program]] = {}
     """The application of each resource."""
     editable: ClassVar[Iterable[str] | None] = None
     """The names of the values to edit. By default, every number and string in a checkpoint."""
@@ -158,13 +159,15 @@ def _quote(name: str) -> str:
 
 
 def _describe_problems(result: Run) -> Iterator[str]:
-    """Yield the lost updates, the errors of applications, and whatever was not analyzed."""
+    """Yield the lost updates, the unprotected state and the errors of applications, and whatever was not analyzed."""
     yield from (each.text for each in result.overwrites)
     for write in result.writes:
         # No application can prevent a fault between its write and the save.
         is_unavoidable = write.by != OPERATOR and write.cause is Cause.UNSAVED
         if write.fate in (Fate.LOST, Fate.STRANDED) and not is_unavoidable:
             yield "\n".join((f"Lost update: a change is {write.fate} ({write.cause}).", *write.why))
+        elif write.fate is Fate.UNPROTECTED and write.by != OPERATOR:
+            yield "\n".join((f"{write.by} keeps state outside its checkpoints.", *write.why))
     yield from (f"The application of {resource} failed:\n{text}" for resource, text in result.tracebacks)
     yield from result.monitor.end.problems if result.monitor.end else ()
     yield from result.undecided

@@ -4,9 +4,10 @@ import sys
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
+from typing import NoReturn
 
 from failsim.commands.arguments import find_name
-from failsim.commands.requests import DeleteValue, SetValue
+from failsim.commands.requests import DeleteKey, DeleteValue, SetValue
 from failsim.driver.execution.name_resolution import network_name_owners
 from failsim.driver.handlers.authors import read_cell
 from failsim.driver.handlers.node_registries import select_registry
@@ -50,8 +51,15 @@ class NodeProcess:
             raise to_error(Win32.BAD_NETPATH)
         return nodes[name]
 
+    def refuse(self, message: str, error: type[Exception] = SimulationError) -> NoReturn:
+        self.session.prevent_pass(message)
+        raise error(message) from None
+
     def mark(self) -> Mark:
-        self.session.check_thread()
+        try:
+            self.session.check_thread()
+        except SimulationError:  # a thread pool would hide it
+            self.refuse(f"{find_caller()}: winreg was called from another thread; run such code as a failsim.Program")
         if not self.session.world.cluster.nodes[self.node].system:
             raise SimulationError(f"{self.node} is down, so no code can run on it")
         return Mark(self.session, self.node, dict(self.session.boots), self.session.world.recorder.last)
@@ -119,6 +127,8 @@ class NodeProcess:
         # `reread`: the code has read this value since it last wrote it, and the value is still what it read.
         if isinstance(request, SetValue | DeleteValue) and cell(key, request.name) in self._seen:
             reread = self._seen.pop(cell(key, request.name)) == self._get_value(key, request.name)
+        elif isinstance(request, DeleteKey) and (tree := self.read(self.node, key)) is not None and tree.values:
+            reread = all(self._seen.get(cell(key, name)) == value for name, value in tree.values.items())
         error = self.session.request(
             self.node, request, application=self.application, label=self.label, location=location, reread=reread
         )

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import sys
+import warnings
 import weakref
-from collections.abc import Callable, Mapping, Sequence
-from contextlib import AbstractContextManager
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import AbstractContextManager, contextmanager
 from typing import Any
 
 from msgspec.structs import replace
@@ -54,6 +55,9 @@ REFUSED = {
     "cases": "use failsim.check_procedure() for all cases of a script",
 }
 """The keys of a scenario that a simulation does not take, and what replaces each."""
+
+SHORTEST_BARE_TIME = 10_000
+"""A smaller number of microseconds is probably meant in seconds."""
 
 
 class Simulation:
@@ -107,6 +111,7 @@ class Simulation:
         self._session.on_use = lambda: report_use(used) if (used := reference()) else None
         report_use(self)
         self._world = self._session.world
+        self._default_node: str | None = None
         self._service, self._seen = ServiceState(self._world.recorder.begin), 0
         self._applications = Applications(self._session, applications or {}, seed)
         self._applications.close_after(self)
@@ -154,11 +159,23 @@ class Simulation:
         )
 
     def on(self, node: str, *, label: str | None = None) -> AbstractContextManager[None]:
-        """Return a context in which `winreg` works on this node. `label` names the writes, instead of their lines."""
+        """Return a context in which `winreg`, child processes, `do` and `script` work on this node.
+
+        `label` names the writes of `winreg`, instead of their lines.
+        """
         self._session.check_idle()
         caller = sys._getframe(1)  # at the top level of a script or a notebook, every variable is global
         effects = RealEffects({} if caller.f_code.co_name == "<module>" else caller.f_globals)
-        return effects.watch(simulating(NodeProcess(self._session, self._session.find_node(node), label=label)))
+        return effects.watch(self._use_node(self._session.find_node(node), label))
+
+    @contextmanager
+    def _use_node(self, node: str, label: str | None) -> Iterator[None]:
+        outer, self._default_node = self._default_node, node
+        try:
+            with simulating(NodeProcess(self._session, node, label=label)):
+                yield
+        finally:
+            self._default_node = outer
 
     def advance(self, time: int | str) -> None:
         """Let time pass. Events at exactly the end of that time are included."""
@@ -180,6 +197,8 @@ class Simulation:
         self._session.is_closed = True
 
     def _deadline(self, time: int | str, name: str) -> int:
+        if isinstance(time, int) and 0 < time < SHORTEST_BARE_TIME:
+            warnings.warn(f"{name}={time} means {time} microseconds; for seconds, write '{time}s'", stacklevel=3)
         try:
             return self._world.now + to_microseconds(time, name)
         except ValueError as error:
@@ -191,6 +210,8 @@ class Simulation:
             raise SimulationError("a simulation runs each step once and at once; use advance() and a loop")
         if "outside" in step:
             raise SimulationError("a simulation has no computer outside the cluster; use 'on' with a node")
+        if all(step.get(key) is None for key in ("on", "app", "fault")):
+            step["on"] = self._default_node
         world, before = self._world, self._world.recorder.last
         index = self._session.start({key: each for key, each in step.items() if each is not None}, label)
         if not self._session.advance(self._deadline("1d", ""), lambda: not wait or index in world.done):
@@ -270,8 +291,9 @@ class Simulation:
     def result(self, expect: Mapping[str, Any] | None = None) -> Run:
         """Judge the history so far; the simulation can continue. `expect` is a scenario's `expect:` section.
 
-        By default, it fails if a change is lost or would be at a failover, or if an application overwrites it with the
-        earlier value. A change that only awaits its save is not lost.
+        By default, it fails if a change is lost or would be at a failover, or if an application overwrites it without
+        having read it. A change that only awaits its save is not lost. Whatever is expected, it fails after a refused
+        call or a failed `assert`, and while an error keeps an application down.
         """
         self._session.check_thread()
         world, monitor = self._world, self._session.monitor.copy()

@@ -1,4 +1,4 @@
-"""Finds the second kind of lost update: an application overwrites someone else's change with an earlier value.
+"""Finds the second kind of lost update: an application overwrites someone else's change that it has not read.
 
 The checkpoint works as designed, so the change's fate is `superseded`. Typically, a service reads its settings when it
 starts and saves them all when it stops.
@@ -6,7 +6,7 @@ starts and saves them all when it stops.
 Holds:    a write is not reported if the application has read the value since the change (`Command.reread`).
 """
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from failsim.history import events
@@ -45,29 +45,30 @@ def find_overwrites(history: Sequence[AnyEvent], commands: Mapping[int, events.C
             command = commands[event.command]
             before = ledger.place_of(event.node, event.key).value_at(event.key, event.value)
             made[event.write] = _Change(event, command.by, before)
-            if command.by != OPERATOR and not command.reread and (lost := _find_undone(made, event.write)):
-                yield Overwrite(event.write, lost.event.write, _describe(made[event.write], lost))
+            if command.by != OPERATOR and not command.reread and event.data != before:
+                replaced = _list_replaced(made, made[event.write])
+                if any(change.before != before for change in replaced):  # otherwise they changed nothing
+                    yield Overwrite(event.write, replaced[0].event.write, _describe(made[event.write], replaced))
         ledger.take(event)
 
 
-def _find_undone(made: Mapping[int, _Change], write: int) -> _Change | None:
-    """Return the change that this write replaces, if it restores a value from before others changed it."""
-    own = made[write]
-
-    def by_others(writes: Iterable[int]) -> list[_Change]:
-        return [made[number] for number in writes if number in made and made[number].by != own.by]
-
-    # Go back through the unbroken series of changes by others.
-    replaced = earlier = by_others(own.event.replaced)
-    while earlier:
-        if any(change.before == own.event.data for change in earlier):
-            return replaced[-1]
-        earlier = by_others({older for change in earlier for older in change.event.replaced})
-    return None
+def _list_replaced(made: Mapping[int, _Change], own: _Change) -> list[_Change]:
+    """Return the unbroken series of changes by others that this write replaces, latest first."""
+    series: dict[int, _Change] = {}
+    pending = list(own.event.replaced)
+    while pending:
+        number = pending.pop()
+        if number in made and number not in series and made[number].by != own.by:
+            series[number] = made[number]
+            pending += made[number].event.replaced
+    return list(series.values())
 
 
-def _describe(own: _Change, lost: _Change) -> str:
-    who = "an operator" if lost.by == OPERATOR else lost.by
-    name = own.event.value or "(default)"
-    now = "deletes it again" if own.event.data is None else f"writes the earlier value {own.event.data.show()} back"
+def _describe(own: _Change, replaced: list[_Change]) -> str:
+    who = "an operator" if replaced[0].by == OPERATOR else replaced[0].by
+    name, data = own.event.value or "(default)", own.event.data
+    if any(change.before == data for change in replaced):
+        now = "deletes it again" if data is None else f"writes the earlier value {data.show()} back"
+    else:
+        now = f"{'deletes' if data is None else 'overwrites'} it without having read the change"
     return f"Lost update: {who} changed {name}, and {own.by} {now}."

@@ -58,4 +58,5 @@ def _render(simulation: Simulation) -> str:
         terminal.show_writes([each for each in result.told if each.doubt or not each.survives], out)
         for line in describe_availability(result.availability) or ["No role had an outage."]:
             terminal.print_paragraph(out, line.lstrip(), indent=2 if line.startswith(" ") else 0, hang=2)
-    return "\n".join([terminal.format_subtitle(result), *timeline, "", captured.get()])
+    problems = result.monitor.end.problems if result.monitor.end else ()
+    return "\n".join([terminal.format_subtitle(result), *timeline, "", *problems, captured.get()])

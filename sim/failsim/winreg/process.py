@@ -16,7 +16,7 @@ from functools import cache
 from importlib import import_module
 from pathlib import Path
 from threading import RLock, get_ident
-from typing import Any, Protocol
+from typing import Any, NoReturn, Protocol
 
 from failsim.registry import KeyPath, KeyTree
 from failsim.scenario.loading.registry_calls import RegistryCall
@@ -37,6 +37,9 @@ class Process(Protocol):
 
     def connect(self, computer: str) -> str:
         """Return the node that has this name."""
+
+    def refuse(self, message: str, error: type[Exception]) -> NoReturn:
+        """Raise an error that prevents a pass, even if the code catches it."""
 
     def mark(self) -> Any:
         """Return a record of the present moment, for `check_handle`. Raise an exception if no code can run."""
@@ -143,7 +146,8 @@ def _add_guard() -> None:
 def _refuse_real_write(event: str, _arguments: object) -> None:
     if _running and event in _REAL_WRITES:
         # Not an OSError, which the user's code is likely to catch and ignore.
-        raise RuntimeError(
+        current_process().refuse(
             f"{event} would change this computer's real registry during a simulation; "
-            "import the code that calls it inside 'with failsim.winreg.installed():'"
+            "import the code that calls it inside 'with failsim.winreg.installed():'",
+            RuntimeError,
         )

@@ -22,6 +22,7 @@ from failsim.harness.programs.termination import Killed, Tracer
 
 _run_forever, _run_callback = asyncio.BaseEventLoop.run_forever, asyncio.Handle._run
 _initialize = asyncio.BaseEventLoop.__init__
+_gather, _wrap, _log_error = asyncio.gather, asyncio.wrap_future, asyncio.BaseEventLoop.default_exception_handler
 
 
 def _wait(process: ProgramProcess, poll: Callable[[], object], timeout: float | None) -> None:
@@ -64,18 +65,44 @@ else:
         raise NotImplementedError("add_signal_handler does not exist on Windows; use signal.signal")
 
 
+def _watch(process: ProgramProcess, future: Any) -> Any:
+    """Make the future's exception prevent a pass until the program retrieves it. A failed `assert` always does."""
+
+    def report(_: object) -> None:
+        if isinstance(error := future._exception, Exception):
+            process.session.prevent_pass(
+                f"a task of {process.name} failed:\n{format_traceback(error)}",
+                unless=lambda: not (future._log_traceback or isinstance(error, AssertionError)),
+            )
+
+    future.add_done_callback(report)
+    return future
+
+
+# These retrieve an exception only to pass it to another future.
+replaces(asyncio, "gather")(lambda process, *futures, **named: _watch(process, _gather(*futures, **named)))
+replaces(asyncio.futures, "wrap_future")(lambda process, future, **named: _watch(process, _wrap(future, **named)))
+
+
+@replaces(asyncio.BaseEventLoop, "default_exception_handler")
+def _report_unhandled(process: ProgramProcess, loop: asyncio.BaseEventLoop, context: dict[str, Any]) -> None:
+    """asyncio only logs the errors of callbacks, and those of the tasks that it cancels at the end."""
+    # The garbage collector reports a "future", which may belong to another simulation.
+    if process.outcome is None and "future" not in context and isinstance(error := context.get("exception"), Exception):
+        process.session.prevent_pass(f"a task of {process.name} failed:\n{format_traceback(error)}")
+    _log_error(loop, context)
+
+
 class _Task(asyncio.Task[Any]):
     """asyncio keeps tasks in sets, whose order would depend on memory addresses."""
 
     def __init__(self, process: ProgramProcess, loop: Any, code: Any, **keywords: Any) -> None:
         self._hash = process.random.getrandbits(32)
         super().__init__(code, loop=loop, **keywords)
+        _watch(process, self)
 
-        def report_assertion(task: Any) -> None:
-            if isinstance(task._exception, AssertionError):
-                process.session.prevent_pass(f"a task of {process.name} failed:\n{format_traceback(task.exception())}")
-
-        self.add_done_callback(report_assertion)
+    def cancel(self, msg: object = None) -> bool:
+        return not self.done() and super().cancel(msg)  # asyncio would count its exception as retrieved
 
     def __hash__(self) -> int:
         return self._hash

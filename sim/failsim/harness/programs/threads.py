@@ -130,16 +130,31 @@ def _hash_future(process: ProgramProcess, future: Future[object]) -> Any:
     return vars(future)["_hash"]
 
 
-_set_exception = Future.set_exception
+_set_exception, _get_exception, _get_result = Future.set_exception, Future.exception, Future.result
 
 
 @replaces(Future, "set_exception")
-def _report_assertion(process: ProgramProcess, future: Future[object], error: BaseException) -> None:
+def _report_exception(process: ProgramProcess, future: Future[object], error: BaseException) -> None:
     """A pool keeps an exception in a future, which the program may never read."""
     process.check_alive()
-    if isinstance(error, AssertionError):
-        process.session.prevent_pass(f"a thread of {process.name} failed:\n{format_traceback(error)}")
+    process.session.prevent_pass(
+        f"a thread of {process.name} failed:\n{format_traceback(error)}",
+        unless=lambda: "_is_retrieved" in vars(future) and not isinstance(error, AssertionError),
+    )
     _set_exception(future, error)
+
+
+@replaces(Future, "exception")
+def _retrieve_exception(_process: ProgramProcess, future: Future[object], timeout: float | None = None) -> object:
+    error = _get_exception(future, timeout)
+    vars(future)["_is_retrieved"] = True
+    return error
+
+
+@replaces(Future, "result")
+def _retrieve_result(process: ProgramProcess, future: Future[object], timeout: float | None = None) -> object:
+    _retrieve_exception(process, future, timeout)
+    return _get_result(future)
 
 
 def join_threads(process: ProgramProcess) -> None:
