@@ -177,3 +177,13 @@ def test_handlers_run_only_at_a_graceful_stop(is_crash, output, program, capsys)
 def test_an_immediate_exit_skips_all_cleanup(call, program):
     result = run(program(f"import atexit, os\natexit.register(print)\ntry: {call}\nfinally: print()"))
     assert (result.status, result.output) == (15, "")
+
+
+def test_output_through_a_new_wrapper_is_flushed_at_the_end(program):
+    text = """
+    import faulthandler, io, os, sys
+    faulthandler.enable()
+    sys.stdout = io.TextIOWrapper(sys.stdout.buffer, "utf-8")
+    print(os.path.expandvars("%ComputerName%"), end="")
+    """
+    assert run(program(text)).output == "NODE1"

@@ -10,6 +10,7 @@ import logging
 import os
 import signal
 import sys
+from contextlib import suppress
 from functools import partial
 from typing import Any
 
@@ -87,6 +88,9 @@ def run_exit_functions(process: ProgramProcess) -> None:
             pass
         except Exception as error:
             process.session.prevent_pass(f"an exit function of {process.name} failed:\n{format_traceback(error)}")
+    for stream in (sys.stdout, sys.stderr):
+        with suppress(AttributeError, ValueError):  # the program has removed or closed it
+            stream.flush()
 
 
 replaces(signal, "getsignal")(lambda process, number: process.local(_Handlers)[number])

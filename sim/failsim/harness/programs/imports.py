@@ -2,6 +2,7 @@
 
 The user's modules are the target's package and all that are not installed. Installed libraries are shared with the
 test, so their state outlives a crash, and one that is first imported by a program keeps the stand-ins that it imports.
+Likewise, a library that the test has imported keeps the real pywin32.
 """
 
 import sys

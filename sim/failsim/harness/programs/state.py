@@ -6,6 +6,7 @@ Environment:  Windows' usual variables, then the test's, then the program's. Nam
 Logging:      starts unconfigured, so pytest's `caplog` sees nothing.
 """
 
+import faulthandler
 import io
 import logging
 import os
@@ -85,7 +86,8 @@ def isolate(process: ProgramProcess) -> None:
     own.add(sys, argv=[], path=sys.path[:], meta_path=sys.meta_path[:], excepthook=sys.__excepthook__)
     own.add(sys, stdin=io.TextIOWrapper(io.BytesIO(), "utf-8"))
     for name in ("stdout", "stderr"):
-        own.add(sys, **{name: io.TextIOWrapper(_Output(process), "utf-8", newline="", write_through=True)})
+        stream = io.TextIOWrapper(_Output(process), "utf-8", newline="", write_through=True)
+        own.add(sys, **{name: stream, f"__{name}__": stream})
     own.add(threading, excepthook=threading.excepthook)
     own.add(warnings, filters=warnings.filters[:], showwarning=warnings.showwarning)
 
@@ -124,5 +126,6 @@ def _discard_handlers(manager: logging.Manager, handlers: list[Any]) -> None:
         vars(logger)["handlers"] = []
 
 
+replaces(faulthandler, "enable")(lambda *_, **__: None)  # the streams have no file descriptors
 replaces(os, "putenv", "unsetenv")(lambda *_: None)
 replaces(logging, "shutdown")(lambda *_: _shutdown(vars(logging)["_handlerList"]))

@@ -4,6 +4,7 @@ Paths keep the real system's rules. Modules such as `msvcrt` need a stand-in whe
 """
 
 import asyncio
+import ntpath
 import os
 import platform
 import signal
@@ -14,7 +15,7 @@ from types import FrameType, ModuleType, SimpleNamespace
 from typing import Any, NamedTuple
 
 from failsim.cluster.profile import GENERATIONS
-from failsim.harness.programs.patches import replace
+from failsim.harness.programs.patches import replace, replaces
 from failsim.harness.programs.process import current
 from failsim.harness.programs.real_effects import is_users
 from failsim.harness.pywin32.modules import get_process, refuse
@@ -112,6 +113,7 @@ add_windows_names(
     WindowsProactorEventLoopPolicy=lambda: None,
 )
 if sys.platform != "win32":
+    replaces(os.path, "expandvars")(lambda _, path: ntpath.expandvars(path))
     add_windows_names(signal, SIGBREAK=SIGBREAK, CTRL_C_EVENT=0, CTRL_BREAK_EVENT=1)
     add_windows_names(
         subprocess,
