@@ -14,6 +14,7 @@ from types import ModuleType
 from failsim.harness.programs.imports import Imports
 from failsim.harness.programs.process import ProgramProcess
 from failsim.harness.programs.state import isolate
+from failsim.harness.programs.windows import is_programs
 from failsim.harness.pywin32 import host_service
 from failsim.harness.pywin32.win32serviceutil import ServiceFramework
 
@@ -47,8 +48,8 @@ def run_main(process: ProgramProcess) -> None:
         exec(code, vars(main))
         host_service(process, vars(main))
     except ModuleNotFoundError as error:
-        frame = traceback.extract_tb(error.__traceback__)[-1]
-        where = target if frame.filename.startswith("<") else f"{frame.filename}:{frame.lineno}"
+        frames = traceback.walk_tb(error.__traceback__)
+        *_, where = target, *(f"{frame.f_code.co_filename}:{line}" for frame, line in frames if is_programs(frame))
         process.refuse(
             f"{where}: {error}; install it, add it to sys.path, or pass stand_ins={{{error.name!r}: Mock()}}"
         )
