@@ -186,6 +186,7 @@ PARTS = {
             printed("Start-up, runs and a disturbed check, compared with release 0.3.0", "benchmarks.speed"),
             printed("States per second, compared with other model checkers", "benchmarks.model_checkers"),
             printed("Simulation speed, compared with SimPy", "benchmarks.simulation"),
+            printed("Sleeps of a program, compared with a generator", "benchmarks.program_sleeps"),
             printed("Sweep speed on one processor and on all", "benchmarks.sweep"),
         ],
     ),

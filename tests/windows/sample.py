@@ -7,8 +7,8 @@ from zlib import crc32
 
 import pytest
 
-ALWAYS = ("tests/harness/test_contract.py", "tests/harness/test_winreg")
-"""These depend on the real `winreg`, so they are in every sample."""
+ALWAYS = "tests/harness/test_winreg_against_windows.py"
+"""In every sample. `.ci/windows` runs the other harness tests in a stage of their own."""
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
