@@ -91,6 +91,12 @@ def test_witness_is_reported_only_if_known_not_to_be_online(tmp_path, state, exp
     assert [line for line in list_assumptions(read_cluster(folder)) if "witness" in line] == expected
 
 
+def test_affinity_rules_are_named_if_there_are_several_roles(tmp_path):
+    groups = [*EXPORTS["groups"], {"Name": "Billing", "OwnerNode": "N1", **ROLE}]
+    scenario = failsim.import_cluster(export(tmp_path, {**EXPORTS, "groups": groups}))
+    assert any("Get-ClusterAffinityRule" in note.text for note in scenario.notes)
+
+
 def test_list_exported_as_its_type_name_is_unknown(tmp_path):
     role = {**EXPORTS["groups"][0], "AntiAffinityClassNames": "System.Collections.Specialized.StringCollection"}
     scenario = failsim.import_cluster(export(tmp_path, {**EXPORTS, "groups": [role]}, "csv"))

@@ -235,12 +235,23 @@ class ClusterPlan(Frozen, kw_only=True, dict=True):
 
     @cached_property
     def witness_network_name(self) -> str | None:
-        """The resource whose computer name is in the witness share's path, if one of the cluster's roles serves it."""
+        """The resource whose computer name or address is in the witness share's path, if a role serves the share."""
+        for name, resource in self.resources.items():
+            if self.witness_server in names_in(resource.properties, "Address"):
+                return name
         return next((name for computer, name in self.network_names.items() if self._serves_witness(computer)), None)
 
+    @cached_property
+    def witness_server(self) -> str:
+        """The server in the witness share's path, or "". A collected cluster names the resource that has the path."""
+        path = self.quorum.witness
+        if path in self.resources:
+            path = "".join(names_in(self.resources[path].properties, "SharePath"))
+        return path.split("\\")[2] if path.startswith("\\\\") else ""
+
     def _serves_witness(self, computer: str) -> bool:
-        host = re.escape(computer.partition(".")[0])
-        return bool(re.match(rf"\\\\{host}[.\\]", self.quorum.witness, re.IGNORECASE))
+        host = computer.partition(".")[0].lower()
+        return bool(host) and host == self.witness_server.partition(".")[0].lower()
 
     @cached_property
     def fault_domains(self) -> dict[str, str]:

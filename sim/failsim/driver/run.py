@@ -22,7 +22,7 @@ from failsim.driver.execution.failure_rates import FailRepeatedly
 from failsim.driver.execution.operator import start_operator
 from failsim.driver.execution.scripts import RunScript
 from failsim.driver.execution.steps import AwaitStep, RunStep
-from failsim.driver.handlers import database_disk, membership, polls
+from failsim.driver.handlers import database_disk, forced_quorum, membership, polls
 from failsim.driver.interpreter import INTERPRETER
 from failsim.driver.lossy_heartbeats import PAUSE, skip_harmless_heartbeats
 from failsim.driver.quiescence import find_unnoticed_fault, is_quiescent
@@ -214,6 +214,8 @@ class ActiveRun:
         world, end = self.world, self.ends_at()
         unfinished = list_unfinished(world, self.scenario.steps)
         audit_run(world)
+        for lost in forced_quorum.list_lost_images(world):
+            world.recorder.emit(events.ImageDamaged, end, None, (), lost)
 
         if self.scenario.applications and not world.choices.taken.items() <= self.scenario.choices.items():
             why, remedy = self.scenario.recording_note, "test other timings with failsim.Simulation"

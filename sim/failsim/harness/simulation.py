@@ -7,6 +7,7 @@ import warnings
 import weakref
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager
+from itertools import count
 from typing import Any
 
 from msgspec.structs import replace
@@ -14,6 +15,7 @@ from msgspec.structs import replace
 from failsim.api import ScenarioOrPath, as_scenario, run
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.profile import Profile
+from failsim.driver.handlers.forced_quorum import list_lost_images
 from failsim.driver.run import list_unfinished
 from failsim.explore.repair.adviser import Adviser
 from failsim.explore.runs.alternatives import judge_run
@@ -302,12 +304,14 @@ class Simulation:
             monitor.begin = replace(monitor.begin, expect=expected)
             monitor.is_disturbed = expected.accepts_rejections
 
-        # Only the copy of the monitor gets the `End` event, so that the real run can continue.
+        # Only the copy of the monitor gets the final events, so that the real run can continue.
         unfinished, problems = list_unfinished(world, world.steps), self._session.list_problems()
-        end = events.End(
-            id=world.recorder.last + 1, at=world.now, reason="until", unfinished=unfinished, problems=problems
-        )
-        history = (monitor.begin, *world.recorder.after(1), monitor.take(end))
+        ids = count(world.recorder.last + 1)
+        lost = [
+            monitor.take(events.ImageDamaged(id=next(ids), at=world.now, **each)) for each in list_lost_images(world)
+        ]
+        end = events.End(id=next(ids), at=world.now, reason="until", unfinished=unfinished, problems=problems)
+        history = (monitor.begin, *world.recorder.after(1), *lost, monitor.take(end))
 
         # Tokens, fixes and assumed checkpoints need more runs. They repeat the record, not the user's code.
         taken, policy = dict(world.choices.taken), self._session.scenario.cluster.policy

@@ -149,6 +149,12 @@ def list_assumptions(cluster: Cluster) -> Iterator[str]:
     if down := [node.name for node in cluster.nodes if node.state not in ("", "Up")]:
         yield f"These nodes were not up when collected, but are simulated as up: {', '.join(down)}."
 
+    if _has_release(cluster, SERVER_2016) and len(cluster.groups) > 1:
+        yield (
+            "Affinity rules and group sets are not collected or simulated, but can keep a role from starting. "
+            "Check for them with Get-ClusterAffinityRule and Get-ClusterGroupSet."
+        )
+
     has_alternatives = any(len(names) > 1 for resource in cluster.resources for names in resource.requires or ())
     if has_alternatives and not cluster.sites:
         yield "All nodes are assumed to be in one subnet. If they are not, add 'sites' and 'site_aware: false'."

@@ -269,6 +269,8 @@ def _accident(reading: HistoryIndex, record: WriteRecord, resource: str, cause: 
             failed = record.failed or record.unread[resource]
             yield f"At {format_clock(failed.at)}, the save failed with {failed.error.name} ({failed.error.number})."
             yield from _name_faults(reading, failed)
+        case Cause.CHECKPOINT_DAMAGED if record.damaged and not record.damaged.because:  # found at the end of the run
+            yield "Every node that had the latest checkpoint then lost its disk."
         case Cause.CHECKPOINT_DAMAGED:
             damage = record.damaged
             assert isinstance(damage, ImageDamaged)

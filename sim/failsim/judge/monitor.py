@@ -16,6 +16,7 @@ Holds:    event times are never read, so they may be symbolic.
           Only events that an explanation mentions are kept (`failsim.judge.write_record`).
 """
 
+from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from operator import attrgetter
 from typing import Any, Self
@@ -34,7 +35,7 @@ from failsim.judge import write_record
 from failsim.judge.anomalies import AnomalyState
 from failsim.judge.fate_database import UP, is_local
 from failsim.judge.rule_ids import entry_rule_id
-from failsim.judge.warnings import WriteWarning, find_write_warning
+from failsim.judge.warnings import NameIndex, WriteWarning, find_write_warning
 from failsim.judge.write_record import OFFLINE, QUORUM, LocalState, WriteRecord, get_written_data
 from failsim.registry import KeyPath, Win32, physical
 
@@ -68,7 +69,7 @@ class Monitor(Ledger):
     `excused`: the rejected commands that are not failures.
     """
 
-    SHARED = Ledger.SHARED | {"resources", "around", "listed"}
+    SHARED = Ledger.SHARED | {"resources", "around", "listed", "_names"}
 
     def __init__(self, begin: events.Begin) -> None:
         super().__init__(begin)
@@ -112,6 +113,7 @@ class Monitor(Ledger):
         self._open: set[int] = set()  # the writes whose cause can still change
         self._followed: set[tuple[int, str]] = set()  # the writes and resources that `_secure_saved` has visited
         self._covering: dict[tuple[str, ...], tuple[Checkpoint, ...]] = {}  # a cache for `covering`
+        self._names: defaultdict[object, NameIndex] = defaultdict(NameIndex)  # by node and key
 
     @property
     def courses(self) -> dict[int, WriteRecord]:
@@ -250,7 +252,7 @@ class Monitor(Ledger):
 
     def _warn(self, event: events.Write) -> None:
         is_made = not event.rejected and self.commands[event.command].by == events.OPERATOR
-        if is_made and (warning := find_write_warning(self, event)) is not None:
+        if is_made and (warning := find_write_warning(self, event, self._names[event.node, event.key])):
             self.warnings[event.write] = warning
 
     def _take_write(self, event: events.Write) -> events.Write:

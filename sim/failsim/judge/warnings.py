@@ -42,7 +42,7 @@ def find_write_warnings(history: Sequence[AnyEvent]) -> dict[int, WriteWarning]:
     assert isinstance(begin, Begin)
     operators = {event.id for event in history if _is_by_operator(event)}
     ledger, warnings = Ledger(begin), {}
-    indexes: defaultdict[tuple[str | None, KeyPath], _NameIndex] = defaultdict(_NameIndex)
+    indexes: defaultdict[tuple[str | None, KeyPath], NameIndex] = defaultdict(NameIndex)
     for event in history[1:]:
         if isinstance(event, events.Write) and event.command in operators and not event.rejected:
             warning = find_write_warning(ledger, event, indexes[event.node, event.key])
@@ -131,8 +131,11 @@ def _is_by_operator(event: AnyEvent) -> bool:
     return isinstance(event, events.Command) and event.by == events.OPERATOR
 
 
-class _NameIndex:
-    """The names of a key's values, indexed so that a typo is found without comparing it with each of them."""
+class NameIndex:
+    """The names of a key's values, indexed so that a typo is found without comparing it with each of them.
+
+    It is only a cache, which `near` updates from any values, so the copies of a monitor can share it.
+    """
 
     def __init__(self) -> None:
         self._indexed: NameMap[Value] = NameMap()
@@ -156,7 +159,7 @@ def _shortenings(name: str) -> set[int]:
     return {hash(low[:at] + low[at + 1 :]) for at in range(len(low) + 1)}
 
 
-def find_write_warning(ledger: Ledger, event: events.Write, index: _NameIndex | None = None) -> WriteWarning | None:
+def find_write_warning(ledger: Ledger, event: events.Write, index: NameIndex | None = None) -> WriteWarning | None:
     """Return the warning for a write that the ledger has not processed yet."""
     if event.change is not Change.SET or event.value is None or event.key.folded[:1] == (DATABASE,):
         return None

@@ -222,6 +222,13 @@ def list_notes(origin: Origin, plan: ClusterPlan) -> Iterator[ScenarioNote]:
     if stated & {"fault: hang", "fault: freeze"}:
         yield from _list_health_notes(plan)
 
+    if stated & _SILENT_FAULTS and plan.witness_server and not plan.witness_host:
+        text = (
+            f"Assumed: the witness's server, {plan.witness_server}, is outside the cluster. If that is an alias or "
+            "address of a node, use the node's name instead."
+        )
+        yield ScenarioNote(ASSUMED_SETTING, "quorum.witness", 0, text)
+
     if _may_witness_return(stated, plan):
         text = (
             "Assumed: a failed witness that is reachable again gives its vote as soon as quorum needs it. A real "

@@ -46,7 +46,7 @@ from failsim.history import events
 from failsim.history.account import WRONG_KEY, Entry, Location, Status
 from failsim.history.events import OPERATOR
 from failsim.history.notes import IGNORED_SETTING
-from failsim.registry import KeyPath, KeyTree, Registry, Win32, Win32Error, physical
+from failsim.registry import EMPTY, ChangeKind, KeyPath, KeyTree, Registry, Win32, Win32Error, diff, physical
 from failsim.registry.registry import check_value
 from failsim.registry.unknown_text import show_unknown
 from failsim.registry.unlisted import is_stand_in
@@ -178,7 +178,8 @@ def resolve_outcome(world: World, node: str, act: Do | App, command: Command) ->
         outcome = compute_case_outcome(world, node, replace(command, request=request), root, file, root_of_target)
     if outcome.copied:
         stale = _list_stale_values(world, *outcome.copied)
-        outcome = replace(outcome, edits=tuple(dict.fromkeys((*outcome.edits, *stale))))
+        deleted = _list_stale_deletions(world, *outcome.restored) if outcome.restored else ()
+        outcome = replace(outcome, edits=tuple(dict.fromkeys((*outcome.edits, *stale, *deleted))))
     if world.bystanders is not None:
         keys_read = [KeyPath(())] if isinstance(request, ImportFile) else [named.key for named in list_targets(request)]
         for key in keys_read:
@@ -216,6 +217,16 @@ def _list_stale_values(world: World, key: KeyPath, tree: KeyTree) -> Iterator[Ed
         for name, value in subtree.values.items():
             if any(ledger.nodes[owner].value_at(path, name) != value for owner in owners):
                 yield Edit(events.Change.SET, path, name, value)
+
+
+def _list_stale_deletions(world: World, key: KeyPath, tree: KeyTree) -> Iterator[Edit]:
+    """Yield a deletion for each checkpointed key or value that the owner node has and the restored tree lacks."""
+    ledger = world.recorder.ledger
+    for resource, root in ledger.newest:
+        for change in diff(ledger.nodes[get_resource_owner(world, resource)].tree.at(key) or EMPTY, tree):
+            path = KeyPath((*key.names, *change.path))
+            if change.kind is ChangeKind.DELETED and physical(root).covers(path):
+                yield Edit(events.Change.DELETE, path, change.name)
 
 
 def _root_with_database(world: World, node: str) -> KeyTree:

@@ -6,6 +6,9 @@ Facts:    173, 203, 229.
 Limit:    only one cluster is simulated. The nodes of a second one keep their processes, and change nothing.
 """
 
+from collections.abc import Iterator
+from typing import Any
+
 from msgspec.structs import replace
 
 from failsim.cluster import database, effects, state
@@ -66,6 +69,23 @@ def _has_lost_images(world: World, forming: tuple[str, ...]) -> bool:
         all(outdated.get((node, checkpoint)) not in (None, world.disk.newest(checkpoint)) for node in forming)
         for _, checkpoint in outdated
     )
+
+
+def list_lost_images(world: World) -> Iterator[dict[str, Any]]:
+    """Yield the fields of an `ImageDamaged` event for each newest image that no disk has at the end of a run.
+
+    The previous image counts if a node still has it. Older ones are not tracked, so their writes count as lost.
+    """
+    quorum, outdated, ledger = world.plan.quorum, world.database.outdated_images, world.recorder.ledger
+    if quorum.has_witness and not quorum.model.is_share:
+        return
+    for checkpoint in dict.fromkeys(checkpoint for _, checkpoint in outdated):
+        resource, key = place = checkpoint.resource, checkpoint.key
+        newest, previous = ledger.newest.get(place), ledger.previous.get(place)
+        copies = [outdated.get((node, checkpoint)) for node in world.plan.nodes]
+        if newest and None not in copies and newest.tree not in copies:
+            left = previous.version if previous and previous.tree in copies else None
+            yield {"resource": resource, "key": key, "version": newest.version, "left": left}
 
 
 def _with_newest_votes(cluster: ClusterState, node: str) -> ClusterState:
