@@ -31,7 +31,7 @@ def main():
 async def serve():
     await asyncio.sleep(1)
     main()
-if __name__ == "__main__":
+if __name__ == '__main__':
     main()
 """
 SERVICE = """
