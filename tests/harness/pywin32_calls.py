@@ -41,6 +41,9 @@ for function in ("RegEnumKey", "RegEnumValue"):
 for function in ("RegQueryValue", "RegQueryValueEx", "RegDeleteValue", "RegDeleteKey", "RegDeleteTree"):
     show(function, key, "missing")
 show("RegDeleteKey", key, "a")
+print(type(api.RegEnumKeyEx(key)), [(*each[:3], len(each)) for each in api.RegEnumKeyEx(key)])
+for subkey in ("a", r"a\b", r"a\b"):
+    show("RegDeleteKeyEx", key, subkey, con.KEY_WOW64_64KEY)
 show("RegSetValueEx", api.RegOpenKeyEx(ROOT, PATH), "v", 0, con.REG_SZ, "")
 
 auto, manual = event.CreateEvent(None, 0, 0, None), event.CreateEvent(None, 1, 1, None)

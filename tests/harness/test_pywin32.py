@@ -74,10 +74,11 @@ def test_a_service_ends_when_it_reports_that_it_has_stopped(program):
     [
         ("SetEvent(self.stop)", "1 / 0", "ZeroDivisionError"),
         ('log("stop")', "1 / 0", "ZeroDivisionError"),
+        ("super().__init__(args)", "pass", "no attribute 'ssh'"),
         ("SvcStop", "SvcHalt", "does not accept a stop"),
     ],
 )
-def test_a_failed_stop_prevents_a_pass(program, old, new, reason):
+def test_a_failed_start_or_stop_prevents_a_pass(program, old, new, reason):
     assert reason in str(move(program(SERVICE.replace(old, new))).result().reasons)
 
 
@@ -92,7 +93,7 @@ def test_a_mutex_is_shared_on_its_node_and_abandoned_by_a_stop(program):
     sim = start(program(SERVICE + "mutex = CreateMutex(None, 1, 'Orders')"))
     text = IMPORTS + "mutex = CreateMutex(None, 0, 'Orders'); log(WaitForSingleObject(mutex, 10))\n"
     sim.run(program(text, name="other.py"), on="NODE2")
-    text += "win32serviceutil.StopService('Orders'); log(WaitForSingleObject(mutex, 10))"
+    text += "win32serviceutil.StopService('Orders'); log(WaitForSingleObject(mutex, 2000))"
     sim.run(program(text, name="tool.py"), on="NODE1")
     assert read_log(sim).startswith("NODE1 258 stop 128")
     assert read_log(sim, "NODE2") == "0"
@@ -140,3 +141,71 @@ def test_a_caught_refusal_prevents_a_pass(program, code, name):
 def test_a_stand_in_replaces_an_unknown_name(program):
     text = SERVICE + "log(win32api.GetUserName())"
     assert read_log(start(program(text, stand_ins={"win32api.GetUserName": lambda: "me"}))) == "me NODE1"
+
+
+STARTING = (
+    SERVICE
+    + """
+    def SvcRun(self):
+        self.ReportServiceStatus(win32service.SERVICE_START_PENDING)
+        win32api.Sleep({})
+        super().SvcRun()
+"""
+)
+
+
+def test_a_service_that_never_starts_prevents_a_pass(program):
+    application = program(STARTING.format("INFINITE"))
+    running, closed, stopped = (start(application) for _ in range(3))
+    closed.close()
+    stopped.do("Stop-ClusterResource Orders")
+    for sim in (running, closed, stopped):
+        assert "has not reported SERVICE_RUNNING" in str(sim.result().reasons)
+
+
+def test_a_slow_start_may_be_interrupted(program):
+    application = program(STARTING.format(5000))
+    moved, crashed = move(application), start(application)
+    crashed.fault("fail", resource="Orders")
+    for sim in (moved, crashed):
+        sim.advance("2m")
+        assert sim.result().reasons == ()
+
+
+def test_a_service_can_send_itself_other_controls(program):
+    text = """
+    def SvcOther(self, control):
+        log(control)
+    def SvcRun(self):
+        assert self.ssh
+        self.ServiceCtrlHandler(128), self.ServiceCtrlHandler(win32service.SERVICE_CONTROL_INTERROGATE)
+        self.SvcDoRun()
+"""
+    assert read_log(move(program(SERVICE + text)), "NODE2") == "128 NODE1 stop 128 NODE2"
+
+
+WAIT = "WaitForServiceStatus('Orders', 1, 30)"
+
+
+@pytest.mark.parametrize(
+    ("code", "expected"),
+    [
+        ("log(QueryServiceStatus('Orders')[1])", "3 stop"),
+        (f"{WAIT}; log('edit')", "stop edit"),
+        ("StartService('Orders')", "1056 stop"),
+        ("StopService('Orders')", "1061 stop"),
+        (f"{WAIT}; StopService('Orders')", "stop 1062"),
+        (f"{WAIT}; StartService('Orders'); log(QueryServiceStatus('Orders')[1])", "stop NODE1 2"),
+    ],
+)
+def test_service_control_returns_before_it_is_complete(program, code, expected):
+    sim = start(program(SERVICE))
+    text = f"from win32serviceutil import *\nStopService('Orders')\ntry: {code}\nexcept error as e: log(e.winerror)"
+    sim.run(program(IMPORTS + text, name="tool.py"), on="NODE1")
+    assert sim.registry("NODE1")[KEY]["Log"] == f"NODE1 {expected} "
+
+
+def test_a_direct_stop_that_is_cut_short_prevents_a_pass(program):
+    sim = start(program(SERVICE.replace('log("stop")', 'win32api.Sleep(100); log("stop")')))
+    sim.do("Restart-Service Orders", on="NODE1")
+    assert "needs time to stop" in str(sim.result().reasons)

@@ -8,7 +8,7 @@ started or ended, and resumes each `_Instance` that is due. A stop is different,
 the driver calls `_begin_stop`, the code gets `Stopping`, and `_end` tells the driver how long the stop took.
 
 Assumed:  a service that is stopped or started directly (`Stop-Service`) gets no time to stop, and runs its code only
-          on the owner node.
+          on the owner node. A program that needs that time prevents a pass, because its last writes are missing.
 Units:    microseconds.
 """
 
@@ -286,6 +286,11 @@ class Applications:
         else:
             self._waits[instance.resource] += 1
             if instance.exit is not None:
+                if isinstance(instance.code, ProgramCode):
+                    self._session.prevent_pass(
+                        f"the application of {instance.resource} needs time to stop, which is not simulated when its "
+                        "service is stopped directly; use Stop-ClusterResource"
+                    )
                 self._end(instance)
 
     def _end(self, instance: _Instance, failure: str = "") -> None:

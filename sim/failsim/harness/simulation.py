@@ -195,8 +195,8 @@ class Simulation:
     def close(self) -> None:
         """End all applications; results stay available. Needed only if a stand-in refers to the simulation."""
         self._session.check_thread()
-        self._applications.close()
         self._session.is_closed = True
+        self._applications.close()
 
     def _deadline(self, time: int | str, name: str) -> int:
         if isinstance(time, int) and 0 < time < SHORTEST_BARE_TIME:

@@ -1,14 +1,15 @@
 """Runs a service: `SvcRun` in a thread of its own, and controls in another, until it reports that it has stopped.
 
 Assumed:  the cluster stops its services before their node shuts down, so they get `SvcStop` and not `SvcShutdown`.
-Limits:   the resource comes online after its usual time, whatever status the service reports.
+Limits:   the resource comes online after its usual time, whatever status the service reports. A start that is still
+          pending therefore prevents a pass, and a stop waits for it.
 """
 
 from typing import Any
 
 from failsim.harness.pywin32.modules import get_process
 
-STOPPED, STOP_PENDING, RUNNING = 1, 3, 4
+STOPPED, START_PENDING, STOP_PENDING, RUNNING = 1, 2, 3, 4
 CONTROL_STOP = ACCEPT_STOP = 1
 
 
@@ -16,7 +17,8 @@ class Host:
     """The service of a process. `prepared`: the class for `StartServiceCtrlDispatcher`."""
 
     prepared: Any = None
-    is_started = is_stopped = _is_handling = False
+    state = 0  # as last reported, or 0 before the start
+    _is_handling = False
     _service: Any = None
 
     def run(self, service_class: Any, *arguments: str) -> None:
@@ -31,19 +33,29 @@ class Host:
             except BaseException as failure:
                 process.check_alive()
                 process.exit(failure)  # the program's start-up code cannot catch it
-            self.is_stopped = True
+            self.state = STOPPED
 
         def stop() -> None:
-            process.wait(lambda: self._service, None)
+            self._is_handling = True
+            process.wait(lambda: self._service and self.state != START_PENDING, None)
             if not self._service.GetAcceptedControls() & ACCEPT_STOP:
                 process.session.prevent_pass(f"{process.name} does not accept a stop; give its class a SvcStop method")
                 return
-            self._is_handling = True
             try:
                 self._service.ServiceCtrlHandlerEx(CONTROL_STOP, 0, None)
             finally:
                 self._is_handling = False
 
-        self.is_started, process.on_stop = True, stop
+        def end() -> None:
+            self._service = self.prepared = None
+            if not (self._is_handling or process.session.is_closed):  # a crash may interrupt a start
+                self.state = STOPPED
+
+        self.state, process.on_stop = START_PENDING, stop
+        process.at_exit(end)
+        process.session.prevent_pass(
+            f"{process.name} has not reported SERVICE_RUNNING on {process.node}; if it starts slowly, advance the time",
+            unless=lambda: self.state != START_PENDING,
+        )
         process.spawn(serve)
-        process.wait(lambda: self.is_stopped and not self._is_handling, None)
+        process.wait(lambda: self.state == STOPPED and not self._is_handling, None)

@@ -5,6 +5,7 @@ Limits:   `RegNotifyChangeKeyValue` compares contents, so it misses a change tha
 # ruff: noqa: N802, N803 - the names are those of pywin32
 
 from collections.abc import Callable
+from datetime import UTC, datetime
 from functools import partial
 from itertools import takewhile
 from typing import Any
@@ -85,6 +86,20 @@ def RegCreateKeyEx(Key: Handle, SubKey: str, samDesired: int, *options: object, 
 
 
 @_translate
+def RegEnumKeyEx(key: Handle) -> tuple[object, ...]:
+    """The last write time is 0, as in `winreg`."""
+    names = (winreg.EnumKey(key, index) for index in range(winreg.QueryInfoKey(key)[0]))
+    return tuple((name, 0, "", datetime(1601, 1, 1, tzinfo=UTC)) for name in names)
+
+
+@_translate
+def RegDeleteKeyEx(Key: Handle, SubKey: str, samDesired: int = 0, Transaction: object = None) -> None:
+    if Transaction:
+        refuse("win32api.RegDeleteKeyEx", " with a transaction")
+    winreg.DeleteKeyEx(Key, SubKey, samDesired)
+
+
+@_translate
 def RegDeleteTree(Key: Handle, SubKey: str | None) -> None:
     key = winreg.OpenKey(Key, SubKey, 0, winreg.KEY_ALL_ACCESS) if SubKey else Key
     tree = resolve(key).read()
@@ -152,6 +167,6 @@ class _ConsoleHandlers(list[Callable[[int], object]]):
 def SetConsoleCtrlHandler(handler: Callable[[int], object] | None, add: int = 1) -> None:
     if handler is None:
         refuse("win32api.SetConsoleCtrlHandler", " without a handler")
-    if not get_process().local(hosting.Host).is_started:  # a service gets no Ctrl+C
+    if not get_process().local(hosting.Host).state:  # a service gets no Ctrl+C
         handlers = get_process().local(_ConsoleHandlers)
         (handlers.append if add else handlers.remove)(handler)

@@ -1,22 +1,44 @@
 """Queries, starts and stops services by running `sc` on the node, so a stand-in for `sc.exe` applies.
 
-Limits:   a start or stop returns when it is complete. Only the state in a status is simulated.
+Assumed:  a start or stop is pending for a second after the call returns. The service starts at the beginning of that
+          second, and stops at its end, so a tool that does not wait edits the registry while the service runs.
+Limits:   only the caller sees a pending state. Only the state in a status is simulated.
 """
 # ruff: noqa: N802 - the names are those of pywin32
 
 import re
 import subprocess
+from threading import Thread
 
-from failsim.harness.pywin32.errors import make_error
-from failsim.harness.pywin32.hosting import ACCEPT_STOP, CONTROL_STOP, RUNNING
-from failsim.harness.pywin32.modules import refuse
+from failsim.harness.pywin32.errors import error, make_error
+from failsim.harness.pywin32.hosting import ACCEPT_STOP, CONTROL_STOP, RUNNING, START_PENDING, STOP_PENDING, STOPPED
+from failsim.harness.pywin32.modules import get_process, refuse
+from failsim.registry import Win32
 
 _OWN_PROCESS = 0x10
+
+
+class _PendingStates(dict[tuple[str, str], int]):
+    """By node and service."""
 
 
 class _Handle:
     def __init__(self, machine: str | None, name: str = "") -> None:
         self.machine, self.name = machine, name
+        self.key = (machine or get_process().node).lstrip("\\").lower(), name.lower()
+
+    def begin(self, state: int) -> None:
+        process = get_process()
+        pending = process.local(_PendingStates)
+        pending[self.key] = state
+
+        def complete() -> None:
+            process.wait(None, 1)
+            if state == STOP_PENDING:
+                self.run("stop", "ControlService")
+            pending.pop(self.key, None)
+
+        process.spawn(complete, Thread(daemon=False))  # the end of a tool must not cancel it
 
     def run(self, verb: str, function: str) -> str:
         server = ["\\\\" + self.machine.lstrip("\\")] if self.machine else []
@@ -46,7 +68,7 @@ def QueryServiceStatus(service: _Handle) -> tuple[int, ...]:
     found = re.search(r"STATE\s*: (\d)", service.run("query", "QueryServiceStatus"))
     if not found:
         refuse("sc.exe", f" for the service {service.name}, which is not in the cluster")
-    state = int(found[1])
+    state = get_process().local(_PendingStates).get(service.key, int(found[1]))
     return _OWN_PROCESS, state, ACCEPT_STOP if state == RUNNING else 0, 0, 0, 0, 0
 
 
@@ -54,10 +76,16 @@ def StartService(service: _Handle, arguments: object) -> None:
     if arguments:
         refuse("win32service.StartService", " with arguments")
     service.run("start", "StartService")
+    service.begin(START_PENDING)
 
 
 def ControlService(service: _Handle, control: int) -> tuple[int, ...]:
     if control != CONTROL_STOP:
         refuse("win32service.ControlService", f" for control {control}")
-    service.run("stop", "ControlService")
+    state = QueryServiceStatus(service)[1]
+    if state == STOPPED:
+        raise make_error(Win32.SERVICE_NOT_ACTIVE, "ControlService")
+    if state in (START_PENDING, STOP_PENDING):
+        raise error(1061, "ControlService", "The service cannot accept control messages at this time.")
+    service.begin(STOP_PENDING)
     return QueryServiceStatus(service)

@@ -16,7 +16,7 @@ from failsim.harness.pywin32.errors import error, make_error
 from failsim.harness.pywin32.modules import call, get_process
 from failsim.registry import Win32
 
-_HANDLERS = {1: "SvcStop", 2: "SvcPause", 3: "SvcContinue", 5: "SvcShutdown"}
+_HANDLERS = {1: "SvcStop", 2: "SvcPause", 3: "SvcContinue", 4: "SvcInterrogate", 5: "SvcShutdown"}
 _ACCEPTED = {"SvcStop": 1, "SvcPause": 2, "SvcShutdown": 4}
 _COMMANDS = {
     "start": "StartService",
@@ -32,16 +32,30 @@ class ServiceFramework:
     _svc_deps_ = _svc_description_ = _exe_name_ = _exe_args_ = None
 
     def __init__(self, args: Sequence[str]) -> None:
-        pass
+        self.ssh, self.checkPoint = get_process().local(hosting.Host), 0
 
     def GetAcceptedControls(self) -> int:
         return sum(flag for name, flag in _ACCEPTED.items() if hasattr(self, name))
 
     def ReportServiceStatus(self, serviceStatus: int, *details: int, **named: int) -> None:
-        get_process().local(hosting.Host).is_stopped |= serviceStatus == hosting.STOPPED
+        if self.ssh and self.ssh.state != hosting.STOPPED:
+            self.ssh.state = serviceStatus
+
+    def ServiceCtrlHandler(self, control: int) -> object:
+        return self.ServiceCtrlHandlerEx(control, 0, None)
 
     def ServiceCtrlHandlerEx(self, control: int, event_type: int, data: object) -> object:
-        return getattr(self, _HANDLERS[control])()
+        name = _HANDLERS.get(control)
+        return getattr(self, name)() if name else self.SvcOtherEx(control, event_type, data)
+
+    def SvcOtherEx(self, control: int, event_type: int, data: object) -> object:
+        return self.SvcOther(control)
+
+    def SvcOther(self, control: int) -> Any:
+        """Other controls are ignored."""
+
+    def SvcInterrogate(self) -> None:
+        self.ReportServiceStatus(hosting.RUNNING)
 
     def SvcRun(self: Any) -> None:
         self.ReportServiceStatus(hosting.RUNNING)
@@ -54,7 +68,7 @@ def host_service(process: ProgramProcess, namespace: Mapping[str, object]) -> No
     classes = {each for each in namespace.values() if isinstance(each, type) and ServiceFramework in each.__mro__[1:]}
     leaves = classes.difference(*(each.__mro__[1:] for each in classes))
     host = process.local(hosting.Host)
-    if leaves and process.resource and not host.is_started:
+    if leaves and process.resource and not host.state:
         if len(leaves) > 1:
             process.refuse(f"{process.program.target} has several service classes; name one, as in 'module:Class'")
         host.run(leaves.pop(), *process.program.arguments)
@@ -128,6 +142,7 @@ def StopService(serviceName: str, machine: str | None = None) -> Any:
 def RestartService(serviceName: str, args: object = None, waitSeconds: int = 30, machine: str | None = None) -> None:
     if QueryServiceStatus(serviceName, machine)[1] != hosting.STOPPED:
         StopService(serviceName, machine)
+        WaitForServiceStatus(serviceName, hosting.STOPPED, waitSeconds, machine)
     StartService(serviceName, args, machine)
 
 
