@@ -85,6 +85,8 @@ asyncio.run(main())
         ("os.execv('orders-tool', ['x'])", "os.exec"),
         ("os.startfile('orders-tool')", "os.startfile"),
         ("import multiprocessing; multiprocessing.Process(target=int).start()", "multiprocessing"),
+        ("ctypes.cdll.advapi32.RegCloseKey(0)", "through ctypes"),
+        ("ctypes.oledll.advapi32.RegCloseKey(0)", "advapi32.RegCloseKey"),
         ("ctypes.WinDLL('advapi32.dll').RegCloseKey(0)", "ctypes.windll.advapi32.RegCloseKey"),
         ("with socket.socket() as server: server.bind(('127.0.0.1', 0))", "network access"),
     ],

@@ -1,6 +1,8 @@
 """Services and tools that use pywin32."""
 
+import sys
 from pathlib import Path
+from types import ModuleType
 
 import pytest
 
@@ -148,14 +150,14 @@ STARTING = (
     + """
     def SvcRun(self):
         self.ReportServiceStatus(win32service.SERVICE_START_PENDING)
-        win32api.Sleep({})
+        win32api.Sleep(INFINITE)
         super().SvcRun()
 """
 )
 
 
 def test_a_service_that_never_starts_prevents_a_pass(program):
-    application = program(STARTING.format("INFINITE"))
+    application = program(STARTING)
     running, closed, stopped = (start(application) for _ in range(3))
     closed.close()
     stopped.do("Stop-ClusterResource Orders")
@@ -164,11 +166,11 @@ def test_a_service_that_never_starts_prevents_a_pass(program):
 
 
 def test_a_slow_start_may_be_interrupted(program):
-    application = program(STARTING.format(5000))
+    application = program(STARTING.replace("Sleep(INFINITE)", "Sleep(5000)"))
     moved, crashed = move(application), start(application)
     crashed.fault("fail", resource="Orders")
     for sim in (moved, crashed):
-        sim.advance("2m")
+        sim.advance("2min")
         assert sim.result().reasons == ()
 
 
@@ -209,3 +211,13 @@ def test_a_direct_stop_that_is_cut_short_prevents_a_pass(program):
     sim = start(program(SERVICE.replace('log("stop")', 'win32api.Sleep(100); log("stop")')))
     sim.do("Restart-Service Orders", on="NODE1")
     assert "needs time to stop" in str(sim.result().reasons)
+
+
+def test_a_library_that_was_imported_earlier_does_not_keep_the_real_modules(program, monkeypatch):
+    real, library = ModuleType("win32api"), ModuleType("library")
+    exec("def GetComputerName(): return 'real'", vars(real))
+    vars(library).update(api=real, get_name=real.GetComputerName, winreg=ModuleType("winreg"))
+    monkeypatch.setitem(sys.modules, "library", library)
+    text = "from library import *; print(api.GetComputerName(), get_name(), winreg.REG_SZ)"
+    assert failsim.Simulation(CLUSTER).run(program(text), on="NODE1").output == "NODE1 NODE1 1\n"
+    assert (library.api, library.get_name()) == (real, "real")

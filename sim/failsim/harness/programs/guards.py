@@ -25,6 +25,8 @@ _PROCESSES = {"os.system", "os.exec", "os.spawn", "os.posix_spawn", "os.fork", "
 _PROCESSES |= {"_winapi.CreateProcess"}
 _LOOKUPS = {"socket.getaddrinfo", "socket.gethostbyname", "socket.gethostbyaddr"}
 _EVENTS = _PROCESSES | _LOOKUPS | {"socket.getnameinfo", "socket.connect", "socket.sendmsg", "ctypes.dlsym"}
+if sys.platform != "win32":  # loading fails, so no function is looked up
+    _EVENTS.add("ctypes.dlopen")
 _WINDOWS_CALL = re.compile(
     r"Reg[A-Z]|OpenSCManager|OpenCluster|(Nt|Zw|SH)\w+(Key|Value)|ShellExecute|CreateProcess|WinExec"
 )
@@ -53,6 +55,9 @@ def _audit(event: str, arguments: tuple[Any, ...]) -> None:
             _refuse("a call through an earlier 'from os import system'", "call os.system(), or use a Program")
     elif event in _PROCESSES:
         _refuse(f"starting a process with {event}")
+    elif event == "ctypes.dlopen":
+        if re.search("advapi32|clusapi", str(arguments[0]), re.I):
+            _refuse(f"loading {arguments[0]} through ctypes")
     elif event != "ctypes.dlsym":
         _check_address(process, arguments if event in _LOOKUPS else arguments[-1])
     elif _WINDOWS_CALL.match(str(arguments[1])):
@@ -122,5 +127,5 @@ replaces(BaseProcess, "start")(lambda *_: _refuse("multiprocessing"))
 
 
 _windll = _Library("ctypes.windll")
-add_windows_names(ctypes, windll=_windll, WinDLL=_windll.LoadLibrary)
+add_windows_names(ctypes, windll=_windll, oledll=_windll, WinDLL=_windll.LoadLibrary, OleDLL=_windll.LoadLibrary)
 add_windows_names(os, startfile=lambda *_, **__: _refuse("os.startfile"))

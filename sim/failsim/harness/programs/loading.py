@@ -15,8 +15,8 @@ from failsim.harness.programs.imports import Imports
 from failsim.harness.programs.process import ProgramProcess
 from failsim.harness.programs.state import isolate
 from failsim.harness.programs.windows import is_programs
-from failsim.harness.pywin32 import host_service
-from failsim.harness.pywin32.win32serviceutil import ServiceFramework
+from failsim.harness.pywin32.libraries import redirect_libraries
+from failsim.harness.pywin32.win32serviceutil import ServiceFramework, host_service
 
 _TARGETS = "pass the path of a script, the name of a module on sys.path, or 'module:callable'"
 
@@ -33,6 +33,7 @@ def run_main(process: ProgramProcess) -> None:
     sys.argv = [module or str(script), *process.program.arguments]
     sys.path.insert(0, os.getcwd() if module else str(script.resolve().parent))
     imports = Imports(process, module.partition(".")[0])
+    redirect_libraries()
     main = sys.modules["__main__"] = ModuleType("__main__")
     try:
         imports.set_stand_ins("__main__" if function else module or script.stem)

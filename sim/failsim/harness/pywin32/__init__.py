@@ -3,6 +3,3 @@
 Each file that is named after a module of pywin32 implements it, and data/pywin32.yaml has the constants. All other
 modules and names import, but using one prevents a pass, unless the program has a stand-in for it.
 """
-
-from failsim.harness.pywin32.modules import find_module as find_module
-from failsim.harness.pywin32.win32serviceutil import host_service as host_service
