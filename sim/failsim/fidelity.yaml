@@ -3308,6 +3308,33 @@ chapters:
         pins:
           - tests/tickets/test_sql_tools.py::test_ticket_makes_the_expected_writes
         fixed: 'to simulate a stop that bypasses the cluster, write the step as Stop-Service'
+  - title: Python programs
+    clauses:
+      - id: program-stop
+        statement: 'A graceful stop reaches a console program as Ctrl+C, and a pywin32 service as SvcStop. SvcShutdown is not called, even if the node shuts down.'
+        source: ['our default']
+        strength: assumed
+        code: [failsim.harness.programs.exits.send_signal, failsim.harness.pywin32.hosting.Host]
+        pins:
+          - tests/harness/test_programs.py::test_a_graceful_stop_is_a_keyboard_interrupt
+          - tests/harness/test_pywin32.py::test_a_service_moves_with_any_start_up_code
+        fixed: 'a crash tests the case in which the program gets no notice'
+      - id: program-is-administrator
+        statement: 'A Python program and its child processes run as an administrator.'
+        source: ['our default']
+        strength: assumed
+        code: [failsim.scripts.batch.child.ChildInterpreter]
+        pins:
+          - tests/harness/test_children.py::test_usual_forms
+        fixed: 'accounts are not simulated; a stand-in can make a call fail'
+      - id: program-service-control
+        statement: 'After a pywin32 call starts or stops a service, the caller sees a pending state for one second, during which the service runs.'
+        source: ['our default']
+        strength: assumed
+        code: [failsim.harness.pywin32.win32service.ControlService, failsim.harness.pywin32.win32service.StartService]
+        pins:
+          - tests/harness/test_pywin32.py::test_service_control_returns_before_it_is_complete
+        fixed: 'any delay exposes a tool that does not wait at all'
   - title: Results and fixes
     clauses:
       - id: one-fate

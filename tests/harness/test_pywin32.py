@@ -130,6 +130,7 @@ def test_a_console_handler_gets_the_stop(program):
     [
         ("import win32com.client; win32com.client.Dispatch('a')", "win32com.client.Dispatch"),
         ("from win32security import TOKEN_QUERY; 1 | TOKEN_QUERY", "win32security.TOKEN_QUERY"),
+        ("settings.winreg.CreateKey(win32con.HKEY_USERS, 'a')", "HKEY_USERS"),
         ("1 == win32con.WM_PAINT", "win32con.WM_PAINT"),
         ("win32api.RegOpenKey(win32con.HKEY_CURRENT_USER, 'a')", "HKEY_CURRENT_USER"),
     ],
@@ -166,7 +167,7 @@ def test_a_service_that_never_starts_prevents_a_pass(program):
 
 
 def test_a_slow_start_may_be_interrupted(program):
-    application = program(STARTING.replace("Sleep(INFINITE)", "Sleep(5000)"))
+    application = program(STARTING.replace("Sleep(INFINITE)", "Sleep(5000)") + "log = print")
     moved, crashed = move(application), start(application)
     crashed.fault("fail", resource="Orders")
     for sim in (moved, crashed):
@@ -221,3 +222,9 @@ def test_a_library_that_was_imported_earlier_does_not_keep_the_real_modules(prog
     text = "from library import *; print(api.GetComputerName(), get_name(), winreg.REG_SZ)"
     assert failsim.Simulation(CLUSTER).run(program(text), on="NODE1").output == "NODE1 NODE1 1\n"
     assert (library.api, library.get_name()) == (real, "real")
+
+
+def test_a_stand_in_for_sc_gives_the_state_of_another_service(program):
+    stand_ins = {"sc.exe": lambda words: "STATE : 4 RUNNING" if "Spooler" in words else None}
+    text = SERVICE + "for name in ('Spooler', 'Orders'): log(win32serviceutil.QueryServiceStatus(name)[1])"
+    assert read_log(start(program(text, stand_ins=stand_ins))) == "4 4 NODE1"

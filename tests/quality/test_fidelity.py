@@ -27,7 +27,7 @@ from tests.quality.citations import facts, resolves
 LEDGER = load_ledger()
 CLAUSES = tuple(LEDGER.clauses())
 
-FIXED_AT_MOST = 76
+FIXED_AT_MOST = 79
 """Assumed clauses that nobody can set otherwise. One more needs a reason, and this number."""
 
 SOURCES = (

@@ -42,6 +42,7 @@ class NodeProcess:
     node: str
     application: str | None = None
     label: str | None = None
+    is_program: bool = False
     _seen: dict[Cell, Value | None] = field(default_factory=dict)  # read, and not written since
 
     def connect(self, computer: str) -> str:

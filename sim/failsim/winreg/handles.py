@@ -116,7 +116,10 @@ def resolve(handle: Handle, rights: int = 0) -> Key:
     if root == "HKEY_LOCAL_MACHINE":
         return root_of(process.node)
     if root is not None:
-        raise OSError(f"{root} is not simulated; a simulated node has only HKEY_LOCAL_MACHINE")
+        message = f"{root} is not simulated; a simulated node has only HKEY_LOCAL_MACHINE"
+        if process.is_program:
+            process.refuse(f"{message}, so replace the function that uses it with 'stand_ins'", OSError)
+        raise OSError(message)
     key = _open.get(int(handle))
     if key is None:
         raise to_error(Win32.INVALID_HANDLE)

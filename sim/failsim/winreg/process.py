@@ -34,6 +34,7 @@ class Process(Protocol):
     """What `winreg` needs from a simulation. Calls that the simulated Windows refuses raise OSError."""
 
     node: str
+    is_program: bool
 
     def connect(self, computer: str) -> str:
         """Return the node that has this name."""

@@ -25,7 +25,7 @@ from failsim.harness.node_process import NodeProcess
 from failsim.harness.programs.program import Program
 from failsim.harness.programs.termination import Forced, Killed, raise_in
 from failsim.harness.programs.watchdog import describe_busy, get_limit
-from failsim.harness.session import Session, SimulationError
+from failsim.harness.session import Session
 from failsim.scenario.times import MAX_TIME
 
 State = TypeVar("State")
@@ -87,7 +87,7 @@ class ProgramProcess:
     def __init__(self, program: Program, session: Session, node: str, resource: str | None, seed: str) -> None:
         self.program, self.session, self.node, self.resource = program, session, node, resource
         self.name = f"the application of {resource}" if resource else str(program.target)
-        self.system = NodeProcess(session, node, application=resource)
+        self.system = NodeProcess(session, node, application=resource, is_program=True)
         self.random = Random(seed)
         self.on_stop: Callable[[], object] = lambda: None
         self.output: list[str] = []
@@ -124,8 +124,7 @@ class ProgramProcess:
     def refuse(self, message: str) -> NoReturn:
         """Raise an error that prevents a pass, even if the program catches it."""
         self.check_alive()
-        self.session.prevent_pass(message)
-        raise SimulationError(message)
+        self.system.refuse(message)
 
     def check_alive(self) -> None:
         if self.outcome is not None:
