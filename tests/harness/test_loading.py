@@ -187,3 +187,21 @@ def test_output_through_a_new_wrapper_is_flushed_at_the_end(program):
     print(os.path.expandvars("%ComputerName%"), end="")
     """
     assert run(program(text)).output == "NODE1"
+
+
+def test_a_library_in_a_target_folder_is_shared_but_its_neighbor_is_not(program, tmp_path, monkeypatch):
+    folder = tmp_path / "libraries"
+    (folder / "vendored-1.dist-info").mkdir(parents=True)
+    (folder / "vendored-1.dist-info" / "RECORD").write_text("vendored.py,,\n")
+    for name in ("vendored", "neighbor"):
+        (folder / f"{name}.py").write_text("print(__name__)")
+    monkeypatch.syspath_prepend(folder)
+    sim = failsim.Simulation(CLUSTER)
+    outputs = [sim.run(program("import vendored, neighbor"), on="NODE1").output.split() for _ in range(2)]
+    assert outputs == [["vendored", "neighbor"], ["neighbor"]]
+
+
+def test_the_number_of_a_handle_is_refused(program):
+    tool = program("import win32event\nint(win32event.CreateEvent(None, 0, 0, None))")
+    with pytest.raises(failsim.SimulationError, match="handle is not simulated"):
+        failsim.Simulation(CLUSTER).run(tool, on="NODE1")

@@ -2,9 +2,10 @@
 
 The user's modules are the target's package and all that are not installed. Installed libraries are shared with the
 test, so their state outlives a crash, and one that is first imported by a program keeps the stand-ins that it imports.
-Likewise, a library that the test has imported keeps the real pywin32.
 """
 
+import os
+import re
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
@@ -13,6 +14,7 @@ from importlib import import_module
 from importlib.abc import Loader
 from importlib.machinery import ExtensionFileLoader, ModuleSpec, PathFinder
 from importlib.util import find_spec
+from pathlib import Path
 from pkgutil import iter_modules, resolve_name
 from types import ModuleType
 from typing import Any
@@ -31,11 +33,23 @@ def _is_users(spec: ModuleSpec | None) -> bool:
     return any(not str(path).startswith(Killed.spared) and "-packages" not in str(path) for path in paths)
 
 
+def _note_libraries(folder: str) -> None:
+    """Treat what `pip install --target` has put in a folder as installed. The user's own modules may be beside it."""
+    for record in sorted(Path(folder).glob("*.dist-info/RECORD")):
+        # Each line begins with a file's path. Keep its first part, with the slash if that is a folder.
+        names = set(re.findall(r"(?m)^[^/,\n]+/?", record.read_text("utf-8", "replace")))
+        paths = (f"{Path(folder)}/{name}".replace("/", os.sep) for name in sorted(names))
+        Killed.spared += tuple(path for path in paths if path not in Killed.spared)
+
+
 class Imports(Loader):
     """Gives the process its own entries in `sys.modules`. `package`: the target's, or empty for a script."""
 
     def __init__(self, process: ProgramProcess, package: str) -> None:
         self._process = process
+        for folder in map(str, sys.path):
+            if not folder.startswith(Killed.spared):
+                _note_libraries(folder)
         self._stand_ins = {
             name: value
             for name, value in process.program.stand_ins.items()

@@ -74,6 +74,9 @@ class PyHANDLE:
 
     Close = close
 
+    def __int__(self) -> int:
+        self.process.refuse("int() of a pywin32 handle is not simulated; give a stand-in for the code that needs it")
+
     def __bool__(self) -> bool:
         return self in _open
 
