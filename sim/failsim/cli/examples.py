@@ -11,7 +11,7 @@ from failsim.cli import options
 from failsim.cli.exit_codes import fail
 from failsim.judge.wording import format_count
 from failsim.report.console.terminal import console, make_printable, print_paragraph
-from failsim.syntax.yaml_document import compose, did_you_mean, quoted
+from failsim.syntax.yaml_document import compose, quoted, suggest_closest
 
 _PACKAGE = Path(__file__).resolve().parent.parent
 _FOLDERS = (_PACKAGE / "data" / "scenarios", _PACKAGE.parent.parent / "scenarios")
@@ -73,8 +73,7 @@ def _file_of(name: str, known: dict[str, str]) -> str:
     if found := [file for file in known.values() if file.lower() == name.lower()]:
         return found[0]
     if name.lower() not in known:
-        close = did_you_mean(name, known)
-        hint = close if close.endswith("?") else "; 'failsim examples' lists them"
+        hint = suggest_closest(name, known) or "; 'failsim examples' lists them"
         fail(f"failsim: unknown example {quoted(name)}{hint}")
     return known[name.lower()]
 

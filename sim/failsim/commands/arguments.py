@@ -241,9 +241,11 @@ def choose_name(word: Word, known: Collection[str], kind: str) -> str:
 
 
 def hint(word: str, known: Iterable[str]) -> str:
-    from failsim.syntax.yaml_document import did_you_mean  # noqa: PLC0415 - import yaml only on an error
+    """Suggest the closest word of a command, or else list all of them."""
+    from failsim.syntax.yaml_document import did_you_mean, suggest_closest  # noqa: PLC0415 - yaml is slow to import
 
-    return did_you_mean(word, known)
+    known = list(known)
+    return suggest_closest(word, known) or did_you_mean(word, known)
 
 
 def show(text: str) -> str:

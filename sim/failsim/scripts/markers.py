@@ -20,7 +20,7 @@ from failsim.commands.arguments import CommandError, Word, parse_target
 from failsim.commands.requests import Target
 from failsim.history.account import Suppression
 from failsim.syntax import lazy_re as re
-from failsim.syntax.yaml_document import ScenarioError, did_you_mean
+from failsim.syntax.yaml_document import ScenarioError, suggest_closest
 from failsim.windows.filesystem import decode_unicode
 
 # `# failsim:`, `REM failsim:`, `-- failsim:` and so on, in the comment syntax of any shell
@@ -300,8 +300,7 @@ def _explain_invalid_suppression(ids: list[str], reason: str) -> str:
         if rule in NOT_SUPPRESSIBLE:
             return f"'{rule}' cannot be suppressed; {NOT_SUPPRESSIBLE[rule]} instead"
         if rule not in RULES:
-            hint = did_you_mean(rule, RULES)
-            listed = hint if "did you mean" in hint else "; use the id in the finding's parentheses"
+            listed = suggest_closest(rule, RULES) or "; use the id in the finding's parentheses"
             return f"unknown rule id '{rule[:60]}'{listed}"
     if not re.search(r"\w", reason):
         return "the suppression has no reason; after ']', write why the finding is acceptable"

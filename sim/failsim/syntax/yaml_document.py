@@ -4,13 +4,13 @@ PyYAML's libyaml composer is fast and reports positions, but it implements YAML 
 boolean and `1:30` is a number. So this module resolves scalars itself, by the 1.2 core schema. Anchors, aliases, tags
 and multiple documents are rejected, so that a scenario reads from top to bottom and nothing in it expands.
 
-Errors: `ScenarioError`, always one line: `FILE:LINE:COLUMN: problem; fix`.
+Errors: `ScenarioError`, one line for each error: `FILE:LINE:COLUMN: problem; fix`.
 """
 
 from __future__ import annotations
 
 import difflib
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from functools import lru_cache
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -44,10 +44,13 @@ _WORDS = {"true": True, "True": True, "TRUE": True, "false": False, "False": Fal
 
 
 class ScenarioError(ValueError):
-    """An invalid scenario. `str()` is one line with the location, the problem and the fix.
+    """An invalid scenario. `str()` has one line for each error, with the location, the problem and the fix.
 
+    The attributes describe the first error, and `others` has the rest.
     `code`: that of `problem`, if it is a `Reason`.
     """
+
+    others: Sequence[ScenarioError] = ()
 
     def __init__(self, file: str, line: int, column: int, problem: str) -> None:
         self.file = file
@@ -59,7 +62,14 @@ class ScenarioError(ValueError):
 
     def __str__(self) -> str:
         place = f":{self.line}:{self.column}" if self.line else ""
-        return f"{escape_to_one_line(self.file)}{place}: {self.problem}"
+        return "\n".join([f"{escape_to_one_line(self.file)}{place}: {self.problem}", *map(str, self.others)])
+
+
+def combine_errors(errors: Iterable[ScenarioError]) -> ScenarioError:
+    """Return the first of several single errors, with the rest as its `others`. Duplicates are dropped."""
+    first, *others = {error.args: error for error in errors}.values()
+    first.others = others
+    return first
 
 
 class YamlNode:
@@ -313,20 +323,22 @@ def join_with_or(words: Iterable[object]) -> str:
     return f"{', '.join(others)} or {last}" if others else last
 
 
-def did_you_mean(word: str, known: Iterable[str]) -> str:
-    """Return `; did you mean 'X'?`, or a list of the known words if none is close."""
-    names = list(dict.fromkeys(known))
-    folded = {name.lower(): name for name in names}
+def suggest_closest(word: str, known: Iterable[str]) -> str:
+    """Return `; did you mean 'X'?`, or an empty string if no known word is close."""
+    folded = {name.lower(): name for name in known}
 
     # Prefer the longest known word with which the typed word begins.
     prefix = max((name for name in folded if len(name) > 1 and word.lower().startswith(name)), key=len, default=None)
     close = [prefix] if prefix else difflib.get_close_matches(word.lower()[:200], folded, n=1, cutoff=0.6)
-    if close:
-        return f"; did you mean '{folded[close[0]]}'?"
+    return f"; did you mean '{folded[close[0]]}'?" if close else ""
 
+
+def did_you_mean(word: str, known: Iterable[str]) -> str:
+    """Return the end of an error message: the closest known word, if any, and all of them, as a guess can be wrong."""
+    names = list(dict.fromkeys(known))
     if not names:
         return "; none are defined"
-    listed = ", ".join(f"'{name}'" for name in names[:12])
-    if len(names) > 12:
-        listed += " ..."
-    return f"; expected one of: {listed}" if len(names) > 1 else f"; expected {listed}"
+    guess, listed = suggest_closest(word, names), ", ".join(f"'{name}'" for name in names)
+    if len(names) == 1:
+        return guess or f"; expected {listed}"
+    return f"{guess} Expected one of: {listed}" if guess else f"; expected one of: {listed}"

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator, Mapping
 
-from failsim.syntax.yaml_document import DEPTH_LIMIT, ScenarioError, YamlNode
+from failsim.syntax.yaml_document import DEPTH_LIMIT, ScenarioError, YamlNode, combine_errors
 
 ROOT = "scenario"
 
@@ -22,6 +22,12 @@ def to_plain(value: object, path: str = ROOT, depth: int = 0) -> object:
 
 def locate_by_key(error: ScenarioError, document: YamlNode) -> ScenarioError:
     """Return the error with a location such as `scenario['steps'][0]['on']` instead of a line and column."""
+    return combine_errors(
+        _locate_one(each, document) if each.file == error.file else each for each in (error, *error.others)
+    )
+
+
+def _locate_one(error: ScenarioError, document: YamlNode) -> ScenarioError:
     earlier = [path for path, item in _walk(document, ROOT) if (item.line, item.column) < (error.line, error.column)]
     exact = [path for path, item in _walk(document, ROOT) if (item.line, item.column) == (error.line, error.column)]
     # A mapping starts where its first key does, so the outermost match is the one that fits both.
