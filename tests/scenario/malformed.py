@@ -265,7 +265,7 @@ CASES = [
     Malformed("a vote of nobody", "  nodes:", "  quorum: {without_vote: [NODE9]}\n  nodes:", 3, 27, "unknown node 'NODE9'"),
     Malformed("a model of nobody's", "  nodes:", "  quorum: {model: Majority}\n  nodes:", 3, 19, "NodeMajority", schema=True),
     Malformed("a default of nobody's", "  nodes:", "  defaults: {Threshold: 1}\n  nodes:", 3, 14, "unknown key 'Threshold'", schema=True),
-    Malformed("a key of the cluster at the top", "cluster:", "timing: {}\ncluster:", 2, 1, "move it under 'cluster:'", schema=True),
+    Malformed("a key of the cluster at the top", "cluster:", "timing: {}\ncluster:", 2, 1, "valid in 'cluster: {timing: ...}'", schema=True),
     # --- what is written where, and how
     Malformed("nodes without brackets", "nodes: [NODE1, NODE2]", "nodes: NODE1, NODE2", 3, 10, "a list, such as [NODE1, NODE2]", True),
     Malformed("a checkpoint without brackets", CPT, "SOFTWARE\\Contoso\\Spooler", 9, 24, "a list, such as ['SOFTWARE\\Contoso\\Spooler']", True),

@@ -24,9 +24,9 @@ def test_malformed_scenario_error_has_a_location(case: Malformed) -> None:
     text = str(error)
     assert text.startswith(f"x.yaml:{case.line}:{case.column}: "), text
     assert case.says in text, text
-    assert "\n" not in text
+    assert len(error.others) == text.count("\n") == (case.name == "a window without units")  # both of its ends
     assert ";" in text, "a message says what would be right"
-    assert len(text) < 400
+    assert len(text.partition(" one of: ")[0]) < 400
 
 
 @pytest.mark.parametrize(("name", "data", "line", "column", "says"), BYTES)

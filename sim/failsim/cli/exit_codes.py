@@ -138,7 +138,8 @@ def exit_on(*errors: type[Exception], prefix: str = "") -> Iterator[None]:
     try:
         yield
     except errors as error:
-        fail(f"{prefix}{error}")
+        print_errors(f"{prefix}{error}")
+        sys.exit(2)
 
 
 def _interrupted(line: str) -> NoReturn:
@@ -150,6 +151,12 @@ def fail(line: str) -> NoReturn:
     """Print one line to standard error and exit with code 2."""
     print_stderr(line)
     sys.exit(2)
+
+
+def print_errors(message: str) -> None:
+    """Print a message that has one line for each error."""
+    for line in message.split("\n"):
+        print_stderr(line)
 
 
 def print_stderr(line: str) -> None:

@@ -2,7 +2,7 @@
 
 After schema validation (`failsim.scenario.schema`), it checks names, labels, the order of times and referenced files.
 
-Errors: `ScenarioError`, for the first error. Nothing is written, and no file outside the scenario's folder is read.
+Errors: `ScenarioError` (see `loading.recovery`). Nothing is written, and no file outside the scenario's folder is read.
 """
 
 import os
@@ -23,6 +23,7 @@ from failsim.scenario.loading.cluster import cluster
 from failsim.scenario.loading.dictionaries import locate_by_key, to_plain
 from failsim.scenario.loading.expectations import add_default_labels, expect
 from failsim.scenario.loading.failure_rates import load_failure_rates, load_operator
+from failsim.scenario.loading.recovery import load_with_recovery
 from failsim.scenario.loading.registries import checkpointed, find_open_keys, healthy, registry, unstated_values
 from failsim.scenario.loading.sites import load_sites, with_site_nodes
 from failsim.scenario.loading.source import Source, entries, get_mapping_items, get_value
@@ -74,7 +75,12 @@ def loads(text: str | bytes, *, file: str = NO_FILE, folder: Path | None = None)
 def loads_variants(text: str | bytes, file: str, folder: Path | None, variant: str | None) -> list[Scenario]:
     """Load the variants in a text: all if `variant` is None, else the one that `select_variant` returns."""
     data = text.encode("utf-8", "surrogatepass") if isinstance(text, str) else text
-    document = compose(data, file)
+    return load_with_recovery(compose(data, file), file, lambda each: _load_document(each, data, file, folder, variant))
+
+
+def _load_document(
+    document: YamlNode, data: bytes, file: str, folder: Path | None, variant: str | None
+) -> list[Scenario]:
     validate_document(document, file)
     data = data.replace(b"\r\n", b"\n")  # the digest must not depend on line endings
 

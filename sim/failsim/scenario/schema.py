@@ -8,7 +8,7 @@ hint. The loader checks what a schema cannot express, such as an unknown resourc
 """
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 
 from failsim.cluster.application import Reads
 from failsim.cluster.network import Role
@@ -23,7 +23,7 @@ from failsim.scenario.model import FaultKind
 from failsim.scenario.times import TIME_PATTERN, suggest_time
 from failsim.sql_server.instance import MAJOR_VERSIONS
 from failsim.sql_server.template import Holder
-from failsim.syntax.yaml_document import ScenarioError, YamlNode, did_you_mean, join_with_or, quoted
+from failsim.syntax.yaml_document import ScenarioError, YamlNode, combine_errors, did_you_mean, join_with_or, quoted
 
 Schema = JsonObject
 
@@ -553,7 +553,7 @@ _NAMES = {
 
 
 def validate_document(item: YamlNode, file: str, described: Schema = SCENARIO, where: str = "the scenario") -> None:
-    """Raise ScenarioError at the first schema violation."""
+    """Raise ScenarioError with every schema violation."""
     # A common mistake is a version as the profile, as in `profile: 2019`.
     if described is CLUSTER["properties"]["profile"] and (release := find_release(str(item.value))):
         problem = f"'profile' must be {join_with_or(Profile)}; for Windows Server {release}, write 'release: {release}'"
@@ -565,7 +565,7 @@ def validate_document(item: YamlNode, file: str, described: Schema = SCENARIO, w
         fitting = [option for option in alternatives if _has_type(item, option)]
         if not fitting:
             _refuse_unitless(item, file, alternatives, where)
-            kinds = join_with_or(dict.fromkeys(_NAMES[option["type"]] for option in alternatives))
+            kinds = join_with_or(dict.fromkeys(_describe_expected(item, option) for option in alternatives))
             raise _error_at(item, file, f"{where} is {_describe_value(item)}; expected {kinds}")
         described = _nearest_alternative(item, fitting)
     elif not _has_type(item, described):
@@ -573,12 +573,19 @@ def validate_document(item: YamlNode, file: str, described: Schema = SCENARIO, w
         problem = f"{where} is {_describe_value(item)}; expected {_describe_expected(item, described)}"
         raise _error_at(item, file, problem)
 
-    if described["type"] == "object":
-        _check_object(item, file, described, where)
-    elif described["type"] == "array":
-        _check_array(item, file, described, where)
-    else:
+    check = {"object": _check_object, "array": _check_array}.get(described["type"])
+    if check is None:
         _check_scalar(item, file, described, where)
+    elif errors := list(check(item, file, described, where)):
+        raise combine_errors(errors)
+
+
+def _list_errors(item: YamlNode, file: str, described: Schema, where: str) -> list[ScenarioError]:
+    try:
+        validate_document(item, file, described, where)
+    except ScenarioError as error:
+        return error.split()
+    return []
 
 
 def _error_at(item: YamlNode, file: str, problem: str) -> ScenarioError:
@@ -610,6 +617,10 @@ def _describe_expected(item: YamlNode, described: Schema) -> str:
         return f"{name}, such as [{', '.join(words)}]"
     if "do" in described.get("properties", {}) and isinstance(item.value, str):
         return f"{name}, with 'do: ' before the command"
+    if "properties" in described:
+        return f"{name} with {join_with_or(map(quoted, described['properties']))}"
+    if "additionalProperties" in described:
+        return f"{name} by name, as in {{NAME: ...}}"
     return name
 
 
@@ -633,29 +644,41 @@ def _has_type(item: YamlNode, described: Schema) -> bool:
     return isinstance(item.value, _TYPES[described["type"]])
 
 
-def _check_object(item: YamlNode, file: str, described: Schema, where: str) -> None:
+def _check_object(item: YamlNode, file: str, described: Schema, where: str) -> Iterator[ScenarioError]:
     known, others = described.get("properties", {}), described["additionalProperties"]
+    required = described.get("required", ())
     for key, child in item.items():
         place = item.keys[key]
-        if key in known:
-            validate_document(child, file, known[key], f"'{key}'")
-        elif others is False:
+        if not key:
+            yield _error_at(place, file, f"empty key in {where}; give it a name")
+        elif key in known or others:
+            yield from _list_errors(child, file, known.get(key, others), quoted(key))
+        else:
+            required = ()  # the unknown key may stand for a missing one
             synonym = _SYNONYMS.get(key.lower(), "")
             hint = did_you_mean(synonym if synonym in known else key, known)
-            if key in known.get("cluster", {}).get("properties", ()):
-                hint = "; move it under 'cluster:'"
-            raise _error_at(place, file, f"unknown key {quoted(key)} in {where}{hint}")
-        else:
-            if not key:
-                raise _error_at(place, file, f"empty key in {where}; give it a name")
-            validate_document(child, file, others, quoted(key))
+            if synonym not in known and (nested := _find_nested(key, described)):
+                hint = f" (valid in '{nested}'){hint}"
+            yield _error_at(place, file, f"unknown key {quoted(key)} in {where}{hint}")
 
-    for key in described.get("required", ()):
+    for key in required:
         if key not in item.value:
-            raise _error_at(item, file, f"missing required key '{key}'; add it to {where}")
+            yield _error_at(item, file, f"missing required key '{key}'; add it to {where}")
 
 
-def _check_array(item: YamlNode, file: str, described: Schema, where: str) -> None:
+def _find_nested(key: str, described: Schema) -> str:
+    """Return the nearest place of a key that was written too far out, such as `roles: {NAME: {online: ...}}`."""
+    queue = [("%s", described)]
+    for template, outer in queue:
+        for option in _list_alternatives(outer):
+            children = option.get("properties") or {"NAME": option.get("additionalProperties")}
+            if key in children:
+                return template % f"{key}: ..."
+            queue += [(template % f"{name}: {{%s}}", child) for name, child in children.items() if child]
+    return ""
+
+
+def _check_array(item: YamlNode, file: str, described: Schema, where: str) -> Iterator[ScenarioError]:
     size = len(item.value)
     low, high = described.get("minItems", 0), described.get("maxItems", size)
     if not low <= size <= high:
@@ -663,10 +686,10 @@ def _check_array(item: YamlNode, file: str, described: Schema, where: str) -> No
         if low == described.get("maxItems"):
             wanted = str(low)
         count = "1 entry" if size == 1 else f"{size} entries"
-        raise _error_at(item, file, f"{where} has {count}; expected {wanted}")
+        yield _error_at(item, file, f"{where} has {count}; expected {wanted}")
 
     for entry in item.value:
-        validate_document(entry, file, described["items"], f"an entry of {where}")
+        yield from _list_errors(entry, file, described["items"], f"an entry of {where}")
 
 
 def _check_scalar(item: YamlNode, file: str, described: Schema, where: str) -> None:
@@ -677,7 +700,7 @@ def _check_scalar(item: YamlNode, file: str, described: Schema, where: str) -> N
             hint = f"; expected a fate, so write {{fate: lost, cause: {cause}}}"
         elif isinstance(value, str):
             hint = did_you_mean(value, described["enum"])
-            if described["enum"] in _EXPLAINED and "did you mean" not in hint:
+            if described["enum"] in _EXPLAINED:
                 hint += f" ({described['description']})"
         else:
             hint = f"; expected {join_with_or(described['enum'])}"

@@ -64,6 +64,11 @@ class ScenarioError(ValueError):
         place = f":{self.line}:{self.column}" if self.line else ""
         return "\n".join([f"{escape_to_one_line(self.file)}{place}: {self.problem}", *map(str, self.others)])
 
+    def split(self) -> list[ScenarioError]:
+        """Detach the other errors, and return this one followed by them."""
+        others, self.others = self.others, ()
+        return [self, *others]
+
 
 def combine_errors(errors: Iterable[ScenarioError]) -> ScenarioError:
     """Return the first of several single errors, with the rest as its `others`. Duplicates are dropped."""

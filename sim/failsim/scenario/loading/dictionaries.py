@@ -22,9 +22,7 @@ def to_plain(value: object, path: str = ROOT, depth: int = 0) -> object:
 
 def locate_by_key(error: ScenarioError, document: YamlNode) -> ScenarioError:
     """Return the error with a location such as `scenario['steps'][0]['on']` instead of a line and column."""
-    return combine_errors(
-        _locate_one(each, document) if each.file == error.file else each for each in (error, *error.others)
-    )
+    return combine_errors(_locate_one(each, document) if each.file == error.file else each for each in error.split())
 
 
 def _locate_one(error: ScenarioError, document: YamlNode) -> ScenarioError:
