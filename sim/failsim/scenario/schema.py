@@ -32,9 +32,6 @@ RELEASES = {release: profile for profile, generation in GENERATIONS.items() for 
 
 MAX_NODES = 16
 
-_SYNONYMS = {"role": "group", "roles": "groups", "servers": "nodes", "hosts": "nodes", "dependencies": "depends_on"}
-"""The key to suggest for a term that administrators know from Failover Cluster Manager."""
-
 TEXT: Schema = {"type": "string"}
 WORD: Schema = {"type": "string", "minLength": 1}
 TIME = {"type": "string", "pattern": TIME_PATTERN, "description": "a time such as 250ms, 10s, 2min, 1h, 3d, 1min30s"}
@@ -617,7 +614,7 @@ def _describe_expected(item: YamlNode, described: Schema) -> str:
         return f"{name}, such as [{', '.join(words)}]"
     if "do" in described.get("properties", {}) and isinstance(item.value, str):
         return f"{name}, with 'do: ' before the command"
-    if "properties" in described:
+    if described.get("additionalProperties") is False:
         return f"{name} with {join_with_or(map(quoted, described['properties']))}"
     if "additionalProperties" in described:
         return f"{name} by name, as in {{NAME: ...}}"
@@ -651,14 +648,14 @@ def _check_object(item: YamlNode, file: str, described: Schema, where: str) -> I
         place = item.keys[key]
         if not key:
             yield _error_at(place, file, f"empty key in {where}; give it a name")
+        elif where == "'registry'" and key.upper().startswith("HK") and "\\" in key:
+            yield _error_at(place, file, f"{quoted(key)} is not a node; put it under a node's name or 'all:'")
         elif key in known or others:
             yield from _list_errors(child, file, known.get(key, others), quoted(key))
         else:
             required = ()  # the unknown key may stand for a missing one
-            synonym = _SYNONYMS.get(key.lower(), "")
-            hint = did_you_mean(synonym if synonym in known else key, known)
-            if synonym not in known and (nested := _find_nested(key, described)):
-                hint = f" (valid in '{nested}'){hint}"
+            nested = _find_nested(key, described)
+            hint = f" (valid in '{nested}'){did_you_mean('', known)}" if nested else did_you_mean(key, known)
             yield _error_at(place, file, f"unknown key {quoted(key)} in {where}{hint}")
 
     for key in required:
@@ -671,6 +668,8 @@ def _find_nested(key: str, described: Schema) -> str:
     queue = [("%s", described)]
     for template, outer in queue:
         for option in _list_alternatives(outer):
+            if key in option.get("enum", ()):  # a value, as in `crash: NODE1`
+                return template.replace("{%s}", key)
             children = option.get("properties") or {"NAME": option.get("additionalProperties")}
             if key in children:
                 return template % f"{key}: ..."
