@@ -12,6 +12,7 @@ from failsim.history.faults import FAULT_SPECS, TARGETS
 from failsim.scenario.loading.sites import Sites, load_sides
 from failsim.scenario.loading.source import Source, as_item_list, get_value
 from failsim.scenario.model import Fault, FaultKind
+from failsim.scenario.schema import STEP
 from failsim.syntax.yaml_document import YamlNode, quoted
 
 DATABASE_FILES = ("quolog.log", "chk.tmp")
@@ -69,7 +70,8 @@ def _check_parameters(source: Source, kind: FaultKind, item: YamlNode) -> None:
     """A fault that needs `node` accepts `site` instead."""
     for name in NEEDS[kind]:
         if name not in item.value and not (name == "node" and "site" in item.value):
-            raise source.fail(item, f"missing required key '{name}'; fault '{kind}' needs it")
+            meaning = STEP["properties"][name].get("description", "a time, such as 5s")
+            raise source.fail(item, f"missing required key '{name}'; fault '{kind}' needs it ({meaning})")
 
     if kind is FaultKind.UNAVAILABLE and len(item.value.keys() & TARGETS) != 1:
         raise source.fail(item, "fault 'unavailable' needs exactly one of 'resource', 'storage' or 'network'")
