@@ -174,10 +174,7 @@ def _load_scenario(source: Source, document: YamlNode, digest: str) -> Scenario:
         may=may,
         failure_rates=load_failure_rates(source, steps, document.get("failure_rates"), until),
         operator=load_operator(source, plan, document.get("operator")),
-        choices={
-            name: entry.value if isinstance(entry.value, int) else source.time(entry)
-            for name, entry in get_mapping_items(document.get("choices"))
-        },
+        choices=_load_choices(source, document.get("choices")),
         expect=expected,
         file=file,
         origin=read_origin(document, file, plan, is_generated=is_procedure_text),
@@ -198,6 +195,17 @@ def _load_scenario(source: Source, document: YamlNode, digest: str) -> Scenario:
         open_keys=EMPTY if inferred else find_open_keys(source, stated_plan, registry_item, installed, plan),
     )
     return with_stated_cases(source, document.get("cases"), scenario)
+
+
+def _load_choices(source: Source, item: YamlNode | None) -> dict[str, int]:
+    """Load `choices:`. Every name ends with a count from 1; only a run shows whether such a choice exists."""
+    choices = {}
+    for name, entry in get_mapping_items(item):
+        if not re.search(r"/[1-9]\d*$", name):
+            problem = f"warning: no choice can have the name '{name}'; copy one from 'failsim replay --shrink'"
+            source.remark([str(source.fail(entry, problem))])
+        choices[name] = entry.value if isinstance(entry.value, int) else source.time(entry)
+    return choices
 
 
 def _load_code_page(source: Source, item: YamlNode | None) -> int:
