@@ -11,13 +11,15 @@ _WHOLE = re.compile(TIME_PATTERN)
 MAX_TIME = 100 * 365 * UNITS["d"]
 """The maximum length of a run: 100 years, in microseconds."""
 
+MAX_MTBF = 100 * MAX_TIME
+"""A mean can exceed any run. The longest time that is drawn from this one still fits in 64 bits."""
 
-def parse_time(text: str) -> int:
+
+def parse_time(text: str, limit: int = MAX_TIME) -> int:
     """Parse a duration into microseconds. Raises ValueError with a hint."""
+    text = normalize_time(text)
     if not _WHOLE.match(text) or len(text) > 60:
-        raise ValueError(
-            suggest_time(text) or "expected a number and a unit, such as 250ms, 10s, 2min, 1h, 3d or 1min30s"
-        )
+        raise ValueError(suggest_time(text))
 
     total = 0
     for whole, fraction, unit in _PART.findall(text):
@@ -28,8 +30,8 @@ def parse_time(text: str) -> int:
             if rest:
                 raise ValueError("the smallest unit of time is one microsecond (1us)")
             total += part
-    if total > MAX_TIME:
-        raise ValueError("the maximum time is 100 years")
+    if total > limit:
+        raise ValueError(f"the maximum time is {limit // UNITS['d'] // 365:,} years")
     return total
 
 
@@ -56,30 +58,48 @@ UNIT_SPELLINGS = {
 }
 """Other common spellings of the units."""
 
-# A unit in any spelling, after a digit and before the next number or the end. Both limits keep `m` from matching the
-# start of `ms`. In `1hour30m`, the matches are `hour` and `m`.
-_SPELLED = {unit: re.compile(rf"(?<=\d)({spelled}|{unit})(?=\d|$)") for unit, spelled in UNIT_SPELLINGS.items()}
+_DAYS = {"years?|yrs?|y": 365, "weeks?|wks?|w": 7}
+
+
+def normalize_time(text: str, *, is_length: bool = False) -> str:
+    """Return `1h30min` for `1 hour 30 minutes`, or the text itself if its meaning is unclear.
+
+    `is_length`: it cannot be a time of day, so `08:00:00` is eight hours.
+    """
+    if _WHOLE.match(text) or len(text) > 60:
+        return text
+    time = re.sub(r"^(\d+):([0-5]\d):([0-5]\d)$", r"\1h\2min\3s", text) if is_length else text
+    # Remove thousands separators. Any other comma in a number is a decimal comma.
+    time = re.sub(r"(?<![\d.,])[1-9]\d{0,2}([,_\s]\d{3})+(?!\d)", lambda number: re.sub(r"\D", "", number[0]), time)
+    time = re.sub(r"\s*(\d+(?:[.,]\d+)?)\s*([^\W\d]+),?(?: and)?\s*", _normalize_part, time)
+    return time if _WHOLE.match(time.removeprefix("+")) else text
+
+
+def _normalize_part(part: re.Match[str]) -> str:
+    number, typed = part[1].replace(",", "."), part[2]
+    for unit, spellings in UNIT_SPELLINGS.items():
+        if typed != "M" and re.fullmatch(f"(?i){unit}|{spellings}", typed):  # M can be months or millions
+            return number + unit
+    for spellings, days in _DAYS.items():
+        if re.fullmatch(spellings, typed.lower()):
+            return f"{float(number) * days:.12g}d"
+    return part[0]
 
 
 def suggest_time(text: str) -> str:
-    """Return a short hint for an invalid duration; empty if there is none."""
-    plus = "+" if text.startswith("+") else ""
-    normalized = re.sub(r"\s+", "", text.lower()).removeprefix("+")
-    if re.fullmatch(r"\d{1,2}:\d\d(:\d\d)?", normalized):
-        return "use the time since the start of the run, such as 30min, instead of a time of day"
-    if re.fullmatch(r"\d{1,20}(\.\d{1,20})?", normalized):
-        return f"add a unit, such as {plus}{normalized}s or {plus}{normalized}min"
-    low, dash, high = normalized.partition("-")
-    if dash and _WHOLE.match(low) and _WHOLE.match(high):
+    """Return a short hint for an invalid duration."""
+    if re.fullmatch(r"\d{1,2}:\d\d(:\d\d)?", text):
+        return "write a duration with units, such as 8h30min; a run starts at 0s"
+    if re.fullmatch(r"\+?\d{1,20}(\.\d{1,20})?", text):
+        return f"add a unit, such as {text}s or {text}min"
+    if re.search(r"(?i)\d\s*(m|mo|months?)$", text):
+        return "write months as days, such as 30d, and minutes as min"
+    low, _, high = map(normalize_time, text.partition("-"))
+    if _WHOLE.match(low) and _WHOLE.match(high):
         return f"write a time range as {{between: [{low}, {high}]}}"
-
-    for unit, spelled in _SPELLED.items():
-        normalized = spelled.sub(unit, normalized)
-    if len(normalized) > 60 or not _WHOLE.match(normalized):
-        return ""
-    if text == plus + normalized:
-        plus = ""  # the rest is valid, so the mistake is a '+' that is not allowed here
-    return f"did you mean {plus}{normalized}?"
+    if text.startswith("+") and _WHOLE.match(text[1:]):
+        return f"did you mean {text[1:]}?"
+    return "expected a number and a unit, such as 250ms, 10s, 2min, 1h, 3d or 1min30s"
 
 
 def format_time(micros: int) -> str:

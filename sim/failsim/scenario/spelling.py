@@ -1,0 +1,114 @@
+"""Rewrites what people type, such as `Roles`, `8 hours` or `Windows Server 2022`, in the schema's own spelling.
+
+The schema tells keywords from the user's names and registry data, which never change. Anything unknown or ambiguous
+stays as typed, for the validator to report. `Scenario.text` is also as typed, so parse it with `parse_scenario_text`.
+"""
+
+from collections.abc import Collection
+from copy import copy
+from functools import lru_cache
+from typing import Any
+
+from failsim.scenario.schema import AFTER, RELEASES, SCENARIO, WORD, Schema, _list_alternatives
+from failsim.scenario.times import TIME_PATTERN, normalize_time
+from failsim.syntax import lazy_re as re
+from failsim.syntax.yaml_document import YamlNode, compose
+
+SYNONYMS = {
+    "scenario": "name title",
+    "about": "description",
+    "release": "os version",
+    "nodes": "servers hosts",
+    "groups": "roles",
+    "roles": "groups",
+    "node": "nodes owner owner-node on",
+    "owner": "node owner-node",
+    "depends_on": "dependencies",
+    "checkpoints": "checkpoint",
+    "as": "label name",
+    "do": "run command",
+    "for": "duration",
+    "expect": "expected",
+    "mtbf": "mttf",
+    "repair": "mttr repair-time",
+    "NodeAndFileShareMajority": "file-share file-share-witness",
+    "NodeAndDiskMajority": "disk-witness",
+    "NT 4.0": "nt4",
+}
+"""Other words for a key or a value. They apply only where the schema has the standard word, and not the typed one."""
+
+_BOOLEANS = {"true": True, "yes": True, "on": True, "false": False, "no": False, "off": False}
+_PRODUCT_WORDS = re.compile(r"(?i)microsoft|windows|win|ws|server|standard|datacenter|enterprise")
+# `N1` or `N1, N2`. A space may be a missing comma, and `none` or `all` is not meant as a name.
+_NAMES = re.compile(r"(?i)(?!(none|all|yes|no)$)[^\s,]+(, *[^\s,]+)*")
+
+
+@lru_cache(2)
+def read_document(data: bytes, file: str) -> YamlNode:
+    """Parse and normalize a scenario or cluster file. The result is shared: do not change it. Raises ScenarioError."""
+    return normalize(compose(data, file))
+
+
+def parse_scenario_text(text: str, file: str) -> Any:
+    """Like `read_document`, but return plain data that the caller may change and write again."""
+    return read_document(text.encode("utf-8", "surrogatepass"), file).data()
+
+
+def normalize(item: YamlNode, described: Schema = SCENARIO, key: str = "") -> YamlNode:
+    """Return a copy in the standard spelling, with the same positions. `key`: the keyword that the item is under."""
+    options = {option["type"]: option for option in _list_alternatives(described)}
+    result = copy(item)
+    match item.value, options:
+        case dict(), {"object": mapping}:
+            _normalize_mapping(result, mapping, key)
+        case list(), {"array": array}:
+            result.value = [normalize(entry, array["items"], key) for entry in item.value]
+        case str(text), {"string": string}:
+            result.value = _normalize_text(text, string, key)
+        case str(text), {"boolean": _}:
+            result.value = _BOOLEANS.get(text.lower(), text)
+        case str(text), {"integer": _} if re.fullmatch("[0-9]{1,10}", text):
+            result.value = int(text)
+        case str(text), {"array": array} if array["items"] == WORD and _NAMES.fullmatch(text):
+            result.value = [YamlNode(name.strip(), item.line, item.column) for name in text.split(",")]
+    return result
+
+
+def _normalize_mapping(item: YamlNode, described: Schema, parent: str) -> None:
+    """Replace the item's entries. If two keys mean the same, one stays as typed, so that neither is dropped."""
+    children, places = item.value, item.keys
+    item.value, item.keys = {}, {}
+    for typed, child in children.items():
+        key = typed
+        if values := described["additionalProperties"]:  # the keys are the user's own names
+            child = normalize(child, values)
+        elif (word := _find_word(typed, described["properties"])) and (
+            word == typed or word not in children | item.value
+        ):
+            key = word
+            child = normalize(child, described["properties"][key], parent if key == "between" else key)
+        item.value[key], item.keys[key] = child, places[typed]
+
+
+def _normalize_text(text: str, described: Schema, key: str) -> str:
+    if described.get("pattern") in (TIME_PATTERN, AFTER["pattern"]):
+        if key == "mtbf" and text.endswith("m"):  # months are as likely as minutes
+            return text
+        return normalize_time(text, is_length=key not in ("at", "until"))
+    if key == "release":
+        return _find_word(_PRODUCT_WORDS.sub("", text), RELEASES) or text
+    if key in ("node", "site") and text.lower() == "each":
+        return "each"
+    return _find_word(text, described.get("enum", ())) or text
+
+
+def _find_word(typed: str, known: Collection[str]) -> str | None:
+    """Return the known word that is meant, ignoring letter case and separators."""
+    if typed in known:
+        return typed
+    synonyms = {_fold(synonym): word for word in known for synonym in SYNONYMS.get(word, "").split()}
+    return (synonyms | {_fold(word): word for word in known}).get(_fold(typed))
+
+
+def _fold(word: str) -> str:
+    return re.sub(r"[\s_-]", "", word).lower()
