@@ -17,7 +17,7 @@ import click
 
 from failsim.api import check_procedure
 from failsim.cli import options
-from failsim.cli.exit_codes import exit_on, fail, print_stderr, suggest_option
+from failsim.cli.exit_codes import exit_on, fail, print_errors, print_stderr, suggest_option
 from failsim.cli.fix import fix, fix_options
 from failsim.cli.output import print_format, print_json, write
 from failsim.cli.output_paths import SCENARIOS, output_file
@@ -416,7 +416,7 @@ def _read_target(target: Target) -> tuple[str, Scenario | None, bytes]:
 
 def _report_invalid(file: str, message: str, form: str | None) -> int:
     """Print an error, and also put it in the report that a CI service reads."""
-    print_stderr(message)
+    print_errors(message)
     if form is not None:
         print_format(form, [FileReport(file=file, name=file, error=message)])
     return 2

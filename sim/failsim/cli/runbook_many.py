@@ -2,7 +2,7 @@
 
 from contextlib import closing
 
-from failsim.cli.exit_codes import exit_on_interrupt, fail, print_stderr
+from failsim.cli.exit_codes import exit_on_interrupt, fail, print_errors, print_stderr
 from failsim.cli.output import echo_json, print_format
 from failsim.gate.check import Detail
 from failsim.gate.files import Selection
@@ -42,7 +42,7 @@ def check_many(selection: Selection, *, form: str | None, as_json: bool, timelin
     if in_terminal:
         show_reports(reports, out, full=timeline or verbose)
     for line in errors:
-        print_stderr(line)
+        print_errors(line)
     if form is not None:
         print_format(form, reports)
     elif as_json:

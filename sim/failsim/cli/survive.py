@@ -40,7 +40,7 @@ from failsim.report.survival.comparison import Comparison, conclude_comparisons,
 from failsim.report.survival.console import show_survival
 from failsim.report.survival.page import render_survival_page
 from failsim.report.survival.table import SurvivalTable
-from failsim.syntax.yaml_document import ScenarioError, did_you_mean
+from failsim.syntax.yaml_document import ScenarioError, suggest_closest
 
 
 @click.command(
@@ -316,7 +316,7 @@ def _write_scenario(designs: Sequence[Design], cell: str, path: Path) -> None:
         fail(f"failsim: --cell needs one design, but there are {len(designs)}; name one, such as {design.name}")
     combinations = {str(combination).lower(): combination for combination in list_combinations(design)}
     if cell.lower() not in combinations:
-        hint = did_you_mean(cell, list(map(str, combinations.values()))) or "; --csv FILE lists the names"
+        hint = suggest_closest(cell, list(map(str, combinations.values()))) or "; --csv FILE lists the names"
         fail(f"{design.name}: unknown failure '{cell}'{hint}")
 
     files = {path.parent / name.replace("\\", "/"): data for name, data in design.files.items()}
