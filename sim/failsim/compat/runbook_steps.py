@@ -28,7 +28,7 @@ from failsim.runbook.result import to_checked_timings
 from failsim.runbook.search import CaseSearch, RunSettings
 from failsim.scenario import cases
 from failsim.scenario.model import Scenario
-from failsim.syntax.yaml_document import parse_to_data
+from failsim.scenario.spelling import parse_scenario_text
 from failsim.syntax.yaml_writer import write
 
 ValuePlace, StartingValues = tuple, dict
@@ -66,7 +66,7 @@ def with_owner(cluster: Scenario, role: str, node: str) -> Scenario:
     """The cluster after the role has moved to this node, where its checkpoints were restored."""
     moved, text = cases.with_owner(cluster, role, node), ""
     if cluster.text and moved.machines == cluster.machines:
-        document = parse_to_data(cluster.text, cluster.file)
+        document = parse_scenario_text(cluster.text, cluster.file)
         groups = document["cluster"].setdefault("groups", {})
         groups[role] = {**(groups.get(role) or {}), "owner": node}
         text = write({key: value for key, value in document.items() if key != "about"})

@@ -28,9 +28,9 @@ from failsim.json_types import JsonObject
 from failsim.judge.wording import MOVES
 from failsim.scenario.loader import loads
 from failsim.scenario.model import Do, Fault, FaultKind, May, Scenario, Script
+from failsim.scenario.spelling import parse_scenario_text
 from failsim.scenario.times import format_time
 from failsim.syntax.quoting import quote_powershell
-from failsim.syntax.yaml_document import parse_to_data
 from failsim.syntax.yaml_writer import write
 
 RESTART = 5 * MINUTE
@@ -73,7 +73,7 @@ def _allow_rejections(expect: Expect) -> Expect:
 
 def _rebuild_from_text(text: str, scenario: Scenario) -> Scenario:
     """Rebuild the scenario from YAML text, which gives shorter tokens. It has no locations and no suppressions."""
-    document, expect = parse_to_data(text, ""), scenario.expect
+    document, expect = parse_scenario_text(text, ""), scenario.expect
     stated: JsonObject = dict(document.get("expect", {}))
     if expect.writes:
         stated["writes"] = {label: [str(fate) for fate in expected.fates] for label, expected in expect.writes.items()}

@@ -25,6 +25,7 @@ from failsim.scenario.loader import loads, of_document, with_profile
 from failsim.scenario.loading.source import Source
 from failsim.scenario.matrix import select_variant, split_variant
 from failsim.scenario.model import Scenario
+from failsim.scenario.spelling import normalize
 from failsim.scenario.times import parse_time
 from failsim.syntax.yaml_document import ScenarioError, compose, read_bytes, to_yaml_node
 from failsim.syntax.yaml_writer import write
@@ -197,7 +198,7 @@ def read_document(scenario: Scenario) -> tuple[Document, Path | None]:
         data = read_bytes(Path(file), file)
     else:
         raise ShrinkError("cannot shrink a scenario that was built in Python; save it as a YAML file first")
-    document = compose(data, file or "<scenario>")
+    document = normalize(compose(data, file or "<scenario>"))
     _, variant = select_variant(Source(file, folder), document, "" if scenario.text else scenario.variant)
     return variant.data(), folder
 

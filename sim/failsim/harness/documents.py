@@ -2,7 +2,6 @@
 
 from collections.abc import Mapping
 from pathlib import Path
-from typing import cast
 
 from failsim.api import ScenarioOrPath
 from failsim.inventory.reader import read_cluster
@@ -14,22 +13,24 @@ from failsim.scenario.loader import with_profile
 from failsim.scenario.loading.dictionaries import to_plain
 from failsim.scenario.matrix import split_variant
 from failsim.scenario.model import Scenario
-from failsim.syntax.yaml_document import compose
+from failsim.scenario.spelling import normalize
+from failsim.syntax.yaml_document import compose, to_yaml_node
 
 
 def read_document(given: ScenarioOrPath, scenario: Scenario) -> JsonObject | None:
     """Return the document from which the scenario was loaded; None if it has no source."""
     if isinstance(given, Mapping):
-        document = cast("JsonObject", to_plain(given))
+        document = to_yaml_node(to_plain(given))
     elif scenario.text:
-        document = compose(scenario.text.encode("utf-8", "surrogatepass"), scenario.file).data()
+        document = compose(scenario.text.encode("utf-8", "surrogatepass"), scenario.file)
     elif scenario.file and not scenario.variant and not scenario.steps:
-        document = compose(Path(scenario.file).read_bytes(), scenario.file).data()
+        document = compose(Path(scenario.file).read_bytes(), scenario.file)
     elif not scenario.file and not isinstance(given, Scenario):
-        document = _read_collected(Path(given))
+        document = to_yaml_node(_read_collected(Path(given)))
     else:
         return None
-    return document | {"cluster": with_profile(document["cluster"], scenario.generation)}
+    data: JsonObject = normalize(document).data()
+    return data | {"cluster": with_profile(data["cluster"], scenario.generation)}
 
 
 def get_folder(scenario: Scenario) -> Path:

@@ -30,6 +30,7 @@ from failsim.scenario.loading.registry_calls import RegistryCall, format_call
 from failsim.scenario.loading.steps import StepLoader
 from failsim.scenario.model import App, Do, Fault, Scenario, Script
 from failsim.scenario.schema import STEP, validate_document
+from failsim.scenario.spelling import normalize
 from failsim.scenario.times import MAX_TIME, format_time
 from failsim.simulated.clock import SimulatedClock
 from failsim.simulated.run import start_run
@@ -148,7 +149,7 @@ class Session:
         world, index = self.world, len(self.steps)
         step = {"at": format_time(world.now), **step, **({"as": label} if label else {})}
         with as_simulation_error():
-            step = cast("JsonObject", to_plain(step))
+            step = normalize(to_yaml_node(to_plain(step)), STEP).data()
             item = to_yaml_node([step])
             validate_document(item.value[0], "", STEP, "the step")
             (loaded,) = self.loader.steps(item, None)

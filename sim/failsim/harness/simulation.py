@@ -44,6 +44,7 @@ from failsim.scenario.loading.sites import load_sites
 from failsim.scenario.loading.source import Source
 from failsim.scenario.loading.steps import StepLoader
 from failsim.scenario.schema import EXPECT, validate_document
+from failsim.scenario.spelling import normalize
 from failsim.scenario.times import format_time, to_microseconds
 from failsim.scripts.protocol import ScriptEnd
 from failsim.syntax import yaml_writer
@@ -325,7 +326,7 @@ class Simulation:
 
     def _load_expectations(self, expect: Mapping[str, Any]) -> Expect:
         with as_simulation_error():
-            item = to_yaml_node(to_plain(expect, "expect"))
+            item = normalize(to_yaml_node(to_plain(expect, "expect")), EXPECT)
             validate_document(item, NO_FILE, EXPECT, "'expect'")
             expected = load_expectations(self._source, self._session.loader, item)
         if not expected.stated:
@@ -352,4 +353,4 @@ class Simulation:
             expect = self._document["expect"]
         else:
             expect = {"changes": str(Invariant.SO_FAR)}
-        return yaml_writer.write(document | {"expect": to_plain(expect)})
+        return yaml_writer.write(document | {"expect": normalize(to_yaml_node(to_plain(expect)), EXPECT).data()})

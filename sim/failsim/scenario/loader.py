@@ -34,12 +34,13 @@ from failsim.scenario.matrix import SEPARATOR, expand_matrix, select_variant, sp
 from failsim.scenario.model import Scenario
 from failsim.scenario.notes import read_origin
 from failsim.scenario.schema import validate_document
+from failsim.scenario.spelling import read_document
 from failsim.scenario.wrong_file_hints import is_misplaced, suggest_command
 from failsim.sql_server.example_values import without_stated_ports
 from failsim.sql_server.standard_registry import standard_registry
 from failsim.syntax import lazy_re as re
 from failsim.syntax import yaml_writer
-from failsim.syntax.yaml_document import ScenarioError, YamlNode, compose, read_bytes
+from failsim.syntax.yaml_document import ScenarioError, YamlNode, compose, read_bytes, to_utf8
 from failsim.syntax.yaml_writer import write
 
 NO_FILE = "<scenario>"
@@ -74,8 +75,9 @@ def loads(text: str | bytes, *, file: str = NO_FILE, folder: Path | None = None)
 
 def loads_variants(text: str | bytes, file: str, folder: Path | None, variant: str | None) -> list[Scenario]:
     """Load the variants in a text: all if `variant` is None, else the one that `select_variant` returns."""
-    data = text.encode("utf-8", "surrogatepass") if isinstance(text, str) else text
-    return load_with_recovery(compose(data, file), file, lambda each: _load_document(each, data, file, folder, variant))
+    data = text.encode("utf-8", "surrogatepass") if isinstance(text, str) else to_utf8(text, file)
+    document = read_document(data, file)
+    return load_with_recovery(document, file, lambda each: _load_document(each, data, file, folder, variant))
 
 
 def _load_document(

@@ -558,7 +558,7 @@ def validate_document(item: YamlNode, file: str, described: Schema = SCENARIO, w
 
     # Check the type first. Of several alternatives, continue with the one that fits best.
     if "anyOf" in described:
-        alternatives = _list_alternatives(described)
+        alternatives = list_alternatives(described)
         fitting = [option for option in alternatives if _has_type(item, option)]
         if not fitting:
             _refuse_unitless(item, file, alternatives, where)
@@ -595,11 +595,11 @@ def find_release(text: str) -> str | None:
     return next((release for release in RELEASES if squeezed.endswith(release.replace(" ", "").lower())), None)
 
 
-def _list_alternatives(described: Schema) -> list[Schema]:
+def list_alternatives(described: Schema) -> list[Schema]:
     """Flatten nested `anyOf` lists into schemas that each have a type."""
     if "anyOf" not in described:
         return [described]
-    return [option for alternative in described["anyOf"] for option in _list_alternatives(alternative)]
+    return [option for alternative in described["anyOf"] for option in list_alternatives(alternative)]
 
 
 def _describe_expected(item: YamlNode, described: Schema) -> str:
@@ -667,7 +667,7 @@ def _find_nested(key: str, described: Schema) -> str:
     """Return the nearest place of a key that was written too far out, such as `roles: {NAME: {online: ...}}`."""
     queue = [("%s", described)]
     for template, outer in queue:
-        for option in _list_alternatives(outer):
+        for option in list_alternatives(outer):
             if key in option.get("enum", ()):  # a value, as in `crash: NODE1`
                 return template.replace("{%s}", key)
             children = option.get("properties") or {"NAME": option.get("additionalProperties")}

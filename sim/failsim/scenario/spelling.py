@@ -9,7 +9,7 @@ from copy import copy
 from functools import lru_cache
 from typing import Any
 
-from failsim.scenario.schema import AFTER, RELEASES, SCENARIO, WORD, Schema, _list_alternatives
+from failsim.scenario.schema import AFTER, RELEASES, SCENARIO, WORD, Schema, list_alternatives
 from failsim.scenario.times import TIME_PATTERN, normalize_time
 from failsim.syntax import lazy_re as re
 from failsim.syntax.yaml_document import YamlNode, compose
@@ -56,7 +56,7 @@ def parse_scenario_text(text: str, file: str) -> Any:
 
 def normalize(item: YamlNode, described: Schema = SCENARIO, key: str = "") -> YamlNode:
     """Return a copy in the standard spelling, with the same positions. `key`: the keyword that the item is under."""
-    options = {option["type"]: option for option in _list_alternatives(described)}
+    options = {option["type"]: option for option in list_alternatives(described)}
     result = copy(item)
     match item.value, options:
         case dict(), {"object": mapping}:

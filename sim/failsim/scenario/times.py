@@ -71,7 +71,7 @@ def normalize_time(text: str, *, is_length: bool = False) -> str:
     time = re.sub(r"^(\d+):([0-5]\d):([0-5]\d)$", r"\1h\2min\3s", text) if is_length else text
     # Remove thousands separators. Any other comma in a number is a decimal comma.
     time = re.sub(r"(?<![\d.,])[1-9]\d{0,2}([,_\s]\d{3})+(?!\d)", lambda number: re.sub(r"\D", "", number[0]), time)
-    time = re.sub(r"\s*(\d+(?:[.,]\d+)?)\s*([^\W\d]+),?(?: and)?\s*", _normalize_part, time)
+    time = re.sub(r"(?<!\d)\s*(\d+(?:[.,]\d+)?)\s*([^\W\d]+),?(?: and)?\s*", _normalize_part, time)
     return time if _WHOLE.match(time.removeprefix("+")) else text
 
 

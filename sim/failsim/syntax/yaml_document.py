@@ -19,6 +19,7 @@ import yaml
 
 from failsim.files.overwrite_guard import protect
 from failsim.files.path_patterns import is_missing, is_pattern
+from failsim.files.text import WESTERN_CODE_PAGE, TextError, read_text
 from failsim.syntax import lazy_re as re
 from failsim.syntax.yaml_errors import NO_BREAK, explain_no_break, explain_yaml_error
 
@@ -181,11 +182,7 @@ def parse_to_data(text: str, file: str) -> Any:
 @lru_cache(2)  # a cluster file, and the latest scenario that was derived from it
 def compose(data: bytes, file: str) -> YamlNode:
     """Parse a YAML document and return its root node, which is shared: do not change it. Raises ScenarioError."""
-    if data.startswith((b"\xff\xfe", b"\xfe\xff")) or b"\0" in data[:2]:
-        raise ScenarioError(
-            file, 1, 1, "the file is UTF-16 (the default for '>' in Windows PowerShell); save it as UTF-8"
-        )
-    text = decode_utf8(data, file)
+    text = decode_utf8(to_utf8(data, file), file)
     if not text.strip():
         raise ScenarioError(file, 1, 1, _EMPTY_FILE)
 
@@ -206,6 +203,16 @@ def compose(data: bytes, file: str) -> YamlNode:
     if node is None:
         raise ScenarioError(file, 1, 1, _EMPTY_FILE)
     return _convert_node(node, file)
+
+
+def to_utf8(data: bytes, file: str) -> bytes:
+    """Convert a file from UTF-16, or from the ANSI `code_page` that it states (default: 1252). Raises ScenarioError."""
+    stated = re.search(rb"(?im)^[^#\n]*\bcode.?page\W+(874|932|936|949|950|125[0-8])\b", data)
+    try:
+        decoded = read_text(data, int(stated[1]) if stated else WESTERN_CODE_PAGE)
+    except TextError as error:
+        raise ScenarioError(file, error.line, error.column, f"{error.problem}; save it as UTF-8") from None
+    return data if decoded.encoding == "utf-8" else decoded.text.encode("utf-8", "surrogatepass")
 
 
 def decode_utf8(data: bytes, file: str) -> str:

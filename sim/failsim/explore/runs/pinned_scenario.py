@@ -9,12 +9,13 @@ entry occurs in the second of its `at_most` chances, and `may/1/at/2` is the tim
 
 import re
 from collections.abc import Callable, Iterator, Mapping
+from functools import partial
 from typing import Any
 
 from failsim.cluster.profile import Window
 from failsim.driver.execution.failure_rates import time_at_quantile
 from failsim.json_types import JsonObject
-from failsim.scenario.times import format_time, parse_time
+from failsim.scenario.times import MAX_MTBF, format_time, parse_time
 
 Document = JsonObject
 
@@ -68,7 +69,8 @@ def _list_random_faults(rates: list[Document], choices: dict[str, int], until: i
 
 
 def _compute_drawn_time(stated: str | Document, quantile: int) -> int:
-    span = parse_time(stated) if isinstance(stated, str) else Window(*map(parse_time, stated["between"]))
+    parse = partial(parse_time, limit=MAX_MTBF)
+    span = parse(stated) if isinstance(stated, str) else Window(*map(parse, stated["between"]))
     return time_at_quantile(span, quantile)
 
 

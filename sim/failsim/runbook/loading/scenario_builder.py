@@ -13,8 +13,8 @@ from failsim.scenario.loader import with_profile
 from failsim.scenario.loading.source import Source
 from failsim.scenario.model import After, Fault, FaultKind, Scenario, Step
 from failsim.scenario.operator import UNUSED
+from failsim.scenario.spelling import parse_scenario_text
 from failsim.scenario.times import format_time
-from failsim.syntax.yaml_document import parse_to_data
 from failsim.syntax.yaml_writer import write
 
 StepWithKeys = tuple[Step, JsonObject]
@@ -77,7 +77,7 @@ def as_text(scenario: Scenario, cluster: Scenario, steps: list[JsonObject]) -> s
 @lru_cache(16)
 def _cluster_as_text(text: str, file: str, generation: Profile | None) -> str:
     """Return the `cluster`, `registry` and `may` sections as YAML."""
-    document = parse_to_data(text, file)
+    document = parse_scenario_text(text, file)
     kept = {part: document[part] for part in ("cluster", "registry", "may") if part in document}
     return write(kept | {"cluster": with_profile(kept["cluster"], generation)})
 

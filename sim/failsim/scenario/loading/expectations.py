@@ -15,11 +15,12 @@ from failsim.scenario.loading.source import (
     describe_invalid_key,
     get_mapping_items,
     get_value,
+    means_all,
     parse_value_name,
 )
 from failsim.scenario.loading.steps import StepLoader
 from failsim.scenario.model import App, Do, Step
-from failsim.syntax.yaml_document import YamlNode, did_you_mean, escape_to_one_line, quoted
+from failsim.syntax.yaml_document import YamlNode, did_you_mean, escape_to_one_line, quoted, to_yaml_node
 
 STATES = ("Online", "Offline", "Failed", "OnlinePending", "OfflinePending")
 
@@ -51,6 +52,18 @@ def add_default_labels(steps: tuple[Step, ...], expected: Expect) -> tuple[Step,
     )
 
 
+def _expand_all(source: Source, section: YamlNode, names: tuple[str, ...]) -> YamlNode:
+    """Return the section with an entry for each name instead of `all`."""
+    for key, item in section.items():
+        if names and means_all(key, names):
+            if len(section.value) > 1:
+                raise source.fail(section.keys[key], "'all' must be the only entry; otherwise, list each name")
+            expanded = to_yaml_node(dict.fromkeys(names))
+            expanded.value = dict.fromkeys(names, item)
+            return expanded
+    return section
+
+
 def _load_writes(source: Source, steps: StepLoader, section: YamlNode) -> Iterator[tuple[str, ExpectedWrite]]:
     """Load `LABEL: FATES` or `LABEL: {fate: FATES, cause: CAUSES}`. The labels of a script are its lines."""
     for label, item in get_mapping_items(section):
@@ -75,7 +88,7 @@ def _load_writes(source: Source, steps: StepLoader, section: YamlNode) -> Iterat
 
 def _load_resources(source: Source, steps: StepLoader, section: YamlNode) -> Iterator[tuple[str, ExpectedResource]]:
     """Load `RESOURCE: STATE` or `RESOURCE: {state: STATE, node: NODE}`."""
-    for resource, item in source.known_keys(section, steps.resources, "resource"):
+    for resource, item in source.known_keys(_expand_all(source, section, steps.resources), steps.resources, "resource"):
         fields = {"state": item} if isinstance(item.value, str) else item.value
         if not fields:
             raise source.fail(item, f"nothing is expected of {quoted(resource)}; add state or node")
@@ -85,7 +98,7 @@ def _load_resources(source: Source, steps: StepLoader, section: YamlNode) -> Ite
 
 
 def _load_roles(source: Source, steps: StepLoader, section: YamlNode) -> Iterator[tuple[str, ExpectedRole]]:
-    for role, item in source.known_keys(section, steps.groups, "role"):
+    for role, item in source.known_keys(_expand_all(source, section, steps.groups), steps.groups, "role"):
         limits = item.data()
         if not limits:
             raise source.fail(item, f"nothing is expected of {quoted(role)}; add max_downtime, max_failovers or online")
@@ -97,6 +110,7 @@ def _load_roles(source: Source, steps: StepLoader, section: YamlNode) -> Iterato
 def _load_registry(source: Source, steps: StepLoader, section: YamlNode) -> list[ExpectedValue]:
     """Load `NODE: {KEY: {NAME: DATA}}`. A key or a value that is null must be absent."""
     expected = []
+    section = _expand_all(source, section, steps.plan.nodes)
     for name, keys in get_mapping_items(section):
         node = source.known(section.keys[name], steps.plan.nodes, "node")
         for text, values in keys.items():

@@ -8,10 +8,11 @@ from msgspec.structs import replace
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import Profile, Span, longest, shortest
 from failsim.scenario.loading.faults import LASTING
-from failsim.scenario.loading.source import Source, entries
+from failsim.scenario.loading.source import Source, entries, means_all
 from failsim.scenario.loading.steps import StepLoader
 from failsim.scenario.model import FailureRate, explain_excess_faults
 from failsim.scenario.operator import Operator
+from failsim.scenario.times import MAX_MTBF, MAX_TIME
 from failsim.syntax.yaml_document import YamlNode, join_with_or
 
 
@@ -46,7 +47,7 @@ def load_operator(source: Source, plan: ClusterPlan, section: YamlNode | None) -
 
 
 def _load_duration(source: Source, item: YamlNode, key: str) -> Span:
-    span = source.span(item.value[key])
+    span = source.span(item.value[key], MAX_MTBF if key == "mtbf" else MAX_TIME)
     if longest(span) == 0:
         raise source.fail(item.value[key], f"'{key}' must be more than zero; use a time such as 8h")
     return span
@@ -56,6 +57,11 @@ def _list_components(steps: StepLoader, item: YamlNode) -> Iterator[YamlNode]:
     """Yield the entry, or a copy of it for every node or site if it says `each`."""
     for key, names in (("node", steps.plan.nodes), ("site", steps.sites)):
         stated = item.get(key)
+        if stated is not None and means_all(str(stated.value), names):
+            raise steps.source.fail(
+                stated,
+                f"'all' is ambiguous; write '{key}: each' for independent failures, or list nodes that fail together",
+            )
         if stated is not None and stated.value == "each" and names:
             for name in names:
                 component = copy(item)

@@ -7,7 +7,14 @@ from failsim.commands.arguments import find_name
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value, apply_reg, as_typed, in_view, physical, read_hive
 from failsim.registry.hive import SIGNATURE, HiveError
 from failsim.scenario.loading.cluster import get_resources_item
-from failsim.scenario.loading.source import NO_SETTINGS, Source, describe_duplicate, get_mapping_items, parse_value_name
+from failsim.scenario.loading.source import (
+    NO_SETTINGS,
+    Source,
+    describe_duplicate,
+    get_mapping_items,
+    means_all,
+    parse_value_name,
+)
 from failsim.sql_server.instance import INSTANCE_NAMES, PRODUCT_KEY
 from failsim.syntax.yaml_document import YamlNode, did_you_mean, quoted
 
@@ -21,7 +28,7 @@ def registry(source: Source, plan: ClusterPlan, item: YamlNode | None, base: Key
     trees = dict.fromkeys(plan.nodes, base)
     node_sections = {}
     for name, section in get_mapping_items(item):
-        if name == "all":
+        if name == "all" or means_all(name, plan.nodes):
             for node in trees:
                 trees[node] = _with_section(source, section, trees[node], checkpoints)
             continue

@@ -19,7 +19,7 @@ from failsim.registry import KeyPath, Value, physical, upcase
 from failsim.registry.files import remarks_on
 from failsim.registry.reg_text import RegFile, RegTextError, import_reg
 from failsim.scenario.loading.script_files import find_named_files, find_root
-from failsim.scenario.times import parse_time
+from failsim.scenario.times import MAX_TIME, parse_time
 from failsim.scripts.protocol import SHELL_BY_SUFFIX
 from failsim.syntax import lazy_re as re
 from failsim.syntax.procedure_file import read_procedure_file
@@ -95,18 +95,18 @@ class Source:
         except ValueError:
             raise self.fail(item, f"{quoted(text)} has an empty key name; remove the extra backslash") from None
 
-    def time(self, item: YamlNode, text: str | None = None) -> int:
+    def time(self, item: YamlNode, text: str | None = None, limit: int = MAX_TIME) -> int:
         """Parse a time into microseconds."""
         try:
-            return parse_time(item.value if text is None else text)
+            return parse_time(item.value if text is None else text, limit)
         except ValueError as error:
             raise self.fail(item, f"invalid time {quoted(item.value)}; {error}") from None
 
-    def span(self, item: YamlNode) -> Span:
+    def span(self, item: YamlNode, limit: int = MAX_TIME) -> Span:
         """Parse a time or a time range. A leading `+` is ignored; the step interprets it."""
         if isinstance(item.value, str):
-            return self.time(item, item.value.removeprefix("+"))
-        low, high = (self.time(end, end.value.removeprefix("+")) for end in item.value["between"].value)
+            return self.time(item, item.value.removeprefix("+"), limit)
+        low, high = (self.time(end, end.value.removeprefix("+"), limit) for end in item.value["between"].value)
         if low > high:
             raise self.fail(item.value["between"], "the time range ends before it begins; put the earlier time first")
         return Window(low, high)
@@ -307,6 +307,11 @@ class RunbookSource(Source):
                     files[name] = self._read_file(YamlNode(name, 1, 1), from_root, is_input=True, root=root) or b""
             if len(files) == count:
                 return files
+
+
+def means_all(name: str, names: Iterable[str]) -> bool:
+    """Whether a name is the keyword `all`, and not one of the user's own names."""
+    return name.lower() == "all" and find_name(name, names) is None
 
 
 def get_mapping_items(item: YamlNode | None) -> list[tuple[str, YamlNode]]:
