@@ -131,7 +131,7 @@ def test_a_cluster_file_needs_no_title_steps_or_profile(capsys: Capture) -> None
     [
         ("profile: 2019", "'profile' must be nt4 or wsfc; for Windows Server 2019, write 'release: 2019'"),
         ("profile: Server 2012R2", "write 'release: 2012 R2'"),
-        ("release: 2012r2", "did you mean '2012 R2'?"),
+        ("release: Sever 2012r2", "did you mean '2012 R2'?"),
         ("release: 2017", "unknown release '2017'; must be NT 4.0, 2000"),
         ("profile: nt4, release: 2019", "release '2019' belongs to profile 'wsfc', not 'nt4'"),
     ],

@@ -30,7 +30,6 @@ def test_slash_question_mark_in_argv(capsys: pytest.CaptureFixture[str], monkeyp
         (("runbook", TIDY, "--cluster", EDIT, "-AnyOwner"), "did you mean '--any-owner'?"),
         (("run", EDIT, "-Seed", "7"), "did you mean '--seed'?"),
         (("audit", EDIT), "audit needs a folder collected from a real cluster"),
-        (("run", "roles.yaml"), "did you mean 'groups'?"),
         (("hive", "show", "bad.hiv"), "; export or copy the file again"),
     ],
 )
@@ -42,7 +41,6 @@ def test_a_mistake_gets_a_hint(
     hint: str,
 ) -> None:
     monkeypatch.chdir(tmp_path)
-    Path("roles.yaml").write_bytes(b"scenario: x\ncluster:\n  nodes: [A]\n  roles: {}\n")
     Path("bad.hiv").write_bytes(b"regf" + bytes(9000))
     code, _, err = called(capsys, *arguments)
     assert code == 2

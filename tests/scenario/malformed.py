@@ -77,8 +77,8 @@ CASES = [
         "unknown key 'save_on_change' in 'engine'; did you mean 'saves_on_change'?", True,
     ),
     Malformed(
-        "an obligation in words", "  nodes:", "  engine: {saves_on_change: 'no'}\n  nodes:", 3, 29,
-        "'saves_on_change' is 'no'; expected true or false", True,
+        "an obligation in words", "  nodes:", "  engine: {saves_on_change: 'never'}\n  nodes:", 3, 29,
+        "'saves_on_change' is 'never'; expected true or false", True,
     ),
     Malformed("unknown key in group", "preferred_owners", "prefered_owners", 6, 7, "'preferred_owners'?", True),
     Malformed("unknown key in resource", "properties:", "propertys:", 10, 11, "did you mean 'properties'?", True),
@@ -91,7 +91,6 @@ CASES = [
     Malformed("too many nodes", "nodes: [NODE1, NODE2]", f"nodes: {[f'N{n}' for n in range(17)]}", 3, 10, "at most 16", True),
     Malformed("title is a number", "One is enough", "7", 1, 11, "expected a string", True),
     Malformed("title is empty", "One is enough", "''", 1, 11, "is empty", True),
-    Malformed("nodes is text", "nodes: [NODE1, NODE2]", "nodes: NODE1", 3, 10, "expected a list", True),
     Malformed("groups is a list", "", "scenario: x\ncluster: {nodes: [A], groups: [G]}\n", 2, 31, "expected a mapping", True),
     Malformed("steps is a map", "", "scenario: x\ncluster: {nodes: [A]}\nsteps: {a: b}\n", 3, 8, "expected a list", True),
     Malformed("a step is text", "", "scenario: x\ncluster: {nodes: [A]}\nsteps: [go]\n", 3, 9, "expected a mapping", True),
@@ -108,7 +107,7 @@ CASES = [
     Malformed("a fate as a verdict prints it", "{edit: lost}", "{edit: lost (wrong-node)}", 28, 18, "{fate: lost, cause: wrong-node}", True),
     Malformed("no fates", "{edit: lost}", "{edit: []}", 28, 18, "at least 1", True),
     Malformed("a cause without a fate", "{edit: lost}", "{edit: {cause: unsaved}}", 28, 18, "missing required key 'fate'", True),
-    Malformed("unknown type of resource", SPOOLER, "Spooler:\n          type: GenericService\n          checkpoints", 9, 17, "Generic Service", True),
+    Malformed("unknown type of resource", SPOOLER, "Spooler:\n          type: GenericServce\n          checkpoints", 9, 17, "Generic Service", True),
     Malformed("unknown profile", "  nodes:", "  profile: nt5\n  nodes:", 3, 12, "did you mean 'nt4'?", True),
     Malformed("unknown fault", "fault: crash", "fault: crush", 24, 12, "did you mean 'crash'?", True),
     Malformed("view 16", CLUSTER, "app: Spooler\n    view: 16\n    do: reg query HKLM\\SOFTWARE", 20, 11, "32 or 64", True),
@@ -117,12 +116,9 @@ CASES = [
     # --- times
     Malformed("a bare number as a time", "at: 10s", "at: 10", 18, 9, "add a unit, such as 10s or 10min", True),
     Malformed("a time without a unit", "at: 10s", "at: '10'", 18, 9, "add a unit, such as 10s or 10min", True),
-    Malformed("a negative time", "at: 10s", "at: -10s", 18, 9, "such as 10s", True),
-    Malformed("an unknown unit", "until: 10min", "until: 10m", 26, 8, "did you mean 10min?", True),
-    Malformed("a unit in words", "at: 10s", "at: 10 sec", 18, 9, "did you mean 10s?", True),
-    Malformed("a unit in capitals", "at: +5s", "at: +5S", 20, 9, "did you mean +5s?", True),
-    Malformed("several units in words", "at: 10s", "at: 1 minute 30 seconds", 18, 9, "did you mean 1min30s?", True),
-    Malformed("a time of day", "at: 10s", "at: 22:30", 18, 9, "the time since the start of the run", True),
+    Malformed("a negative time", "at: 10s", "at: -10s", 18, 9, "a number and a unit", True),
+    Malformed("an unknown unit", "until: 10min", "until: 10M", 26, 8, "months as days", True),
+    Malformed("a time of day", "at: 10s", "at: 22:30", 18, 9, "a run starts at 0s", True),
     Malformed("a window with a dash", "at: 10s", "at: 5s-10s", 18, 9, "{between: [5s, 10s]}", True),
     Malformed("a fraction without a unit", "until: 10min", "until: 1.5", 26, 8, "add a unit, such as 1.5s or 1.5min", True),
     Malformed("a window without units", "at: 10s", "at: {between: [10, 20]}", 18, 20, "add a unit, such as 10s or 10min", True),
@@ -146,7 +142,7 @@ CASES = [
     Malformed("an unknown way to read", "        Other: {}", "        Other: {reads: allways}", 11, 24, "did you mean 'always'?", True),
     Malformed("the owner is no possible owner", "        Other: {}", "        Other: {possible_owners: [NODE2]}", 11, 34, "NODE1 owns the group but is not a possible owner"),
     Malformed("online on what is offline", "        Other: {}", "        Third: {state: Offline}\n        Other: {depends_on: [Third]}", 12, 9, "depends on 'Third', which is offline"),
-    Malformed("an unknown state", "        Other: {}", "        Other: {state: offline}", 11, 24, "did you mean 'Offline'", schema=True),
+    Malformed("an unknown state", "        Other: {}", "        Other: {state: ofline}", 11, 24, "did you mean 'Offline'", schema=True),
     Malformed("an unknown possible owner", "        Other: {}", "        Other: {possible_owners: [NODE1, NODE3]}", 11, 42, "did you mean"),
     Malformed("no time of day", "  nodes: [NODE1, NODE2]", "  nodes: [NODE1, NODE2]\n  starts_at: 24:00", 4, 14, "expected the time of day", True),
     Malformed("a clock ahead and behind", "  nodes: [NODE1, NODE2]", "  nodes: [NODE1, NODE2]\n  clocks: {NODE2: {ahead: 1s, behind: 2s}}", 4, 39, "both 'ahead' and 'behind'"),
@@ -267,8 +263,7 @@ CASES = [
     Malformed("a default of nobody's", "  nodes:", "  defaults: {Threshold: 1}\n  nodes:", 3, 14, "unknown key 'Threshold'", schema=True),
     Malformed("a key of the cluster at the top", "cluster:", "timing: {}\ncluster:", 2, 1, "valid in 'cluster: {timing: ...}'", schema=True),
     # --- what is written where, and how
-    Malformed("nodes without brackets", "nodes: [NODE1, NODE2]", "nodes: NODE1, NODE2", 3, 10, "a list, such as [NODE1, NODE2]", True),
-    Malformed("a checkpoint without brackets", CPT, "SOFTWARE\\Contoso\\Spooler", 9, 24, "a list, such as ['SOFTWARE\\Contoso\\Spooler']", True),
+    Malformed("nodes without brackets", "nodes: [NODE1, NODE2]", "nodes: NODE 1, NODE2", 3, 10, "a list, such as [NODE 1, NODE2]", True),
     Malformed("a profile by its product", "  nodes:", "  profile: Server 2016\n  nodes:", 3, 12, "write 'release: 2016'", True),
     Malformed("a profile by its year", "  nodes:", "  profile: 2016\n  nodes:", 3, 12, "must be nt4 or wsfc", True),
     Malformed("a type of elsewhere", "Other: {}", "Other: {type: Acme Queue}", 11, 23, "use Generic Service, the default, for any other type", True),
@@ -306,9 +301,7 @@ CASES = [
 ]  # fmt: skip
 
 BYTES = [
-    ("not UTF-8", b"scenario: caf\xe9\n", 1, 14, "the file is not UTF-8"),
-    ("UTF-16", "scenario: x\n".encode("utf-16"), 1, 1, "the file is UTF-16"),
-    ("UTF-16 without its mark", "scenario: x\n".encode("utf-16-le"), 1, 1, "the file is UTF-16"),
+    ("not UTF-8", b"\xef\xbb\xbfscenario: caf\xe9\n", 1, 14, "byte 0xe9 is not valid UTF-8"),
     ("no bytes", b"", 1, 1, "the file is empty"),
 ]
 """What only bytes can say: name, bytes, line, column, fragment."""

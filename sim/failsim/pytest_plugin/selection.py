@@ -137,11 +137,14 @@ def _starts_as_scenario(path: Path, *, whole: bool = False) -> bool:
     """Return whether a file starts with `scenario:`. `whole`: also require `cluster:` or `steps:`."""
     try:
         with path.open("rb") as file:
-            lines = file.read(HEAD).decode("utf-8-sig", "replace").splitlines()
+            # Without its null bytes and byte order mark, UTF-16 can be matched as ASCII.
+            lines = file.read(HEAD).replace(b"\0", b"").decode("ascii", "ignore").lower().splitlines()
     except OSError:
         return False
 
     content = [line for line in lines if line.strip() and not line.startswith(("#", "---", "%"))]
+    if content and content[0].startswith(("name:", "title:")):  # other tools' files start like this too
+        return {"cluster", "steps"} <= {line.partition(":")[0] for line in content}
     if not content or not content[0].startswith("scenario:"):
         return False
     return not whole or any(line.startswith(("cluster:", "steps:")) for line in content)

@@ -1,0 +1,95 @@
+"""A spelling with one meaning is read like the standard one, and an ambiguous one is refused with its cause."""
+
+import pytest
+
+import failsim
+from failsim.scenario.loader import loads, loads_variants
+from failsim.scenario.spelling import parse_scenario_text
+from failsim.scenario.times import parse_time
+from failsim.syntax.yaml_document import ScenarioError, parse_to_data
+
+STANDARD = r"""scenario: Café
+cluster:
+  release: 2012 R2
+  nodes: [N1, N2]
+  quorum: {model: NodeMajority, dynamic: false}
+  groups: {Roles: {owner: N1, resources: {Name: {checkpoints: [SOFTWARE\A]}}}}
+registry: {all: {HKLM\SOFTWARE\A: {Volatile: 'yes', Wait: 8 hours, Port: '80'}}}
+steps: [{fault: heal}, {at: +5s, do: Stop-ClusterResource Name, as: stop}]
+failure_rates: [{fault: crash, node: each, mtbf: 1000000h, repair: 08h00min00s}]
+until: 365d
+expect: {roles: {Roles: {max_failovers: 1}}, resources: {Name: {node: N1}}}
+"""
+
+
+@pytest.mark.parametrize(
+    ("standard", "typed"),
+    [
+        ("scenario:", "Name:"),
+        ("2012 R2", "Windows Server 2012r2 Datacenter"),
+        ("nodes: [N1, N2]", "Servers: N1, N2"),
+        ("NodeMajority, dynamic: false", "node majority, dynamic: No"),
+        ("groups:", "roles:"),
+        ("roles:", "groups:"),
+        ("node: N1", "owner: N1"),
+        (r"[SOFTWARE\A]", r"SOFTWARE\A"),
+        ("+5s", "+5 Seconds"),
+        ("as:", "label:"),
+        ("crash, node: each, mtbf: 1000000h", "Crash, node: Each, MTBF: '1,000,000 hours'"),
+        ("repair: 08h00min00s", "mttr: 08:00:00"),
+        ("365d", "1 year"),
+        ("max_failovers: 1", "MaxFailovers: '1'"),
+    ],
+)
+def test_keywords_are_normalized_and_names_and_data_are_not(standard, typed):
+    assert standard in STANDARD
+    scenario = loads(STANDARD.replace(standard, typed))
+    assert parse_scenario_text(scenario.text, "") == parse_to_data(STANDARD, "")
+
+
+@pytest.mark.parametrize(
+    ("standard", "typed", "says"),
+    [
+        ("365d", "12M", "months as days"),
+        ("1000000h", "6m", "months as days"),
+        ("1000000h", "20000 years", "10,000 years"),
+        ("365d", "101 years", "100 years"),
+        ("365d", "1 30min", "a number and a unit"),
+        ("+5s", "22:00:00", "a run starts at 0s"),
+        ("node: each", "node: all", "'node: each'"),
+        ("2012 R2", "SQL Server 2019", "unknown release"),
+        ("as: stop", "label: a, as: b", "'label'"),
+        (r"[SOFTWARE\A]", "none", "expected a list"),
+        ("{roles: {", "{roles: {all: {online: true}, ", "the only entry"),
+    ],
+)
+def test_unclear_input_is_refused(standard, typed, says):
+    with pytest.raises(ScenarioError, match=says):
+        loads(STANDARD.replace(standard, typed))
+
+
+@pytest.mark.parametrize("typed", ["1h30m", "1 hour and 30 minutes", "1,5 h", "5 400 SEC", "90 mins"])
+def test_ninety_minutes(typed):
+    assert parse_time(typed) == 5_400_000_000
+
+
+@pytest.mark.parametrize("encoding", ["utf-16", "utf-16-le", "utf-16-be", "cp1252"])
+def test_encodings(encoding):
+    scenario = loads(STANDARD.replace("\n", "\r\n").encode(encoding))
+    assert (scenario.text, scenario.sha256) == (STANDARD, loads(STANDARD).sha256)
+
+
+def test_ansi_file_uses_its_code_page():
+    assert loads("scenario: Узел\ncluster: {nodes: [A], code_page: 1251}".encode("cp1251")).title == "Узел"
+
+
+def test_variant_names_use_the_standard_spelling():
+    variants = loads_variants(STANDARD + "Matrix: {OS: [Server 2016, WS2022]}", "", None, None)
+    assert [each.variant for each in variants] == ["2016", "2022"]
+
+
+def test_all_expects_a_value_on_every_node():
+    value = {r"HKLM\SOFTWARE\A": {"Port": 80}}
+    document = {"Cluster": {"Nodes": ["N1", "N2"]}, "expect": {"registry": {"all": value}}}
+    assert failsim.run(document | {"registry": {"All": value}}).passed
+    assert failsim.run(document | {"registry": {"N1": value}}).passed is False
