@@ -28,7 +28,7 @@ TYPOGRAPHIC = {
     **dict.fromkeys("\u2010\u2011\u2012\u2013\u2014\u2015\u2212", "-"),
 }
 """Typographic quotes and dashes, mapped to their ASCII equivalents."""
-_STEPS = "to wait, give the next step a delay such as 'at: +30s'"
+_STEPS = "to wait, add a step such as 'wait: 30s'"
 _NO_NEED = "remove it, because it has no effect on the simulated cluster"
 _KILL = "to end a resource's process, use a step with 'fault: fail' and 'resource: NAME'"
 _ON = "to run a command on another node, add 'on: NODE' to its step"

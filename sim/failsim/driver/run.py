@@ -443,7 +443,7 @@ def _describe_step(step: Step, index: int, script: RunningScript | None) -> str:
     """Describe a step for a failure message, including the line that its script has reached."""
     match step.act:
         case Do(commands=commands) | App(commands=commands):
-            what = commands[0].text
+            what = commands[0].text if commands else "wait"
         case Script(name=name):
             what = name if script is None else f"{name}, line {script.machine.reached}"
         case Fault(kind=kind):

@@ -38,6 +38,13 @@ class FaultKind(StrEnum):
     UNAVAILABLE = "unavailable"
 
 
+WITNESS_FAULTS = {
+    "witness-offline": (FaultKind.QUORUM_OFFLINE, FaultKind.SHARE_OFFLINE),
+    "witness-online": (FaultKind.QUORUM_ONLINE, FaultKind.SHARE_ONLINE),
+}
+"""The names that fit any witness, and the kind that each means, indexed by whether the witness is a share."""
+
+
 class Component(Frozen):
     """A type of thing that can fail. `identity`: the parameters that tell two of them apart."""
 

@@ -41,6 +41,7 @@ class Place(Frozen):
 class Do(Frozen):
     """An operator types commands on `node` (None: the first that can take them); several are one transaction.
 
+    A `wait:` step has no commands, only its delay.
     `owner_of`, here and in `Script` and `Fault`: a role whose owner replaces `node` when the step starts.
     `caller`, `caller_role`: the node, or the role's owner, that sends the commands to `node` with `Invoke-Command`.
     """
@@ -93,6 +94,7 @@ class Fault(Frozen):
     `manual_failover`: after a crash, an operator fails over the availability groups that have no automatic failover.
     `traceback`: the error with which a Python application fails.
     `resource`, `storage`, `network`: one of them is what is unavailable, on `node` or else everywhere.
+    `alias`: a name from `WITNESS_FAULTS`. `kind` then follows the witness that is in use when the step starts.
     """
 
     kind: FaultKind
@@ -112,6 +114,7 @@ class Fault(Frozen):
     manual_failover: bool = False
     traceback: str = ""
     storage: str | None = None
+    alias: str = ""
 
     @property
     def target(self) -> str | None:

@@ -8,6 +8,8 @@ A setting is named by its path below `cluster:` (`quorum.witness`), or by a key 
 from collections.abc import Callable, Iterator
 from functools import partial
 
+from msgspec.structs import replace
+
 from failsim.cluster import quarantine
 from failsim.cluster.components import health
 from failsim.cluster.components.ignored import SERVICE_VALUES, is_ignored
@@ -28,6 +30,8 @@ _WITNESS = ("quorum.witness", "quorum.witness_owner", "quorum.dynamic_witness", 
 _WITNESS_TIMERS = ("timing.witness_check", "timing.witness_restart")
 _QUARANTINE = ("timing.quarantine_period", "timing.quarantine_duration", "timing.quarantine_threshold")
 _SHARE_FAULTS = ("fault: share-offline", "fault: share-online")
+_ANY_WITNESS_FAULTS = ("fault: witness-offline", "fault: witness-online")
+_SETS_QUORUM = "set-clusterquorum"
 _DISK_FAULTS = ("fault: quorum-write-error", "fault: quorum-slow", "fault: ignore-reservations")
 _QUORUM_LOG = ("timing.database_checkpoint", "timing.quorum_log_size", "file: quolog.log", "file: chk.tmp")
 # Faults that can separate running nodes. `unavailable` does that only if it names a network.
@@ -40,7 +44,7 @@ _SILENT_FAULTS = _SPLITTING_FAULTS | {f"fault: {kind}" for kind in kinds_with(Im
 _ISOLATING_FAULTS = _SPLITTING_FAULTS | {"fault: stop-service"}
 # Settings that end an outage of the witness, and those that end an outage of its site.
 _WITNESS_RETURNS = frozenset(
-    ("fault: share-online", "fault: quorum-online", "for: share-offline", "for: quorum-offline")
+    key for kind in ("share", "quorum", "witness") for key in (f"fault: {kind}-online", f"for: {kind}-offline")
 )
 _SITE_RETURNS = frozenset(
     ("fault: boot", "fault: heal", "fault: thaw", *(fault.replace("fault", "for") for fault in _SILENT_FAULTS))
@@ -83,7 +87,7 @@ IGNORED: tuple[tuple[tuple[str, ...], Callable[[ClusterPlan], bool], str], ...] 
         "while dynamic quorum is off; set 'dynamic: true' under 'quorum:'",
     ),
     (
-        (*_WITNESS, *_WITNESS_TIMERS, *_ARBITRATION),
+        (*_WITNESS, *_WITNESS_TIMERS, *_ARBITRATION, *_ANY_WITNESS_FAULTS),
         lambda plan: not plan.quorum.has_witness,
         "while the quorum model is NodeMajority, which has no witness; set 'model' under 'quorum:'",
     ),
@@ -100,7 +104,7 @@ IGNORED: tuple[tuple[tuple[str, ...], Callable[[ClusterPlan], bool], str], ...] 
     (
         ("fault: quorum-offline", "fault: quorum-online"),
         lambda plan: plan.quorum.model not in (Model.NODE_AND_DISK, Model.DISK_ONLY),
-        "while there is no disk witness; for a file share witness, use share-offline and share-online",
+        "while there is no disk witness; for any witness, use witness-offline and witness-online",
     ),
 )
 """Settings, when they are ignored, and why. The first row that applies is reported."""
@@ -174,6 +178,8 @@ def _fault_settings(steps: list[YamlNode]) -> Iterator[tuple[str, int]]:
                 yield f"{key}: {item.value}".lower(), item.line
             elif key == "site":
                 yield key, item.line
+            elif _SETS_QUORUM in str(item.data()).lower():
+                yield _SETS_QUORUM, item.line
         if (fault := step.get("fault")) and (step.get("for") or step.get("repair")):
             yield f"for: {fault.value}".lower(), fault.line
         if fault and (resource := step.get("resource")):
@@ -418,11 +424,17 @@ def _list_health_notes(plan: ClusterPlan) -> Iterator[ScenarioNote]:
 
 
 def _list_ignored_settings(origin: Origin, plan: ClusterPlan) -> Iterator[ScenarioNote]:
-    """Yield a warning for each stated setting that has no effect, in line order."""
+    """Yield a warning for each stated setting that has no effect, in line order.
+
+    If a step changes the quorum model, a fault or timer must be ignored under every model.
+    """
+    models = Model if _SETS_QUORUM in dict(origin.step_settings) else ()
+    later = [replace(plan, stated_quorum=replace(plan.stated_quorum, model=model)) for model in models]
     for key, line in sorted((*origin.settings, *origin.step_settings), key=lambda setting: setting[1]):
         if plan.profile is Profile.NT4 and key.startswith("quorum."):
             continue  # the whole section is reported
-        why = next((why for keys, applies, why in IGNORED if key in keys and applies(plan)), "")
+        plans = [plan] if key.startswith("quorum.") else [plan, *later]
+        why = next((why for keys, applies, why in IGNORED if key in keys and all(map(applies, plans))), "")
         if key == "release" and origin.release != plan.release:
             why = f"with --profile {plan.profile}, which simulates release {plan.release}"
         if why:

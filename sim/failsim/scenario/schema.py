@@ -18,6 +18,7 @@ from failsim.cluster.state import State
 from failsim.cluster.votes import Model
 from failsim.history.expect import Invariant
 from failsim.history.fates import AnomalyKind, Cause, Fate
+from failsim.history.faults import WITNESS_FAULTS
 from failsim.json_types import JsonObject
 from failsim.scenario.model import FaultKind
 from failsim.scenario.times import TIME_PATTERN, suggest_time
@@ -372,7 +373,10 @@ _OWNER = _object(
 )
 _ON: Schema = {"anyOf": [WORD, _OWNER], "description": "the node on which the commands run, or {owner_of: ROLE}"}
 _FAULT = {
-    "fault": _words(FaultKind, "the failure or recovery to simulate; 'hang' makes a resource's process unresponsive"),
+    "fault": _words(
+        [*FaultKind, *WITNESS_FAULTS, "reboot"],
+        "the failure or recovery; 'hang' makes a resource's process unresponsive; 'reboot' is only for steps",
+    ),
     "node": {
         "anyOf": [WORD, _list(WORD, minItems=1), _OWNER],
         "description": "the node that the fault affects, a list of nodes, or {owner_of: ROLE}",
@@ -400,6 +404,7 @@ _PLAIN_VALUE: Schema = {"anyOf": [TEXT, {"type": "integer"}]}
 STEP = _object(
     {
         "at": {"anyOf": [AFTER, WHEN], "description": "when the step runs (default: right after the previous step)"},
+        "wait": {**SPAN, "description": "the time to let pass after the previous step; a step of its own"},
         "repeat": _integer(1, 1000, "how many times the step runs"),
         "every": {**TIME, "description": "the time from the start of one repetition to the next (default: no pause)"},
         "do": {"anyOf": [WORD, _list(WORD, minItems=1)], "description": "a command, or a list of commands"},

@@ -33,6 +33,14 @@ SYNONYMS = {
     "repair": "mttr repair-time",
     "NodeAndFileShareMajority": "file-share file-share-witness",
     "NodeAndDiskMajority": "disk-witness",
+    "crash": "power-off power-loss power-failure node-crash node-failure",
+    "boot": "power-on",
+    "reboot": "restart-computer restart-node",
+    "partition": "network-partition",
+    "fail": "resource-failure",
+    "witness-offline": "witness-down witness-failure witness-loss",
+    "quorum-offline": "quorum-disk-failure quorum-disk-offline",
+    "wait": "sleep",
     "NT 4.0": "nt4",
 }
 """Other words for a key or a value. They apply only where the schema has the standard word, and not the typed one."""
@@ -78,13 +86,13 @@ def _normalize_mapping(item: YamlNode, described: Schema, parent: str) -> None:
     """Replace the item's entries. If two keys mean the same, one stays as typed, so that neither is dropped."""
     children, places = item.value, item.keys
     item.value, item.keys = {}, {}
+    is_fault = "fault" in map(_fold, children)  # its `on` means `node`
+    known = [word for word in described.get("properties", ()) if not (is_fault and word == "on")]
     for typed, child in children.items():
         key = typed
         if values := described["additionalProperties"]:  # the keys are the user's own names
             child = normalize(child, values)
-        elif (word := _find_word(typed, described["properties"])) and (
-            word == typed or word not in children | item.value
-        ):
+        elif (word := _find_word(typed, known)) and (word == typed or word not in children | item.value):
             key = word
             child = normalize(child, described["properties"][key], parent if key == "between" else key)
         item.value[key], item.keys[key] = child, places[typed]

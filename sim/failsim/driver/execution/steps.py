@@ -26,6 +26,7 @@ from failsim.commands.requests import (
     SetParameters,
     Shell,
 )
+from failsim.driver.core.ineffective_faults import warn_if_unchanged
 from failsim.driver.core.pending_effects import PendingEffect, RunningOperation, StepStart
 from failsim.driver.core.world import CompletionHandlers, EffectHandlers, World
 from failsim.driver.execution.cluster_commands import run_cluster_command
@@ -39,6 +40,7 @@ from failsim.driver.handlers import faults
 from failsim.driver.handlers.overlapping_faults import note_fault, release_fault
 from failsim.history import events
 from failsim.history.account import UNKNOWN_NAME, Entry, Location, Status
+from failsim.history.faults import WITNESS_FAULTS
 from failsim.scenario.model import After, App, At, Do, Fault, Script, Step
 
 
@@ -181,7 +183,7 @@ def _await_step(world: World, running: RunningOperation, effect: AwaitStep) -> o
 
 
 def start_step(world: World, _: RunningOperation, pending: PendingEffect) -> Step:
-    """Start a step: schedule its next repetition, and resolve `owner_of`."""
+    """Start a step: schedule its next repetition, and resolve `owner_of` and the kind of witness."""
     index: int = pending.effect.index
     step = world.steps[index]
     world.has_scripts |= isinstance(step.act, Script)
@@ -191,6 +193,10 @@ def start_step(world: World, _: RunningOperation, pending: PendingEffect) -> Ste
     if not isinstance(step.act, App) and step.act.owner_of is not None:
         role = world.cluster.groups.get(step.act.owner_of)
         step = replace(step, act=replace(step.act, node=world.plan.nodes[0] if role is None else role.owner))
+    if isinstance(step.act, Fault) and step.act.alias:
+        kind = WITNESS_FAULTS[step.act.alias][world.plan.quorum.model.is_share]
+        step = replace(step, act=replace(step.act, kind=kind))
+    if step is not world.steps[index]:
         world.steps = (*world.steps[:index], step, *world.steps[index + 1 :])
     return step
 
@@ -246,11 +252,12 @@ def _inject_fault(world: World, running: RunningOperation, effect: InjectFault) 
     fault = world.steps[effect.index].act
     assert isinstance(fault, Fault)
     slower = 0 if fault.by is None else world.draw(f"{fault.kind}/step {effect.index + 1}", fault.by)
-    faults.update_site_storage(world, fault)
     conditions = []
-    for part in faults.split_fault(world, fault):
-        note_fault(world, part, slower, None if fault.lasts is None else effect.index)
-        conditions.append(faults.inject_fault(world, part, slower))
+    with warn_if_unchanged(world, fault, effect.index):
+        faults.update_site_storage(world, fault)
+        for part in faults.split_fault(world, fault):
+            note_fault(world, part, slower, None if fault.lasts is None else effect.index)
+            conditions.append(faults.inject_fault(world, part, slower))
     return tuple(condition for condition in conditions if condition is not None)
 
 

@@ -88,6 +88,7 @@ def _fix_windows(step: Document, number: int, choices: dict[str, int]) -> Docume
     fixed = dict(step)
     for key, name in (
         ("at", f"step/{number}/1"),
+        ("wait", f"step/{number}/1"),
         ("by", f"quorum-slow/step {number}/1"),
         ("for", f"for/step {number}/1"),
     ):

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import Profile, Span, longest, shortest
-from failsim.scenario.loading.faults import LASTING
+from failsim.scenario.loading.faults import LASTING, load_kind
 from failsim.scenario.loading.source import Source, entries, means_all
 from failsim.scenario.loading.steps import StepLoader
 from failsim.scenario.model import FailureRate, explain_excess_faults
@@ -23,12 +23,12 @@ def load_failure_rates(
     rates = []
     for number, item in enumerate(entries(section), 1):
         kind = item.value["fault"]
-        if kind.value not in LASTING:
+        if load_kind(source, steps.plan, item) not in LASTING:
             raise source.fail(kind, f"fault '{kind.value}' has no repair time; use {join_with_or(LASTING)}")
         mtbf, repair = (_load_duration(source, item, key) for key in ("mtbf", "repair"))
         for component in _list_components(steps, item):
             fault = replace(steps.fault(component), lasts=repair)
-            rates.append(FailureRate(fault, mtbf, f"{number}/{fault.target or fault.kind}"))
+            rates.append(FailureRate(fault, mtbf, f"{number}/{fault.target or kind.value}"))
     if section is not None and until is not None and (problem := explain_excess_faults(rates, until)):
         raise source.fail(section, problem)
     return tuple(rates)

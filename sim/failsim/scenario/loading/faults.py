@@ -8,7 +8,7 @@ from failsim.cluster.network import Loss
 from failsim.cluster.plan import ClusterPlan, guid
 from failsim.cluster.profile import Profile
 from failsim.commands.arguments import find_name
-from failsim.history.faults import FAULT_SPECS, TARGETS
+from failsim.history.faults import FAULT_SPECS, TARGETS, WITNESS_FAULTS
 from failsim.scenario.loading.sites import Sites, load_sides
 from failsim.scenario.loading.source import Source, as_item_list, get_value
 from failsim.scenario.model import Fault, FaultKind
@@ -31,7 +31,7 @@ LASTING = tuple(kind for kind, names in ALLOWS.items() if "for" in names)
 
 def fault(source: Source, plan: ClusterPlan, resources: tuple[str, ...], sites: Sites, item: YamlNode) -> Fault:
     """Load a fault. Reject missing parameters and those that do not apply to it."""
-    kind = FaultKind(item.value["fault"].value)
+    kind, name = load_kind(source, plan, item), item.value["fault"].value
     _check_parameters(source, kind, item)
 
     between = load_sides(source, plan.nodes, sites, item.value["between"]) if kind is FaultKind.PARTITION else ()
@@ -59,6 +59,7 @@ def fault(source: Source, plan: ClusterPlan, resources: tuple[str, ...], sites: 
         manual_failover=get_value(item, "manual_failover", default=False),
         traceback=get_value(item, "traceback", ""),
         storage=source.known_or_none(item.get("storage"), tuple(plan.all_storage), "storage"),
+        alias="" if name == kind else name,
     )
     loaded = _with_nodes(source, plan, sites, item, loaded)
     if loaded.affects_witness and plan.profile is Profile.NT4:
@@ -66,8 +67,17 @@ def fault(source: Source, plan: ClusterPlan, resources: tuple[str, ...], sites: 
     return loaded
 
 
+def load_kind(source: Source, plan: ClusterPlan, item: YamlNode) -> FaultKind:
+    """Return the kind that a fault's name means in this cluster."""
+    name = item.value["fault"].value
+    if name == "reboot":
+        raise source.fail(item, "fault 'reboot' is only for 'steps'; for an unplanned restart, use 'crash'")
+    return WITNESS_FAULTS[name][plan.quorum.model.is_share] if name in WITNESS_FAULTS else FaultKind(name)
+
+
 def _check_parameters(source: Source, kind: FaultKind, item: YamlNode) -> None:
     """A fault that needs `node` accepts `site` instead."""
+    stated = item.value["fault"].value
     for name in NEEDS[kind]:
         if name not in item.value and not (name == "node" and "site" in item.value):
             meaning = STEP["properties"][name].get("description", "a time, such as 5s")
@@ -76,10 +86,10 @@ def _check_parameters(source: Source, kind: FaultKind, item: YamlNode) -> None:
     if kind is FaultKind.UNAVAILABLE and len(item.value.keys() & TARGETS) != 1:
         raise source.fail(item, "fault 'unavailable' needs exactly one of 'resource', 'storage' or 'network'")
     if "for" in item.value and kind not in LASTING:
-        raise source.fail(item.keys["for"], f"fault '{kind}' does not take a duration; remove 'for'")
+        raise source.fail(item.keys["for"], f"fault '{stated}' does not take a duration; remove 'for'")
     for name in PARAMETERS:
         if name in item.value and ("node" if name == "site" else name) not in ALLOWS[kind]:
-            raise source.fail(item.keys[name], f"'{name}' cannot be used with fault '{kind}'; remove it")
+            raise source.fail(item.keys[name], f"'{name}' cannot be used with fault '{stated}'; remove it")
 
 
 def _with_nodes(source: Source, plan: ClusterPlan, sites: Sites, item: YamlNode, loaded: Fault) -> Fault:

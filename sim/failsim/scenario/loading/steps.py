@@ -120,16 +120,21 @@ class StepLoader:
 
     def _load_step(self, item: YamlNode, number: int, until: int | None) -> Step:
         when = self._load_time(item.get("at"), number, until)
-        kinds = [name for name in ("do", "script", "fault") if name in item.value]
+        kinds = [name for name in ("do", "script", "fault", "wait") if name in item.value]
         if len(kinds) != 1:
             problem = f"the step has both '{kinds[0]}' and '{kinds[1]}'" if kinds else "the step has no action"
-            raise self._source.fail(item, f"{problem}; use exactly one of 'do', 'script' or 'fault'")
+            raise self._source.fail(item, f"{problem}; use exactly one of 'do', 'script', 'fault' or 'wait'")
 
         act: Do | App | Script | Fault
         if "script" in item.value:
             of_child = ("as", "app", "has_read") if get_value(item, "shell") == "process" else ()
             self._check_keys(item, "script", (*WHEN, *of_child, "shell", "on", "outside", "pace", "line", *INPUT_KEYS))
             act = self._load_script(item)
+        elif wait := item.get("wait"):
+            self._check_keys(item, "wait", ())
+            act, when = Do(()), After(self._source.span(wait))
+        elif get_value(item, "fault") == "reboot":
+            act = self._load_reboot(item)
         elif "fault" in item.value:
             self._check_keys(item, "fault", (*WHEN, *FAULT))
             act = self.fault(item)
@@ -148,6 +153,17 @@ class StepLoader:
                 raise self._source.fail(label_item, f"duplicate label {quoted(label)}; give each step a unique label")
             self.labels[label] = label_item
         return Step(act=act, when=when, label=label, place=Place(item.line, item.column))
+
+    def _load_reboot(self, item: YamlNode) -> Script:
+        """Load `fault: reboot` as the command that restarts the node."""
+        node = item.get("node")
+        if node is None or isinstance(node.value, list):
+            raise self._source.fail(item, "fault 'reboot' needs one 'node'; write a step for each node")
+        if "for" in item.value:
+            raise self._source.fail(item, "fault 'reboot' does not take 'for'; set 'node_boot' under 'timing'")
+        self._check_keys(item, "reboot", (*WHEN, "fault", "node"))
+        name, role = self._load_node(item, "node"), self._load_role(node)
+        return Script("powershell", "Restart-Computer -Force", name, "reboot", owner_of=role)
 
     def _check_keys(self, item: YamlNode, kind: str, allowed: tuple[str, ...]) -> None:
         """Reject all keys but `kind`, which names the action, and the `allowed` ones."""
@@ -291,9 +307,9 @@ class StepLoader:
         lowered = _Lines(commands, nodes.pop())
         return None if lowered.texts == lines.texts else lowered
 
-    def _load_node(self, item: YamlNode) -> str:
+    def _load_node(self, item: YamlNode, key: str = "on") -> str:
         """Return the node on which a script runs. With `owner_of`, the run replaces it."""
-        on = item.get("on")
+        on = item.get(key)
         return (
             self.plan.nodes[0] if on is None or self._load_role(on) else self._source.known(on, self.plan.nodes, "node")
         )

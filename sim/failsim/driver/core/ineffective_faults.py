@@ -1,0 +1,46 @@
+"""Warns about a step whose fault changed nothing, because the scenario then tests less than it seems to.
+
+Holds:    the warning is a note beside the history, and never changes a result.
+"""
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+from failsim.driver.core.world import World
+from failsim.history import events
+from failsim.history.faults import WITNESS_FAULTS
+from failsim.history.notes import ScenarioNote
+from failsim.scenario.model import Fault
+from failsim.scenario.times import format_time
+
+
+@contextmanager
+def warn_if_unchanged(world: World, fault: Fault, index: int) -> Iterator[None]:
+    """Compare the world before and after the block, which injects the fault of the step with this index."""
+    if not (world.steps[index].place.line or world.is_recorded):  # a random fault may find nothing to break
+        yield
+        return
+    before, last = _snapshot(world), world.recorder.last
+    yield
+
+    quorum, ledger = world.plan.quorum, world.recorder.ledger
+    is_absent = any(
+        fault.kind in kinds and not (quorum.has_witness and fault.kind is kinds[quorum.model.is_share])
+        for kinds in WITNESS_FAULTS.values()
+    )
+    is_quiet = all(isinstance(event, events.Fault) for event in world.recorder.after(last))
+    step, setting = f"step {index + 1}", f"fault: {fault.alias or fault.kind}"
+    is_new = all(note.key not in (step, setting) for note in ledger.scenario_notes)
+    if is_new and (is_absent or (is_quiet and before == _snapshot(world))):
+        text = (
+            f"Warning: {step}: '{setting}' changed nothing at {format_time(world.now)}. "
+            "Its target was already in that state, or not in use. Check the target and the time."
+        )
+        ledger.scenario_notes += (ScenarioNote("ineffective-fault", step, 0, text),)
+
+
+def _snapshot(world: World) -> object:
+    """Return everything that a fault can change without recording another event."""
+    hung = [places for _, places, _ in world.hangs if places]
+    opened = [set(machine.opened) for machine in world.machines.values()]
+    return world.cluster, set(world.running), world.disk.refuses, world.disk.slower, hung, opened

@@ -1,0 +1,98 @@
+"""Waits, reboots, faults of any witness, and the warning about a fault that changes nothing."""
+
+import pytest
+
+import failsim
+from failsim.history import events
+from failsim.scenario.loader import loads
+from failsim.syntax.yaml_document import ScenarioError
+
+SHARE, DISK = r"NodeAndFileShareMajority, witness: '\\OLD\W'", "NodeAndDiskMajority"
+TO_SHARE = r"{do: 'Set-ClusterQuorum -FileShareWitness \\FILES\W'}"
+
+
+def load(text, model=SHARE):
+    groups = "{Orders: {resources: {Pay: {checkpoints: ['SOFTWARE\\Pay']}}}}"
+    cluster = f"{{release: 2022, nodes: [N1, N2], quorum: {{model: {model}}}, groups: {groups}}}"
+    return loads(f"cluster: {cluster}\nregistry: {{all: {{'HKLM\\SOFTWARE\\Pay': {{Port: 80}}}}}}\n{text}")
+
+
+def run(steps, model=SHARE):
+    return failsim.run(load(f"steps: [{steps}]", model))
+
+
+def faults(result):
+    return [(event.at / 1e6, event.fault, event.node) for event in result.history if isinstance(event, events.Fault)]
+
+
+def warnings(result):
+    return [note.key for note in result.scenario_notes if note.text.startswith("Warning")]
+
+
+def test_waits_add_up_and_a_final_wait_extends_the_run():
+    result = run("{wait: 5s}, {wait: 2s}, {at: +1s, fault: power-off, on: N1}, {wait: 3h}")
+    assert faults(result) == [(8, "crash", "N1")]
+    assert result.history[-1].at / 1e6 == 8 + 3 * 3600 + 60
+
+
+def test_a_wait_that_is_cut_short_is_unfinished():
+    assert failsim.run(load("steps: [{wait: 1h}]\nuntil: 1min")).history[-1].unfinished == ("step 1 (wait)",)
+
+
+@pytest.mark.parametrize("node", ["N1", "{owner_of: Orders}"])
+def test_reboot_equals_restart_computer(node):
+    typed, short = (run(f"{{{act}, on: {node}}}") for act in ("do: Restart-Computer -Force", "fault: reboot"))
+    assert short.history[1:] == typed.history[1:]
+    assert any(isinstance(event, events.GroupOwner) for event in short.history)
+
+
+@pytest.mark.parametrize(
+    ("model", "first", "kind"),
+    [
+        (SHARE, "{wait: 1s}", "share"),
+        (DISK, "{wait: 1s}", "quorum"),
+        ("DiskOnly", "{wait: 1s}", "quorum"),
+        (DISK, TO_SHARE, "share"),
+        ("NodeMajority", TO_SHARE, "share"),
+    ],
+)
+def test_witness_offline_follows_the_witness(model, first, kind):
+    general, exact = (run(f"{first}, {{fault: {name}-offline, for: 5s}}", model) for name in ("witness", kind))
+    assert general.history[1:] == exact.history[1:]
+    assert warnings(general) == warnings(exact) == []
+
+
+@pytest.mark.parametrize(
+    ("steps", "expected"),
+    [
+        ("{fault: boot, node: N1, repeat: 3}", ["step 1"]),
+        ("{fault: heal}, {fault: thaw, node: N1}, {fault: witness-online}", ["step 1", "step 2", "step 3"]),
+        ("{fault: crash, node: N1}, {fault: crash, node: N1}, {fault: boot, node: N1}", ["step 2"]),
+        ("{do: Stop-ClusterResource Pay}, {fault: hang, resource: Pay}", ["step 2"]),
+        ("{do: Stop-ClusterResource Pay}, {fault: fail, resource: Pay}", ["step 2"]),
+        ("{do: Set-ClusterQuorum -NoWitness}, {fault: share-offline}", ["step 2"]),
+        ("{fault: quorum-offline}", ["fault: quorum-offline"]),
+        ("{fault: hang, resource: Pay}, {fault: fail, resource: Pay}", []),
+        (r"{fault: open-key, node: N1, key: 'HKLM\SOFTWARE\Pay'}", []),
+        ("{fault: partition, between: [[N1], [N2]]}, {fault: heal}", []),
+    ],
+)
+def test_a_fault_that_changes_nothing_gets_one_warning(steps, expected):
+    assert warnings(run(steps)) == expected
+
+
+@pytest.mark.parametrize(
+    ("text", "problem"),
+    [
+        ("may: [{fault: reboot, on: N1}]", "only for 'steps'"),
+        ("failure_rates: [{fault: reboot, node: N1, mtbf: 1d, repair: 1h}]", "only for 'steps'"),
+        ("steps: [{fault: reboot, node: [N1, N2]}]", "a step for each node"),
+        ("steps: [{fault: reboot, node: N1, for: 1min}]", "node_boot"),
+        ("steps: [{fault: crash, node: N1, on: N2}]", "'on' cannot"),
+        ("steps: [{fault: witness-offline, node: N1}]", "with fault 'witness-offline'"),
+        ("steps: [{wait: 1s, fault: heal}]", "both 'fault' and 'wait'"),
+    ],
+)
+def test_refusals(text, problem):
+    with pytest.raises(ScenarioError, match=problem):
+        load(text)
