@@ -41,7 +41,9 @@ def test_a_wait_that_is_cut_short_is_unfinished():
 
 @pytest.mark.parametrize("node", ["N1", "{owner_of: Orders}"])
 def test_reboot_equals_restart_computer(node):
-    typed, short = (run(f"{{{act}, on: {node}}}") for act in ("do: Restart-Computer -Force", "fault: reboot"))
+    typed, short = (
+        run(f"{{{act}, on: {node}}}") for act in ("do: Restart-Computer -Force, as: a reboot", "fault: reboot")
+    )
     assert short.history[1:] == typed.history[1:]
     assert any(isinstance(event, events.GroupOwner) for event in short.history)
 
@@ -71,6 +73,7 @@ def test_witness_offline_follows_the_witness(model, first, kind):
         ("{do: Stop-ClusterResource Pay}, {fault: hang, resource: Pay}", ["step 2"]),
         ("{do: Stop-ClusterResource Pay}, {fault: fail, resource: Pay}", ["step 2"]),
         ("{do: Set-ClusterQuorum -NoWitness}, {fault: share-offline}", ["step 2"]),
+        ("{fault: crash, node: N1}, {fault: reboot, node: N1}", ["step 2"]),
         ("{fault: quorum-offline}", ["fault: quorum-offline"]),
         ("{fault: hang, resource: Pay}, {fault: fail, resource: Pay}", []),
         (r"{fault: open-key, node: N1, key: 'HKLM\SOFTWARE\Pay'}", []),
@@ -96,3 +99,8 @@ def test_a_fault_that_changes_nothing_gets_one_warning(steps, expected):
 def test_refusals(text, problem):
     with pytest.raises(ScenarioError, match=problem):
         load(text)
+
+
+def test_a_search_covers_a_range_of_waits_before_an_ineffective_fault():
+    steps = "steps: [{wait: {between: [1s, 5s]}}, {fault: boot, on: N1}]"
+    assert failsim.check(load(steps + "\nexpect: {quorum: kept}")).passed

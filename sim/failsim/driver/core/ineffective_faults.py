@@ -11,7 +11,6 @@ from failsim.history import events
 from failsim.history.faults import WITNESS_FAULTS
 from failsim.history.notes import ScenarioNote
 from failsim.scenario.model import Fault
-from failsim.scenario.times import format_time
 
 
 @contextmanager
@@ -23,17 +22,22 @@ def warn_if_unchanged(world: World, fault: Fault, index: int) -> Iterator[None]:
     before, last = _snapshot(world), world.recorder.last
     yield
 
-    quorum, ledger = world.plan.quorum, world.recorder.ledger
+    quorum = world.plan.quorum
     is_absent = any(
         fault.kind in kinds and not (quorum.has_witness and fault.kind is kinds[quorum.model.is_share])
         for kinds in WITNESS_FAULTS.values()
     )
     is_quiet = all(isinstance(event, events.Fault) for event in world.recorder.after(last))
-    step, setting = f"step {index + 1}", f"fault: {fault.alias or fault.kind}"
-    is_new = all(note.key not in (step, setting) for note in ledger.scenario_notes)
-    if is_new and (is_absent or (is_quiet and before == _snapshot(world))):
+    if is_absent or (is_quiet and before == _snapshot(world)):
+        warn_of_no_effect(world, fault.alias or fault.kind, index)
+
+
+def warn_of_no_effect(world: World, name: str, index: int) -> None:
+    """Warn once for a step, unless the scenario's notes already say that this fault is ignored."""
+    step, setting, ledger = f"step {index + 1}", f"fault: {name}", world.recorder.ledger
+    if all(note.key not in (step, setting) for note in ledger.scenario_notes):
         text = (
-            f"Warning: {step}: '{setting}' changed nothing at {format_time(world.now)}. "
+            f"Warning: {step}: '{setting}' changed nothing when it started. "
             "Its target was already in that state, or not in use. Check the target and the time."
         )
         ledger.scenario_notes += (ScenarioNote("ineffective-fault", step, 0, text),)

@@ -26,14 +26,14 @@ from failsim.commands.requests import (
     SetParameters,
     Shell,
 )
-from failsim.driver.core.ineffective_faults import warn_if_unchanged
+from failsim.driver.core.ineffective_faults import warn_if_unchanged, warn_of_no_effect
 from failsim.driver.core.pending_effects import PendingEffect, RunningOperation, StepStart
 from failsim.driver.core.world import CompletionHandlers, EffectHandlers, World
 from failsim.driver.execution.cluster_commands import run_cluster_command
 from failsim.driver.execution.completion import AwaitUntil, FinishStep, StepEffect, complete_command
 from failsim.driver.execution.name_resolution import list_targets
 from failsim.driver.execution.registry_commands import run_registry_command
-from failsim.driver.execution.results import IssuedCommand, choose_command_node, doubt_remote_command
+from failsim.driver.execution.results import IssuedCommand, check_machines, choose_command_node, doubt_remote_command
 from failsim.driver.execution.scripts import BeginScript, RunScript
 from failsim.driver.execution.temporary_changes import track_step_end
 from failsim.driver.handlers import faults
@@ -196,6 +196,8 @@ def start_step(world: World, _: RunningOperation, pending: PendingEffect) -> Ste
     if isinstance(step.act, Fault) and step.act.alias:
         kind = WITNESS_FAULTS[step.act.alias][world.plan.quorum.model.is_share]
         step = replace(step, act=replace(step.act, kind=kind))
+    if isinstance(step.act, Script) and step.act.name == "reboot" and check_machines(world, step.act.node):
+        warn_of_no_effect(world, "reboot", index)
     if step is not world.steps[index]:
         world.steps = (*world.steps[:index], step, *world.steps[index + 1 :])
     return step

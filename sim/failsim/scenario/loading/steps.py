@@ -126,6 +126,7 @@ class StepLoader:
             raise self._source.fail(item, f"{problem}; use exactly one of 'do', 'script', 'fault' or 'wait'")
 
         act: Do | App | Script | Fault
+        label = None
         if "script" in item.value:
             of_child = ("as", "app", "has_read") if get_value(item, "shell") == "process" else ()
             self._check_keys(item, "script", (*WHEN, *of_child, "shell", "on", "outside", "pace", "line", *INPUT_KEYS))
@@ -134,7 +135,7 @@ class StepLoader:
             self._check_keys(item, "wait", ())
             act, when = Do(()), After(self._source.span(wait))
         elif get_value(item, "fault") == "reboot":
-            act = self._load_reboot(item)
+            act, label = self._load_reboot(item), "a reboot"
         elif "fault" in item.value:
             self._check_keys(item, "fault", (*WHEN, *FAULT))
             act = self.fault(item)
@@ -146,7 +147,6 @@ class StepLoader:
         if isinstance(act, Script):
             act = replace(act, text=_lines_above(item) + act.text)
 
-        label = None
         if label_item := item.get("as"):
             label = str(label_item.value)
             if label in self.labels and not self.recorded:
