@@ -26,7 +26,7 @@ def load_failure_rates(
         if load_kind(source, steps.plan, item) not in LASTING:
             raise source.fail(kind, f"fault '{kind.value}' has no repair time; use {join_with_or(LASTING)}")
         mtbf, repair = (_load_duration(source, item, key) for key in ("mtbf", "repair"))
-        for component in _list_components(steps, item):
+        for component in _list_components(source, steps, item):
             fault = replace(steps.fault(component), lasts=repair)
             rates.append(FailureRate(fault, mtbf, f"{number}/{fault.target or kind.value}"))
     if section is not None and until is not None and (problem := explain_excess_faults(rates, until)):
@@ -53,12 +53,12 @@ def _load_duration(source: Source, item: YamlNode, key: str) -> Span:
     return span
 
 
-def _list_components(steps: StepLoader, item: YamlNode) -> Iterator[YamlNode]:
+def _list_components(source: Source, steps: StepLoader, item: YamlNode) -> Iterator[YamlNode]:
     """Yield the entry, or a copy of it for every node or site if it says `each`."""
     for key, names in (("node", steps.plan.nodes), ("site", steps.sites)):
         stated = item.get(key)
         if stated is not None and means_all(str(stated.value), names):
-            raise steps.source.fail(
+            raise source.fail(
                 stated,
                 f"'all' is ambiguous; write '{key}: each' for independent failures, or list nodes that fail together",
             )
