@@ -465,7 +465,7 @@ def test_out_of_memory_is_a_one_line_error(monkeypatch: pytest.MonkeyPatch, caps
     def run(*_: object, **__: object) -> None:
         raise MemoryError
 
-    monkeypatch.setattr("failsim.scenario.loader.compose", run)
+    monkeypatch.setattr("failsim.scenario.loader.read_document", run)
     status, out, err = called(capsys, "run", str(ROOT / "scenarios/offline-edit.yaml"))
     assert (status, out, err.count("\n")) == (2, "", 1)
     assert "out of memory" in err
