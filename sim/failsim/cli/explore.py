@@ -49,7 +49,7 @@ verbose_option = click.option("--verbose", is_flag=True, help="Also print long r
         ("failsim sweep my.yaml --seeds 1000000 --out runs", "save progress, to resume later"),
     )
 )
-@options.scenario
+@options.scenarios
 @click.option("--seeds", type=click.IntRange(min=1), required=True, metavar="N", help="Run seeds 0 to N-1.")
 @options.policy
 @options.profile
@@ -168,7 +168,7 @@ def blame(scenario: str, profile: str | None, at_most: int | None, as_json: bool
         ("failsim check my.yaml --map port --map step/2", "show at which times the change is lost"),
     )
 )
-@options.scenario
+@options.scenarios
 @click.option("--at-most", type=click.IntRange(min=1), metavar="N", help="Stop after N timings (default: 100000).")
 @options.within
 @options.max_memory
@@ -208,7 +208,7 @@ def check(
     under 'may:' at any moment. Timings that behave the same are counted once. For each outcome, the result shows the
     simplest timing that produces it.
 
-    To check a script or a ticket, use 'failsim runbook --check'.
+    SCENARIO can also be a folder. To check a script or a ticket, use 'failsim runbook --check'.
 
     --map prints a map of the outcomes by time instead of the list of outcomes. With --page, failsim produces both the
     list and the map. WINDOW names a time range in one of these forms (numbers start at 1):

@@ -1,7 +1,11 @@
 """Options and scenario loading shared by the commands."""
 
-from contextlib import AbstractContextManager
+import os
+import re
+from collections.abc import Iterator, Sequence
+from contextlib import AbstractContextManager, contextmanager
 from functools import partial
+from pathlib import Path
 
 import click
 
@@ -20,6 +24,8 @@ from failsim.syntax.yaml_document import ScenarioError
 POLICIES = tuple(each.value for each in Policy)
 PROFILES = tuple(each.value for each in Profile)
 _EXAMPLE_WIDTH = 78  # 80 columns, less click's indentation
+# A key at the top level, or in JSON. 'steps' is no sign of a scenario, because CI pipelines have it too.
+_SCENARIO_KEY = rb'(?im)(?:^|\A\W+|")(?:scenario|cluster|expect)"? *:'
 
 
 def _policy(_context: click.Context, _option: click.Parameter, name: str | None) -> Policy | None:
@@ -113,6 +119,50 @@ def load_all(name: str, profile: str | None = None, *, only_one: bool = False) -
     for line in dict.fromkeys(line for each in variants for line in each.remarks):
         print_stderr(line)
     return variants if profile is None else [each.under(Profile(profile)) for each in variants]
+
+
+class Batch:
+    """The scenarios of several files and folders. An invalid file is reported, and does not stop the others."""
+
+    def __init__(self, names: Sequence[str], profile: str | None) -> None:
+        self.is_single = len(names) == 1 and not os.path.isdir(names[0])
+        self.scenarios: list[Scenario] = []
+        self.invalid: list[str] = []
+        for name in names:
+            with self.continuing(name):
+                self.scenarios += self._load_folder(name, profile) if os.path.isdir(name) else load_all(name, profile)
+        if not self.scenarios:
+            raise SystemExit(2)
+        self.is_single &= len(self.scenarios) == 1
+
+    @contextmanager
+    def continuing(self, name: str) -> Iterator[None]:
+        """If the block reports an error and exits with code 2, record the name instead."""
+        try:
+            yield
+        except SystemExit as error:
+            if error.code != 2 or self.is_single:
+                raise
+            self.invalid.append(name)
+
+    def _load_folder(self, folder: str, profile: str | None) -> list[Scenario]:
+        """Include subfolders. Name each skipped YAML file, so that no scenario is left out silently."""
+        found: list[Scenario] = []
+        for name in expand_pattern(os.path.join(folder, "**", "*.y*ml")):
+            with self.continuing(name), exit_on(OSError):
+                data = Path(name).read_bytes().replace(b"\0", b"")  # UTF-16 has a zero byte beside each letter
+                variants = load_all(name, profile) if re.search(_SCENARIO_KEY, data) else []
+                if any(has_events(each) or each.expect.stated for each in variants):
+                    found += variants
+                else:
+                    print_stderr(f"{name}: skipped: not a scenario with steps or expectations")
+        # Without any scenario, the loader's error suggests the right command for this folder.
+        return found if found or self.invalid else load_all(folder)
+
+
+def has_events(scenario: Scenario) -> bool:
+    """False for a file that only describes a cluster."""
+    return bool(scenario.steps or scenario.may or scenario.failure_rates)
 
 
 def exit_on_run_error(scenario: Scenario) -> AbstractContextManager[None]:

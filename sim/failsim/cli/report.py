@@ -9,8 +9,8 @@ import click
 from failsim import api
 from failsim.cli import options
 from failsim.cli.exit_codes import exit_code_for_runs, exit_on, exit_on_interrupt, fail, print_stderr
-from failsim.cli.options import POLICIES, PROFILES, exit_on_run_error, load, load_all
-from failsim.cli.output import FORMS, write, write_reports
+from failsim.cli.options import POLICIES, PROFILES, Batch, exit_on_run_error, has_events, load
+from failsim.cli.output import FORMS, echo_json, write, write_reports
 from failsim.cli.output_paths import output_file, output_folder
 from failsim.report.availability.compared import list_compared_rows, summarize_run
 from failsim.report.console.terminal import console, print_paragraph
@@ -25,14 +25,15 @@ INTERRUPTED = "failsim: interrupted: the reports are not complete; run the comma
 @click.command(
     epilog=options.examples(
         ("failsim report my.yaml --out out", "write the default reports"),
-        ("failsim report my.yaml --out out --form markdown", "write Markdown only"),
-        ("failsim report my.yaml --out out --form question", "write a quiz page"),
+        ("failsim report my.yaml --out out --format markdown", "write Markdown only"),
+        ("failsim report my.yaml --out out --format question", "write a quiz page"),
         ("failsim report scenarios/*.yaml --out out", "one junit.xml for all"),
     )
 )
 @options.scenarios
 @output_folder("--out", "folder", required=True, help="Folder for the reports.")
 @click.option(
+    "--format",
     "--form",
     "forms",
     type=click.Choice(FORMS),
@@ -54,10 +55,15 @@ def report(scenarios: Sequence[str], folder: str, forms: Sequence[str], profile:
     NAME.svg, NAME.png  figure; needs 'python -m pip install matplotlib'
 
     Prints the path of each file that it writes.
+
+    Exit code: 0 if every expectation is met, 1 if one is not, 2 for invalid input, 3 if inconclusive.
     """
     verdicts = []
     with exit_on_interrupt(INTERRUPTED):
-        for scenario in [each for name in scenarios for each in load_all(name, profile)]:
+        batch = Batch(scenarios, profile)
+        if batch.invalid:  # a junit.xml without these files could look like a pass
+            return 2
+        for scenario in batch.scenarios:
             with exit_on_run_error(scenario):
                 verdicts.append(api.run(scenario, **settings))
         paths = write_reports(folder, verdicts, forms)
@@ -89,6 +95,7 @@ def report(scenarios: Sequence[str], folder: str, forms: Sequence[str], profile:
 @click.option("--seed", type=int, help="Choose timings and optional faults at random, using this seed in each run.")
 @output_file("--page", help="Write a web page on which one time slider controls all runs.")
 @output_file("--csv", help="Write a CSV table with a row for each run and role.")
+@options.as_json
 def compare(
     scenarios: Sequence[str],
     policies: Sequence[str],
@@ -96,10 +103,14 @@ def compare(
     seed: int | None,
     page: str | None,
     csv: str | None,
+    as_json: bool,
 ) -> int:
     """Compare the writes, downtime and quorum of several runs.
 
     Compare several scenarios, or one scenario under several policies or profiles. Prints one line for each run.
+    To compare cluster designs, use 'failsim survive'.
+
+    Exit code: 0 even if the runs differ or fail, 2 for invalid input.
     """
     names = [variant for name in scenarios for variant in _list_variants(name)]
     settings = list(product(names, policies or (None,), profiles or (None,)))
@@ -110,6 +121,8 @@ def compare(
         parts = (name if len(names) > 1 else None, policy, profile)
         setting = ", ".join(part for part in parts if part is not None)
         scenario = load(name, profile)
+        if not has_events(scenario):
+            print_stderr(f"{name}: warning: no steps, so no failure is tested; use 'failsim survive OLD NEW' instead")
         if scenario.failure_rates and seed is None:
             fail(f"{name}: 'failure_rates' gives no faults without a seed; add --seed 1, or use 'failsim sweep'")
         with exit_on_run_error(scenario):
@@ -120,6 +133,9 @@ def compare(
     if csv is not None:
         write(csv, to_csv(list_compared_rows(verdicts)))
 
+    if as_json:
+        echo_json({setting: verdict.to_json() for setting, verdict in verdicts.items()})
+        return 0
     out = console()
     for setting, verdict in verdicts.items():
         print_paragraph(out, f"{setting}: {summarize_run(verdict)}", hang=2)

@@ -11,7 +11,7 @@ import click
 from failsim import api
 from failsim.cli import options, output
 from failsim.cli.exit_codes import exit_code_for_runs, exit_on_interrupt, fail
-from failsim.cli.options import exit_on_run_error, load_all
+from failsim.cli.options import Batch, exit_on_run_error, has_events
 from failsim.cli.output_paths import output_file, output_folder
 from failsim.explore.dependencies import list_run_dependencies
 from failsim.explore.runs import open_choices
@@ -19,17 +19,22 @@ from failsim.history.jsonl import to_lines
 from failsim.json_types import JsonObject
 from failsim.report.console.scenario_result import show_scenario, show_scenario_summary, show_total
 from failsim.report.console.terminal import console
+from failsim.report.page import page as render_page
 from failsim.results import Run
 from failsim.scenario.model import Scenario
 from failsim.syntax.quoting import quote_path
 
 INCOMPLETE_RUN = "the run is incomplete and nothing was saved; use --until TIME for a shorter run"
+NO_STEPS = """\
+This file has no steps. To check a script against this cluster, run: failsim runbook SCRIPT --cluster {0}
+To see which failures it survives, run: failsim survive {0}
+To create scenario tests for it, run: failsim init {0} --suite"""
 
 
 @click.command(
     epilog=options.examples(
         ("failsim run my.yaml", "show the timeline and result"),
-        ("failsim run scenarios/*.yaml", "show one result per file"),
+        ("failsim run scenarios", "run every scenario in a folder"),
         ("failsim run my.yaml --json", "print the result as JSON"),
         ("failsim run my.yaml --profile wsfc", "simulate Server 2008 R2 or later"),
     )
@@ -43,6 +48,7 @@ INCOMPLETE_RUN = "the run is incomplete and nothing was saved; use --until TIME 
 @click.option("--naive", is_flag=True, help="Simulate every heartbeat and poll individually (slower, same result).")
 @click.option("--json", "as_json", is_flag=True, help="Print the result as JSON (a list for several scenarios).")
 @click.option("--guess", is_flag=True, help="For training: show the commands, then wait for Enter to show the result.")
+@output_file("--page", help="Write an HTML report with an interactive timeline.")
 @output_file("--history", help="Write every simulated event to FILE, one JSON object per line.")
 @output_folder("--images", help="Write the final contents of the simulated quorum disk to DIR.")
 @output_folder("--report", "folder", help="Also write the reports of 'failsim report' to DIR.")
@@ -57,6 +63,7 @@ def run(
     naive: bool,
     as_json: bool,
     guess: bool,
+    page: str | None,
     history: str | None,
     images: str | None,
     folder: str | None,
@@ -66,18 +73,18 @@ def run(
     """Run scenarios and show what happens to each registry change.
 
     A scenario is a YAML file that describes a cluster, the commands and faults to simulate, and the expected result.
-    To check a script or a ticket, use 'failsim runbook'.
+    SCENARIO can also be a folder. To check a script or a ticket, use 'failsim runbook'.
 
     Exit code 0: every expectation is met, which can include an expected loss. 1: an expectation is not met.
     2: invalid input. 3: inconclusive, because a line could not be analyzed.
     """
-    loaded = [scenario for name in scenarios for scenario in load_all(name, profile)]
-    several = len(loaded) > 1
-    for flag, path in (("--history", history), ("--images", images)):
+    batch = Batch(scenarios, profile)
+    loaded, several = batch.scenarios, not batch.is_single
+    for flag, path in (("--page", page), ("--history", history), ("--images", images)):
         if path is not None and several:
             fail(f"failsim: {flag} accepts only one scenario; run each scenario separately")
-    if stream is not None and (several or history is not None or images is not None):
-        fail("failsim: --stream accepts only one scenario, and cannot be used with --history or --images")
+    if stream is not None and (several or page or history or images):
+        fail("failsim: --stream accepts only one scenario, and cannot be used with --page, --history or --images")
     if guess and (several or as_json):
         fail("failsim: --guess accepts only one scenario, and cannot be used with --json")
     if images is not None and any(Path(images).glob("*")):
@@ -95,10 +102,10 @@ def run(
 
     with exit_on_interrupt(describe_interruption):
         for scenario in loaded:
-            with exit_on_run_error(scenario):
+            with batch.continuing(scenario.file), exit_on_run_error(scenario):
                 verdicts.append(api.run(scenario, naive=naive, **settings))
-            if several and not as_json:
-                show_scenario_summary(verdicts[-1], console(), map(str, verdicts[-1].chances))
+                if several and not as_json:
+                    show_scenario_summary(verdicts[-1], console(), map(str, verdicts[-1].chances))
 
     if images is not None:
         _write_images(images, loaded[0], **settings)
@@ -108,16 +115,19 @@ def run(
         output.report_written(folder)
     if history is not None:
         output.write_history(history, verdicts[0])
+    if page is not None:
+        output.write(page, render_page(verdicts[0]).encode("ascii"))
 
     if as_json:
-        output.print_json([_with_chances(verdict) for verdict in verdicts])
+        documents = [_with_chances(verdict) for verdict in verdicts]
+        output.echo_json(documents if several else documents[0])
     elif several:
-        show_total(verdicts, console(), _note_other_timings(loaded))
+        show_total(verdicts, console(), _note_other_timings(loaded), batch.invalid)
     elif guess and not output.prompt_for_guess(verdicts[0]):
         return 0
     else:
         _show_run(scenarios[0], loaded[0], verdicts[0], verbose=verbose, naive=naive, **settings)
-    return exit_code_for_runs(verdicts)
+    return 2 if batch.invalid else exit_code_for_runs(verdicts)
 
 
 def _show_run(path: str, scenario: Scenario, run: Run, *, verbose: bool, **settings: Any) -> None:
@@ -125,9 +135,8 @@ def _show_run(path: str, scenario: Scenario, run: Run, *, verbose: bool, **setti
     notes = [] if run.chances else _note_other_timings([scenario])
     if verbose:
         notes += list_run_dependencies(scenario, run, partial(api.run, **settings))
-    if not (scenario.steps or scenario.failure_rates):
-        hint = f"failsim runbook SCRIPT --cluster {quote_path(path)}"
-        notes.insert(0, f"This file has no steps. To check a script against this cluster, run: {hint}")
+    if not has_events(scenario):
+        notes[:0] = NO_STEPS.format(quote_path(path)).splitlines()
 
     shows_token = verbose or settings["seed"] is not None
     show_scenario(run, console(), verbose=verbose, notes=notes, token=shows_token, chances=map(str, run.chances))

@@ -1,20 +1,21 @@
-"""Runs a command that takes one scenario for each variant of a matrix, with one summary and one exit code."""
+"""Runs a command that takes one scenario for each file and matrix variant, with one summary and one exit code."""
 
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from functools import wraps
 from pathlib import Path
 from typing import Any
 
 import click
 
-from failsim.cli.options import load_all
-from failsim.cli.output import print_json
+from failsim.cli.exit_codes import fail
+from failsim.cli.options import Batch
+from failsim.cli.output import echo_json, print_json
 from failsim.judge.result import combine_results, exit_code
 from failsim.judge.wording import RESULT_WORDS, format_count
-from failsim.report.console.summary import show_last_line
+from failsim.report.console.scenario_result import show_batch_result
 from failsim.report.console.sweep_result import show_uptime_table
 from failsim.report.console.terminal import console, print_paragraph
 
@@ -37,32 +38,38 @@ def each_variant(command: Callable[..., int]) -> Callable[..., int]:
     """Decorate a command that takes a loaded scenario, and prints its JSON with `print_result`."""
 
     @wraps(command)
-    def run_all(scenario: str, profile: str | None, **options: Any) -> int:
-        variants = load_all(scenario, profile)
-        if len(variants) == 1:
+    def run_all(scenarios: Sequence[str], profile: str | None, **options: Any) -> int:
+        batch = Batch(scenarios, profile)
+        variants = batch.scenarios
+        if batch.is_single:
             return command(variants[0], **options)
+        is_matrix = len(scenarios) == 1 and not Path(scenarios[0]).is_dir()
+        for option in ("page", "csv", "out"):
+            if options.get(option) and not is_matrix:
+                fail(f"failsim: --{option} accepts only one scenario; run each scenario separately")
 
         context, out, started = click.get_current_context(), console(), time.monotonic()
         context.meta[_DOCUMENTS] = []
         results: dict[str, bool | None] = {}
         for variant in variants:
-            if not options["as_json"]:
+            if variant.variant and not options["as_json"]:
                 print_paragraph(out, f"Variant {variant.variant}", style="bold")
             own = _options_for(variant.variant, options, time.monotonic() - started, len(variants) - len(results))
-            with click.Context(context.command, parent=context):  # closes the variant's time limit
+            # The variant's own context closes its time limit.
+            with batch.continuing(variant.file), click.Context(context.command, parent=context):
                 code = command(variant, **own)
-            if code not in _PASSED:  # interrupted
-                return code
-            results[variant.file] = _PASSED[code]
+                if code not in _PASSED:  # interrupted
+                    return code
+                results[variant.file] = _PASSED[code]
             if not options["as_json"]:
                 out.print()
 
         if options["as_json"]:
-            print_json(context.meta[_DOCUMENTS])
+            echo_json(context.meta[_DOCUMENTS])
         else:
-            show_uptime_table(context.meta.get(SWEEPS, {}), out)
-            _show_summary(results)
-        return exit_code(*results.values())
+            show_uptime_table(context.meta.get(SWEEPS, {}) if is_matrix else {}, out)
+            _show_summary(results, "variant" if is_matrix else "scenario", batch.invalid)
+        return 2 if batch.invalid else exit_code(*results.values())
 
     return run_all
 
@@ -84,10 +91,10 @@ def _options_for(variant: str, options: dict[str, Any], elapsed: float, left: in
     return own
 
 
-def _show_summary(results: dict[str, bool | None]) -> None:
+def _show_summary(results: dict[str, bool | None], noun: str, invalid: Sequence[str]) -> None:
     out, worst = console(), combine_results(*results.values())
     for file, passed in results.items():
         print_paragraph(out, f"{file}: {RESULT_WORDS[passed]}", hang=4)
     count = list(results.values()).count(worst)
     words = {True: "passed", False: "failed", None: "could not be fully checked"}
-    show_last_line(out, worst, f"{count} of {format_count(len(results), 'variant')} {words[worst]}.")
+    show_batch_result(out, worst, f"{count} of {format_count(len(results), noun)} {words[worst]}.", invalid)

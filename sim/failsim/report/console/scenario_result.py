@@ -51,7 +51,9 @@ def show_scenario_summary(verdict: Verdict, out: Console, chances: Iterable[str]
         print_paragraph(out, chance, style="yellow", indent=2, hang=2)
 
 
-def show_total(verdicts: Sequence[Verdict], out: Console, notes: Iterable[str] = ()) -> None:
+def show_total(
+    verdicts: Sequence[Verdict], out: Console, notes: Iterable[str] = (), invalid: Sequence[str] = ()
+) -> None:
     """Print the notes and the last line for several scenarios."""
     out.print()
     for note, count in Counter(note for each in verdicts for note in each.scenario_notes).items():
@@ -59,7 +61,15 @@ def show_total(verdicts: Sequence[Verdict], out: Console, notes: Iterable[str] =
         print_paragraph(out, note.text.replace(" is set,", f" is set{scope},"), style="yellow", hang=2)
     for line in notes:
         print_paragraph(out, line, style="dim")
-    show_last_line(out, combine_results(*(each.passed for each in verdicts)), summarize_scenarios(verdicts))
+    show_batch_result(out, combine_results(*(each.passed for each in verdicts)), summarize_scenarios(verdicts), invalid)
+
+
+def show_batch_result(out: Console, passed: bool | None, summary: str, invalid: Sequence[str]) -> None:
+    """Print the last line for several files. An invalid one prevents a pass."""
+    if invalid:
+        passed = combine_results(passed, None)
+        summary += f" Not run because of errors: {', '.join(invalid)}."
+    show_last_line(out, passed, summary)
 
 
 def _details(verdict: Verdict, out: Console, *, indent: int) -> None:
