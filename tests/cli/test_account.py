@@ -42,7 +42,7 @@ REPORTS = {
 @pytest.mark.parametrize("report", REPORTS.values(), ids=REPORTS)
 def test_report_includes_the_full_account(report):
     shown = " ".join(report().lower().replace("not-reached", "not reached").split())
-    assert "--harmless reset-everything" in shown
+    assert "--harmless reset-everything" in shown or "'harmless: [reset-everything]'" in shown
     assert "not reached" in shown
     assert "send-note (declared harmless)" in shown
 

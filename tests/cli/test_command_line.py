@@ -318,8 +318,6 @@ WRONG = [
     (("run", EDIT, EDIT, "--stream", "x"), "accepts only one scenario"),
     (("run", EDIT, "--stream", "/no/such/folder/x"), "cannot be written"),
     (("run", "no-such.yaml"), "file not found"),
-    (("run", "."), "expected a YAML scenario or cluster file, found a folder; to audit a collected cluster"),
-    (("run", EDIT, "no-such.yaml"), "file not found"),
     (("demo", "x"), "unexpected extra argument"),
     (("runbook", TIDY, "--profile", "wsfc"), "--profile requires --cluster"),
     (("runbook", "tidy-chnge.txt", "--cluster", EDIT), "file not found"),

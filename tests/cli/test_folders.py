@@ -7,6 +7,7 @@ import pytest
 from click.testing import CliRunner
 
 from failsim.cli import main
+from failsim.history.fates import AnomalyKind
 
 CLUSTER = "cluster: {release: 2022, nodes: [A, B], groups: {Web: {resources: {Web: {}}}}}\n"
 CRASH = CLUSTER + "steps: [{fault: crash, node: A}]\n"
@@ -47,10 +48,34 @@ def test_an_invalid_file_prevents_a_pass_but_stops_no_other(command, files):
 
 
 @pytest.mark.parametrize("words", ["run empty", "check empty", "run . --page a.html", "check . --page a.html"])
-def test_refusals(words):
+def test_a_folder_needs_a_scenario_and_has_no_single_page(words):
     Path("empty").mkdir()
     result = call(words)
     assert (result.exit_code, result.stdout) == (2, "")
+    assert ("found a folder" if "empty" in words else "only one scenario") in result.stderr
+
+
+@pytest.mark.parametrize("command", [*COMMANDS, "blame"])
+def test_a_hint_names_the_key_of_the_step(command):
+    step = CLUSTER + "steps: [{on: A, shell: powershell, script: Send-Note x%s}]"
+    Path("a.yaml").write_text(step % "", "utf-8")
+    shown = " ".join(call(f"{command} a.yaml").stdout.split())
+    assert "add 'harmless: [Send-Note]' to the step" in shown
+    assert "--harmless" not in shown
+    Path("a.yaml").write_text(step % ", harmless: [Send-Note]", "utf-8")
+    assert call(f"{command} a.yaml").exit_code == 0
+
+
+def test_faults_need_no_label():
+    assert "label" not in call("check crash.yaml").stdout
+
+
+def test_every_anomaly_is_explained():
+    assert all(call(f"explain {kind}").stdout.startswith(f"{kind}: ") for kind in AnomalyKind)
+
+
+def test_every_help_gives_exit_codes():
+    assert [name for name in main.commands if "Exit code" not in call(f"{name} --help").stdout] == []
 
 
 def test_run_writes_the_page_of_report():

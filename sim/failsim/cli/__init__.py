@@ -7,6 +7,7 @@ error), 3 inconclusive (an incomplete check, a diverged replay), 130 interrupted
 import os
 from collections import UserDict
 from importlib import import_module
+from inspect import cleandoc
 
 import click
 
@@ -81,7 +82,10 @@ class _Commands(UserDict[str, click.Command]):
     def __getitem__(self, name: str) -> click.Command:
         home, _ = COMMANDS[name]
         members = vars(import_module(f"failsim.cli.{home}")).values()
-        return next(member for member in members if isinstance(member, click.Command) and member.name == name)
+        command = next(member for member in members if isinstance(member, click.Command) and member.name == name)
+        if command.help and "Exit code" not in command.help:  # a command that checks something states its own
+            command.help = f"{cleandoc(command.help)}\n\nExit code: 0 on success, 2 for invalid input."
+        return command
 
 
 LISTED = _Commands({name: click.Command(name, help=begins) for name, (_, begins) in COMMANDS.items()})

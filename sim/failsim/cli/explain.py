@@ -11,7 +11,7 @@ import click
 from failsim.cli.exit_codes import fail
 from failsim.commands.catalog import load_catalog
 from failsim.history.fates import Cause
-from failsim.rules import FATES_WITH_CAUSES, LEVELS, RULES, Rule
+from failsim.rules import ANOMALIES, FATES_WITH_CAUSES, LEVELS, RULES, Rule
 
 MIN_WIDTH, MAX_WIDTH = 20, 100
 MIN_TITLE_WIDTH = 30
@@ -41,6 +41,8 @@ def explain(words: tuple[str, ...]) -> None:
         lines = _page(RULES[name], width)
     elif name in FATES_WITH_CAUSES:
         lines = _list_causes(name, width)
+    elif name in ANOMALIES:
+        lines = iter(_wrap(f"{name}: {ANOMALIES[name]}", width))
     elif name in _GROUPS:
         lines = _list_rules((RULES[each] for each in _GROUPS[name]), width)
     elif entry := load_catalog().get(name):
@@ -70,7 +72,7 @@ def _to_id(text: str) -> str:
 
 
 def _suggest(name: str) -> str:
-    names = [*RULES, *FATES_WITH_CAUSES]
+    names = [*RULES, *FATES_WITH_CAUSES, *ANOMALIES]
     close = [each for each in names if name in each.split("-")] or get_close_matches(name[:60], names, n=1)
     listed = " or ".join(f"'{each}'" for each in close)
     return f"did you mean {listed}?" if close else "run 'failsim explain' to list the ids"

@@ -38,7 +38,7 @@ from failsim.report.console.sweep_result import show_sweep
 from failsim.report.console.terminal import console
 from failsim.report.csv_text import to_csv
 from failsim.report.page import exploration
-from failsim.scenario.model import Scenario
+from failsim.scenario.model import Fault, Scenario
 
 verbose_option = click.option("--verbose", is_flag=True, help="Also print long replay tokens.")
 
@@ -311,7 +311,10 @@ def _show(scenario: Scenario, result: Check | None, drawing: LossMap | None, *, 
             # If the map has the worse result, it supplies the conclusion.
             if exit_code(result.passed, mapped["passed"]) != exit_code(result.passed):
                 document |= {key: mapped[key] for key in ("passed", "failures", "left")}
-        show_check(document, lambda token: api.replay(token, scenario), out, expect, verbose=verbose)
+        has_commands = not all(isinstance(step.act, Fault) for step in scenario.steps)
+        show_check(
+            document, lambda token: api.replay(token, scenario), out, expect, verbose=verbose, has_commands=has_commands
+        )
     elif mapped is not None:
         show_conclusion(mapped, fates_by_label(mapped), expect, EVERY_TIMING, out)
 

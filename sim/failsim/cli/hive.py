@@ -60,6 +60,8 @@ def hive() -> None:
     A hive is a binary registry file, such as a cluster checkpoint (.CPT) or the output of 'reg save'. failsim detects
     the file type from the content. It reads hive versions 1.3 to 1.5 and writes version 1.5. The top key of a .reg
     file, or the key given with --key, corresponds to the root of a hive.
+
+    Exit code: 0 on success, 1 if compared files differ, 2 for invalid input.
     """
 
 

@@ -39,6 +39,8 @@ def lab(file: str | None, out: str | None, cluster: str | None, as_json: bool) -
 
     Without RESULTS, print a PowerShell script that runs experiments on a lab cluster of one or two nodes. With
     RESULTS, the JSON file that the script writes, compare each observation with failsim's prediction.
+
+    Exit code: 1 if an observation differs, 2 for invalid input, 3 if an experiment did not finish, otherwise 0.
     """
     if (file and out) or (not file and (cluster or as_json)):
         raise click.UsageError("--cluster and --json require RESULTS, and --out cannot be used with it")

@@ -46,12 +46,16 @@ def live(
 ) -> int:
     """Run a scenario with real processes and files (Linux only).
 
+    The scenario must use the nt4 profile (NT 4.0 to Server 2003).
+
     The output format matches 'failsim run'. failsim creates one folder in DIR for each node's registry, and one for
     the quorum disk with its checkpoint files. The folders remain after the run. A crash is simulated by killing the
     node's processes.
 
     With '--on wine', each node's folder is a Wine prefix, which you can inspect with
     'WINEPREFIX=DIR/NODE1 wine reg query KEY'.
+
+    Exit code: 0 if every expectation is met, 1 if one is not, 2 for invalid input, 3 if inconclusive.
     """
     if not sys.platform.startswith("linux"):
         fail("failsim: 'live' works only on Linux; use 'failsim run' to simulate the scenario")

@@ -52,6 +52,8 @@ def replay(
     --shrink removes steps, faults, nodes, resources, registry values and delays as long as the same expectation
     still fails. If none failed, it preserves the outcome of the first change that was lost or left on only one node.
     If there is no such change, it preserves another reported problem, such as a service that read an outdated value.
+
+    Exit code: 0 if every expectation is met, 1 if one is not, 2 for invalid input, 3 if inconclusive.
     """
     if not shrink and (write is not None or out is not None):
         raise click.UsageError("--write and --out require --shrink")

@@ -84,7 +84,7 @@ def run(
         if path is not None and several:
             fail(f"failsim: {flag} accepts only one scenario; run each scenario separately")
     if stream is not None and (several or page or history or images):
-        fail("failsim: --stream accepts only one scenario, and cannot be used with --page, --history or --images")
+        fail("failsim: --stream accepts only one scenario, and cannot be used with --history, --images or --page")
     if guess and (several or as_json):
         fail("failsim: --guess accepts only one scenario, and cannot be used with --json")
     if images is not None and any(Path(images).glob("*")):

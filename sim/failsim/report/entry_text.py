@@ -14,6 +14,13 @@ from failsim.syntax.quoting import quote_argument
 from failsim.syntax.reason import HarmlessOffer, get_argument, get_kind
 
 
+def use_step_keys(hint: str) -> str:
+    """Reword a hint for a scenario, whose steps have keys in place of the options of `failsim runbook`."""
+    hint = re.sub(r'pass --harmless ("[^"]*"|[^\s;]+)', r"add 'harmless: [\1]' to the step", hint)
+    hint = re.sub(r"with --env (\S+)=VALUE", r"with 'env: {\1: VALUE}' in the step", hint)
+    return re.sub(r"with --(writes|call|on)\b", r"with the step's key '\1:'", hint)
+
+
 def describe_hint(entries: Sequence[Entry], *, can_suppress: bool = False) -> str:
     """The remedy that the entries share. A general one is narrowed to their commands or their cause.
 

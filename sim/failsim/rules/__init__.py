@@ -101,5 +101,7 @@ RULES: dict[str, Rule] = {name: Rule(name, **fields) for name, fields in _CATALO
 
 CLUSTERS: dict[str, ExampleCluster] = {name: ExampleCluster(**fields) for name, fields in _CATALOG["clusters"].items()}
 
+ANOMALIES: dict[str, str] = _CATALOG["anomalies"]
+
 FATES_WITH_CAUSES: dict[str, str] = _CATALOG["fates"]
 """The meaning of each fate that is not an id, because its findings have the id of their cause."""

@@ -11,6 +11,7 @@ from failsim.judge.fixes.advice import LOSS_FATES
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import DEFAULT_TIMING, format_count
 from failsim.report.console.terminal import STYLES, choose_symbols, make_printable, print_paragraph, show_command
+from failsim.report.entry_text import use_step_keys
 
 
 def show_blame(verdict: Verdict, found: Mapping[str, JsonObject | None], out: Console) -> None:
@@ -19,7 +20,7 @@ def show_blame(verdict: Verdict, found: Mapping[str, JsonObject | None], out: Co
     for write in find_masked_writes(verdict):
         line = f"{sign['bad']} {write.label}: {MASKED}; no fix was searched for"
         print_paragraph(out, line, style="bold red", hang=2)
-    for line in verdict.undecided:
+    for line in map(use_step_keys, verdict.undecided):
         print_paragraph(out, f"Inconclusive: {line}", style="yellow", hang=2)
     if not (found or find_masked_writes(verdict) or verdict.unresolved):
         print_paragraph(out, f"{sign['ok']} No labeled write is lost or stranded.", style="green")

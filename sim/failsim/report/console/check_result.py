@@ -28,7 +28,13 @@ EVERY_TIMING = "with any possible timing"
 
 
 def show_check(
-    document: Document, replay: ReplayFunction, out: Console, expect: Expect, *, verbose: bool = False
+    document: Document,
+    replay: ReplayFunction,
+    out: Console,
+    expect: Expect,
+    *,
+    verbose: bool = False,
+    has_commands: bool = True,
 ) -> None:
     """Print the result from its JSON document. `replay` replays a schedule to explain it."""
     print_paragraph(out, document["scenario"], style="bold")
@@ -43,7 +49,8 @@ def show_check(
         _show_label(label, document, expect, replay, tokens, out)
     _show_unlabeled(document, tokens, out)
 
-    if document["schedules"] and not document["writes"] and not expect.has_availability and "unlabeled" not in document:
+    shows_nothing = not (document["writes"] or expect.has_availability or "unlabeled" in document)
+    if has_commands and document["schedules"] and shows_nothing:
         out.print()
         unlabeled = "No step has a label. Add one, such as 'as: edit', to see what happens to that step's changes."
         print_paragraph(out, "No registry change was made." if document.get("changes") else unlabeled, style="yellow")

@@ -12,6 +12,7 @@ from failsim.judge.wording import format_count
 from failsim.report.availability.explored import describe_explored
 from failsim.report.console.summary import ReplayPrinter, show_last_line
 from failsim.report.console.terminal import STYLES, choose_symbols, print_paragraph
+from failsim.report.entry_text import use_step_keys
 
 Document = Mapping[str, Any]
 
@@ -49,12 +50,12 @@ def show_availability(document: Document, tokens: ReplayPrinter, out: Console) -
 
 
 def show_incomplete(document: Document, out: Console) -> None:
-    """Print why a result is incomplete, and the option that resolves each command that was not analyzed."""
+    """Print why a result is incomplete, and how to resolve each command that was not analyzed."""
     for left in document.get("left", ()):
         print_paragraph(out, f"Inconclusive: {left}", style="yellow", hang=2)
-    commands = (entry for entry in document.get("passed_over", ()) if "code" not in entry)
-    for remedy in dict.fromkeys(entry["remedy"] for entry in commands if "remedy" in entry):
-        print_paragraph(out, f"To resolve: {remedy}", indent=2, hang=2)
+    for remedy in dict.fromkeys(entry.get("remedy") for entry in document.get("passed_over", ())):
+        if remedy and not any(remedy in left for left in document.get("left", ())):
+            print_paragraph(out, f"To resolve: {use_step_keys(remedy)}", indent=2, hang=2)
 
 
 def show_conclusion(

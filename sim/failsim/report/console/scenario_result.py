@@ -12,6 +12,7 @@ from failsim.judge.wording import RESULT_WORDS
 from failsim.report import account
 from failsim.report.console.summary import STYLES, ReplayPrinter, show_last_line
 from failsim.report.console.terminal import print_paragraph, show_run
+from failsim.report.entry_text import use_step_keys
 from failsim.report.runbook.result_lines import summarize_scenario, summarize_scenarios
 
 
@@ -75,7 +76,7 @@ def show_batch_result(out: Console, passed: bool | None, summary: str, invalid: 
 def _details(verdict: Verdict, out: Console, *, indent: int) -> None:
     for failure in account.merge_unfinished(verdict.failures).values():
         print_paragraph(out, f"Not as expected: {failure}", style="bold red", indent=indent, hang=2)
-    for line in (*verdict.undecided, *account.format_not_reached(verdict.not_reached)):
+    for line in (*map(use_step_keys, verdict.undecided), *account.format_not_reached(verdict.not_reached)):
         print_paragraph(out, line, style="yellow", indent=indent, hang=2)
     for line in account.format_assumptions(verdict.assumptions):
         print_paragraph(out, line, indent=indent, hang=2)
