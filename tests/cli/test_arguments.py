@@ -76,11 +76,11 @@ def test_commands_for_several_scenarios_expand_patterns(failsim):
 
 def test_pattern_can_name_one_input(failsim):
     create({"a.ps1": LOST})
-    assert failsim("drills/a*")[0] == 0
+    assert failsim("check", "drills/a*")[0] == 0
     assert failsim("runbook", "a.ps1", "--cluster", "clu*.yaml")[0] == 1
 
 
-@pytest.mark.parametrize("command", ["audit", "hive show", "runbook a.ps1 --cluster"])
+@pytest.mark.parametrize("command", ["blame", "audit", "hive show", "runbook a.ps1 --cluster"])
 def test_one_input_refuses_several_matches(failsim, command):
     code, _, error = failsim(*command.split(), "drills/*")
     assert (code, "the pattern has 2 matches" in error) == (2, True)
