@@ -35,7 +35,7 @@ from failsim.explore.shrink import shrink as run_shrink
 from failsim.explore.shrinker.target import ShrinkError
 from failsim.explore.sweep import sweep as run_sweep
 from failsim.history.events import AnyEvent
-from failsim.inventory.model import ClusterError
+from failsim.inventory.model import ClusterError, is_collected
 from failsim.judge.conditions import OwnerCondition
 from failsim.limits.time_limit import Limits, check_within
 from failsim.results import Check, LossMap, Run, Sweep
@@ -481,7 +481,7 @@ def load_designs(cluster: ScenarioOrPath | Design) -> list[Design]:
 
     if isinstance(cluster, Design):
         return [cluster]
-    if isinstance(cluster, str | PathLike) and _is_collected(Path(cluster)):
+    if isinstance(cluster, str | PathLike) and is_collected(Path(cluster)):
         imported, scenario = _read_collected(fspath(cluster))
         document = {key: section for key, section in imported.document.items() if key in SECTIONS}
         return [Design(fspath(cluster), scenario, document, dict(imported.files))]
@@ -583,11 +583,7 @@ def as_scenario(scenario: ScenarioOrPath) -> Scenario:
     if isinstance(scenario, str) and "\n" in scenario:
         raise ValueError("expected a scenario or a path, not several lines of text; use failsim.loads() for YAML text")
     path = Path(scenario)
-    return import_cluster(path) if _is_collected(path) else load(fspath(scenario))
-
-
-def _is_collected(path: Path) -> bool:
-    return path.is_dir() or path.suffix.lower() == ".zip"
+    return import_cluster(path) if is_collected(path) else load(fspath(scenario))
 
 
 def _with_profile(scenario: ScenarioOrPath, profile: str | None) -> Scenario:

@@ -2,7 +2,7 @@
 
 After schema validation (`failsim.scenario.schema`), it checks names, labels, the order of times and referenced files.
 
-Errors: `ScenarioError` (see `loading.recovery`). Nothing is written, and no file outside the scenario's folder is read.
+Errors: `ScenarioError` (see `loading.recovery`). Nothing is written. Only `cluster: FILE` can lead to another folder.
 """
 
 import os
@@ -20,6 +20,7 @@ from failsim.json_types import JsonObject
 from failsim.registry import EMPTY
 from failsim.scenario.loading.cases import with_stated_cases
 from failsim.scenario.loading.cluster import cluster
+from failsim.scenario.loading.cluster_file import include_cluster
 from failsim.scenario.loading.dictionaries import locate_by_key, to_plain
 from failsim.scenario.loading.expectations import add_default_labels, expect
 from failsim.scenario.loading.failure_rates import load_failure_rates, load_operator
@@ -83,14 +84,21 @@ def loads_variants(text: str | bytes, file: str, folder: Path | None, variant: s
 def _load_document(
     document: YamlNode, data: bytes, file: str, folder: Path | None, variant: str | None
 ) -> list[Scenario]:
-    validate_document(document, file)
+    source = Source(file, folder)
+    if (resolved := resolve_document(source, document)) is not document:
+        document, data = resolved, write(resolved.data()).encode("utf-8", "surrogatepass")
     data = data.replace(b"\r\n", b"\n")  # the digest must not depend on line endings
 
-    source = Source(file, folder)
     variants = (
         expand_matrix(source, document).items() if variant is None else [select_variant(source, document, variant)]
     )
-    return [_load_variant(Source(file, folder), variant_document, name, data) for name, variant_document in variants]
+    loaded = (_load_variant(Source(file, folder), variant_document, name, data) for name, variant_document in variants)
+    return [replace(scenario, remarks=(*source.remarks, *scenario.remarks)) for scenario in loaded]
+
+
+def resolve_document(source: Source, document: YamlNode) -> YamlNode:
+    """Validate a document, and replace `cluster: FILE` with that file's cluster and registry. Raises ScenarioError."""
+    return include_cluster(source, document, _load_scenario)
 
 
 def _load_variant(source: Source, document: YamlNode, name: str, data: bytes) -> Scenario:
@@ -132,10 +140,10 @@ def of_document(document: YamlNode, folder: Path | None = None) -> Scenario:
     """Build a scenario from a parsed document. Raises ScenarioError."""
     validate_document(document, NO_FILE)
     source = Source(NO_FILE, folder)
-    return _load_scenario(source, select_variant(source, document, "")[1], "")
+    return _load_scenario(source, select_variant(source, document, "")[1])
 
 
-def _load_scenario(source: Source, document: YamlNode, digest: str) -> Scenario:
+def _load_scenario(source: Source, document: YamlNode, digest: str = "") -> Scenario:
     """Load the sections of a valid document in order: the cluster, its registries, the steps and the expectations."""
     cluster_item = document.value["cluster"]
     source.code_page = _load_code_page(source, cluster_item.get("code_page"))

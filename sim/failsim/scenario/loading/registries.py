@@ -1,9 +1,12 @@
 """Loads the `registry:` section and checks that the cluster can start with it. Raises ScenarioError."""
 
+from collections.abc import Iterable
+
 from failsim.cluster import database
 from failsim.cluster.application import first_unmet_need
 from failsim.cluster.plan import ClusterPlan
 from failsim.commands.arguments import find_name
+from failsim.json_types import JsonObject
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value, apply_reg, as_typed, in_view, physical, read_hive
 from failsim.registry.hive import SIGNATURE, HiveError
 from failsim.scenario.loading.cluster import get_resources_item
@@ -21,15 +24,57 @@ from failsim.syntax.yaml_document import YamlNode, did_you_mean, quoted
 
 def registry(source: Source, plan: ClusterPlan, item: YamlNode | None, base: KeyTree = EMPTY) -> dict[str, KeyTree]:
     """Return each node's initial tree: `base`, then the keys under `all`, then the node's own."""
+    return _with_registry(source, plan, item, dict.fromkeys(plan.nodes, base))
+
+
+def merge_registries(plan: ClusterPlan, layers: Iterable[tuple[Source, YamlNode | None]]) -> JsonObject:
+    """Return one `registry:` section that names no files, with the effect of several that are applied in order."""
+    trees, listed = dict.fromkeys(plan.nodes, EMPTY), []
+    for source, item in layers:
+        trees = _with_registry(source, plan, item, trees)
+        listed += _list_keys_without_values(source, item)
+    sections = {
+        node: {
+            as_typed(KeyPath(names)): _describe_values(key)
+            for names, key in tree.walk()
+            if names and (key.values or key.volatile or not key.keys or KeyPath(names) in listed)
+        }
+        for node, tree in trees.items()
+    }
+    first, *others = sections.values()
+    return {"all": first} if all(section == first for section in others) else sections
+
+
+def _describe_values(key: KeyTree) -> JsonObject:
+    values: JsonObject = {"volatile": True} if key.volatile else {}
+    for name, value in key.values:
+        data = value.to_exact()
+        is_ambiguous = isinstance(data, str) and data.lower().startswith(("reg_", "dword:", "hex"))
+        values[name or "(default)"] = {"type": "REG_SZ", "data": data} if is_ambiguous else data
+    return values
+
+
+def _list_keys_without_values(source: Source, item: YamlNode | None) -> list[KeyPath]:
+    return [
+        source.hklm(section.keys[text], text)
+        for _, section in get_mapping_items(item)
+        for text, values in section.items()
+        if text != "file" and not values.value
+    ]
+
+
+def _with_registry(
+    source: Source, plan: ClusterPlan, item: YamlNode | None, trees: dict[str, KeyTree]
+) -> dict[str, KeyTree]:
+    """Add a `registry:` section to `trees`, and return them."""
     item = item or NO_SETTINGS
     checkpoints = list(
         dict.fromkeys(physical(key) for resource in plan.resources.values() for key in resource.checkpoints)
     )
-    trees = dict.fromkeys(plan.nodes, base)
     node_sections = {}
     for name, section in get_mapping_items(item):
         if name == "all" or means_all(name, plan.nodes):
-            for node in trees:
+            for node in plan.nodes:
                 trees[node] = _with_section(source, section, trees[node], checkpoints)
             continue
         known_name = find_name(name, plan.nodes)
@@ -68,13 +113,7 @@ def find_open_keys(
     `base`: the generated keys. `completed`: the plan with the checkpoints that are assumed.
     """
     # Candidates: keys that the section lists without values, assumed checkpoints, and generated keys.
-    keys = []
-    for _, section in get_mapping_items(item):
-        keys += [
-            source.hklm(section.keys[text], text)
-            for text, values in section.items()
-            if text != "file" and not values.value
-        ]
+    keys = _list_keys_without_values(source, item)
     for name, resource in completed.resources.items():
         keys += [physical(key) for key in resource.checkpoints if key not in plan.resources[name].checkpoints]
     for names, generated in base.walk():

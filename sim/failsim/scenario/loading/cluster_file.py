@@ -1,0 +1,107 @@
+"""Resolves `cluster: FILE` into a document that states the cluster and its registry itself.
+
+Everything later, such as digests, exports and shrinking, uses that document, and needs no other file for the cluster.
+The cluster file is first loaded alone, so its errors have its own name and lines. What it contributes then has the
+position of the reference, because any further error is caused by the scenario.
+"""
+
+import os
+from collections.abc import Callable
+from copy import copy
+from pathlib import Path
+
+from failsim.inventory.model import ClusterError, is_collected
+from failsim.scenario.loading.registries import merge_registries
+from failsim.scenario.loading.source import Source
+from failsim.scenario.matrix import expand_matrix
+from failsim.scenario.model import Scenario
+from failsim.scenario.schema import validate_document
+from failsim.scenario.spelling import read_document
+from failsim.syntax.yaml_document import YamlNode, escape_to_one_line, quoted, read_bytes, to_utf8, to_yaml_node
+
+
+def include_cluster(
+    source: Source, document: YamlNode, load: Callable[[Source, YamlNode], Scenario], parents: tuple[str, ...] = ()
+) -> YamlNode:
+    """Validate a document, and resolve its reference. Without one, return the same object. Raises ScenarioError.
+
+    `load` loads a document that has no reference or matrix. `parents`: the real paths of the files that led here.
+    """
+    reference = document.get("cluster") if document.keys else None
+    if reference is None or not isinstance(reference.value, str):
+        validate_document(document, source.file)
+        return document
+
+    parents = (*parents, os.path.realpath(source.file))
+    other, included = _read(source, reference, parents)
+    included = copy(include_cluster(other, included, load, parents))
+    if unused := [key for key in ("may", "failure_rates", "operator") if key in included.value]:
+        source.remark([f"{other.file}: not included: {', '.join(unused)}; copy what the scenario needs into it"])
+    included.value = {key: item for key, item in included.items() if key in ("cluster", "registry", "matrix")}
+    first, *_ = (load(other, variant) for variant in expand_matrix(other, included).values())
+    source.remark(other.remarks)
+    source.code_page = other.code_page
+
+    # The scenario's own sections replace the included ones, and are merged with them once they are known to be valid.
+    taken, merged = _place_at(reference, included.data()), copy(document)
+    merged.value = taken.value | document.value | {"cluster": taken.value["cluster"]}
+    merged.keys = taken.keys | document.keys
+    validate_document(merged, source.file)
+    if (inherited := taken.get("matrix")) and (own := document.get("matrix")):
+        inherited.value |= own.value
+        inherited.keys |= own.keys
+        merged.value["matrix"] = inherited
+    if other.read or "registry" in document.value:
+        layers = [(other, included.get("registry")), (source, document.get("registry"))]
+        merged.value["registry"] = _place_at(reference, merge_registries(first.cluster, layers))
+    return merged
+
+
+def _read(source: Source, reference: YamlNode, parents: tuple[str, ...]) -> tuple[Source, YamlNode]:
+    """Read the cluster file or collected cluster that a reference names."""
+    name = reference.value
+    if source.folder is None:
+        raise source.fail_for_file(reference, name, "is not available here; describe the cluster under 'cluster:'")
+    try:
+        path = source.folder / name.replace("\\", "/")
+        if not name or not path.exists():
+            problem = "not found; give a cluster file's path from this file's folder, or a mapping with 'nodes'"
+            raise source.fail_for_file(reference, name, problem)
+        if is_collected(path):
+            collected = CollectedSource(path)
+            return collected, to_yaml_node(collected.imported.document)
+    except (OSError, ClusterError) as error:
+        raise source.fail(reference, str(error)) from None
+    if os.path.realpath(path) in parents:
+        problem = f"{quoted(name)} leads back to this file, which is a cycle; name a file that describes the cluster"
+        raise source.fail(reference, problem)
+    file = str(path)
+    return Source(file, path.parent), read_document(to_utf8(read_bytes(path, file), file), file)
+
+
+class CollectedSource(Source):
+    """A collected cluster, whose registry files exist only in memory. Raises ClusterError."""
+
+    def __init__(self, path: Path) -> None:
+        from failsim.inventory.reader import read_cluster  # noqa: PLC0415 - only for a collected cluster
+        from failsim.inventory.to_scenario import build_scenario  # noqa: PLC0415
+
+        super().__init__(str(path), None)
+        self.read = True
+        self.imported = build_scenario(read_cluster(path), "registry")
+        assumed = self.imported.document["cluster"].get("assumed", ())  # every result already lists these
+        self.remark(escape_to_one_line(note) for note in self.imported.notes if note not in assumed)
+
+    def there(self, item: YamlNode, name: str) -> bytes:
+        return self.imported.files[name]
+
+
+def _place_at(place: YamlNode, data: object) -> YamlNode:
+    """Wrap plain data in nodes that all have the position of `place`."""
+    item = YamlNode(data, place.line, place.column, plain=False)
+    if isinstance(data, dict):
+        item.value = {key: _place_at(place, child) for key, child in data.items()}
+        item.keys = {key: _place_at(place, key) for key in data}
+    elif isinstance(data, list):
+        item.value = [_place_at(place, child) for child in data]
+    return item
