@@ -540,7 +540,10 @@ SCENARIO = _object(
 
 def schema() -> Schema:
     """The JSON Schema (draft 2020-12) of a scenario."""
-    return {"$schema": "https://json-schema.org/draft/2020-12/schema", "title": "failsim scenario", **SCENARIO}
+    # The loader resolves `cluster: FILE` before it validates, but an editor sees the file name.
+    properties = SCENARIO["properties"] | {"cluster": {**CLUSTER, "type": ["object", "string"]}}
+    header = {"$schema": "https://json-schema.org/draft/2020-12/schema", "title": "failsim scenario"}
+    return {**header, **SCENARIO, "properties": properties}
 
 
 _TYPES = {"object": dict, "array": list, "string": str, "integer": int, "boolean": bool, "null": type(None)}
