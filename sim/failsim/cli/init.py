@@ -1,6 +1,7 @@
-"""`failsim init`: creates a cluster file from options, and asks for the missing ones on a terminal."""
+"""`failsim init`: creates a cluster file and a test suite from options, and asks for the missing ones on a terminal."""
 
 import os
+import re
 import sys
 from collections.abc import Callable, Sequence
 from functools import partial
@@ -11,12 +12,13 @@ import click
 from msgspec.structs import replace
 
 from failsim.cli import options
-from failsim.cli.exit_codes import fail
+from failsim.cli.exit_codes import exit_on, fail, print_stderr
 from failsim.cli.output import report_written
-from failsim.inventory.model import strip_hklm
+from failsim.inventory.model import ClusterError, strip_hklm
 from failsim.scenario.loader import loads
+from failsim.scenario.model import Scenario
 from failsim.scenario.schema import SQL_SERVER, validate_document
-from failsim.scenario.starter import Starter, starter_text
+from failsim.scenario.starter import WITNESSES, Starter, list_default_design, starter_text
 from failsim.sql_server.instance import DEFAULT_INSTANCE, MAJOR_VERSIONS
 from failsim.sql_server.template import Holder
 from failsim.syntax.quoting import quote_path
@@ -26,6 +28,8 @@ Answer = TypeVar("Answer")
 
 _VERSIONS = click.Choice([str(version) for version in MAJOR_VERSIONS])
 _SQL_SERVER_ONLY = ("instance", "instance_id", "checkpoints_on", "availability_group", "listener")
+_SUITE_FOLDER = Path("scenarios")
+_PYTEST_FILES = ("pytest.ini", ".pytest.ini", "pytest.toml", ".pytest.toml", "pyproject.toml", "tox.ini", "setup.cfg")
 
 
 def _parse_nodes(text: str) -> tuple[str, ...]:
@@ -34,6 +38,16 @@ def _parse_nodes(text: str) -> tuple[str, ...]:
     if not names:
         raise click.BadParameter("expected node names, such as NODE1,NODE2")
     return names
+
+
+def _parse_sites(sites: Sequence[str]) -> dict[str, list[str]]:
+    members: dict[str, list[str]] = {}
+    for site in sites:
+        name, _, nodes = site.partition("=")
+        if not name or not nodes:
+            raise click.UsageError(f"--site {site}: expected a name and its nodes, as in East=NODE1,NODE2")
+        members.setdefault(name, []).extend(_parse_nodes(nodes))
+    return members
 
 
 def _check_sql_name(key: str, text: str) -> str:
@@ -62,11 +76,17 @@ class _WithScriptArguments(click.Command):
         ("failsim init", "answer a few questions"),
         ("failsim init --nodes SQL01,SQL02 --sql-server 2019 --network-name SQLPROD", "a default instance"),
         (r"failsim init --nodes N1,N2 --service Orders --checkpoint SOFTWARE\Contoso", "a generic service"),
+        ("failsim init --suite --release 2022 --witness cloud", "also write scenarios for pytest"),
+        ("failsim init collected.zip --suite", "write scenarios for an existing cluster"),
         ("failsim init --from change.ps1 -- -Port 80", "start from what a script uses"),
     ),
 )
 @click.argument("file", default="cluster.yaml")
 @click.option("--nodes", metavar="NAME,NAME", help="The cluster's nodes.")
+@click.option("--release", metavar="VERSION", help="The Windows Server version, such as 2022.")
+@click.option("--witness", metavar="KIND", help=r"The quorum witness: disk, cloud, none, share, or \\SERVER\SHARE.")
+@click.option("--site", metavar="NAME=NODE,NODE", multiple=True, help="A site and its nodes. Can be repeated.")
+@click.option("--suite", is_flag=True, help="Also write scenarios/*.yaml and pytest.ini in the current folder.")
 @click.option("--sql-server", type=_VERSIONS, metavar="VERSION", help="The SQL Server version, from 2012 to 2025.")
 @click.option("--instance", metavar="NAME", help="The SQL Server instance name (default: the default instance).")
 @click.option("--network-name", metavar="NAME", help="The virtual name that clients connect to.")
@@ -108,35 +128,94 @@ def init(
     sql_server: str | None,
     checkpoint: tuple[str, ...],
     no_checkpoints: bool,
+    site: tuple[str, ...],
+    suite: bool,
     **names: str | None,
 ) -> None:
     """Create a cluster file for SQL Server or another service.
 
     The file (default: cluster.yaml) describes your cluster to 'failsim runbook --cluster'. On a terminal, failsim asks
     for any required option that is missing. An existing file is never overwritten.
+
+    With --suite, FILE can also be an existing cluster file or a collected cluster. --role or --resource then selects
+    what to test.
     """
+    stated = {name: value.strip() for name, value in names.items() if value is not None}
+    describes = any((nodes, sql_server, checkpoint, no_checkpoints, site, stated.keys() - {"role", "resource"}))
+    if script is None and any((on, call, env, harmless)):
+        raise click.UsageError("--on, --call, --env and --harmless require --from")
+    if suite and script is not None:
+        raise click.UsageError("--from only guesses the cluster; correct its file, and then run 'failsim init --suite'")
+    if suite and not describes and (os.path.exists(file) or Path(file).suffix.lower() not in SCENARIO_SUFFIXES):
+        _create_suite(file, None, names["resource"] or names["role"])
+        return
+
     _check_new(file)
     if script is not None:
-        if nodes or sql_server or checkpoint or no_checkpoints or any(names.values()):
+        if describes or stated:
             raise click.UsageError(
                 "--from cannot be used with options that describe the cluster; edit the file instead"
             )
         create_cluster_file(file, _guess_cluster_text(script, on, call, env, harmless, arguments))
+        _print_next_commands(file)
         click.echo(f"The cluster is a guess. First compare {file} with your cluster, and correct it.")
         return
 
-    if on or call or env or harmless:
-        raise click.UsageError("--on, --call, --env and --harmless require --from")
     if checkpoint and no_checkpoints:
         raise click.UsageError("--checkpoint and --no-checkpoints contradict each other; use one of them")
 
+    sites = _parse_sites(site)
+    in_sites = tuple(node for members in sites.values() for node in members if node.lower() != "witness")
     starter = Starter(
-        nodes=() if nodes is None else _parse_nodes(nodes),
+        nodes=in_sites if nodes is None else _parse_nodes(nodes),
+        sites=sites,
         sql_server=int(sql_server or 0),
         checkpoints=tuple(map(strip_hklm, checkpoint)) if checkpoint or no_checkpoints else None,
     )
-    starter = replace(starter, **{name: value.strip() for name, value in names.items() if value is not None})
-    create_cluster_file(file, starter_text(_complete(starter)))
+    text = starter_text(_complete(replace(starter, **stated)))
+    if suite:
+        _create_suite(file, text, None)
+    else:
+        create_cluster_file(file, text)
+        _print_next_commands(file)
+
+
+def _create_suite(file: str, text: str | None, name: str | None) -> None:
+    """Write the scenarios and pytest's configuration. `text`: the cluster file, if it is still to be written."""
+    from failsim.api import load_designs, run  # noqa: PLC0415 - the simulator is slow to import
+    from failsim.gate.starter_suite import choose_resource, fill_template, read_templates  # noqa: PLC0415
+
+    with exit_on(ScenarioError, ClusterError, ValueError, OSError, prefix="failsim: cannot write the suite: "):
+        plan = (_load_new(file, text) if text else load_designs(file)[0].scenario).cluster
+        resource = choose_resource(plan, name)
+        templates = {_SUITE_FOLDER / each: template for each, template in read_templates(resource).items()}
+        for path in filter(os.path.lexists, templates):
+            fail(f"{path}: already exists, so nothing was written; rename it, or use another folder")
+
+        cluster = Path(os.path.relpath(file, _SUITE_FOLDER)).as_posix()
+        _SUITE_FOLDER.mkdir(exist_ok=True)
+        if text:
+            create_cluster_file(file, text)
+        texts = {path: fill_template(each, plan, resource, cluster, _SUITE_FOLDER) for path, each in templates.items()}
+        for path, scenario in texts.items():
+            _create(str(path), scenario)
+            if not run(path).passed:
+                print_stderr(f"Warning: this cluster does not pass that test. To see why, run: failsim run {path}")
+        _configure_pytest()
+
+    if not resource.checkpoints:
+        click.echo(f"{resource.group} has no checkpoints, so only outages are tested.")
+    click.echo("Each max_downtime is the simulated downtime plus 25%. Replace it with your own limit.")
+    click.echo(f"To test {resource.group}, run:\n  pytest")
+
+
+def _configure_pytest() -> None:
+    """Write pytest.ini, unless it would replace or hide an existing configuration."""
+    for name in filter(os.path.isfile, _PYTEST_FILES):
+        if "pytest" in name or re.search(rb"\[(tool.)?pytest", Path(name).read_bytes()):
+            click.echo(f"{name} is unchanged. In its pytest section, add scenarios/*.yaml to 'failsim_scenarios'.")
+            return
+    _create("pytest.ini", "[pytest]\nfailsim_scenarios = scenarios/*.yaml\n")
 
 
 def _guess_cluster_text(
@@ -171,16 +250,32 @@ def _check_new(file: str) -> None:
 
 
 def create_cluster_file(file: str, text: str) -> None:
-    """Write a new cluster file if it loads, and print the next command."""
+    """Write a new cluster file if it loads, and say which defaults it relies on."""
+    scenario = _load_new(file, text)
+    _create(file, text)
+    for assumption in list_default_design(scenario):
+        click.echo(f"Assumed: {assumption}")
+
+
+def _load_new(file: str, text: str) -> Scenario:
     try:
-        loads(text)
-        with Path(file).open("x", encoding="utf-8", newline="\n") as created:
-            created.write(text)
+        return loads(text)
     except ScenarioError as error:
         fail(f"{file}: not written: {error.problem}")
+
+
+def _create(file: str, text: str) -> None:
+    try:
+        with Path(file).open("x", encoding="utf-8", newline="\n") as created:
+            created.write(text)
     except OSError as error:
         fail(f"{file}: cannot write the file: {error.strerror}; check that the folder exists and is writable")
     report_written(file)
+
+
+def _print_next_commands(file: str) -> None:
+    click.echo(f"To see which failures it survives, run:\n  failsim survive {quote_path(file)}")
+    click.echo(f"To write scenarios for pytest, run:\n  failsim init {quote_path(file)} --suite")
     click.echo(f"To check a script against this cluster, run:\n  failsim runbook SCRIPT --cluster {quote_path(file)}")
 
 
@@ -194,6 +289,8 @@ def _complete(starter: Starter) -> Starter:
     for key in ("instance", "instance_id", "network_name", "listener"):
         if getattr(starter, key):
             _check_sql_name(key, getattr(starter, key))
+    if starter.witness.lower() not in ("", *WITNESSES) and not starter.witness.startswith("\\\\"):
+        raise click.UsageError(rf"--witness must be {', '.join(WITNESSES)}, or a quoted path such as '\\FILES\Witness'")
 
     if not starter.nodes:
         starter = replace(

@@ -1,14 +1,26 @@
 """Writes a short, commented cluster file for one SQL Server instance or one clustered service."""
 
+from collections.abc import Iterator
+
+from failsim.cluster.profile import Profile
 from failsim.history.resource_types import ResourceType
 from failsim.json_types import Frozen, JsonObject
+from failsim.scenario.model import Scenario
 from failsim.syntax.yaml_writer import write
+
+WITNESSES = {
+    "disk": {"model": "NodeAndDiskMajority"},
+    "share": {"model": "NodeAndFileShareMajority", "witness": r"\\SERVER\SHARE"},
+    "cloud": {"model": "CloudWitness", "witness": "ACCOUNT"},
+    "none": {"model": "NodeMajority"},
+}
+"""The `quorum:` for each kind of witness, with placeholders as names."""
 
 
 class Starter(Frozen, kw_only=True):
     """The options of `failsim init`. `sql_server`: the version, or 0 for a generic service.
 
-    `checkpoints`: keys relative to HKLM; None: not stated.
+    `checkpoints`: keys relative to HKLM; None: not stated. `witness`: a key of `WITNESSES`, or a share's path.
     """
 
     nodes: tuple[str, ...]
@@ -24,6 +36,9 @@ class Starter(Frozen, kw_only=True):
     availability_group: str = ""
     listener: str = ""
     checkpoints: tuple[str, ...] | None = None
+    release: str = ""
+    witness: str = ""
+    sites: dict[str, list[str]] = {}
 
 
 def starter_text(starter: Starter) -> str:
@@ -33,10 +48,37 @@ def starter_text(starter: Starter) -> str:
         "cluster:",
         *_indented(1, {"nodes": list(starter.nodes)}),
         "  # name: CLUSTER1    # the cluster's name, for scripts that use -Cluster",
-        "  # release: 2019     # the Windows Server version",
+        *_design(starter),
+        "  # timing: {resource_online: 30s}    # how long each resource takes to start",
         *(_sql_server(starter) if starter.sql_server else _service(starter)),
     ]
     return "\n".join(lines) + "\n"
+
+
+def list_default_design(scenario: Scenario) -> Iterator[str]:
+    """Yield a sentence each for the release and the witness, if the cluster file leaves them to a default."""
+    plan = scenario.cluster
+    if plan.profile is Profile.NT4:  # it always has a quorum disk, and a note of its own
+        return
+    if not scenario.origin.release:
+        yield f"The release is Windows Server {plan.release}, because 'release' is not set."
+    if plan.stated_quorum.model is None:
+        witness = "a witness" if plan.quorum.has_witness else "no witness"
+        yield f"The cluster has {witness} ({plan.quorum.model}), because 'quorum' sets no 'model'."
+
+
+def _design(starter: Starter) -> list[str]:
+    """The release, the sites and the quorum."""
+    entries: JsonObject = {"release": starter.release, "sites": starter.sites}
+    if starter.witness:
+        entries["quorum"] = WITNESSES.get(starter.witness.lower(), WITNESSES["share"] | {"witness": starter.witness})
+
+    lines = [line for key, value in entries.items() if value for line in _indented(1, {key: value})]
+    if not starter.release:
+        lines.append("  # release: 2019     # the Windows Server version")
+        if not starter.sql_server:
+            lines.append("  profile: wsfc       # Windows Server 2008 R2 and later")
+    return lines
 
 
 def _sql_server(starter: Starter) -> list[str]:
@@ -86,7 +128,6 @@ def _service(starter: Starter) -> list[str]:
     }
 
     lines = [
-        "  profile: wsfc       # Windows Server 2008 R2 and later",
         "  groups:",
         _heading(2, starter.role or name),
         *_indented(3, {"owner": starter.owner or starter.nodes[0]}),

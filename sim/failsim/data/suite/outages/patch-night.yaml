@@ -1,0 +1,15 @@
+scenario: Each node is drained, restarted and resumed in turn
+cluster: $cluster
+steps:
+  - outside: ADMIN-PC    # a management computer
+    script: |
+      foreach ($$node in (Get-ClusterNode -Cluster $passive).Name) {
+          Suspend-ClusterNode -Cluster $$node -Name $$node -Drain -Wait
+          Restart-Computer -ComputerName $$node -Force -Wait
+          Start-Sleep -Seconds 300
+          Resume-ClusterNode -Cluster $$node -Name $$node
+      }
+expect:
+  quorum: kept
+  roles:
+    $role: {online: true, max_failovers: 0, max_downtime: $max_downtime}
