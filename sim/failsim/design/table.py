@@ -19,6 +19,7 @@ from failsim.judge.wording import format_count, join_with_and, summarize_names
 from failsim.report import csv_text
 from failsim.report.survival.table import TERMS, Entry, SurvivalTable
 from failsim.scenario.left_out import list_undeclared
+from failsim.scenario.starter import list_default_design
 
 MAX_PAIRS, MAX_SETTINGS, MAX_NAMES = 6, 3, 4
 """What the short form shows: rows of pairs, registry values of a design, and names in one row."""
@@ -157,6 +158,7 @@ def _make_entry(result: Survival, group: Sequence[Combination], reasons: dict[st
 def list_assumptions(design: Design) -> Iterator[str]:
     plan = design.scenario.cluster
     yield "Nothing is repaired. Roles begin on their owners. Timings that the cluster does not set are defaults."
+    yield from list_default_design(design.scenario)
     if design.sites and design.has_unplaced_witness:
         yield "A witness that is in no site stays reachable from every site."
     if plan.profile is Profile.NT4:

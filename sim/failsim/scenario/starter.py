@@ -61,10 +61,10 @@ def list_default_design(scenario: Scenario) -> Iterator[str]:
     if plan.profile is Profile.NT4:  # it always has a quorum disk, and a note of its own
         return
     if not scenario.origin.release:
-        yield f"The release is Windows Server {plan.release}, because 'release' is not set."
+        yield f"A cluster that sets no 'release' runs Windows Server {plan.release}."
     if plan.stated_quorum.model is None:
         witness = "a witness" if plan.quorum.has_witness else "no witness"
-        yield f"The cluster has {witness} ({plan.quorum.model}), because 'quorum' sets no 'model'."
+        yield f"A {len(plan.nodes)}-node cluster that sets no quorum 'model' has {witness} ({plan.quorum.model})."
 
 
 def _design(starter: Starter) -> list[str]:
