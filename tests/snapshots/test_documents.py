@@ -24,6 +24,7 @@ import failsim
 from failsim.cli import main
 from failsim.cli.examples import examples
 from failsim.compat.renderers import render_cause_table
+from failsim.scenario.loader import loads
 from failsim.scenario.model import FaultKind
 from tests.library import ROOT
 
@@ -115,10 +116,12 @@ def test_a_command_prints_what_the_page_shows(page: Path, number: int, tmp_path:
 
 
 @pytest.mark.parametrize(("page", "number"), of_language("yaml"))
-def test_documented_scenario_meets_its_expectations(page: Path, number: int) -> None:
+def test_documented_scenario_meets_its_expectations(page: Path, number: int, tmp_path: Path) -> None:
     block = list(blocks(page))[number]
     if block.text.startswith("scenario:"):
-        assert failsim.run(failsim.loads(block.text)).failures == ()
+        typed(page, number, tmp_path)
+        folder = (tmp_path / (block.name or "scenario.yaml")).parent
+        assert failsim.run(loads(block.text, folder=folder)).failures == ()
 
 
 @pytest.mark.parametrize(("page", "number"), of_language("python"))
