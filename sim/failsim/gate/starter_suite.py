@@ -16,6 +16,8 @@ from failsim.scenario.loader import loads
 MARGIN = 1.25
 """A downtime limit is the simulated downtime times this, rounded up to whole seconds."""
 
+_MANUAL_FAILOVER = "\n    manual_failover: true    # failover is not automatic, so an operator forces it"
+
 
 def choose_resource(plan: ClusterPlan, name: str | None) -> ResourcePlan:
     """Return the resource to test, preferably one with checkpoints. `name`: its name or role. Raises ValueError."""
@@ -56,6 +58,8 @@ def fill_template(template: str, plan: ClusterPlan, resource: ResourcePlan, clus
     def fill(seconds: int) -> str:
         text = Template(template).substitute(
             {field: _quote(name) for field, name in names.items()},
+            unquoted_key=key,
+            manual_failover=_MANUAL_FAILOVER if resource.group in plan.manual_groups else "",
             fate_at_offline="kept" if plan.obligations.saves_on_offline else "lost",
             max_downtime=f"{seconds}s",
         )

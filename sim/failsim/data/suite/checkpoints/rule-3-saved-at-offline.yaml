@@ -4,12 +4,12 @@ about: >
   resource goes offline, which keeps the change. failsim assumes that later releases do not.
 cluster: $cluster
 steps:
-  - do: reg save $key backup.hiv
+  - do: reg save "HKLM\$unquoted_key" backup.hiv
     on: {owner_of: $role}
   - do: Set-ItemProperty $path FailsimTest 1
     on: {owner_of: $role}
   - wait: 1min
-  - do: reg restore $key backup.hiv
+  - do: reg restore "HKLM\$unquoted_key" backup.hiv
     on: {owner_of: $role}
     as: rollback
   - do: Stop-ClusterResource $resource

@@ -3,7 +3,7 @@ cluster: $cluster
 steps:
   - wait: 1min
   - fault: crash
-    node: {owner_of: $role}
+    node: {owner_of: $role}$manual_failover
   - wait: 30min
 expect:
   quorum: kept

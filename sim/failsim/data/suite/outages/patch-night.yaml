@@ -1,4 +1,5 @@
 scenario: Each node is drained, restarted and resumed in turn
+about: Replace the script with your own procedure. An availability group with manual failover needs a failover before the drain.
 cluster: $cluster
 steps:
   - outside: ADMIN-PC    # a management computer
