@@ -11,6 +11,7 @@ from string import Template
 
 from failsim.api import run
 from failsim.cluster.plan import ClusterPlan, ResourcePlan
+from failsim.history.replica_modes import Failover
 from failsim.scenario.loader import loads
 
 MARGIN = 1.25
@@ -45,6 +46,7 @@ def read_templates(resource: ResourcePlan) -> dict[str, str]:
 def fill_template(template: str, plan: ClusterPlan, resource: ResourcePlan, cluster: str, folder: Path) -> str:
     """Return a scenario for the folder. `cluster`: the cluster's path, relative to it. Raises ScenarioError."""
     key = "\\".join(resource.checkpoints[0].names) if resource.checkpoints else ""
+    modes = list(plan.replica_modes.get(resource.group, {}).values())
     names = {
         "cluster": cluster,
         "resource": resource.name,
@@ -59,7 +61,7 @@ def fill_template(template: str, plan: ClusterPlan, resource: ResourcePlan, clus
         text = Template(template).substitute(
             {field: _quote(name) for field, name in names.items()},
             unquoted_key=key,
-            manual_failover=_MANUAL_FAILOVER if resource.group in plan.manual_groups else "",
+            manual_failover=_MANUAL_FAILOVER if modes and modes.count(Failover.AUTOMATIC) < 2 else "",
             fate_at_offline="kept" if plan.obligations.saves_on_offline else "lost",
             max_downtime=f"{seconds}s",
         )

@@ -1,7 +1,7 @@
 scenario: An edit is lost if it is made while the resource is offline
 cluster: $cluster
 steps:
-  - do: Stop-ClusterResource $resource
+  - do: Stop-ClusterGroup $role
   - do: Set-ItemProperty $path FailsimTest 1
     on: {owner_of: $role}
     as: edit

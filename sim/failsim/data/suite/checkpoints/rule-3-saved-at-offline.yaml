@@ -12,7 +12,7 @@ steps:
   - do: reg restore "HKLM\$unquoted_key" backup.hiv
     on: {owner_of: $role}
     as: rollback
-  - do: Stop-ClusterResource $resource
+  - do: Stop-ClusterGroup $role
   - do: Start-ClusterGroup $role
 expect:
   writes: {rollback: $fate_at_offline}
