@@ -35,8 +35,8 @@ def test_the_suite_passes_until_the_cluster_gets_worse(pytester: pytest.Pytester
     text = cluster.read_text(encoding="utf-8")
     for old, new, effect in [
         ("NodeAndDiskMajority", "NodeMajority", "*lost quorum*"),
-        (r"['SOFTWARE\Contoso']", "[]", "*not-checkpointed*"),
-        ("# timing:", "timing:", "*Orders*down*at most*"),
+        (r"['SOFTWARE\Contoso']", "[]", "*No checkpoint covers*"),
+        ("# timing:", "timing:", "*Orders: expected at most * of downtime*"),
     ]:
         assert old in text
         cluster.write_text(text.replace(old, new), encoding="utf-8")
