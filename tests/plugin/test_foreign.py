@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import shlex
 import shutil
 import subprocess
 from pathlib import Path
@@ -115,9 +116,9 @@ def test_new_user_can_get_a_failing_scenario_in_ci(foreign: Foreign, tmp_path: P
     """The how-to page from its beginning to its end, as its reader types it, and then as the service does."""
     expected = next(block for block in PAGE.split("```yaml\n") if block.startswith("expect:")).split("```")[0]
     shutil.copytree(foreign.environment.folder.parent / "wheel", tmp_path / "vendor")
-    (tmp_path / "scenarios").mkdir()
-    scenario = tmp_path / "scenarios" / "port.yaml"
-    foreign.environment.run("-m", "failsim", "demo", "--page", os.devnull, "--scenario", str(scenario), folder=tmp_path)
+    init = next(line for line in PAGE.splitlines() if line.startswith("failsim init"))
+    foreign.environment.run("-m", *shlex.split(init), folder=tmp_path)
+    scenario = tmp_path / "scenarios" / "offline-edit.yaml"
     scenario.write_text(scenario.read_text(encoding="utf-8").split("expect:")[0] + expected, encoding="utf-8")
     path = os.pathsep.join([str(foreign.environment.python.parent), os.environ["PATH"]])
     kept = {name: value for name, value in os.environ.items() if not name.startswith(("PYTEST", "PYTHON", "COV"))}
@@ -133,7 +134,7 @@ def test_new_user_can_get_a_failing_scenario_in_ci(foreign: Foreign, tmp_path: P
         for command in SCENARIO_JOB.typed()
     ]
     assert [each.returncode for each in done] == [0, 1], done
-    assert "scenarios/port.yaml: writes: edit: expected kept, found lost (offline-edit)" in done[-1].stderr
+    assert "scenarios/offline-edit.yaml: writes: edit: expected kept, found lost (offline-edit)" in done[-1].stderr
     assert 'failures="1"' in (tmp_path / "out" / "junit.xml").read_text(encoding="utf-8")
 
 
