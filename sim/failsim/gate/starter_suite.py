@@ -1,6 +1,6 @@
 """Fills the templates in `data/suite` with the names of a cluster, for `failsim init --suite`.
 
-Holds:   only the downtime limits come from a run. Every other expectation is fixed, so a weak design fails its suite.
+Holds:   only the downtime limits come from runs. Every other expectation is fixed, so a weak design fails its suite.
 """
 
 import math
@@ -15,8 +15,9 @@ from failsim.history.replica_modes import Failover
 from failsim.scenario.loader import loads
 
 MARGIN = 1.25
-"""A downtime limit is the simulated downtime times this, rounded up to whole seconds."""
+"""A downtime limit is the longest simulated downtime times this, rounded up to whole seconds."""
 
+_SEEDS = (None, *range(8))  # a collected cluster has a range of start times
 _MANUAL_FAILOVER = "\n    manual_failover: true    # failover is not automatic, so an operator forces it"
 
 
@@ -67,8 +68,11 @@ def fill_template(template: str, plan: ClusterPlan, resource: ResourcePlan, clus
         )
         return re.sub(r"(?<=- do: ).*(: | #).*", lambda command: _quote(command[0]), text)  # not a plain YAML string
 
-    role = run(loads(fill(0), folder=folder)).availability.roles[resource.group]
-    return fill(math.ceil(role.downtime * MARGIN / 1_000_000) if role.online else 60)
+    scenario = loads(fill(0), folder=folder)
+    seeds = _SEEDS if "$max_downtime" in template else ()
+    roles = (run(scenario, seed=seed).availability.roles[resource.group] for seed in seeds)
+    limits = (math.ceil(role.downtime * MARGIN / 1_000_000) for role in roles if role.online)
+    return fill(max(limits, default=60))  # a role that stays down fails with any limit
 
 
 def _quote(text: str) -> str:

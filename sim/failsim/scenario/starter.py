@@ -38,7 +38,7 @@ class Starter(Frozen, kw_only=True):
     checkpoints: tuple[str, ...] | None = None
     release: str = ""
     witness: str = ""
-    sites: dict[str, list[str]] = {}
+    sites: dict[str, list[str]] | None = None
 
 
 def starter_text(starter: Starter) -> str:
