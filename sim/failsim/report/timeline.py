@@ -10,7 +10,7 @@ Units:    times are integer microseconds of simulated time.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from itertools import islice, pairwise
+from itertools import groupby, islice, pairwise
 from typing import NamedTuple
 
 from failsim.history import events
@@ -22,6 +22,7 @@ from failsim.judge.history_index import HistoryIndex
 from failsim.judge.outages.stops import find_settled_end
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.registry import EMPTY, KeyPath, Value, physical
+from failsim.report.quorum import involves_votes, list_votes, list_witness_states, name_witness
 
 Checkpoint = tuple[str, KeyPath]
 """A resource and the key that it checkpoints."""
@@ -29,6 +30,8 @@ Checkpoint = tuple[str, KeyPath]
 Stored = dict[tuple[int, str, KeyPath], str]
 """The stored values in words, by position in the history, resource and key."""
 
+
+VOTES = "votes"
 
 DAMAGED = "damaged"
 """Replaces the version of an image that cannot be read."""
@@ -98,13 +101,14 @@ class Timeline(Frozen, omit_defaults=True):
     stands: tuple[WriteLifetime, ...]
     arrows: tuple[Arrow, ...]
     marks: tuple[Mark, ...]
-    outages: tuple[TimelineSpan, ...] = ()  # only in a run without writes, in which they are the result
+    outages: tuple[TimelineSpan, ...] = ()
     store: str = "quorum disk"  # where the checkpoints are kept
+    quorum: tuple[TimelineSpan, ...] = ()  # the witness and the votes
 
     @property
     def moments(self) -> tuple[int, ...]:
         """The times at which something is drawn, in order, with beginning and end."""
-        spans = (self.states, self.node_states, self.images, self.stands, self.arrows, self.outages)
+        spans = (self.states, self.node_states, self.images, self.stands, self.arrows, self.outages, self.quorum)
         bounds = (at for row in spans for span in row for at in (span.start, span.end))
         return tuple(sorted({0, self.end, *bounds, *(mark.at for mark in self.marks)}))
 
@@ -113,6 +117,7 @@ def timeline(verdict: Verdict) -> Timeline:
     reading, history, end = verdict.reading, verdict.history, find_settled_end(verdict.history)
     node_rows = {(node, ""): list_node_states(reading, node) for node in reading.nodes}
     image_rows = {(resource, str(key)): row for (resource, key), row in list_image_versions(reading).items()}
+    quorum_rows = {(name, ""): row for name, row in list_quorum_rows(reading).items()}
     return Timeline(
         title=verdict.begin.scenario,
         end=end,
@@ -125,12 +130,26 @@ def timeline(verdict: Verdict) -> Timeline:
         stands=tuple(_list_lifetimes(history, end)),
         arrows=tuple(_list_arrows(history)),
         marks=tuple(_list_marks(history)),
-        outages=() if verdict.writes else tuple(_list_outages(verdict)),
+        outages=tuple(list_outages(verdict)),
         store=verdict.begin.store.removeprefix("the "),
+        quorum=_build_spans(quorum_rows, history, end),
     )
 
 
-def _list_outages(verdict: Verdict) -> Iterator[TimelineSpan]:
+def list_quorum_rows(reading: HistoryIndex) -> dict[str, list[RowChange]]:
+    """Return the rows of the witness, if there is one, and of the votes, by label. Empty if they explain nothing."""
+    rows = {name_witness(reading.begin): list_witness_states(reading), VOTES: list_votes(reading)}
+    return {
+        label: [RowChange(*next(run)) for _, run in groupby(changes, key=lambda change: change[1])]
+        for label, changes in rows.items()
+        if label and involves_votes(reading)
+    }
+
+
+def list_outages(verdict: Verdict) -> Iterator[TimelineSpan]:
+    """Yield the outages of each role and of the cluster, unless the run is only about registry changes."""
+    if verdict.writes and not involves_votes(verdict.reading):
+        return
     availability = verdict.availability
     by_subject = {name: role.outages for name, role in availability.roles.items()} | {
         "the cluster": availability.quorum_losses
@@ -266,7 +285,7 @@ def _list_marks(history: tuple[AnyEvent, ...]) -> Iterator[Mark]:
                 yield Mark("command", event.node, event.at, f"{who}{event.text}{refused}")
             case events.Fault(fault=fault, parameters=parameters):
                 ended = " ended" if "ended" in parameters else ""
-                target = "".join(f" {parameters[name]}" for name in TARGETS if name in parameters)
+                target = "".join(f" {parameters[name]}" for name in (*TARGETS, "between") if name in parameters)
                 yield Mark("fault", event.node, event.at, f"{fault}{target}{ended}")
             case events.EventLog(event_id=number):
                 yield Mark("event", event.node, event.at, f"event {number}")

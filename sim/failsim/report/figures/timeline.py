@@ -1,7 +1,7 @@
 """Draws the timeline of a run: resource states by node, saves, restores and the fates of the writes.
 
 `report/timeline.py` derives the data. Each node has a horizontal band with a line for each write and a row for each
-resource. The bands of the checkpoints and the outages follow.
+resource. The bands of the checkpoints, the quorum and the outages follow.
 
 Units:    the data is in microseconds and the x axis in seconds. y grows downward, by about 1 for each row.
 """
@@ -26,6 +26,7 @@ from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import format_clock
 from failsim.report.colors import AMBER, BLUE, COLOURS, FAINT, GREEN, PALE, SKY, VERMILLION
 from failsim.report.figures.canvas import as_png, as_svg, drawn, into, saved, shown, style, symbol, wrapped
+from failsim.report.quorum import OFFLINE
 from failsim.report.timeline import DAMAGED, Arrow, Mark, Timeline, TimelineSpan, WriteLifetime
 from failsim.report.timeline import timeline as data_of
 
@@ -50,6 +51,8 @@ STATES: dict[str, dict[str, Any]] = {
     "Offline": {"facecolor": FAINT, "edgecolor": "#CFCFCF"},
     "Failed": {"facecolor": "#F6CDB4", "edgecolor": VERMILLION, "hatch": "xx"},
 }
+
+DOWN = {"facecolor": "#F6CDB4", "edgecolor": VERMILLION}
 
 LONGEST = 12
 """The most commands and faults that are listed below a timeline. The rest are counted."""
@@ -134,6 +137,8 @@ class _Layout:
 
         self.height = y - 0.35
         self._add_band(data.store, [(resource, str(key)) for resource, key in data.checkpoints])
+        for row in dict.fromkeys(span.row for span in data.quorum):
+            self._add_band(row[0], [row])
         self._add_band("outages", list(dict.fromkeys(span.row for span in data.outages)))
 
     def _add_band(self, name: str, rows: list[tuple[str, str]]) -> None:
@@ -276,7 +281,7 @@ def _draw_bands(data: Timeline, layout: _Layout, ax: Axes) -> None:
 
 
 def _draw_rows(data: Timeline, layout: _Layout, ax: Axes) -> None:
-    """Draw resource states, outages and image versions."""
+    """Draw resource states, the witness, votes, outages and image versions."""
     for span in data.states:
         y = layout.rows[span.row]
         node, resource = span.row
@@ -285,11 +290,17 @@ def _draw_rows(data: Timeline, layout: _Layout, ax: Axes) -> None:
         _draw_box(ax, span, y, STATES[span.what])
         _draw_fitting_text(ax, span, y, f"{resource} {span.what}", short)
 
+    for span in data.quorum:
+        y = layout.rows[span.row]
+        _draw_box(ax, span, y, DOWN if span.what == OFFLINE else {"facecolor": "white", "edgecolor": "#8C8C8C"})
+        brief = span.what.split(" (")[0].removeprefix("owned by ")
+        _draw_fitting_text(ax, span, y, span.what, brief, brief.split(",")[0])
+
     for span in data.outages:
         y = layout.rows[span.row]
         _, subject = span.row
         down = f"{subject} down for {format_clock(span.end - span.start)}"
-        _draw_box(ax, span, y, {"facecolor": "#F6CDB4", "edgecolor": VERMILLION})
+        _draw_box(ax, span, y, DOWN)
         _draw_fitting_text(ax, span, y, f"{down} ({span.what})", down, subject)
 
     names = _name_checkpoints(data)

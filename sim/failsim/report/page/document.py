@@ -28,6 +28,8 @@ from failsim.report.page.interned import InternTable
 from failsim.report.page.lanes import lanes
 from failsim.report.page.registries import registries
 from failsim.report.page.write_data import stories
+from failsim.report.quorum import name_witness
+from failsim.report.timeline import list_outages
 
 SCRIPTS = (
     "words",
@@ -123,7 +125,7 @@ def _run(name: str, verdict: Verdict) -> JsonObject:
         "policy": escape_invisible(verdict.begin.policy),
         "ended": format_clock(find_settled_end(verdict.history)),
         "events": _events(verdict),
-        "picture": lanes(verdict.reading),
+        "picture": lanes(verdict.reading, list_outages(verdict)),
         "registries": registries(verdict.reading),
         "verdict": stories(verdict),
     }
@@ -141,7 +143,7 @@ def _events(verdict: Verdict) -> JsonObject:
     kinds: InternTable[str] = InternTable()
     nodes = ["", *verdict.begin.nodes]
     groups = list(EventGroup)
-    history = verdict.history
+    history, witness = verdict.history, name_witness(verdict.begin)
     carried = {
         index: writes for index, event in enumerate(history) if (writes := getattr(event, "writes", ())) and event.node
     }
@@ -150,7 +152,7 @@ def _events(verdict: Verdict) -> JsonObject:
         "kind": [kinds.number(str(event.__struct_config__.tag)) for event in history],
         "group": [groups.index(event_group(event)) for event in history],
         "node": [nodes.index(event.node) if event.node in nodes else 0 for event in history],
-        "text": [texts.number(escape_invisible(describe_event(event))) for event in history],
+        "text": [texts.number(escape_invisible(describe_event(event, witness))) for event in history],
         "because": [[cause - 1 for cause in event.because] for event in history],
         "texts": texts.all(),
         "kinds": kinds.all(),

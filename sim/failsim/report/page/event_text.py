@@ -78,8 +78,8 @@ _WITH, _REVERTING, _IN_PARENTHESES = " with {}", ", reverting {}", " ({})"
 _MAX_WRITES = 5
 
 
-def describe_event(event: AnyEvent) -> str:
-    """Describe the event, without its time and node, which the page shows separately."""
+def describe_event(event: AnyEvent, witness: str = "quorum disk") -> str:
+    """Describe the event, without its time and node, which the page shows separately. See `name_witness`."""
     match event:
         case events.Command(by=by, text=text, error=error):
             who = "" if by == events.OPERATOR else f"{by}: "
@@ -109,7 +109,9 @@ def describe_event(event: AnyEvent) -> str:
             return "The simulation is interrupted" if reason == "interrupted" else "The simulation ends"
         case _:
             return (
-                _describe_storage(event) or _describe_quorum(event) or _TEMPLATES[type(event)].format_map(asdict(event))
+                _describe_storage(event)
+                or _describe_quorum(event, witness)
+                or _TEMPLATES[type(event)].format_map(asdict(event))
             )
 
 
@@ -142,24 +144,24 @@ def _describe_storage(event: AnyEvent) -> str | None:
             return None
 
 
-def _describe_quorum(event: AnyEvent) -> str | None:
+def _describe_quorum(event: AnyEvent, witness: str) -> str | None:
     match event:
         case events.QuorumOwner(owner=owner):
-            return f"The quorum disk is reserved by {owner}" if owner else "The quorum disk is not reserved"
+            return f"The {witness or 'core cluster group'} " + (f"is owned by {owner}" if owner else "has no owner")
         case events.Reservation(action=action):
             descriptions = {
                 "reset": "Resets the bus, which clears all reservations on the quorum disk",
                 "registered": "Registers with the witness to challenge its owner",
-                "defended": "Keeps its reservation on the witness disk and rejects the other nodes' claims",
+                "defended": "Keeps its reservation on the witness and rejects the other nodes' claims",
                 "preempted": "Takes over the witness, because its owner did not defend it",
             }
-            return descriptions.get(action, f"Requests a reservation on the quorum disk: {action}")
+            return descriptions.get(action, f"Requests a reservation on the {witness}: {action}")
         case events.Regroup(stage=stage, nodes=nodes):
             return f"Membership regroup on {', '.join(nodes)}: {stage} stage"
         case events.View(members=members):
             return f"Cluster members: {', '.join(members) or 'none'}"
-        case events.Votes(nodes=nodes, witness=witness):
-            return f"Quorum votes: {', '.join((*nodes, 'the witness') if witness else nodes)}"
+        case events.Votes(nodes=nodes, witness=has_vote):
+            return f"Quorum votes: {', '.join((*nodes, 'the witness') if has_vote else nodes)}"
         case events.SplitBrain(nodes=nodes):
             return f"Split brain: a second cluster runs on {', '.join(nodes)}"
         case _:

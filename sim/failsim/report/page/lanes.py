@@ -1,13 +1,14 @@
 """Page data for the swimlane diagram: lanes, rows, spans and arrows.
 
-Lane:     a list of rows for a node, the checkpoint store, or the networks.
+Lane:     a list of rows for a node, the checkpoint store, the networks, the quorum, or the outages.
 Row:      shows spans (node states, resource states, image versions) or marks (commands, registry events).
 Arrow:    from cause to effect: from a write to the first save that contained it, from a save to its restores, from a
           restore or reverted hive to the writes that it undid, and from a write to those that it replaced.
 Units:    events are positions in the history. A span excludes its end.
 """
 
-from collections.abc import Iterator, Sequence
+from bisect import bisect_left, bisect_right
+from collections.abc import Iterable, Iterator, Sequence
 from enum import StrEnum
 from itertools import groupby, pairwise
 
@@ -16,9 +17,20 @@ from failsim.history.events import AnyEvent
 from failsim.history.faults import DISK, LINKS, SHARE, kinds_of
 from failsim.json_types import JsonObject
 from failsim.judge.history_index import HistoryIndex
+from failsim.judge.wording import format_clock
 from failsim.registry import KeyPath
 from failsim.report.page.escaping import escape_invisible
-from failsim.report.timeline import DAMAGED, RowChange, list_image_versions, list_node_states, list_resource_states
+from failsim.report.quorum import has_votes, name_witness
+from failsim.report.timeline import (
+    DAMAGED,
+    VOTES,
+    RowChange,
+    TimelineSpan,
+    list_image_versions,
+    list_node_states,
+    list_quorum_rows,
+    list_resource_states,
+)
 
 NETWORK = "Network"
 
@@ -39,6 +51,8 @@ class RowKind(StrEnum):
     FAULTS = "faults"
     CUTS = "cuts"
     MEMBERS = "members"
+    QUORUM = "quorum"
+    OUTAGE = "outage"
 
 
 class ArrowKind(StrEnum):
@@ -50,9 +64,10 @@ class ArrowKind(StrEnum):
     REPLACE = "replace"
 
 
-def lanes(reading: HistoryIndex) -> JsonObject:
+def lanes(reading: HistoryIndex, outages: Iterable[TimelineSpan] = ()) -> JsonObject:
     """Lanes, rows with spans, the row of every event, and the arrows, as plain data."""
     picture = _Picture(reading)
+    picture.add_outages(outages)
     return {
         "lanes": picture.lanes,
         "rows": picture.rows,
@@ -75,9 +90,12 @@ class _Picture:
             *map(escape_invisible, self.nodes),
             reading.begin.store.removeprefix("the ").capitalize(),
             NETWORK,
+            "Quorum",
+            "Outages",
         ]
         self.networks = tuple(reading.begin.networks) or ("",)
-        self.quorum, self.network = len(self.nodes), len(self.nodes) + 1  # the numbers of the last two lanes
+        self.store, self.network, self.quorum, self.outages = range(len(self.nodes), len(self.lanes))
+        self.witness: RowName = (self.quorum, RowKind.QUORUM, name_witness(reading.begin))
         self.rows: list[JsonObject] = []
         self._numbers: dict[RowName, int] = {}
         self._lay()
@@ -94,15 +112,31 @@ class _Picture:
             for resource in reading.states:
                 if any(change.what for change in resources[node, resource]):
                     self._row((lane, RowKind.RESOURCE, resource), resource, resources[node, resource])
-        self._row((self.quorum, RowKind.OWNER, ""), "owner", self._reservations())
+        if not has_votes(reading.begin):
+            self.witness = (self.store, RowKind.OWNER, "")
+            self._row(self.witness, "owner", self._reservations())
         for resource, key in dict.fromkeys((span.resource, span.key) for span in reading.spans):
             versions = [_label_version(change) for change in images[resource, key]]
-            self._row((self.quorum, RowKind.IMAGE, f"{resource}\0{key}"), resource, versions)
+            self._row((self.store, RowKind.IMAGE, f"{resource}\0{key}"), resource, versions)
+        for label, changes in list_quorum_rows(reading).items():
+            self._row((self.quorum, RowKind.QUORUM, label), label, changes)
         faults = [RowChange(at, _disk_faults(found)) for at, found in reading.disk.changes(-1)]
-        self._row((self.quorum, RowKind.FAULTS, ""), "faults", faults)
+        self._row((self.witness[0], RowKind.FAULTS, ""), "faults", faults)
         for network in self.networks:
             self._row((self.network, RowKind.CUTS, network), network, self._network_faults(network))
         self._row((self.network, RowKind.MEMBERS, ""), "members", self._members())
+
+    def add_outages(self, outages: Iterable[TimelineSpan]) -> None:
+        """Add a row for each role that was down, and for the cluster if it lost quorum."""
+        times = [event.at for event in self.reading.history]
+        for (_, subject), spans in groupby(outages, key=lambda span: span.row):
+            changes = []
+            for span in spans:
+                text = f"down for {format_clock(span.end - span.start)} ({span.what})"
+                # The last event of the instant, or the end of the run.
+                end = max(bisect_left(times, span.end), bisect_right(times, span.end) - 1)
+                changes += [RowChange(bisect_left(times, span.start), text), RowChange(end, "")]
+            self._row((self.outages, RowKind.OUTAGE, subject), subject, changes)
 
     def _row(self, name: RowName, label: str, changes: Sequence[RowChange] = ()) -> None:
         """Add a row. Neighboring changes with equal text become one span."""
@@ -171,11 +205,13 @@ class _Picture:
             case events.CheckpointAdded() | events.CheckpointRemoved() | events.Quarantined():
                 return self._image_row(event.resource, event.key)
             case events.QuorumOwner() | events.Reservation() | events.WitnessRestarted():
-                return self._at(self.quorum, RowKind.OWNER, "")
-            case events.View() | events.Regroup() | events.Votes():
+                return self._at(*self.witness)
+            case events.Votes():
+                return self._at(self.quorum, RowKind.QUORUM, VOTES)
+            case events.View() | events.Regroup():
                 return self._at(self.network, RowKind.MEMBERS, "")
             case events.Fault(fault=fault) if fault in STORE_FAULTS:
-                return self._at(self.quorum, RowKind.FAULTS, "")
+                return self._at(self.witness[0], RowKind.FAULTS, "")
             case events.Fault(fault=fault, parameters=parameters) if fault in NETWORK_FAULTS:
                 return self._at(self.network, RowKind.CUTS, parameters.get("network", self.networks[0]))
         if event.node not in self.nodes:
@@ -193,7 +229,7 @@ class _Picture:
         return self._at(lane, RowKind.COMMANDS, "")
 
     def _image_row(self, resource: str, key: KeyPath) -> int:
-        return self._at(self.quorum, RowKind.IMAGE, f"{resource}\0{key}")
+        return self._at(self.store, RowKind.IMAGE, f"{resource}\0{key}")
 
     def _at(self, lane: int, kind: RowKind, about: str) -> int:
         return self._numbers.get((lane, kind, about), -1)

@@ -13,6 +13,8 @@ const HEIGHTS = {
   faults: 20,
   cuts: 22,
   members: 20,
+  quorum: 22,
+  outage: 22,
 };
 const TRACK = 16;
 const LANE_GAP = 8;
@@ -374,9 +376,11 @@ class Picture {
       if (x > this.width + 8) break;
       let next = at + 1;
       while (next < row.events.length && this._joins(row, first, x, row.events[next])) next += 1;
-      if (next === at + 1) {
-        this._paintMark(first, x);
-        this._caption(row, at, x);
+      if (position[first] === position[row.events[next - 1]] && (this.view.scale.folded || next === at + 1)) {
+        // No zoom separates these marks, so a fault is drawn in preference to its effects.
+        const fault = row.events.slice(at, next).find((event) => WORST.has(this.look(event)));
+        this._paintMark(fault ?? first, x);
+        this._caption(row, fault ?? first, next, x);
       } else this._paintBar(row, at, next, x);
       at = next;
     }
@@ -402,11 +406,9 @@ class Picture {
   }
 
   /** What a mark says, as far as the next one on its track leaves room. A row of spans has words already. */
-  _caption(row, at, x) {
-    const event = row.events[at];
+  _caption(row, event, next, x) {
     const said = row.spans.length ? [] : this._captions(event);
     const track = (each) => this.track.get(each) ?? 0;
-    let next = at + 1;
     while (next < row.events.length && track(row.events[next]) !== track(event)) next += 1;
     const room = (next < row.events.length ? Math.min(this.width, this.x(row.events[next])) : this.width) - x - 24;
     if (!said.length || room < 26) return;
@@ -484,6 +486,8 @@ class Picture {
 function spanStyle(kind, text) {
   if (text === "connected") return "line";
   if (kind === "faults" || kind === "cuts" || text === "Failed" || text === "unreadable") return "bad";
+  if (kind === "outage") return "bad";
+  if (kind === "quorum") return { offline: "bad", "no owner": "dash" }[text] ?? "plain";
   if (kind === "members") return text.includes(" | ") ? "bad" : "plain";
   if (kind === "owner" || kind === "image") return "plain";
   if (kind === "node") return text === "Up" ? "line" : text === "Down" ? "bad" : "hatch";
@@ -540,7 +544,8 @@ const fitting = (ink, texts, room) => texts.find((text) => ink.measureText(text)
 /** Labels for a span, longest first. A checkpoint's `v2: Port = 80` loses its version first, and its value last. */
 function spanLabels(text) {
   const [, version, stored] = text.match(/^(v\d+): (.*)/) ?? [];
-  if (!stored) return [text, text.replace(/^O(n|ff)line(?=Pending$)/, "")];
+  const brief = text.replace(/ \(.*\)$/, (details) => (/^(down for|\d+ vote)/.test(text) ? "" : details));
+  if (!stored) return [text, brief, brief.replace(/^O(n|ff)line(?=Pending$)|^down for |^owned by |, \d+ needed$/, "")];
   const first = stored.replace(/, [^,=]+ = .*/, "");
   return [text, stored, first, first === stored ? stored.replace(/^.*? = /, "") : version, version];
 }

@@ -1,10 +1,11 @@
 // Maps events to positions in the diagram. When folded, the gap between two events grows with the logarithm of its
 // duration, so that an idle hour leaves room for a busy second. Otherwise time is linear.
+// Simultaneous events line up, except that `isOrdered` ones get room on both sides, because their order decides a fate.
 
 class Scale {
-  constructor(at, folded) {
+  constructor(at, folded, isOrdered) {
     this.folded = folded;
-    this.position = folded ? foldedPositions(at) : Float64Array.from(at, (time) => time - at[0]);
+    this.position = folded ? foldedPositions(at, isOrdered) : Float64Array.from(at, (time) => time - at[0]);
     if (this.position[at.length - 1] === 0) this.position = Float64Array.from(at, (_, event) => event);
     this.end = this.position[at.length - 1] || 1;
   }
@@ -18,14 +19,15 @@ class Scale {
 const SAME_INSTANT = 0.45;
 const LONGEST = 5;
 
-function foldedPositions(at) {
+function foldedPositions(at, isOrdered) {
   const gaps = Array.from(at, (time, event) => (event === 0 ? 0 : time - at[event - 1]));
   const positive = gaps.filter((gap) => gap > 0).sort((one, other) => one - other);
   const typical = positive.length ? positive[positive.length >> 1] : 1;
   const position = new Float64Array(at.length);
   for (let event = 1; event < at.length; event += 1) {
     const gap = gaps[event];
-    const room = gap === 0 ? SAME_INSTANT : Math.min(LONGEST, 1 + Math.log2(1 + gap / typical));
+    const least = isOrdered(event) || isOrdered(event - 1) ? SAME_INSTANT : 0;
+    const room = gap === 0 ? least : Math.min(LONGEST, 1 + Math.log2(1 + gap / typical));
     position[event] = position[event - 1] + room;
   }
   return position;

@@ -6,7 +6,8 @@ class Timeline {
     this.history = history;
     this.moment = moment;
     this.picture = new Picture(parts.canvas, history, data);
-    this.scales = { folded: new Scale(history.at, true), linear: new Scale(history.at, false) };
+    const isOrdered = (event) => ["command", "edit", "save", "restore", "undo"].includes(history.markOf(event));
+    this.scales = { folded: new Scale(history.at, true, isOrdered), linear: new Scale(history.at, false) };
     this.view = new View(this.scales.folded);
     this.matches = null;
     this._due = false;
@@ -84,10 +85,11 @@ class Timeline {
       gutter.append(label);
     }
     gutter.style.height = `${this.picture.height}px`;
+    const lanes = new Set(this.picture.rows.map((row) => this.picture.lanes[row.lane]));
     canvas.setAttribute(
       "aria-label",
       `${counted(this.history.count, "event")} on a timeline for ` +
-        `${this.picture.lanes.join(", ")}. The event list has the same information as text.`,
+        `${[...lanes].join(", ")}. The event list has the same information as text.`,
     );
   }
 
