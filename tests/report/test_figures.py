@@ -314,6 +314,14 @@ def test_hostile_name_is_drawn_literally() -> None:
     assert png.startswith(b"\x89PNG")
 
 
+def test_missing_glyphs_give_one_warning(caplog: pytest.LogCaptureFixture) -> None:
+    figures.canvas._warn_of_missing_glyphs.cache_clear()
+    for title, count in (("Büro", 0), ("請求", 1)):
+        with figures.style():
+            figures.as_png(figures.drawn(partial(mpl.axes.Axes.set_title, label=title), (2, 2)))
+        assert caplog.text.count("shows boxes") == count
+
+
 # --- files --------------------------------------------------------------------------------------------------------
 
 

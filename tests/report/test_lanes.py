@@ -2,10 +2,15 @@
 
 from __future__ import annotations
 
+import pytest
+
 import failsim
 from failsim.history import events
+from failsim.report.page import page
 from failsim.report.page.lanes import lanes
-from failsim.report.timeline import timeline
+from failsim.report.timeline import list_outages, timeline
+from tests.library import ROOT
+from tests.report.verdicts import verdict_of
 
 TEMPORARY_RESOURCE = """\
 scenario: A resource that exists for a while
@@ -31,3 +36,42 @@ def test_a_resource_is_shown_only_while_it_exists() -> None:
     assert row["spans"] == [[created, deleted, "Offline"]]
     (span,) = [span for span in timeline(verdict).states if span.row[1] == "Helper"]
     assert (span.start, span.end) == (history[created].at, history[deleted].at)
+
+
+def test_an_outage_shows_the_witness_the_votes_and_the_downtime() -> None:
+    verdict = verdict_of("10-site-outage")
+    expected = [
+        (0, 20, "owned by E1"),
+        (0, 47, "5 votes, 3 needed (E1, E2, W1, W2, witness)"),
+        (20, 47, "no owner"),
+        (20, 48, "down for 28 s (node-down)"),
+        (47, 180, "3 votes, 2 needed (W1, W2, witness)"),
+        (47, 180, "owned by W1"),
+    ]
+    data = timeline(verdict)
+    assert sorted((span.start / 1e6, span.end / 1e6, span.what) for span in data.quorum + data.outages) == expected
+
+    times = [event.at / 1e6 for event in verdict.history]
+    rows = [row for row in lanes(verdict.reading, list_outages(verdict))["rows"] if row["kind"] in ("quorum", "outage")]
+    assert sorted((times[first], times[end], text) for row in rows for first, end, text in row["spans"]) == expected
+    assert "The share witness is owned by W1" in page(verdict)
+
+
+@pytest.mark.parametrize("model", ["NodeAndFileShareMajority", "NodeAndDiskMajority", "CloudWitness"])
+@pytest.mark.parametrize("fault", ["crash, site: East", "freeze, site: East", "witness-offline"])
+def test_the_witness_is_offline_while_its_fault_lasts(model: str, fault: str) -> None:
+    text = (ROOT / "scenarios" / "10-site-outage.yaml").read_text(encoding="utf-8")
+    text = text.replace("[E1, E2]", "[E1, E2, witness]").replace("crash, site: East", f"{fault}, for: 60s")
+    text = text.replace(r"NodeAndFileShareMajority, witness: '\\FILES\Witness'", model)
+    spans = timeline(failsim.run(failsim.loads(text))).quorum
+    assert [(span.start / 1e6, span.end / 1e6) for span in spans if span.what == "offline"] == [(20, 80)]
+
+
+def test_commands_are_shown_on_the_computer_that_runs_them() -> None:
+    verdict = verdict_of("13-rolling-patch")
+    expected = [computer for node in ("NODE1", "NODE2") for computer in ("ADMIN01", "ADMIN01", node, "ADMIN01")]
+    assert [mark.node for mark in timeline(verdict).marks if mark.kind == "command"] == expected
+
+    drawn = lanes(verdict.reading)
+    rows = [row for row, event in zip(drawn["row"], verdict.history, strict=True) if isinstance(event, events.Command)]
+    assert [drawn["lanes"][drawn["rows"][row]["lane"]] for row in rows] == expected

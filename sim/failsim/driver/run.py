@@ -282,6 +282,11 @@ def _configure(world: World, scenario: Scenario) -> None:
     ledger.suppressions, ledger.initial_votes = scenario.suppressions, world.cluster.votes.held
     ledger.property_defaults = scenario.cluster.defaults or None
     ledger.scenario_notes, ledger.script_lines = scenario.notes, scenario.script_lines
+    ledger.outside_hosts = {
+        number: step.act.node
+        for number, step in enumerate(scenario.steps, 1)
+        if isinstance(step.act, Script) and step.act.node not in scenario.machines
+    }
 
 
 def _check_failure_rates(scenario: Scenario, until: int | None) -> None:

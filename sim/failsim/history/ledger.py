@@ -107,6 +107,9 @@ class Ledger:
     initial_votes: tuple[frozenset[str], bool] | None = None
     """What reports need and no event records. See `Scenario.notes`, `Scenario.script_lines` and `events.Votes`."""
 
+    outside_hosts: Mapping[int, str] = {}
+    """The computer of each step that runs outside the cluster. Its commands record the node that served them."""
+
     property_defaults: Mapping[str, int] | None = None
     """The scenario's `cluster.defaults`, which no event records either."""
 

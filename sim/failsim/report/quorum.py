@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 
 from failsim.history import events
+from failsim.history.faults import Impact, kinds_with
 from failsim.judge.history_index import HistoryIndex
 from failsim.judge.outages.stops import WITNESS, Stops, initial_voters
 from failsim.judge.wording import format_count
@@ -12,7 +13,7 @@ OFFLINE = "offline"
 _WITNESS_NAMES = {
     "NodeMajority": "",
     "NodeAndDiskMajority": "disk witness",
-    "NodeAndFileShareMajority": "file share witness",
+    "NodeAndFileShareMajority": "share witness",
     "CloudWitness": "cloud witness",
 }
 
@@ -51,7 +52,7 @@ def list_witness_states(reading: HistoryIndex) -> Iterator[tuple[int, str]]:
 
 def _stops_witness(fault: events.Fault, begin: events.Begin) -> bool:
     own_fault = "quorum-offline" if "disk" in name_witness(begin) else "share-offline"
-    is_in_failed_site = fault.node is None and "site" in fault.parameters and fault.fault in ("crash", "freeze")
+    is_in_failed_site = fault.node is None and fault.fault in kinds_with(Impact.HALTS_NODE)
     return fault.fault == own_fault or is_in_failed_site or "including" in fault.parameters
 
 

@@ -21,6 +21,7 @@ from failsim.json_types import Frozen
 from failsim.judge.history_index import HistoryIndex
 from failsim.judge.outages.stops import find_settled_end
 from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.wording import format_clock
 from failsim.registry import EMPTY, KeyPath, Value, physical
 from failsim.report.quorum import involves_votes, list_votes, list_witness_states, name_witness
 
@@ -129,7 +130,7 @@ def timeline(verdict: Verdict) -> Timeline:
         checkpoints=tuple(reading.checkpoints),
         stands=tuple(_list_lifetimes(history, end)),
         arrows=tuple(_list_arrows(history)),
-        marks=tuple(_list_marks(history)),
+        marks=tuple(_list_marks(reading)),
         outages=tuple(list_outages(verdict)),
         store=verdict.begin.store.removeprefix("the "),
         quorum=_build_spans(quorum_rows, history, end),
@@ -156,7 +157,10 @@ def list_outages(verdict: Verdict) -> Iterator[TimelineSpan]:
     }
     for subject, outages in by_subject.items():
         for outage in outages:
-            yield TimelineSpan(("", subject), str(outage.cause), outage.start, outage.start + outage.length)
+            period = "to the end" if outage.end is None else f"for {format_clock(outage.length)}"
+            yield TimelineSpan(
+                ("", subject), f"down {period} ({outage.cause})", outage.start, outage.start + outage.length
+            )
 
 
 def _build_spans(
@@ -276,13 +280,21 @@ def _list_arrows(history: tuple[AnyEvent, ...]) -> Iterator[Arrow]:
                 yield Arrow(kind, node, (resource, key), event.at, event.at, event.version, writes)
 
 
-def _list_marks(history: tuple[AnyEvent, ...]) -> Iterator[Mark]:
-    for event in history:
+def find_computer(event: AnyEvent, reading: HistoryIndex) -> str | None:
+    """The computer to show for an event. For a command, that is where it was typed, not the node that served it."""
+    if not isinstance(event, events.Command):
+        return event.node
+    restarted = event.text.removesuffix(" starts again")  # nobody types the second half of Restart-Computer
+    return restarted if restarted in reading.nodes else reading.ledger.outside_hosts.get(event.step, event.node)
+
+
+def _list_marks(reading: HistoryIndex) -> Iterator[Mark]:
+    for event in reading.history:
         match event:
             case events.Command():
                 who = "" if event.by == events.OPERATOR else f"[{event.by}] "
                 refused = "" if event.status == 0 else " (refused)"
-                yield Mark("command", event.node, event.at, f"{who}{event.text}{refused}")
+                yield Mark("command", find_computer(event, reading), event.at, f"{who}{event.text}{refused}")
             case events.Fault(fault=fault, parameters=parameters):
                 ended = " ended" if "ended" in parameters else ""
                 target = "".join(f" {parameters[name]}" for name in (*TARGETS, "between") if name in parameters)

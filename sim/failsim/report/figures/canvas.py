@@ -6,10 +6,12 @@ Holds:    `as_svg` and `as_png` depend only on the figure, not on the date, inst
 from __future__ import annotations
 
 import io
+import logging
 import re
 import warnings
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from functools import cache
 from textwrap import fill
 
 try:
@@ -83,11 +85,24 @@ def as_png(figure: Figure) -> bytes:
 def saved(figure: Figure, kind: str, metadata: dict[str, str | None]) -> bytes:
     """Return the figure as a file in the format `kind`."""
     out = io.BytesIO()
-    with warnings.catch_warnings():
-        # A missing glyph is drawn as a box, which is enough of a warning.
-        warnings.filterwarnings("ignore", message="Glyph .* missing from font")
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.filterwarnings("always", message="Glyph .* missing from font")
         figure.savefig(out, format=kind, bbox_inches="tight", metadata=metadata)
+    for warning in caught:
+        if "missing from font" in str(warning.message):
+            _warn_of_missing_glyphs()
+        else:
+            warnings.warn(warning.message, stacklevel=2)
     return out.getvalue()
+
+
+@cache
+def _warn_of_missing_glyphs() -> None:
+    """Warn once, where matplotlib would warn for each character. By default, this is one line on standard error."""
+    logging.getLogger("failsim").warning(
+        "failsim: warning: a figure shows boxes for characters that its font (DejaVu Sans) lacks; "
+        "use the HTML page, which has the browser's fonts"
+    )
 
 
 def into(ax: Axes | None, size: tuple[float, float], draw: Callable[[Axes], Axes]) -> Axes:

@@ -299,9 +299,9 @@ def _draw_rows(data: Timeline, layout: _Layout, ax: Axes) -> None:
     for span in data.outages:
         y = layout.rows[span.row]
         _, subject = span.row
-        down = f"{subject} down for {format_clock(span.end - span.start)}"
+        down = f"{subject} {span.what.split(' (')[0]}"
         _draw_box(ax, span, y, DOWN)
-        _draw_fitting_text(ax, span, y, f"{down} ({span.what})", down, subject)
+        _draw_fitting_text(ax, span, y, f"{subject} {span.what}", down, down.replace(" down for", ":"), subject)
 
     names = _name_checkpoints(data)
     shades = ("#FFFFFF", "#E8E8E8")  # alternating, to set successive versions apart

@@ -17,7 +17,6 @@ from failsim.history.events import AnyEvent
 from failsim.history.faults import DISK, LINKS, SHARE, kinds_of
 from failsim.json_types import JsonObject
 from failsim.judge.history_index import HistoryIndex
-from failsim.judge.wording import format_clock
 from failsim.registry import KeyPath
 from failsim.report.page.escaping import escape_invisible
 from failsim.report.quorum import has_votes, name_witness
@@ -26,6 +25,7 @@ from failsim.report.timeline import (
     VOTES,
     RowChange,
     TimelineSpan,
+    find_computer,
     list_image_versions,
     list_node_states,
     list_quorum_rows,
@@ -86,15 +86,16 @@ class _Picture:
     def __init__(self, reading: HistoryIndex) -> None:
         self.reading = reading
         self.nodes = reading.begin.nodes
+        self.computers = [*self.nodes, *dict.fromkeys(reading.ledger.outside_hosts.values())]
         self.lanes = [
-            *map(escape_invisible, self.nodes),
+            *map(escape_invisible, self.computers),
             reading.begin.store.removeprefix("the ").capitalize(),
             NETWORK,
             "Quorum",
             "Outages",
         ]
         self.networks = tuple(reading.begin.networks) or ("",)
-        self.store, self.network, self.quorum, self.outages = range(len(self.nodes), len(self.lanes))
+        self.store, self.network, self.quorum, self.outages = range(len(self.computers), len(self.lanes))
         self.witness: RowName = (self.quorum, RowKind.QUORUM, name_witness(reading.begin))
         self.rows: list[JsonObject] = []
         self._numbers: dict[RowName, int] = {}
@@ -105,6 +106,8 @@ class _Picture:
         """Add all rows, from top to bottom."""
         reading = self.reading
         resources, images = list_resource_states(reading), list_image_versions(reading)
+        for lane in range(len(self.nodes), self.store):  # computers outside the cluster
+            self._row((lane, RowKind.COMMANDS, ""), "commands")
         for lane, node in enumerate(self.nodes):
             self._row((lane, RowKind.NODE, ""), "", list_node_states(reading, node))
             self._row((lane, RowKind.COMMANDS, ""), "commands")
@@ -132,10 +135,9 @@ class _Picture:
         for (_, subject), spans in groupby(outages, key=lambda span: span.row):
             changes = []
             for span in spans:
-                text = f"down for {format_clock(span.end - span.start)} ({span.what})"
                 # The last event of the instant, or the end of the run.
                 end = max(bisect_left(times, span.end), bisect_right(times, span.end) - 1)
-                changes += [RowChange(bisect_left(times, span.start), text), RowChange(end, "")]
+                changes += [RowChange(bisect_left(times, span.start), span.what), RowChange(end, "")]
             self._row((self.outages, RowKind.OUTAGE, subject), subject, changes)
 
     def _row(self, name: RowName, label: str, changes: Sequence[RowChange] = ()) -> None:
@@ -214,9 +216,10 @@ class _Picture:
                 return self._at(self.witness[0], RowKind.FAULTS, "")
             case events.Fault(fault=fault, parameters=parameters) if fault in NETWORK_FAULTS:
                 return self._at(self.network, RowKind.CUTS, parameters.get("network", self.networks[0]))
-        if event.node not in self.nodes:
+        computer = find_computer(event, self.reading)
+        if computer not in self.computers:
             return -1
-        lane = self.nodes.index(event.node)
+        lane = self.computers.index(computer)
         match event:
             case events.Write() | events.Restored() | events.RestoreFailed() | events.Merged():
                 return self._at(lane, RowKind.REGISTRY, "")

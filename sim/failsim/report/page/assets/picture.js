@@ -544,8 +544,8 @@ const fitting = (ink, texts, room) => texts.find((text) => ink.measureText(text)
 /** Labels for a span, longest first. A checkpoint's `v2: Port = 80` loses its version first, and its value last. */
 function spanLabels(text) {
   const [, version, stored] = text.match(/^(v\d+): (.*)/) ?? [];
-  const brief = text.replace(/ \(.*\)$/, (details) => (/^(down for|\d+ vote)/.test(text) ? "" : details));
-  if (!stored) return [text, brief, brief.replace(/^O(n|ff)line(?=Pending$)|^down for |^owned by |, \d+ needed$/, "")];
+  const brief = text.replace(/ \(.*\)$/, (details) => (/^(down |\d+ vote)/.test(text) ? "" : details));
+  if (!stored) return [text, brief, brief.replace(/^O(n|ff)line(?=Pending$)|^down (for )?|^owned by |, \d+ needed$/, "")];
   const first = stored.replace(/, [^,=]+ = .*/, "");
   return [text, stored, first, first === stored ? stored.replace(/^.*? = /, "") : version, version];
 }

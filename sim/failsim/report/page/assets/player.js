@@ -66,6 +66,15 @@ class Player {
     });
   }
 
+  /** The current position on another scale. The player's own scale gives every event time to be read. */
+  positionOn({ position }) {
+    const { event } = this.moment;
+    if (event === this.moment.history.last) return position[event];
+    const own = this.scale.position;
+    const share = (this.position - own[event]) / (own[event + 1] - own[event]);
+    return position[event] + share * (position[event + 1] - position[event]);
+  }
+
   toggle() {
     if (this.playing) this.pause();
     else this.play();

@@ -20,7 +20,7 @@ class RunView {
     this.reverts = new Reverts(this.history, this.fold);
     this.moment = new Moment(this.history, this.fold);
     this.timeline = new Timeline(this.parts, this.history, run.picture, this.moment);
-    this.player = new Player(this.moment, this.timeline.scales.folded, () => this._frame());
+    this.player = new Player(this.moment, new Scale(this.history.at, true, () => true), () => this._frame());
     this.parts.events.dataset.run = `run${number}`;
     this.registries = new Registries(this.parts, this.history, this.fold, this.moment, this.reverts);
     this.events = new Events(this.parts, this.history, this.moment, (matches) => this.timeline.show(matches));
@@ -104,14 +104,14 @@ class RunView {
   /** Update the play button during playback, and the playhead between two events. */
   _frame() {
     const { play, happening } = this.parts;
-    const { playing, position } = this.player;
+    const { playing } = this.player;
     if (this._playing !== playing) {
       this._playing = playing;
       play.setAttribute("aria-label", playing ? "Pause" : "Play");
       play.replaceChildren(icon(playing ? "M-4-5H-1V5H-4ZM1-5H4V5H1Z" : "M-3.5-5L5 0L-3.5 5Z", true, "control"));
       happening.setAttribute("aria-live", playing ? "off" : "polite");
     }
-    if (playing && this.timeline.view.scale.folded) this.timeline.placePlayhead(position);
+    if (playing && this.timeline.view.scale.folded) this.timeline.placePlayhead(this.player.positionOn(this.timeline.view.scale));
   }
 
   /** The shown event in words, and what led to it. */
