@@ -322,6 +322,15 @@ def test_missing_glyphs_give_one_warning(caplog: pytest.LogCaptureFixture) -> No
         assert caplog.text.count("shows boxes") == count
 
 
+@pytest.mark.ci
+def test_an_edit_outside_the_cluster_is_drawn() -> None:
+    text = (ROOT / "scenarios" / "13-rolling-patch.yaml").read_text(encoding="utf-8")
+    text = text.replace("foreach", r"reg add HKLM\SOFTWARE\Contoso /v Port /d 1 /f; foreach")
+    data = timeline(failsim.run(failsim.loads(text)))
+    assert [lifetime.node for lifetime in data.stands][-1] == "ADMIN01"
+    assert b">ADMIN01<" in figures.thumbnail(data, "")
+
+
 # --- files --------------------------------------------------------------------------------------------------------
 
 

@@ -57,7 +57,9 @@ def test_an_outage_shows_the_witness_the_votes_and_the_downtime() -> None:
     assert "The share witness is owned by W1" in page(verdict)
 
 
-@pytest.mark.parametrize("model", ["NodeAndFileShareMajority", "NodeAndDiskMajority", "CloudWitness"])
+@pytest.mark.parametrize(
+    "model", [r"NodeAndFileShareMajority, witness: \\FS\W", "NodeAndDiskMajority", "CloudWitness, witness: contoso"]
+)
 @pytest.mark.parametrize("fault", ["crash, site: East", "freeze, site: East", "witness-offline"])
 def test_the_witness_is_offline_while_its_fault_lasts(model: str, fault: str) -> None:
     text = (ROOT / "scenarios" / "10-site-outage.yaml").read_text(encoding="utf-8")

@@ -122,7 +122,7 @@ def timeline(verdict: Verdict) -> Timeline:
     return Timeline(
         title=verdict.begin.scenario,
         end=end,
-        nodes=verdict.begin.nodes,
+        nodes=tuple(dict.fromkeys((*verdict.begin.nodes, *(write.node for write in verdict.writes)))),
         writes=tuple(verdict.writes),
         states=_build_spans(list_resource_states(reading), history, end),
         node_states=_build_spans(node_rows, history, end),

@@ -42,7 +42,7 @@ class _Rows:
 
     def at(self, process: str, thread: str) -> dict[str, int]:
         """Return the `pid` and `tid` fields of an event."""
-        pid = self._processes[process]
+        pid = self._processes.setdefault(process, len(self._processes) + 1)  # new: a computer outside the cluster
         return {"pid": pid, "tid": self._threads.setdefault((pid, thread), len(self._threads) + 1)}
 
     def names(self) -> Iterator[JsonObject]:

@@ -227,3 +227,15 @@ def test_each_network_has_a_row_and_clusters_are_shown(opened: Opened) -> None:
     assert "NODE1 | NODE2" in [text for _, _, text in members["spans"]]
     there = opened(page(verdict_of("minority-gives-way")))
     assert "Cluster database" in there.locator("[data-part=gutter]").inner_text()
+
+
+@pytest.mark.ci
+def test_simultaneous_crashes_line_up(opened: Opened) -> None:
+    verdict = verdict_of("10-site-outage")
+    tab = opened(page(verdict))
+    times, places = set(), set()
+    for index, event in enumerate(verdict.history):
+        scrub(tab, index)
+        times.add(event.at)
+        places.add(tab.locator("[data-part=playhead]").get_attribute("style"))
+    assert len(places) == len(times)

@@ -29,7 +29,7 @@ from failsim.report.page.lanes import lanes
 from failsim.report.page.registries import registries
 from failsim.report.page.write_data import stories
 from failsim.report.quorum import name_witness
-from failsim.report.timeline import list_outages
+from failsim.report.timeline import find_computer, list_outages
 
 SCRIPTS = (
     "words",
@@ -141,9 +141,10 @@ def _events(verdict: Verdict) -> JsonObject:
     """The events by column; `carried` are the writes that a save or a restore brought along."""
     texts: InternTable[str] = InternTable()
     kinds: InternTable[str] = InternTable()
-    nodes = ["", *verdict.begin.nodes]
+    nodes = ["", *verdict.begin.nodes, *dict.fromkeys(verdict.monitor.outside_hosts.values())]
     groups = list(EventGroup)
     history, witness = verdict.history, name_witness(verdict.begin)
+    computers = (find_computer(event, verdict.reading) for event in history)
     carried = {
         index: writes for index, event in enumerate(history) if (writes := getattr(event, "writes", ())) and event.node
     }
@@ -151,7 +152,7 @@ def _events(verdict: Verdict) -> JsonObject:
         "at": [*(event.at for event in history[:-1]), find_settled_end(history)],
         "kind": [kinds.number(str(event.__struct_config__.tag)) for event in history],
         "group": [groups.index(event_group(event)) for event in history],
-        "node": [nodes.index(event.node) if event.node in nodes else 0 for event in history],
+        "node": [nodes.index(name) if name in nodes else 0 for name in computers],
         "text": [texts.number(escape_invisible(describe_event(event, witness))) for event in history],
         "because": [[cause - 1 for cause in event.because] for event in history],
         "texts": texts.all(),
