@@ -1,0 +1,108 @@
+"""`cluster: FILE`: a scenario behaves as if it had a copy of the cluster, and what it exports needs no other file."""
+
+from pathlib import Path
+
+import pytest
+
+import failsim
+from failsim.api import as_scenario
+from failsim.files.overwrite_guard import OverwriteError, check_output, protecting
+from failsim.registry import KeyPath, Value
+
+COLLECTED = Path(__file__).parents[2] / "scenarios" / "made-up-cluster"
+CLUSTER = r"""cluster:
+  release: 2022
+  nodes: [N1, N2]
+  groups: {App: {resources: {App: {checkpoints: ['SOFTWARE\App']}}}}
+registry: {all: {file: app.reg}, N2: {HKLM\SOFTWARE\App: {Port: 82}}}
+"""
+REG = r"""REGEDIT4
+
+[HKEY_LOCAL_MACHINE\SOFTWARE\App]
+"Port"=dword:00000050
+"Text"="dword:01"
+"""
+REFERENCE = "cluster: ../cluster.yaml\n"
+LOST_EDIT = r"""steps:
+  - {on: N1, do: Stop-ClusterResource App}
+  - {on: N1, do: 'reg add HKLM\SOFTWARE\App /v Port /d 1 /f'}
+  - {on: N1, do: Start-ClusterResource App}
+expect: {changes: survive}
+"""
+SCENARIO, CLUSTER_FILE = Path("tests/a.yaml"), Path("cluster.yaml")
+
+
+@pytest.fixture(autouse=True)
+def _suite(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    SCENARIO.parent.mkdir()
+    SCENARIO.write_text(REFERENCE + LOST_EDIT)
+    CLUSTER_FILE.write_text(CLUSTER)
+    Path("app.reg").write_text(REG)
+
+
+@pytest.mark.parametrize("path", [CLUSTER_FILE, COLLECTED / "cluster.json"])
+def test_a_reference_equals_the_cluster(path):
+    direct, included = as_scenario(path), as_scenario({"cluster": str(path)})
+    for scenario in (included, failsim.loads(included.text)):
+        assert (scenario.cluster, scenario.registry) == (direct.cluster, direct.registry)
+        assert scenario.open_keys == direct.open_keys
+        assert [note.code for note in scenario.notes] == [note.code for note in direct.notes]
+    shown = [*included.remarks, *(text for text, _ in included.origin.assumed)]
+    assert sorted(" ".join(shown).split()) == sorted(direct.about.split())
+
+
+def test_the_scenario_adds_registry_data_and_matrix_values():
+    CLUSTER_FILE.write_text(CLUSTER + "matrix: {release: [2016, 2019]}")
+    SCENARIO.write_text(REFERENCE + "matrix: {policy: [merge]}\nregistry: {all: {HKLM\\software\\app: {port: 9}}}")
+    variants = failsim.variants(SCENARIO)
+    assert [each.variant for each in variants] == ["2016-merge", "2019-merge"]
+    key = variants[1].registry["N2"].at(KeyPath.parse(r"SOFTWARE\App"))
+    assert (key.value("Port"), key.value("Text")) == (Value.dword(9), Value.sz("dword:01"))
+
+
+def test_exports_need_no_cluster_file():
+    token = failsim.run(failsim.loads(SCENARIO.read_text(), folder="tests")).replay
+    shrunk = failsim.shrink(failsim.run(SCENARIO).replay).text
+    exported = failsim.Simulation({"cluster": "cluster.yaml"}).to_yaml()
+    CLUSTER_FILE.unlink()
+    assert not failsim.replay(token).diverged
+    assert failsim.loads(shrunk).steps
+    assert failsim.loads(exported).cluster.nodes == ("N1", "N2")
+
+
+@pytest.mark.parametrize(
+    ("file", "text"), [("cluster.yaml", CLUSTER.replace("2022", "2019")), ("app.reg", REG + '"A"=""')]
+)
+def test_a_sweep_does_not_resume_after_a_change(file, text):
+    failsim.sweep(SCENARIO, seeds=1, jobs=1, out="sweep")
+    Path(file).write_text(text)
+    with pytest.raises(ValueError, match="scenario"):
+        failsim.sweep(SCENARIO, seeds=1, jobs=1, out="sweep")
+
+
+@pytest.mark.parametrize(
+    ("text", "message"),
+    [
+        (CLUSTER.replace("2022", "1850"), r"cluster\.yaml:2:12: "),
+        ("cluster: tests/a.yaml", r"cluster\.yaml:1:10: .*cycle"),
+        ("cluster: missing.yaml", r"cluster\.yaml:1:10: .*not found"),
+    ],
+)
+def test_an_error_names_its_file(text, message):
+    CLUSTER_FILE.write_text(text)
+    with pytest.raises(failsim.ScenarioError, match=message):
+        failsim.load(SCENARIO)
+
+
+def test_a_text_without_a_folder_reads_no_file():
+    with pytest.raises(failsim.ScenarioError, match="not available"):
+        failsim.loads("cluster: cluster.yaml")
+
+
+@pytest.mark.parametrize("file", ["cluster.yaml", "app.reg"])
+def test_included_files_are_not_overwritten(file):
+    with protecting():
+        failsim.load(SCENARIO)
+        with pytest.raises(OverwriteError):
+            check_output(Path(file))
