@@ -106,3 +106,15 @@ def test_included_files_are_not_overwritten(file):
         failsim.load(SCENARIO)
         with pytest.raises(OverwriteError):
             check_output(Path(file))
+
+
+def test_a_deleted_default_does_not_return_silently():
+    CLUSTER_FILE.write_text(
+        CLUSTER.replace("  groups:", "  sql_server: [{version: 2019, network_name: SQL}]\n  groups:")
+    )
+    assert failsim.load(SCENARIO).registry == failsim.load(CLUSTER_FILE).registry
+    Path("app.reg").write_text(
+        REG + "[-HKEY_LOCAL_MACHINE\\SOFTWARE\\Microsoft\\Microsoft SQL Server\\Instance Names]\n"
+    )
+    with pytest.raises(failsim.ScenarioError, match="removes SQL Server defaults"):
+        failsim.load(SCENARIO)

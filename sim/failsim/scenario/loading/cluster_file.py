@@ -11,7 +11,7 @@ from copy import copy
 from pathlib import Path
 
 from failsim.inventory.model import ClusterError, is_collected
-from failsim.scenario.loading.registries import merge_registries
+from failsim.scenario.loading.registries import apply_layers, merge_registries, registry
 from failsim.scenario.loading.source import Source
 from failsim.scenario.matrix import expand_matrix
 from failsim.scenario.model import Scenario
@@ -53,7 +53,12 @@ def include_cluster(
         merged.value["matrix"] = inherited
     if other.read or "registry" in document.value:
         layers = [(other, included.get("registry")), (source, document.get("registry"))]
-        merged.value["registry"] = _place_at(reference, merge_registries(first.cluster, layers))
+        plan, defaults = first.cluster, first.assumed_values
+        section = merged.value["registry"] = _place_at(reference, merge_registries(plan, layers))
+        # A section without files cannot express a deletion.
+        if defaults.keys and registry(source, plan, section, defaults) != apply_layers(plan, layers, defaults):
+            problem = "a registry file removes SQL Server defaults, which is not supported with a cluster file"
+            raise source.fail(reference, f"{problem}; copy the cluster into this file")
     return merged
 
 

@@ -1,6 +1,6 @@
 """Loads the `registry:` section and checks that the cluster can start with it. Raises ScenarioError."""
 
-from collections.abc import Iterable
+from collections.abc import Sequence
 
 from failsim.cluster import database
 from failsim.cluster.application import first_unmet_need
@@ -21,25 +21,33 @@ from failsim.scenario.loading.source import (
 from failsim.sql_server.instance import INSTANCE_NAMES, PRODUCT_KEY
 from failsim.syntax.yaml_document import YamlNode, did_you_mean, quoted
 
+Layers = Sequence[tuple[Source, YamlNode | None]]
+"""`registry:` sections, each with the file that it is in."""
+
 
 def registry(source: Source, plan: ClusterPlan, item: YamlNode | None, base: KeyTree = EMPTY) -> dict[str, KeyTree]:
     """Return each node's initial tree: `base`, then the keys under `all`, then the node's own."""
-    return _with_registry(source, plan, item, dict.fromkeys(plan.nodes, base))
+    return apply_layers(plan, [(source, item)], base)
 
 
-def merge_registries(plan: ClusterPlan, layers: Iterable[tuple[Source, YamlNode | None]]) -> JsonObject:
-    """Return one `registry:` section that names no files, with the effect of several that are applied in order."""
-    trees, listed = dict.fromkeys(plan.nodes, EMPTY), []
+def apply_layers(plan: ClusterPlan, layers: Layers, base: KeyTree = EMPTY) -> dict[str, KeyTree]:
+    """Like `registry`, for several sections in order."""
+    trees = dict.fromkeys(plan.nodes, base)
     for source, item in layers:
         trees = _with_registry(source, plan, item, trees)
-        listed += _list_keys_without_values(source, item)
+    return trees
+
+
+def merge_registries(plan: ClusterPlan, layers: Layers) -> JsonObject:
+    """Return one `registry:` section that names no files, with the effect of several that are applied in order."""
+    listed = [key for layer in layers for key in _list_keys_without_values(*layer)]
     sections = {
         node: {
             as_typed(KeyPath(names)): _describe_values(key)
             for names, key in tree.walk()
             if names and (key.values or key.volatile or not key.keys or KeyPath(names) in listed)
         }
-        for node, tree in trees.items()
+        for node, tree in apply_layers(plan, layers).items()
     }
     first, *others = sections.values()
     return {"all": first} if all(section == first for section in others) else sections
