@@ -53,7 +53,7 @@ def test_the_suite_passes_until_the_cluster_gets_worse(pytester: pytest.Pytester
         (f"--nodes A,B,C --release '2008 R2' --owner C {SERVICE}", 8),
         (f"--site East=A,B --site West=C,D --release 2025 --witness cloud {SERVICE}", 8),
         (r"--nodes A,B --sql-server 2019 --instance PROD --network-name V --witness '\\FILES\W'", 8),
-        ("--nodes A,B,C --sql-server 2022 --availability-group Sales", 3),
+        ("--nodes A,B,C --sql-server 2022 --availability-group Sales", 2),
         (r"""--nodes 1,no --service 'a$b' --role "Bob's: EU" --resource 'x #1' --checkpoint 'SOFTWARE\A, $B'""", 8),
         ("collected", 8),
     ],

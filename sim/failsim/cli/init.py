@@ -183,12 +183,12 @@ def init(
 def _create_suite(file: str, text: str | None, name: str | None) -> None:
     """Write the scenarios and pytest's configuration. `text`: the cluster file, if it is still to be written."""
     from failsim.api import load_designs, run  # noqa: PLC0415 - the simulator is slow to import
-    from failsim.gate.starter_suite import choose_resource, fill_template, read_templates  # noqa: PLC0415
+    from failsim.gate.starter_suite import choose_resource, fill_template, needs_operator, read_templates  # noqa: PLC0415
 
     with exit_on(ScenarioError, ClusterError, ValueError, OSError, prefix="failsim: cannot write the suite: "):
         plan = (_load_new(file, text) if text else load_designs(file)[0].scenario).cluster
         resource = choose_resource(plan, name)
-        templates = {_SUITE_FOLDER / each: template for each, template in read_templates(resource).items()}
+        templates = {_SUITE_FOLDER / each: template for each, template in read_templates(plan, resource).items()}
         for path in filter(os.path.lexists, templates):
             fail(f"{path}: already exists, so nothing was written; rename it, or use another folder")
 
@@ -205,6 +205,8 @@ def _create_suite(file: str, text: str | None, name: str | None) -> None:
 
     if not resource.checkpoints:
         click.echo(f"{resource.group} has no checkpoints, so only outages are tested.")
+    if needs_operator(plan, resource.group):
+        click.echo("There is no patch night, because the cluster does not state automatic failover for the group.")
     click.echo("Each max_downtime is the simulated downtime plus 25%. Replace it with your own limit.")
     click.echo(f"To test {resource.group}, run:\n  pytest")
 

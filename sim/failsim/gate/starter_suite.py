@@ -18,6 +18,10 @@ MARGIN = 1.25
 """A downtime limit is the longest simulated downtime times this, rounded up to whole seconds."""
 
 _SEEDS = (None, *range(8))  # a collected cluster has a range of start times
+_MOVE_ROLES = """
+          foreach ($role in Get-ClusterGroup -Cluster $node) {
+              if ($role.OwnerNode.Name -eq $node) { $role | Move-ClusterGroup }
+          }"""
 _MANUAL_FAILOVER = "\n    manual_failover: true    # failover is not automatic, so an operator forces it"
 
 
@@ -37,9 +41,16 @@ def _list_passive_nodes(plan: ClusterPlan, role: str) -> list[str]:
     return [node for node in plan.nodes if node != plan.first_owner(role) and all(node in each for each in owners)]
 
 
-def read_templates(resource: ResourcePlan) -> dict[str, str]:
+def needs_operator(plan: ClusterPlan, role: str) -> bool:
+    """Whether the role is an availability group without automatic failover, which no drain can move."""
+    return role in plan.replica_modes and list(plan.replica_modes[role].values()).count(Failover.AUTOMATIC) < 2
+
+
+def read_templates(plan: ClusterPlan, resource: ResourcePlan) -> dict[str, str]:
     """Return the templates that apply to the resource, by file name."""
     topics = ["checkpoints", "outages"] if resource.checkpoints else ["outages"]
+    if not needs_operator(plan, resource.group):
+        topics.append("maintenance")
     found = (file for topic in topics for file in files("failsim").joinpath("data", "suite", topic).iterdir())
     return {file.name: file.read_text(encoding="utf-8") for file in sorted(found, key=str)}
 
@@ -47,7 +58,6 @@ def read_templates(resource: ResourcePlan) -> dict[str, str]:
 def fill_template(template: str, plan: ClusterPlan, resource: ResourcePlan, cluster: str, folder: Path) -> str:
     """Return a scenario for the folder. `cluster`: the cluster's path, relative to it. Raises ScenarioError."""
     key = "\\".join(resource.checkpoints[0].names) if resource.checkpoints else ""
-    modes = list(plan.replica_modes.get(resource.group, {}).values())
     names = {
         "cluster": cluster,
         "resource": resource.name,
@@ -61,8 +71,9 @@ def fill_template(template: str, plan: ClusterPlan, resource: ResourcePlan, clus
     def fill(seconds: int) -> str:
         text = Template(template).substitute(
             {field: _quote(name) for field, name in names.items()},
+            drain=" -Drain -Wait" if plan.since("2012") else _MOVE_ROLES,
             unquoted_key=key,
-            manual_failover=_MANUAL_FAILOVER if modes and modes.count(Failover.AUTOMATIC) < 2 else "",
+            manual_failover=_MANUAL_FAILOVER if needs_operator(plan, resource.group) else "",
             fate_at_offline="kept" if plan.obligations.saves_on_offline else "lost",
             max_downtime=f"{seconds}s",
         )
