@@ -46,7 +46,7 @@ Time runs from left to right. Each node has a band, followed by the checkpoints,
 | Numbered circle | A command (white) or a fault (black). The list below the picture has the details. |
 | Bar in a node's band | The state of a resource on that node: online, offline, pending, or failed. |
 | Gray background | The node is not up. |
-| Bar in the quorum disk or cluster database | A version of the checkpoint (v1, v2, and so on), with the values that it stores. |
+| Quorum disk or cluster database | A version of the checkpoint (v1, v2, and so on), with the values that it stores. |
 | Small triangle above the checkpoint | A save fails. |
 | Witness | The node that owns the witness; orange while the witness is offline. |
 | Votes | The assigned votes, and how many quorum needs. A node that is down can still have one. |

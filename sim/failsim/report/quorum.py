@@ -1,6 +1,6 @@
 """The witness and the votes over time, in words, for the page's diagram and the timeline figure."""
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 
 from failsim.history import events
 from failsim.history.faults import Impact, kinds_with
@@ -59,7 +59,9 @@ def _stops_witness(fault: events.Fault, begin: events.Begin) -> bool:
 def list_votes(reading: HistoryIndex) -> Iterator[tuple[int, str]]:
     """Yield positions in the history, each with the assigned votes from then on. A node that is down can have one."""
     begin, assumed = reading.begin, initial_voters(reading.begin)
-    changes = {0: reading.ledger.initial_votes or (assumed, WITNESS in assumed)}
+    changes: dict[int, tuple[Collection[str], bool]] = {
+        0: reading.ledger.initial_votes or (assumed, WITNESS in assumed)
+    }
     for index, event in enumerate(reading.history):
         if isinstance(event, events.Votes):
             changes[index] = event.nodes, event.witness
