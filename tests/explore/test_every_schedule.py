@@ -116,7 +116,7 @@ def test_blame_passes_only_what_a_run_passes(text: str, code: int, tmp_path: Pat
     with pytest.raises(SystemExit) as end:
         main(["blame", str(file)])
     assert end.value.code == code
-    assert ("No labeled write is lost" in capsys.readouterr().out) is (code == 0)
+    assert ("No write is lost" in capsys.readouterr().out) is (code == 0)
 
 
 def test_no_check_mark_is_printed_next_to_a_loss() -> None:

@@ -16,6 +16,7 @@ import msgspec
 import failsim
 from failsim.cli.examples import SECTIONS, find_section
 from failsim.judge.verdict import Verdict
+from failsim.report.availability.run import describe_totals
 from failsim.report.failure_text import render_golden
 from failsim.report.markdown import escape_markdown
 from failsim.report.timeline import timeline
@@ -75,10 +76,8 @@ def _entry(name: str, verdict: Verdict) -> str:
     for write in verdict.writes:
         cause = f" ({write.cause})" if write.cause else ""
         fates.setdefault(write.label or f"write {write.id}", {})[f"{write.fate}{cause}"] = None
-    told = (
-        "; ".join(f"{escape_markdown(label)}: {' and '.join(found)}" for label, found in fates.items())
-        or "no registry changes"
-    )
+    results = [f"{label}: {' and '.join(found)}" for label, found in fates.items()]
+    told = escape_markdown("; ".join((*results, describe_totals(verdict.availability))))
     title = escape_markdown(verdict.begin.scenario)
     golden = golden_name(name, scenario(name))
     links = f"[{name}.yaml](../../scenarios/{name}.yaml), [full result](../verdicts/scenarios/{golden})"

@@ -85,10 +85,10 @@ def blame_all(
     until: int | None = None,
     schedules: int = SCHEDULES,
 ) -> dict[str, Cure | None]:
-    """Return the smallest fix for each step with a lost or stranded write, by label and in step order."""
+    """Return the smallest fix for each step with a lost or stranded write, by label or `step N`, in step order."""
     run = _run_original(scenario, seed, policy, until)
-    cases = (LossCase(run, lost) for lost in run.losses().values() if lost[0].label is not None)
-    return {str(case.lost[0].label): _find_smallest_fix(case, schedules) for case in cases}
+    cases = (LossCase(run, lost) for lost in run.losses().values())
+    return {run.verdict.name_source(case.lost[0].id): _find_smallest_fix(case, schedules) for case in cases}
 
 
 def blame(

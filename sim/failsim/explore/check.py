@@ -59,12 +59,12 @@ from failsim.explore.runs.outcome import (
     group_outcomes,
     list_causes,
     list_fates,
+    list_unlabeled_losses,
     summarize_outcome,
 )
 from failsim.explore.runs.rerun import RunResult, make_token, replay_recipe, run_scenario
 from failsim.explore.runs.token import decode_token
 from failsim.explore.samples import Samples
-from failsim.explore.shrinker.target import find_step_index
 from failsim.history.account import RATES_NOT_COVERED, Entry
 from failsim.history.fates import Fate
 from failsim.history.notes import notes_to_json
@@ -336,14 +336,9 @@ def _with_unlabeled_losses(checked: Check, work: CheckJob) -> Check:
 
     losses: dict[str, Shown] = {}
     for result in runs:
-        verdict = result.verdict()
-        for write in verdict.told:
-            if write.label is None and not write.survives:
-                number = find_step_index(verdict, write.id) + 1
-                cause = f" ({write.cause})" if write.cause else ""
-                line = f"a change by step {number} is {write.fate}{cause}"
-                if line not in losses:
-                    losses[line] = _show_run(work, result)
+        for line in list_unlabeled_losses(result.verdict()):
+            if line not in losses:
+                losses[line] = _show_run(work, result)
     return replace(checked, unlabeled=losses)
 
 

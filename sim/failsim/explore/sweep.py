@@ -179,6 +179,7 @@ class Sweep(Frozen, kw_only=True):
     `assumptions`: the commands that set a property which is not simulated.
     `folder_note`: what became of another release's runs in the folder, if there were any.
     `outdated`: the figures are those of stored runs that no longer repeat. `left` says so, and there are no tokens.
+    `unlabeled`: the changes of steps without a label that do not survive.
     """
 
     scenario: Scenario
@@ -193,6 +194,7 @@ class Sweep(Frozen, kw_only=True):
     folder_note: str = ""
     outdated: bool = False
     assumptions: tuple[Entry, ...] = ()
+    unlabeled: dict[str, Share] = {}
 
     @property
     def failures(self) -> tuple[str, ...]:
@@ -228,6 +230,7 @@ class Sweep(Frozen, kw_only=True):
                 label: {"fates": self._shares_to_json(swept.fates), "causes": self._shares_to_json(swept.causes)}
                 for label, swept in self.writes.items()
             },
+            **({"unlabeled": self._shares_to_json(self.unlabeled)} if self.unlabeled else {}),
             "anomalies": self._shares_to_json(self.anomalies),
             "availability": {
                 "runs": self.availability.runs,
@@ -429,6 +432,11 @@ def _summarize(work: SweepJob, seeds: int, batches: list[SeedBatch], *, outdated
             for value, group in group_outcomes(outcomes, aspect).items()
         }
 
+    runs: dict[int, RunFigures] = {}
+    for batch in batches:
+        numbered = enumerate(batch.figures, batch.first)
+        runs |= {seed: figures for seed, figures in numbered if figures is not None and seed < seeds}
+
     labels = dict.fromkeys(label for outcome in outcomes for label, _, _ in outcome.writes)
     entries = _collect_entries(work, batches, seeds)
     unresolved = {entry: seed for entry, seed in entries.items() if entry.status is Status.UNRESOLVED}
@@ -445,9 +453,21 @@ def _summarize(work: SweepJob, seeds: int, batches: list[SeedBatch], *, outdated
         left=tuple(f"{describe_unresolved(entry)}, first with seed {seed}" for entry, seed in unresolved.items()),
         unresolved=tuple(unresolved),
         assumptions=tuple(entry for entry in entries if entry not in unresolved),
-        availability=_summarize_availability(work, seeds, batches, make_token),
+        availability=_summarize_availability(work, runs, make_token),
+        unlabeled=_count_unlabeled_losses(runs, make_token),
         outdated=outdated,
     )
+
+
+def _count_unlabeled_losses(runs: dict[int, RunFigures], make_token: Callable[[int], str]) -> dict[str, Share]:
+    seeds_of: dict[str, list[int]] = {}
+    for seed, figures in runs.items():
+        for loss in figures.unlabeled:
+            seeds_of.setdefault(loss, []).append(seed)
+    return {
+        loss: Share(count=len(seeds), runs=len(runs), first_seed=seeds[0], replay=make_token(seeds[0]))
+        for loss, seeds in seeds_of.items()
+    }
 
 
 def _group_seeds(work: SweepJob, seeds: int, batches: list[SeedBatch]) -> dict[Outcome, list[int]]:
@@ -470,13 +490,9 @@ def _group_seeds(work: SweepJob, seeds: int, batches: list[SeedBatch]) -> dict[O
 
 
 def _summarize_availability(
-    work: SweepJob, seeds: int, batches: list[SeedBatch], make_token: Callable[[int], str]
+    work: SweepJob, runs: dict[int, RunFigures], make_token: Callable[[int], str]
 ) -> SweptAvailability:
     """Summarize the runs that have figures. A percentile is the figure of an actual run (nearest rank)."""
-    runs: dict[int, RunFigures] = {}
-    for batch in batches:
-        numbered = enumerate(batch.figures, batch.first)
-        runs |= {seed: figures for seed, figures in numbered if figures is not None and seed < seeds}
     measured = list(runs.values())
 
     # Figures per year need unbiased runs that have random failures or last at least a day.

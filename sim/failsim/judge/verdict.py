@@ -332,6 +332,11 @@ class Verdict:
             listed += group if len(group) <= MAX_LISTED else [replace(group[0], others=len(group) - 1)]
         return tuple(sorted(listed, key=lambda write: write.id))
 
+    def name_source(self, write: int) -> str:
+        """The label of the write with this ID, or else its step, such as `step 2`."""
+        command = self.monitor.commands[self.monitor.courses[write].event.command]
+        return command.label or f"step {command.step}"
+
     @cached_property
     def rules(self) -> FixRules:
         """The rules that suggest fixes from Microsoft's documentation, without testing them."""

@@ -11,7 +11,9 @@ from xml.etree import ElementTree
 
 from failsim.judge.expectations import Subject
 from failsim.judge.verdict import Verdict
+from failsim.log_text import blank_unprintable
 from failsim.report.account import notes
+from failsim.report.availability.run import report_availability
 from failsim.report.failure_text import explain_failures
 from failsim.scenario.matrix import stem_with_variant
 
@@ -61,8 +63,8 @@ def _suite(verdict: Verdict) -> ElementTree.Element:
             message = sanitize_xml("; ".join(failures))
             failure = ElementTree.SubElement(case, "failure", type="expectation", message=message)
             failure.text = sanitize_xml("\n".join(explain_failures(verdict, failures)))
-    if noted := notes(verdict):
-        ElementTree.SubElement(suite, "system-out").text = sanitize_xml("\n".join(noted))
+    output = (*notes(verdict), *map(blank_unprintable, report_availability(verdict.availability)))
+    ElementTree.SubElement(suite, "system-out").text = sanitize_xml("\n".join(output))
     return suite
 
 
@@ -73,6 +75,8 @@ def _cases(verdict: Verdict) -> dict[str, list[str]]:
     names = [f"{Subject.WRITES}: {label}" for label in labels]
     names += [f"{Subject.RESOURCES}: {name}" for name in expect.resources]
     names += [f"{Subject.REGISTRY}: {each.node}" for each in expect.registry]
+    names += [f"{Subject.ROLES}: {name}" for name in expect.roles]
+    names += [str(Subject.QUORUM)] if expect.quorum is not None else []
     names += [str(Subject.EVENTS)] if expect.events is not None else []
     names += [str(Subject.ANOMALIES)] if expect.anomalies is not None else []
     cases: dict[str, list[str]] = {name: [] for name in (EVERY_STEP, *names)}

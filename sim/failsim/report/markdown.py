@@ -1,4 +1,4 @@
-"""A verdict as Markdown for a ticket: each write's fate, explanation and fix, and the replay command.
+"""A verdict as Markdown for a ticket: each write's fate, explanation and fix, the outages, and the replay command.
 
 Format:   CommonMark with GitHub-style tables.
 Holds:    scenario text (titles, labels, names, values) is escaped, never interpreted as Markdown or HTML. Commands
@@ -13,6 +13,7 @@ from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import format_clock, format_release
 from failsim.log_text import blank_unprintable
 from failsim.report import account
+from failsim.report.availability.run import report_availability
 from failsim.report.console.exploration_summary import is_expected_loss
 
 # A character that Markdown may interpret. A backslash is one only before ASCII punctuation, so `HKLM\SOFTWARE` stays.
@@ -71,6 +72,10 @@ def _lines(verdict: Verdict) -> Iterator[str]:
         for each in verdict.anomalies:
             node = f" on {escape_markdown(each.node)}" if each.node else ""
             yield f"- {each.kind} at {format_clock(each.at)}{node}: {escape_markdown(each.detail)}"
+    yield from ("", "## Availability", "")
+    for line in report_availability(verdict.availability):
+        indent = "  " if line.startswith(" ") else ""
+        yield f"{indent}- {escape_markdown(line)}"
     yield from ("", *_end(verdict))
 
 

@@ -66,7 +66,8 @@ class RunFigures(Frozen, array_like=True):
     """The availability in one run: each role's downtime in microseconds, and the result of `describe_problems`.
 
     `causes`: by role and cause, the number and total length of the outages. `lost`: the number of lost changes, by
-    label or step. `fault_sets`: the faults behind the `problems`. Older journals lack these.
+    label or step. `fault_sets`: the faults behind the `problems`. `unlabeled`: see `list_unlabeled_losses`.
+    Older journals lack these.
     """
 
     downtime: dict[str, int]
@@ -74,6 +75,7 @@ class RunFigures(Frozen, array_like=True):
     causes: dict[str, dict[str, tuple[int, int]]] = {}
     lost: dict[str, int] | None = None
     fault_sets: dict[str, FaultsAndEffect] = {}
+    unlabeled: tuple[str, ...] = ()
 
 
 class SeedBatch(Frozen, array_like=True):
@@ -167,7 +169,22 @@ def _measure_run(verdict: Verdict) -> RunFigures:
         {name: _total_by_cause(role) for name, role in roles.items() if role.outages},
         _count_lost_changes(verdict),
         fault_sets,
+        list_unlabeled_losses(verdict),
     )
+
+
+def list_unlabeled_losses(verdict: Verdict) -> tuple[str, ...]:
+    """Describe the changes of steps without a label that do not survive."""
+    monitor = verdict.monitor
+    if all(monitor.commands[course.event.command].label for course in monitor.courses.values()):
+        return ()  # spares a sweep the cost of explaining each write
+
+    lines = []
+    for write in verdict.told:
+        if write.label is None and not write.survives:
+            cause = f" ({write.cause})" if write.cause else ""
+            lines.append(f"a change by {verdict.name_source(write.id)} is {write.fate}{cause}")
+    return tuple(dict.fromkeys(lines))
 
 
 def _total_by_cause(role: RoleAvailability) -> dict[str, tuple[int, int]]:
@@ -180,9 +197,8 @@ def _total_by_cause(role: RoleAvailability) -> dict[str, tuple[int, int]]:
 
 def _count_lost_changes(verdict: Verdict) -> dict[str, int]:
     counts: dict[str, int] = {}
-    for write, course in verdict.monitor.courses.items():
-        command = verdict.monitor.commands[course.event.command]
-        label = command.label or f"step {command.step}"
+    for write in verdict.monitor.courses:
+        label = verdict.name_source(write)
         counts[label] = counts.get(label, 0) + (verdict.judged(write).fate is Fate.LOST)
     return counts
 

@@ -30,6 +30,17 @@ def describe_availability(found: Availability) -> list[str]:
     return [*lines, TIMERS] if lines else []
 
 
+def describe_totals(found: Availability) -> str:
+    """The downtime, the failovers of all roles, and whether quorum was kept, as one phrase."""
+    failovers = format_count(sum(role.failovers for role in found.roles.values()), "failover")
+    return f"{summarize_availability(found)}; {failovers}; quorum {'lost' if found.quorum_losses else 'kept'}"
+
+
+def report_availability(found: Availability) -> list[str]:
+    """The lines for a saved report: the totals, then the outages."""
+    return [f"Summary: {describe_totals(found)}.", *describe_availability(found)]
+
+
 def _describe_quarantines(quarantines: Sequence[Quarantine]) -> Iterator[str]:
     for node, last in {quarantine.node: quarantine for quarantine in quarantines}.items():
         count = sum(quarantine.node == node for quarantine in quarantines)

@@ -18,14 +18,15 @@ def show_blame(verdict: Verdict, found: Mapping[str, JsonObject | None], out: Co
     """Print each loss by label, with its fix. The values of `found` are the best fixes as JSON."""
     sign = choose_symbols(out)
     for write in find_masked_writes(verdict):
-        line = f"{sign['bad']} {write.label}: {MASKED}; no fix was searched for"
+        line = f"{sign['bad']} {verdict.name_source(write.id)}: {MASKED}; no fix was searched for"
         print_paragraph(out, line, style="bold red", hang=2)
     for line in map(use_step_keys, verdict.undecided):
         print_paragraph(out, f"Inconclusive: {line}", style="yellow", hang=2)
     if not (found or find_masked_writes(verdict) or verdict.unresolved):
-        print_paragraph(out, f"{sign['ok']} No labeled write is lost or stranded.", style="green")
+        print_paragraph(out, f"{sign['ok']} No write is lost or stranded.", style="green")
+    losses = [write for write in verdict.writes if write.fate in LOSS_FATES]
     for label, best in found.items():
-        lost = next(write for write in verdict.writes[label] if write.fate in LOSS_FATES)
+        lost = next(write for write in losses if verdict.name_source(write.id) == label)
         cause, style = f" ({lost.cause})" if lost.cause else "", STYLES[lost.fate]
         head = (f"{sign['dot']} ", style), (make_printable(label, out), "bold"), (f" {lost.fate}{cause}", style)
         out.print(Text.assemble(*head), soft_wrap=True)

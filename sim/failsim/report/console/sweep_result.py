@@ -43,11 +43,12 @@ def show_sweep(
             count = format_count(share["count"], "run")
             print_paragraph(out, f"cause {cause}: {count}, first seed {share['first_seed']}", indent=2, hang=2)
         out.print()
-    if document["anomalies"]:
-        print_paragraph(out, "anomalies", style="bold")
-        for kind, share in document["anomalies"].items():
-            _share(kind, share, out, style="yellow")
-        out.print()
+    for section in ("unlabeled", "anomalies"):
+        if document.get(section):
+            print_paragraph(out, section, style="bold")
+            for kind, share in document[section].items():
+                _share(kind, share, out, style="yellow")
+            out.print()
     if not is_estimate:
         exploration_summary.show_availability(document, tokens, out)
     for index, failure in merge_unfinished(document["failures"]).items():
