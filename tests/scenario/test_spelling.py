@@ -58,7 +58,7 @@ def test_keywords_are_normalized_and_names_and_data_are_not(standard, typed):
         ("+5s", "22:00:00", "a run starts at 0s"),
         ("node: each", "node: all", "'node: each'"),
         ("2012 R2", "SQL Server 2019", "unknown release"),
-        ("as: stop", "label: a, as: b", "'label'"),
+        ("as: stop", "label: a, as: b", "'label' means the same as 'as'"),
         (r"[SOFTWARE\A]", "none", "expected a list"),
         ("{roles: {", "{roles: {all: {online: true}, ", "the only entry"),
     ],
@@ -77,6 +77,23 @@ def test_ninety_minutes(typed):
 def test_encodings(encoding):
     scenario = loads(STANDARD.replace("\n", "\r\n").encode(encoding))
     assert (scenario.text, scenario.sha256) == (STANDARD, loads(STANDARD).sha256)
+    assert ("code page 1252" in str(scenario.remarks)) == (encoding == "cp1252")
+
+
+@pytest.mark.parametrize("indent", ["  ", "\t", "\u00a0 "])
+@pytest.mark.parametrize("frame", ["{}", "```yaml\r\n{}```\r\n"])
+def test_pasted_text(indent, frame):
+    assert parse_scenario_text(frame.format(STANDARD.replace("  ", indent)), "") == parse_to_data(STANDARD, "")
+
+
+def test_tabs_are_refused_if_their_width_matters():
+    with pytest.raises(ScenarioError, match="indented with a tab"):
+        parse_scenario_text("a:\n\t  b:\n\t\tc: 1", "")
+
+
+def test_check_refuses_a_choice_that_cannot_exist():
+    with pytest.raises(ValueError, match="'nonsense' does not vary"):
+        failsim.check(loads("cluster: {nodes: [A]}\nchoices: {nonsense: 1}"))
 
 
 def test_ansi_file_uses_its_code_page():

@@ -56,7 +56,9 @@ def test_tsql_that_cannot_be_compiled_names_its_cause(text, cause):
     assert cause in repr(step.action)
 
 
-@pytest.mark.parametrize("at", [at for at, char in enumerate(CLUSTER) if char == " "])
+@pytest.mark.parametrize(
+    "at", [at for at, char in enumerate(CLUSTER) if char == " " and CLUSTER[:at].rsplit("\n", maxsplit=1)[-1].strip()]
+)
 def test_a_no_break_space_in_yaml_is_named(at):
     line = CLUSTER.count("\n", 0, at) + 1
     with pytest.raises(failsim.ScenarioError, match=rf":{line}:\d+: invalid YAML: found a no-break space"):

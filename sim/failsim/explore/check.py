@@ -653,7 +653,9 @@ def validate_pins(work: CheckJob) -> None:
     """
     scenario = work.scenario
     for name in scenario.choices:
-        if name.startswith(STATED_PREFIXES) and not (is_open_choice(scenario, name) or name in fault_choices(scenario)):
+        has_count = name.rpartition("/")[2].isdigit()  # as every choice that a run offers has
+        must_be_stated = name.startswith(STATED_PREFIXES) or not has_count
+        if must_be_stated and not (is_open_choice(scenario, name) or name in fault_choices(scenario)):
             raise RunError(f"choices: '{name}' does not vary in this scenario; remove it")
     if not (scenario.may and scenario.choices):
         return

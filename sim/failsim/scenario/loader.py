@@ -76,15 +76,13 @@ def loads(text: str | bytes, *, file: str = NO_FILE, folder: Path | None = None)
 
 def loads_variants(text: str | bytes, file: str, folder: Path | None, variant: str | None) -> list[Scenario]:
     """Load the variants in a text: all if `variant` is None, else the one that `select_variant` returns."""
-    data = text.encode("utf-8", "surrogatepass") if isinstance(text, str) else to_utf8(text, file)
-    document = read_document(data, file)
-    return load_with_recovery(document, file, lambda each: _load_document(each, data, file, folder, variant))
-
-
-def _load_document(
-    document: YamlNode, data: bytes, file: str, folder: Path | None, variant: str | None
-) -> list[Scenario]:
     source = Source(file, folder)
+    data = text.encode("utf-8", "surrogatepass") if isinstance(text, str) else to_utf8(text, file, source.remarks)
+    document = read_document(data, file)
+    return load_with_recovery(document, file, lambda each: _load_document(source, each, data, variant))
+
+
+def _load_document(source: Source, document: YamlNode, data: bytes, variant: str | None) -> list[Scenario]:
     if (resolved := resolve_document(source, document)) is not document:
         document, data = resolved, write(resolved.data()).encode("utf-8", "surrogatepass")
     data = data.replace(b"\r\n", b"\n")  # the digest must not depend on line endings
@@ -92,7 +90,7 @@ def _load_document(
     variants = (
         expand_matrix(source, document).items() if variant is None else [select_variant(source, document, variant)]
     )
-    loaded = (_load_variant(Source(file, folder), variant_document, name, data) for name, variant_document in variants)
+    loaded = (_load_variant(Source(source.file, source.folder), each, name, data) for name, each in variants)
     return [replace(scenario, remarks=(*source.remarks, *scenario.remarks)) for scenario in loaded]
 
 

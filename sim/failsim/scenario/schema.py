@@ -660,6 +660,8 @@ def _check_object(item: YamlNode, file: str, described: Schema, where: str) -> I
             yield _error_at(place, file, f"{quoted(key)} is not a node; put it under a node's name or 'all:'")
         elif key in known or others:
             yield from _list_errors(child, file, known.get(key, others), quoted(key))
+        elif place.value in known:  # set by `spelling.normalize`
+            yield _error_at(place, file, f"{quoted(key)} means the same as '{place.value}'; remove one of them")
         else:
             required = ()  # the unknown key may stand for a missing one
             nested = _find_nested(key, described)

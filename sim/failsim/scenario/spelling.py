@@ -89,13 +89,15 @@ def _normalize_mapping(item: YamlNode, described: Schema, parent: str) -> None:
     is_fault = "fault" in map(_fold, children)  # its `on` means `node`
     known = [word for word in described.get("properties", ()) if not (is_fault and word == "on")]
     for typed, child in children.items():
-        key = typed
+        key, place = typed, places[typed]
         if values := described["additionalProperties"]:  # the keys are the user's own names
             child = normalize(child, values)
-        elif (word := _find_word(typed, known)) and (word == typed or word not in children | item.value):
+        elif (word := _find_word(typed, known)) != typed and word in children | item.value:
+            place = YamlNode(word, place.line, place.column)  # tells the validator which key it repeats
+        elif word:
             key = word
             child = normalize(child, described["properties"][key], parent if key == "between" else key)
-        item.value[key], item.keys[key] = child, places[typed]
+        item.value[key], item.keys[key] = child, place
 
 
 def _normalize_text(text: str, described: Schema, key: str) -> str:

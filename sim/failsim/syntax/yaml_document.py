@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import difflib
 from collections.abc import Callable, Iterable, Sequence
+from contextlib import suppress
 from functools import lru_cache
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -183,6 +184,26 @@ def parse_to_data(text: str, file: str) -> Any:
 def compose(data: bytes, file: str) -> YamlNode:
     """Parse a YAML document and return its root node, which is shared: do not change it. Raises ScenarioError."""
     text = decode_utf8(to_utf8(data, file), file)
+    if fenced := re.fullmatch(r"(?s)(\s*)```\w*(.*\n)```\s*", text):  # copied from Markdown
+        text = fenced[1] + fenced[2]
+    try:
+        return _compose_text(text, file)
+    except ScenarioError:
+        # Accept other white space as indentation, unless the meaning depends on the width of a tab.
+        readings = []
+        for spaced in dict.fromkeys(_indent_with_spaces(text, width) for width in (2, 4, 8)):
+            with suppress(ScenarioError):
+                readings.append(_compose_text(spaced, file))
+        if len({repr(each.data()) for each in readings}) != 1 or ("\n\t" in text and "\n " in text):
+            raise
+        return readings[0]
+
+
+def _indent_with_spaces(text: str, tab_width: int) -> str:
+    return re.sub(rf"(?m)^[ \t{NO_BREAK}]+", lambda indent: " " * len(indent[0].expandtabs(tab_width)), text)
+
+
+def _compose_text(text: str, file: str) -> YamlNode:
     if not text.strip():
         raise ScenarioError(file, 1, 1, _EMPTY_FILE)
 
@@ -205,13 +226,15 @@ def compose(data: bytes, file: str) -> YamlNode:
     return _convert_node(node, file)
 
 
-def to_utf8(data: bytes, file: str) -> bytes:
+def to_utf8(data: bytes, file: str, remarks: list[str] | None = None) -> bytes:
     """Convert a file from UTF-16, or from the ANSI `code_page` that it states (default: 1252). Raises ScenarioError."""
     stated = re.search(rb"(?im)^[^#\n]*\bcode.?page\W+(874|932|936|949|950|125[0-8])\b", data)
     try:
         decoded = read_text(data, int(stated[1]) if stated else WESTERN_CODE_PAGE)
     except TextError as error:
         raise ScenarioError(file, error.line, error.column, f"{error.problem}; save it as UTF-8") from None
+    if decoded.assumed and not stated and remarks is not None:
+        remarks.append(f"{file}: warning: read as code page 1252; if that is wrong, save the file as UTF-8")
     return data if decoded.encoding == "utf-8" else decoded.text.encode("utf-8", "surrogatepass")
 
 

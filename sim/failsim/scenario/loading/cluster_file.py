@@ -81,7 +81,7 @@ def _read(source: Source, reference: YamlNode, parents: tuple[str, ...]) -> tupl
         problem = f"{quoted(name)} leads back to this file, which is a cycle; name a file that describes the cluster"
         raise source.fail(reference, problem)
     file = str(path)
-    return Source(file, path.parent), read_document(to_utf8(read_bytes(path, file), file), file)
+    return Source(file, path.parent), read_document(to_utf8(read_bytes(path, file), file, source.remarks), file)
 
 
 class CollectedSource(Source):
