@@ -67,7 +67,7 @@ from failsim.explore.runs.token import decode_token
 from failsim.explore.samples import Samples
 from failsim.history.account import RATES_NOT_COVERED, Entry
 from failsim.history.fates import Fate
-from failsim.history.notes import notes_to_json
+from failsim.history.notes import INEFFECTIVE_FAULT, ScenarioNote, notes_to_json
 from failsim.history.questions import Question
 from failsim.history.temporary import TemporaryChange
 from failsim.json_types import Frozen, JsonObject
@@ -136,6 +136,7 @@ class Check(Frozen, kw_only=True, dict=True):
     `availability`: None for a procedure.
     `covers`: other disturbances of the same scenario with the same result, if the search is complete.
     `unlabeled`: the changes of steps without a label that do not survive in the default run or in a random one.
+    `fault_notes`: the warnings about faults that have no effect in the default run.
     """
 
     scenario: Scenario
@@ -148,6 +149,7 @@ class Check(Frozen, kw_only=True, dict=True):
     failing: dict[str, Shown]
     unfinished: tuple[str, ...] = ()
     unresolved: tuple[Entry, ...] = ()
+    fault_notes: tuple[ScenarioNote, ...] = ()
     not_reached: tuple[Entry, ...] = ()
     assumptions: tuple[Entry, ...] = ()
     uncertainty: Uncertainty = CERTAIN
@@ -228,7 +230,7 @@ class Check(Frozen, kw_only=True, dict=True):
             "availability": self.availability and self.availability.to_json(),
             **entries_to_json(passed_over=self.unresolved, not_reached=self.not_reached, assumptions=self.assumptions),
             **self.uncertainty.to_json(),
-            **notes_to_json(self.scenario.search_notes),
+            **notes_to_json((*self.scenario.search_notes, *self.fault_notes)),
         }
         if self.unlabeled:
             document["unlabeled"] = _to_json(self.unlabeled)
@@ -294,6 +296,9 @@ def check(
         checked = _with_unlabeled_losses(checked, CheckJob(scenario, policy, until))
     if checked.passed and scenario.case is None and scenario.expect.changes is not None:
         checked = _require_a_checked_change(checked, run_default().verdict())
+    if checked.passed and scenario.case is None and any(isinstance(step.act, Fault) for step in scenario.steps):
+        notes = run_default().verdict().scenario_notes
+        checked = replace(checked, fault_notes=tuple(note for note in notes if note.code == INEFFECTIVE_FAULT))
 
     if not original.failure_rates:
         return checked

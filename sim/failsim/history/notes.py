@@ -13,6 +13,7 @@ MAX_LISTED = 10
 
 IGNORED_SETTING, DEFAULT_RELEASE, ASSUMED_SETTING = "ignored-setting", "default-release", "assumed-setting"
 POSSIBLE_DATA_LOSS = "possible-data-loss"
+INEFFECTIVE_FAULT = "ineffective-fault"
 _REPLICAS = "sql_server.replicas"
 
 

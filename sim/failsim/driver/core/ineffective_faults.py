@@ -9,7 +9,7 @@ from contextlib import contextmanager
 from failsim.driver.core.world import World
 from failsim.history import events
 from failsim.history.faults import WITNESS_FAULTS
-from failsim.history.notes import ScenarioNote
+from failsim.history.notes import INEFFECTIVE_FAULT, ScenarioNote
 from failsim.scenario.model import Fault
 
 
@@ -40,7 +40,7 @@ def warn_of_no_effect(world: World, name: str, index: int) -> None:
             f"Warning: {step}: '{setting}' changed nothing when it started. "
             "Its target was already in that state, or not in use. Check the target and the time."
         )
-        ledger.scenario_notes += (ScenarioNote("ineffective-fault", step, 0, text),)
+        ledger.scenario_notes += (ScenarioNote(INEFFECTIVE_FAULT, step, 0, text),)
 
 
 def _snapshot(world: World) -> object:

@@ -5,7 +5,7 @@ from collections.abc import Iterable, Sequence
 
 from rich.console import Console
 
-from failsim.history.notes import DEFAULT_RELEASE
+from failsim.history.notes import DEFAULT_RELEASE, INEFFECTIVE_FAULT
 from failsim.judge.result import combine_results
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import RESULT_WORDS
@@ -13,7 +13,7 @@ from failsim.report import account
 from failsim.report.console.summary import STYLES, ReplayPrinter, show_last_line
 from failsim.report.console.terminal import print_paragraph, show_run
 from failsim.report.entry_text import use_step_keys
-from failsim.report.runbook.result_lines import summarize_scenario, summarize_scenarios
+from failsim.report.runbook.result_lines import get_run_result, summarize_scenario, summarize_scenarios
 
 
 def show_scenario(
@@ -41,15 +41,15 @@ def show_outcome(verdict: Verdict, out: Console) -> None:
     for note in verdict.scenario_notes:
         print_paragraph(out, note.text, style="yellow", hang=2)
     _details(verdict, out, indent=0)
-    show_last_line(out, verdict.passed if verdict.diverged is None else None, summarize_scenario(verdict))
+    show_last_line(out, get_run_result(verdict), summarize_scenario(verdict))
 
 
 def show_scenario_summary(verdict: Verdict, out: Console, chances: Iterable[str] = ()) -> None:
-    line = f"{verdict.file}: {RESULT_WORDS[verdict.passed]}: {summarize_scenario(verdict)}"
-    print_paragraph(out, line, style=STYLES[verdict.passed].removeprefix("bold "), hang=4)
+    line = f"{verdict.file}: {RESULT_WORDS[get_run_result(verdict)]}: {summarize_scenario(verdict)}"
+    print_paragraph(out, line, style=STYLES[get_run_result(verdict)].removeprefix("bold "), hang=4)
     _details(verdict, out, indent=2)
-    for chance in chances:
-        print_paragraph(out, chance, style="yellow", indent=2, hang=2)
+    for line in (*chances, *(note.text for note in verdict.scenario_notes if note.code == INEFFECTIVE_FAULT)):
+        print_paragraph(out, line, style="yellow", indent=2, hang=2)
 
 
 def show_total(
@@ -57,12 +57,13 @@ def show_total(
 ) -> None:
     """Print the notes and the last line for several scenarios."""
     out.print()
-    for note, count in Counter(note for each in verdicts for note in each.scenario_notes).items():
+    shared = (note for each in verdicts for note in each.scenario_notes if note.code != INEFFECTIVE_FAULT)
+    for note, count in Counter(shared).items():
         scope = f" in {count} of these files" if note.code == DEFAULT_RELEASE else ""
         print_paragraph(out, note.text.replace(" is set,", f" is set{scope},"), style="yellow", hang=2)
     for line in notes:
         print_paragraph(out, line, style="dim")
-    show_batch_result(out, combine_results(*(each.passed for each in verdicts)), summarize_scenarios(verdicts), invalid)
+    show_batch_result(out, combine_results(*map(get_run_result, verdicts)), summarize_scenarios(verdicts), invalid)
 
 
 def show_batch_result(out: Console, passed: bool | None, summary: str, invalid: Sequence[str]) -> None:

@@ -252,15 +252,20 @@ def _count_fates(verdict: Verdict) -> Iterator[str]:
         yield f"{subject} {outcome}{remark}"
 
 
+def get_run_result(verdict: Verdict) -> bool | None:
+    """A run that differs from the recorded one is inconclusive."""
+    return verdict.passed if verdict.diverged is None else None
+
+
 def summarize_scenarios(verdicts: Sequence[Verdict]) -> str:
     """The summary of several scenarios, such as `1 of 3 scenarios failed; 2 passed.`"""
-    counts = Counter(verdict.passed for verdict in verdicts)
+    counts = Counter(map(get_run_result, verdicts))
     words = {False: "failed", None: "could not be fully analyzed", True: "passed"}
     worst, *others = (result for result in words if counts[result])
     clauses = [f"{counts[worst]:,} of {format_count(len(verdicts), 'scenario')} {words[worst]}"]
     clauses += [f"{counts[result]:,} {words[result]}" for result in others]
 
-    passed = [verdict for verdict in verdicts if verdict.passed]
+    passed = [verdict for verdict in verdicts if get_run_result(verdict)]
     if losing := sum(map(_expects_a_loss, passed)):
         clauses.append(f"in {losing:,} of them a change is lost, as expected")
     if unchecked := sum(not verdict.begin.expect.stated for verdict in passed):
