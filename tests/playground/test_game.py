@@ -213,3 +213,18 @@ def test_the_picture_has_the_values_of_failsim_run(seed, tmp_path):
         for image in images.values()
     ]
     assert saved == ([] if frame["checkpoint"] is None else [frame["checkpoint"]])
+
+
+def test_a_refused_command_does_not_stop_a_move():
+    move = play(MOVE)["frames"]
+    *rest, refusal = play(MOVE, typed("nonsense") | {"at": move[0]["time"]})["frames"]
+    assert rest == move[1:]
+    assert (refusal["event"], refusal["servers"]) == ("refused", move[-1]["servers"])
+
+
+def test_a_node_is_shown_as_paused_until_it_is_resumed():
+    actions = [typed("Suspend-ClusterNode NODE2"), {"do": "crash", "node": "NODE2"}, {"do": "boot", "node": "NODE2"}]
+    server = play(*actions)["frames"][-1]["servers"][1]
+    assert server["paused"]
+    assert server["member"]
+    assert not play(*actions, typed("Resume-ClusterNode NODE2"))["frames"][-1]["servers"][1]["paused"]

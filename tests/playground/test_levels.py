@@ -190,7 +190,7 @@ def test_the_one_file_version_gets_the_same_levels_as_the_server(tmp_path):
 def test_a_trainers_level_comes_before_free_play(tmp_path):
     (tmp_path / "10-mine.yaml").write_text(OWN_LEVEL)
     levels = load_levels(tmp_path)
-    assert list(levels) == [*WITH_GOAL, "mine", "free-play"]
+    assert list(levels) == [*WITH_GOAL, "mine", "free-play", "quorum-free-play"]
     assert respond(levels["mine"], [Action("move")]).goal.met
 
 

@@ -44,7 +44,7 @@ def test_moment_shows_each_value_its_location_and_its_origin() -> None:
     run = failsim.run(scenario("offline-edit"))
     assert rows(run.at("17s")) == [
         ["", "NODE1: Spooler Offline", "NODE2", "checkpoint of Spooler: version 2"],
-        ["Port", "≠ 8080 (edit)", "80", "80"],
+        ["Port", "8080 (edit) ≠ checkpoint", "80", "80"],
     ]
     assert rows(run.at("21.3s"))[1] == ["Port", "80", "80", "80"]
 
@@ -81,7 +81,7 @@ def test_the_last_moment_is_the_end_of_the_run(name: str) -> None:
 def test_missing_value_is_shown_as_absent() -> None:
     """A value that was deleted where nobody watched is still in the checkpoint."""
     run = failsim.run(scenario("resurrected-value"))
-    assert rows(run.at("25s"))[1] == ["Debug", f"≠ {ABSENT} (cleanup)", "1", "1"]
+    assert rows(run.at("25s"))[1] == ["Debug", f"{ABSENT} (cleanup) ≠ checkpoint", "1", "1"]
 
 
 def test_value_outside_a_checkpoint_has_an_empty_cell() -> None:

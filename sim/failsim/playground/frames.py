@@ -54,6 +54,7 @@ class _Narrator:
         self.frames: list[Frame] = []
         self.owner = begin.groups[self.role].owner
         self.powered, self.members = set(begin.nodes), set(begin.nodes)
+        self.paused: set[str] = set()
         self.service: Service = "running"
         self.running = self._node_port(self.owner)  # the port that the service read when it started
         self.has_bad_port, self.has_checkpoint = False, True
@@ -113,8 +114,8 @@ class _Narrator:
             is_owner = node == self.owner
             service = self.service if is_owner else "stopped"
             running = self.running if service in ("running", "stopping") else None
-            power, member = node in self.powered, node in self.members
-            servers.append(Server(node, power, member, is_owner, self._node_port(node), service, running))
+            power, member, paused = node in self.powered, node in self.members, node in self.paused
+            servers.append(Server(node, power, member, is_owner, self._node_port(node), service, running, paused))
 
         details = {"node": self.event.node, "time": self.event.at / 1e6, "checkpoint": self._saved_port()} | details
         if self.votes:
@@ -251,7 +252,14 @@ class _Narrator:
     def _narrate_server(self, event: events.Fault | events.NodeState) -> None:
         node = event.node or ""
         if isinstance(event, events.NodeState):
-            if event.state == "Up" and node not in self.members:
+            if event.state == "Paused" and node not in self.paused:
+                self.paused.add(node)
+                self._add_frame("note", f"{node} is paused, so the role cannot move to it.")
+            elif event.state == "Up" and node in self.paused:
+                self.paused.remove(node)
+                self._add_frame("note", f"{node} is no longer paused.")
+
+            if event.state in ("Up", "Paused") and node not in self.members:
                 self.members.add(node)
                 self._add_frame("joined", f"{node} is back in the cluster.")
             elif event.state == "Down" and node in self.members:

@@ -72,12 +72,15 @@ def play(level: Level, actions: tuple[Action, ...], progress: Callable[[str], No
     start = _apply_preset(level)
     previous = session = start
     for action in map(read_power_command, actions):
+        uninterrupted = session.now
         # The rest of the previous action's frames were never shown, so they have not happened.
         if action.at is not None:
             interrupted_at = max(round(action.at * 1e6), session.last_step)
             session = replace(session, now=min(session.now, interrupted_at))
         previous = session
         session = _advance(session, action) if level.offers(action) else replace(session, refusal=_NOT_OFFERED)
+        if session.refusal:  # a refused action does not stop time
+            session = replace(session, now=uninterrupted)
 
     run_frames, output = _simulate(session.steps, session.horizon)
     seconds = session.now / 1e6
@@ -90,7 +93,7 @@ def play(level: Level, actions: tuple[Action, ...], progress: Callable[[str], No
     if not actions:
         shown = (still(event="start", sentence=last.sentence),)
     elif session.refusal:
-        shown = (still(event="refused", sentence=session.refusal),)
+        shown = (*shown, still(event="refused", sentence=session.refusal))
     elif not shown:
         sentence = _QUIET_SENTENCES.get(actions[-1].do, "Nothing has changed so far.")
         shown = (still(event="note", sentence=sentence, output=output if actions[-1].do == "command" else ""),)

@@ -62,6 +62,7 @@ class Server(Struct, frozen=True):
     value: str | None
     service: Service
     running: str | None
+    paused: bool = False
 
 
 class Quorum(Struct, frozen=True):

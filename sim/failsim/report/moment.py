@@ -191,4 +191,4 @@ def _render_side_by_side(table: Table) -> str:
 def _render_entry(entry: Entry, checkpointed: set[str]) -> str:
     writes = ", ".join(map(escape_text, entry.writes))
     text = escape_text(entry.shown) + (f" ({writes})" if writes else "")
-    return f"<b>≠ {text}</b>" if checkpointed and entry.shown not in {*checkpointed, UNCOVERED} else text
+    return f"<b>{text} ≠ checkpoint</b>" if checkpointed and entry.shown not in {*checkpointed, UNCOVERED} else text

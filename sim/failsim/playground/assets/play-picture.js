@@ -44,7 +44,7 @@ const playPicture = (() => {
 
   function drawServer(server, frames) {
     const node = nodeNamed(server.name);
-    const role = server.owner ? "owns the role" : "standby";
+    const role = server.paused ? "paused" : server.owner ? "owns the role" : "standby";
     node.classList.toggle("unpowered", !server.power);
     node.classList.toggle("booting", server.power && !server.member);
     const state = server.power ? [server.member ? role : "not in cluster"] : [symbolIcon("crash"), " no power"];
