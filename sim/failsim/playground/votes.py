@@ -35,7 +35,7 @@ class VoteCounter:
                 return "note", f"The vote now belongs to {' and '.join(self.voters)}."
             case events.Fault(fault="share-offline" | "share-online"):
                 self.witness = event.fault == "share-online"
-                return "witness", "The witness is back." if self.witness else "The witness is offline. Nothing stops."
+                return "witness", "The witness is back." if self.witness else "The witness is offline."
             case events.EventLog() if event.id in self.losses:
                 return "quorum-lost", f"{node} is healthy, but it {self.losses[event.id]}."
             case events.EventLog() if event.event_id == OUTDATED:
