@@ -8,7 +8,7 @@ from failsim.playground.level import load_levels
 from failsim.playground.messages import Action
 
 LEVELS = load_levels()
-ON_QUORUM = ["coin-toss", "silent-witness", "by-force"]
+ON_QUORUM = ["coin-toss", "silent-witness", "by-force", "quorum-free-play"]
 
 
 def respond(name, *actions):
