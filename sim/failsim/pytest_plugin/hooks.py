@@ -10,6 +10,7 @@ import pytest
 
 from failsim.harness.observers import OBSERVERS
 from failsim.pytest_plugin.items import NOTED, near
+from failsim.pytest_plugin.notes import summarize_notes
 from failsim.pytest_plugin.runbooks import SUPPRESSED, RunbookFile
 from failsim.pytest_plugin.scenarios import ONCE, UPDATED, ScenarioFile
 from failsim.pytest_plugin.selection import SELECTION, Selection
@@ -72,7 +73,7 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: p
             f"failsim: scenarios that ran with only one of their possible timings: {once}; "
             "use --failsim-check to check every timing"
         )
-    for line in (value for name, value in properties if name == NOTED):
+    for line in summarize_notes((value for name, value in properties if name == NOTED), config.option.verbose):
         from failsim.log_text import make_log_safe  # noqa: PLC0415
 
         terminalreporter.line(make_log_safe(f"failsim: {line}"))

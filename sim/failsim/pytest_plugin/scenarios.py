@@ -126,7 +126,7 @@ class ScenarioItem(FailsimItem):
         self.user_properties.append((UPDATED, near(path)))
 
     def _compare(self, actual: str) -> None:
-        from failsim.report.failure_text import extract_stable_lines  # noqa: PLC0415
+        from failsim.report.failure_text import AVAILABILITY_HEADING, extract_stable_lines  # noqa: PLC0415
 
         path = self.golden
         name = near(path)
@@ -134,11 +134,16 @@ class ScenarioItem(FailsimItem):
         # A missing golden verdict is an error only if its folder exists, which shows that the project uses them.
         if golden_text == actual or (golden_text is None and not path.parent.is_dir()):
             return
-        if golden_text is not None and extract_stable_lines(golden_text) == extract_stable_lines(actual):
-            return
         if golden_text is None:
             headline = f"golden verdict {name} not found; create it with 'pytest --failsim-update'"
             raise OutcomeError(headline, [headline])
+
+        if AVAILABILITY_HEADING not in golden_text:  # saved by an older release
+            actual = actual.partition(AVAILABILITY_HEADING)[0]
+            note = "The golden verdict does not record outages. To add them, run 'pytest --failsim-update'."
+            self.user_properties.append((NOTED, f"{near(self.path)}: {note}"))
+        if extract_stable_lines(golden_text) == extract_stable_lines(actual):
+            return
         headline = f"the result differs from {name}; to accept the change, run 'pytest --failsim-update'"
         difference = unified_diff(golden_text.splitlines(), actual.splitlines(), name, "this run", n=1, lineterm="")
         raise OutcomeError(headline, [headline, "", *difference])

@@ -8,14 +8,18 @@ from collections.abc import Collection, Iterator
 
 from failsim.history.fates import AnomalyKind
 from failsim.judge.expectations import Subject, format_failure_briefly
+from failsim.judge.outages import Outage
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.judge.wording import format_clock
+from failsim.judge.wording import format_clock, format_count
 from failsim.log_text import blank_unprintable
 from failsim.report.account import distinguish_write
 from failsim.report.availability.run import describe_availability
 
 MAX_SUMMARIZED = 12
 """The most label and fate pairs in a one-line summary."""
+
+AVAILABILITY_HEADING = "\navailability\n"
+"""Starts the last section of a golden file. Files from older releases end before it."""
 
 
 def explain_failures(verdict: Verdict, failures: Collection[str]) -> Iterator[str]:
@@ -40,7 +44,7 @@ def summarize_writes(verdict: Verdict) -> str:
 
 def render_golden(verdict: Verdict) -> str:
     """Return the verdict as a golden file, which contains only what a user would notice."""
-    return "\n".join(_golden(verdict)) + "\n"
+    return AVAILABILITY_HEADING.join("\n".join(lines) + "\n" for lines in (_golden(verdict), _availability(verdict)))
 
 
 def extract_stable_lines(text: str) -> list[str]:
@@ -87,6 +91,22 @@ def _golden(verdict: Verdict) -> Iterator[str]:
     for node, keys in document["registry"].items():
         for key, values in keys.items():
             yield f"  {node} {key}: {_values(values)}"
+
+
+def _availability(verdict: Verdict) -> Iterator[str]:
+    """List every outage with its cause. The reason is omitted, because its wording may improve."""
+    for name, role in verdict.availability.roles.items():
+        counts = f"{format_count(len(role.outages), 'outage')}, {format_count(role.failovers, 'failover')}"
+        yield f"  {name}: {counts}, downtime {format_clock(role.downtime)}"
+        yield from map(_format_outage, role.outages)
+    losses = verdict.availability.quorum_losses
+    yield f"  quorum lost {format_count(len(losses), 'time')}" if losses else "  quorum kept"
+    yield from map(_format_outage, losses)
+
+
+def _format_outage(outage: Outage) -> str:
+    end = " to the end of the run" if outage.end is None else ""
+    return f"    down for {format_clock(outage.length)} from {format_clock(outage.start)}{end} ({outage.cause})"
 
 
 def _values(values: dict[str, object]) -> str:
