@@ -142,8 +142,8 @@ def _starts_as_scenario(path: Path, *, whole: bool = False) -> bool:
     except OSError:
         return False
 
-    content = [line for line in lines if line.strip() and not line.startswith(("#", "---", "%"))]
-    if content and content[0].startswith(("name:", "title:")):  # other tools' files start like this too
+    content = [line for line in lines if line.strip() and not line.startswith(("#", "---", "%", "```"))]
+    if content and content[0].startswith(("name:", "title:", "cluster:")):  # other files start like this too
         return {"cluster", "steps"} <= {line.partition(":")[0] for line in content}
     if not content or not content[0].startswith("scenario:"):
         return False
