@@ -9,3 +9,4 @@ def test_a_scenario_that_starts_with_its_cluster_is_collected(pytester, frame):
     pytester.makefile(".yaml", cluster="cluster: {nodes: [A B]}", wait=frame.format(scenario))
     result = pytester.runpytest(".")
     result.assert_outcomes(passed=1)
+    assert "is read as one node" in result.stdout.str()

@@ -65,6 +65,7 @@ class ScenarioItem(FailsimItem):
         from failsim.report.failure_text import explain_failures, render_golden  # noqa: PLC0415
 
         verdict = run(self.scenario)
+        self.user_properties += [(NOTED, line) for line in self.scenario.remarks]
         self.user_properties += [(NOTED, f"{verdict.file}: {line}") for line in notes(verdict)]
         if not verdict.begin.expect.stated and not self.golden.exists():
             said = f"{verdict.file} has no expectations; add 'expect:', or save its result with --failsim-update"
