@@ -3,10 +3,11 @@
 import pytest
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("frame", ["{}", "```yaml\n{}\n```"])
 def test_a_scenario_that_starts_with_its_cluster_is_collected(pytester, frame):
     scenario = "cluster: cluster.yaml\nsteps: [{wait: 1s}]\nexpect: {quorum: kept}"
     pytester.makefile(".yaml", cluster="cluster: {nodes: [A B]}", wait=frame.format(scenario))
-    result = pytester.runpytest(".")
+    result = pytester.runpytest_subprocess(".")
     result.assert_outcomes(passed=1)
     assert "is read as one node" in result.stdout.str()
