@@ -309,3 +309,10 @@ def test_each_variant_is_a_test_with_its_own_golden_verdict(project: Project) ->
     project.run("one.yaml", "--failsim-update").assert_outcomes(passed=2)
     assert sorted(path.name for path in project.folder.rglob("one.*.txt")) == ["one.timing1.txt", "one.timing2.txt"]
     project.run("one.yaml", "-k", "timing2").assert_outcomes(passed=1, deselected=1)
+
+
+def test_a_run_that_diverges_from_its_choices_does_not_pass(project: Project) -> None:
+    project.write("scenarios/one.yaml", EDIT + "choices: {nonsense/1: 1}\n")
+    result = project.run("scenarios")
+    result.assert_outcomes(failed=1)
+    assert "diverged from 'choices'" in result.stdout.str()

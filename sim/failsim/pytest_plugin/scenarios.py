@@ -77,6 +77,9 @@ class ScenarioItem(FailsimItem):
             raise OutcomeError(verdict.failures[0], [*explain_failures(verdict, verdict.failures), "", *chances, hint])
         if verdict.passed is None:
             raise OutcomeError(f"inconclusive: {verdict.undecided[0]}", list(verdict.undecided))
+        if verdict.diverged is not None:
+            headline = f"inconclusive: the run diverged from 'choices': {verdict.diverged}; correct or remove them"
+            raise OutcomeError(headline, [headline])
 
         # Other timings can give another result. So can another holder of the witness, which only a check tries.
         is_open = self.open or bool(chances)

@@ -96,7 +96,9 @@ def _warn_about_joined_names(source: Source, nodes: YamlNode) -> None:
     """Warn about `[NODE1 NODE2]`, which YAML reads as one name."""
     for node in nodes.value:
         if len(names := re.findall(r"[^\s,;]+", node.value)) > 1:
-            problem = f"warning: {quoted(node.value)} is read as one node; for several, write [{', '.join(names)}]"
+            problem = (
+                f"warning: {quoted(node.value)} is read as one node; for several, use commas: [{', '.join(names)}]"
+            )
             source.remark([str(source.fail(node, problem))])
 
 
