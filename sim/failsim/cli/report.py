@@ -33,8 +33,8 @@ INTERRUPTED = "failsim: interrupted: the reports are not complete; run the comma
 @options.scenarios
 @output_folder("--out", "folder", required=True, help="Folder for the reports.")
 @click.option(
-    "--format",
     "--form",
+    "--format",
     "forms",
     type=click.Choice(FORMS),
     multiple=True,

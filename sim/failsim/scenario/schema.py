@@ -541,7 +541,8 @@ SCENARIO = _object(
 def schema() -> Schema:
     """The JSON Schema (draft 2020-12) of a scenario."""
     # The loader resolves `cluster: FILE` before it validates, but an editor sees the file name.
-    properties = SCENARIO["properties"] | {"cluster": {**CLUSTER, "type": ["object", "string"]}}
+    file = {**WORD, "description": "a cluster file or a collected cluster, relative to the scenario"}
+    properties = SCENARIO["properties"] | {"cluster": {"anyOf": [CLUSTER, file]}}
     header = {"$schema": "https://json-schema.org/draft/2020-12/schema", "title": "failsim scenario"}
     return {**header, **SCENARIO, "properties": properties}
 
