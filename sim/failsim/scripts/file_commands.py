@@ -7,19 +7,22 @@ Assumed:  a target without an extension is a folder if the source has an extensi
 import ntpath
 import re
 from collections.abc import Sequence
+from fnmatch import fnmatchcase
 from itertools import pairwise
 
 from failsim.commands.reasons import not_supplied_reason
 from failsim.commands.side_effects import command_name
 from failsim.scripts.environment import ScriptEnvironment
 from failsim.windows.filesystem import FileContent, FileSystem, WrittenFile
+from failsim.windows.windows_defaults import SCRIPT_FOLDER
 
 FILE_TOOLS = ("copy", "move", "ren", "rename", "del", "erase", "xcopy", "robocopy")
 
 _OUTPUT_OPTIONS = {
     **dict.fromkeys(("curl", "wget", "iwr", "irm", "invoke-webrequest", "invoke-restmethod"), r"-\w*o|--?out[\w-]*:?"),
     **dict.fromkeys(("bitsadmin", "expand", "certutil"), r"[^-/].*"),
-    "start-bitstransfer": r"-dest\w*:?|[^-].*",
+    **dict.fromkeys(("start-bitstransfer", "expand-archive"), r"-dest\w*:?|[^-].*"),
+    "tar": "-C",
 }
 """For each command that writes a file, a pattern for the argument before that file: an option, or its source."""
 
@@ -87,7 +90,28 @@ def copy_files(
     into_folder = folder or target.endswith(("\\", "/", ":", ".")) or bool(drops_extension)
     for relative_name, content in files.items():
         disks = disks.having(f"{target}\\{relative_name}" if into_folder else target, there or node, content)
+
+    # A supplied file may stand for the source, but not if the copy replaces that very file.
+    if not disks.known(source, node, beside=True) and (source_content is None or around.is_on_server(source)):
+        return forget_supplied(target, around, disks, there or node, name if "." in name else "*")
     return disks
+
+
+def forget_supplied(
+    target: str, around: ScriptEnvironment, disks: FileSystem, node: str, pattern: str = "*"
+) -> FileSystem:
+    """Make the supplied file `target` unknown. If it is a folder, do that for its files that match `pattern`."""
+    place = _normalize(around.resolve(target))
+    for name in around.files:
+        path = _normalize(name)
+        if path == place or fnmatchcase(path, ntpath.join(place, pattern.lower())):
+            content = WrittenFile("", f"depends on the contents of {name}, which the script may overwrite")
+            disks = disks.having(path, node, content).having(name, node, content)  # under both of its paths
+    return disks
+
+
+def _normalize(path: str) -> str:
+    return ntpath.normpath(ntpath.join(SCRIPT_FOLDER, path)).lower()
 
 
 def remove_files(name: str, disks: FileSystem, node: str) -> FileSystem:
@@ -100,7 +124,7 @@ def remove_files(name: str, disks: FileSystem, node: str) -> FileSystem:
 
 
 def forget_downloaded(words: Sequence[str], around: ScriptEnvironment, disks: FileSystem, node: str) -> FileSystem:
-    """Make a known file unknown if a command that is not simulated downloads or decodes something over it."""
+    """Make a known file unknown if a command that is not simulated downloads or extracts something over it."""
     tool, *arguments = words
     options = _OUTPUT_OPTIONS.get(command_name(tool))
     if options is None:
@@ -111,4 +135,6 @@ def forget_downloaded(words: Sequence[str], around: ScriptEnvironment, disks: Fi
         if is_output and around.held(path, disks, node) is not None:
             why = f"depends on the contents of {path}, which {tool} overwrites"
             disks = disks.having(path, node, WrittenFile("", why))
+        elif is_output and path:
+            disks = forget_supplied(path, around, disks, node)
     return disks

@@ -25,7 +25,7 @@ from failsim.json_types import Frozen
 from failsim.registry import HiveError, KeyPath, KeyTree, read_hive, upcase, write_reg
 from failsim.registry.reg_text import RegFile, RegTextError, import_reg
 from failsim.syntax import lazy_re as re
-from failsim.windows.windows_defaults import ENVIRONMENT
+from failsim.windows.windows_defaults import ENVIRONMENT, SCRIPT_FOLDER
 
 MAX_WRITTEN_CHARS = 4 << 20
 """Characters that a run may write into files."""
@@ -140,8 +140,10 @@ class FileSystem(Frozen):
         machine, text = wanted = self.place(path, node)
         if wanted in self.files:
             return wanted
-        if beside:
-            return None
+        if beside:  # it has both a relative and an absolute path
+            folder = upcase(f"{SCRIPT_FOLDER}\\")
+            alias = machine, text.removeprefix(folder) if ntpath.isabs(text) else folder + text
+            return alias if alias in self.files else None
 
         # A relative path matches any path that ends with it. The file that was created last wins.
         for file_machine, file_path in reversed(self.files):

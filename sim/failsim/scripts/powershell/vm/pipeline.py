@@ -10,6 +10,7 @@ Sources:  about_Pipelines, about_CommonParameters.
 from itertools import pairwise
 
 from failsim.commands.cmdlet_specs import ALIASES
+from failsim.scripts.file_commands import forget_supplied
 from failsim.scripts.powershell.library import conditions, modules, native, outcomes, table
 from failsim.scripts.powershell.library.analysis import pipeline_coverage, side_effects, skipped
 from failsim.scripts.powershell.library.providers import files, registry
@@ -151,6 +152,8 @@ def process_input(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
         except values.UnknownValueError as error:
             del shell.frames[frame_count:]  # cancel the steps that it has scheduled
             unknown = error.value
+    if isinstance(target := stage.given.get("Destination"), str):  # a copy or move from an unknown source
+        shell.disks = forget_supplied(target, shell.located, shell.disks, shell.here)
     skipped.skip_command(shell, stage, unknown, item)
 
 
