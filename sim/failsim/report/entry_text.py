@@ -13,6 +13,9 @@ from failsim.judge.wording import MAX_LISTED, join_with_and
 from failsim.syntax.quoting import quote_argument
 from failsim.syntax.reason import HarmlessOffer, get_argument, get_kind
 
+_ADD_COMMENT = "add the comment 'failsim: harmless' above the line"
+_FILE_OR_KEY_CMDLET = r"(?i)\b(?:Set|New|Remove|Rename|Clear|Copy|Move)-(?:Item|Acl)\b"
+
 
 def use_step_keys(hint: str) -> str:
     """Reword a hint for a scenario, whose steps have keys in place of the options of `failsim runbook`."""
@@ -55,14 +58,20 @@ def describe_hint(entries: Sequence[Entry], *, can_suppress: bool = False) -> st
 
 def _suggest_rewrite(entries: Sequence[Entry]) -> str:
     """Say how to rewrite commands that have an unknown value, are invalid, or are not simulated."""
+    # The comment is offered only for lines on which it has an effect.
+    markable = [entry for entry in entries if not reasons.is_certain_change(entry.text)]
     if all(entry.code == UNKNOWN_VALUE for entry in entries):
-        return "in a copy of the script, replace the unknown part with real values, and check the copy"
+        hint = "in a copy of the script, replace the unknown part with real values, and check the copy"
+        if any(re.search(_FILE_OR_KEY_CMDLET, entry.text) for entry in markable):
+            return f"if the target is a file or folder, {_ADD_COMMENT}. Otherwise, {hint}"
+        return hint
 
     if get_kind(entries[0].why).startswith("invalid-command"):
         lines = "this line" if len({entry.location for entry in entries}) == 1 else "these lines"
         return f"correct {lines}. If a variable is empty, fix the line that sets it, or pass it with --env"
 
-    return (
+    hint = (
         "if the line changes the cluster, a clustered service or its settings, do the same with a command that "
-        "failsim simulates, such as reg add or Move-ClusterGroup. If not, check a copy of the script without it"
+        "failsim simulates, such as reg add or Move-ClusterGroup"
     )
+    return f"{hint}. If not, {_ADD_COMMENT}" if len(markable) == len(entries) else hint

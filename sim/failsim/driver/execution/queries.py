@@ -113,7 +113,8 @@ def _list_tree(request: QueryKey, tree: KeyTree) -> RegistryOutcome:
         shows_values = not is_subkey or request.recurse or request.listing is Listing.CHILDREN
         values = [entry for entry in key.values.items() if shows_values and _is_value_listed(request, *entry)]
         key_matches = is_subkey and _is_key_listed(request, names[-1])
-        if values or key_matches or (not is_subkey and request.search is None):
+        # reg query names the queried key only above its values (Wine's tests of reg.exe, query.c).
+        if values or key_matches or (not is_subkey and request.shell is not Shell.REG):
             lines.append("\\".join((_format_path(request.target), *names)))
             lines += [_format_value(request, *entry) for entry in values]
             matches += len(values) + key_matches  # a matching key name counts as one

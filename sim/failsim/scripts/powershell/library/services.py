@@ -36,11 +36,14 @@ from failsim.scripts.powershell.runtime.binding import BINDING, cmdlet
 from failsim.scripts.powershell.runtime.frames import CallFrame, PipelineStage
 from failsim.scripts.powershell.runtime.state import PSState, Then
 from failsim.scripts.powershell.runtime.values import NOTHING, PSObject, PSValue, ScriptError, Unknown, to_ps_string
-from failsim.scripts.protocol import Execute, Inspect
+from failsim.scripts.protocol import Execute, Inspect, Pause
 from failsim.sql_server.instance import INSTANCE_NAMES, SqlInstance
 from failsim.sql_server.services import find_display_name, matches_only_instances
 from failsim.syntax.powershell import enumerations
 from failsim.syntax.reason import Reason, as_variant, get_kind, unsupported
+
+_POLL_INTERVAL, _LONGEST_WAIT = 250_000, 600_000_000
+"""How often `WaitForStatus` reads the status, and for how long that is simulated, in microseconds."""
 
 CMDLETS = declare(
     *(known for name, known in SUPPORTED_CMDLETS.items() if name.endswith("-Service")),
@@ -260,17 +263,40 @@ def call_method(shell: PSState, frame: CallFrame, of: PSObject, method: str, giv
         shell.pass_over(line, text, prefix_reason(f"{why}:", selected.doubt, "") if selected.doubt else why)
     elif resource is not None and method in ("refresh", "waitforstatus"):
         awaited = to_ps_string(given[0]).lower() if given else ""
-        shell.then(_refreshed_then, of, resource, node, awaited, text, ask=Inspect())
+        timeout = values.expect(values.convert("timespan", given[1]), values.TimeSpan).length if given[1:] else None
+        shell.then(_refreshed_then, of, _Wait(resource, node, awaited, timeout, text), 0, ask=Inspect())
     elif resource is not None:
         request = build_service_request(ServiceVerb(method), Word(selected.name, 0), shell.surroundings.names)
         shell.then(_controlled_then, ask=Execute(Command(text, Tool.NET, request), format_label(shell, line), node))
 
 
-def _refreshed_then(shell: PSState, of: PSObject, resource: str, node: str | None, awaited: str, text: str) -> None:
+class _Wait(Frozen):
+    """A call of `WaitForStatus`, or of `Refresh` if `status` is empty. `timeout` is in microseconds."""
+
+    resource: str
+    node: str | None
+    status: str
+    timeout: int | None
+    text: str
+
+
+def _refreshed_then(shell: PSState, of: PSObject, wait: _Wait, elapsed: int) -> None:
+    """Update a service object, and poll until it has the awaited status."""
     assert shell.reply.view is not None
-    of.put("Status", _make_status(runs=node in shell.reply.view.running.get(resource, ())))
-    if awaited not in ("", to_ps_string(of.get("Status")).lower()):
-        shell.pass_over(shell.line(), text, f"the service is not {awaited} yet, and the wait for it is not simulated")
+    of.put("Status", _make_status(runs=wait.node in shell.reply.view.running.get(wait.resource, ())))
+    if wait.status in ("", to_ps_string(of.get("Status")).lower()):
+        return
+
+    if wait.status not in ("running", "stopped") or elapsed > _LONGEST_WAIT:
+        why = f"the service is not {wait.status} yet, and the rest of the wait is not simulated"
+        fix = "wait for Running or Stopped, with a timeout of at most 10 minutes"
+        shell.pass_over(shell.line(), wait.text, needs_edit_reason(why, fix))
+    elif wait.timeout is not None and elapsed >= wait.timeout:
+        why = f"The wait timed out before the service was {wait.status}."
+        raise ScriptError("TimeoutException", why, "System.ServiceProcess.TimeoutException")
+    else:
+        shell.then(_refreshed_then, of, wait, elapsed + _POLL_INTERVAL, ask=Inspect())
+        shell.send(Pause(_POLL_INTERVAL))
 
 
 def _controlled_then(shell: PSState) -> None:
