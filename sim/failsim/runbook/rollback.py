@@ -59,6 +59,25 @@ def find_failing_rollbacks(sites: Container[Site], cases: Sequence[CheckedCase])
     return {action: True for action in dict.fromkeys(actions) if _is_decided_by_failures(action, cases)}
 
 
+def is_only_rolled_back(action: Action, sites: Container[Site], cases: Sequence[CheckedCase]) -> bool:
+    """Whether a change is kept in some case, and fails only where the rollback replaces it before it is saved.
+
+    That is no loss: the script no longer wants the change, and the rollback's own writes are judged separately.
+    """
+    is_kept = False
+    for verdict in (verdict for case in cases for verdict in case.verdicts):
+        for write in verdict.writes:
+            if to_action(verdict, write) != action:
+                continue
+            is_kept |= write.fate is Fate.KEPT
+            monitor = verdict.monitor
+            later = monitor.records[write.id].replaced
+            site = later and (monitor.locations.get(later.command), monitor.callers.get(later.command, ()))
+            if write.fails and site not in sites:
+                return False
+    return is_kept
+
+
 def _is_decided_by_failures(action: Action, cases: Sequence[CheckedCase]) -> bool:
     """Whether there is a set of failing commands with which the action fails in every case that does it."""
     results: dict[frozenset[str], list[bool]] = {}

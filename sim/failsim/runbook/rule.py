@@ -23,7 +23,7 @@ from failsim.judge.verdict import Verdict
 from failsim.results import Run
 from failsim.runbook import account, conditions
 from failsim.runbook.case import Action, CheckedCase, find_failing
-from failsim.runbook.rollback import find_failing_rollbacks, find_rollback_sites, judge_rollback
+from failsim.runbook.rollback import find_failing_rollbacks, find_rollback_sites, is_only_rolled_back, judge_rollback
 from failsim.runbook.search import RunSettings, Searched
 from failsim.scenario.cases import ALL, FAILOVER, OTHERS, get_failing_node, with_case
 from failsim.scenario.model import Scenario
@@ -60,7 +60,13 @@ class Decision:
 
     @cached_property
     def _failing(self) -> dict[Action, bool]:
-        return find_failing(self.cases) | find_failing_rollbacks(self._rollback_sites, self.cases)
+        sites, cases = self._rollback_sites, self.cases
+        failing = {
+            action: always
+            for action, always in find_failing(cases).items()
+            if not (sites and is_only_rolled_back(action, sites, cases))
+        }
+        return failing | find_failing_rollbacks(sites, cases)
 
     @cached_property
     def certain(self) -> list[Action]:

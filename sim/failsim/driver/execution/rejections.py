@@ -1,8 +1,8 @@
 """Finds the rejected commands of a script that are not failures of the procedure.
 
 A rejection is excused if it follows from a start failure that the case assumes, if a late command finds its role busy
-(`varied_times`), or if the script handles the error and the intended state is reached anyway. The start of a running
-service needs no handler. After a line that was not analyzed, a rejection is inconclusive instead of a failure.
+(`varied_times`), or if the script handles the error and the intended state is reached anyway. A needless
+command needs no handler. After a line that was not analyzed, a rejection is inconclusive instead of a failure.
 
 `track_result` excuses a rejection at once, or adds it to `Ledger.rejections`. While the script continues, that entry
 may become `handled` and `reached`. `track_script_end` then decides, and every rejection that it does not excuse fails.
@@ -55,8 +55,7 @@ def track_result(world: World, index: int) -> None:
         elif error != Win32.IO_PENDING.title and not is_read_only(command):  # IO_PENDING: only the wait has ended
             cluster_request = None if isinstance(request, RegistryRequest | requests.SetParameters) else request
             rejection = Rejection(script.command, node, cluster_request, _make_doubt(world, index, error))
-            is_needless = error == Win32.SERVICE_ALREADY_RUNNING.title and isinstance(request, requests.OnService)
-            ledger.rejections += (replace(rejection, handled=is_needless),)
+            ledger.rejections += (replace(rejection, handled=_is_needless(world, request, error)),)
 
     # An earlier rejection is made up for if the same request has now succeeded, or its state has come about otherwise.
     ledger.rejections = tuple(
@@ -67,6 +66,13 @@ def track_result(world: World, index: int) -> None:
         )
         for earlier in ledger.rejections
     )
+
+
+def _is_needless(world: World, request: Request, error: str) -> bool:
+    """Whether a command starts a running service, or is a cleanup in a case that has left no node to resume."""
+    if error == Win32.CLUSTER_NODE_NOT_PAUSED.title:
+        return world.recorder.ledger.has_other_answer and not any(node.paused for node in world.cluster.nodes.values())
+    return error == Win32.SERVICE_ALREADY_RUNNING.title and isinstance(request, requests.OnService)
 
 
 def track_handled(ledger: Ledger) -> None:
