@@ -334,7 +334,9 @@ def test_a_failure_reaches_the_handler(text):
     ],
 )
 def test_an_error_that_is_not_thrown_reaches_no_handler(text):
-    assert run(f"EDIT; {text}").passed is True
+    verdict = run(f"EDIT; {text}")
+    assert verdict.passed is not False
+    assert {entry.code for entry in verdict.unresolved} <= {"unchecked-handler"}
 
 
 @pytest.mark.parametrize(
@@ -405,7 +407,9 @@ def test_a_simulated_change_or_a_remote_throw_reaches_the_handler(text):
     ],
 )
 def test_a_failure_that_does_not_throw_reaches_no_catch(text):
-    assert run(f"EDIT; {text}").passed is True
+    verdict = run(f"EDIT; {text}")
+    assert verdict.passed is not False
+    assert {entry.code for entry in verdict.unresolved} <= {"unchecked-handler"}
 
 
 def test_changes_fail_one_at_a_time_until_a_handler_runs():

@@ -43,6 +43,11 @@ class Location(Frozen, order=True):
         return {"line": self.main_line, **({"called_file": self.file, "called_line": self.line} if self.file else {})}
 
 
+def are_in_order(*places: object) -> bool:
+    """Whether all of these are locations, and none is above the one before it."""
+    return list(places) == sorted(place for place in places if isinstance(place, Location))
+
+
 class Suppression(Frozen):
     """One id of a `failsim: ignore` comment on `line`. It applies to the statement on the lines `first` to `last`.
 
@@ -125,6 +130,9 @@ CONDITIONAL = "conditional"
 NOTHING_CHECKED, TOO_MANY_CASES = "nothing-checked", "too-many-cases"
 """The codes of entries for a script that completes none of its changes, and for cases that were not checked."""
 
+UNCHECKED_HANDLER = "unchecked-handler"
+"""The code of an entry for an error handler's write that runs in no case."""
+
 RECORDED = "recorded"
 """The code of an entry for a run whose timing differs from that in which an application was recorded."""
 
@@ -177,11 +185,15 @@ class Entry(Frozen, order=True):
         """Whether the commands were analyzed, and it is the real cluster that is not known well enough."""
         return self.code in (DISPUTED, GUESSED, CONDITIONAL, UNNOTICED_FAULT, FAILURE_RATES)
 
+    def to_unresolved(self, why: Reason) -> Entry:
+        """The same command, unresolved for this reason."""
+        return Entry(Status.UNRESOLVED, self.location, self.text, why, why.remedy, self.step)
+
     def describe(self, *, ran: bool = False) -> str:
         """An unresolved command as one line, without the remedy. `ran`: it was simulated at another time."""
         if self.code in (UNNOTICED_FAULT, FAILURE_RATES):
             return self.describe_doubt()
-        if self.code in (NOTHING_CHECKED, TOO_MANY_CASES, RECORDED):
+        if self.code in (NOTHING_CHECKED, TOO_MANY_CASES, RECORDED, UNCHECKED_HANDLER):
             return f"{self.location} did not run: {self.text} ({self.why})" if self.location.line else self.why
         analyzed = "fully analyzed" if ran else "analyzed"
         return f"{self.location} was not {analyzed}: {self.text} ({self.why})"

@@ -167,6 +167,12 @@ class Monitor(Ledger):
 
     # --- queries
 
+    @property
+    def rejected_locations(self) -> set[Location]:
+        """The locations of a script's rejected commands, excused or not."""
+        rejected = self.excused | {rejection.command for rejection in self.rejections}
+        return {location for command, location in self.locations.items() if command in rejected}
+
     def entries(self, status: Status) -> tuple[Entry, ...]:
         """The entries with this status, except for unresolved ones that are suppressed."""
         matching = (entry for entry in self.account if entry.status is status)

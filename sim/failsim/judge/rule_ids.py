@@ -34,6 +34,7 @@ RULE_OF_CODE = {
     "unknown-computer": "unknown-name",
     "unknown-instance": "unknown-name",
     "stopped": "script-error",
+    "unchecked-handler": "script-error",
     "not-connected": "script-error",
     "wrong-key": "wrong-key",
     "rejected": "rejected",

@@ -90,6 +90,8 @@ WORDINGS = {
         "the script has stopped or restarted {resource}. "
         "If the cluster notices before this line runs, the change is {outcome}"
     ),
+    "unchecked-handler": "no simulated failure reaches this error handler, but a real one might",
+    "unchecked-handler.stops": "the error handler stops early: {cause}",
     "nothing-checked": "none of the script's registry changes ran, because {cause}",
     "assumed.restart": "{node} is back up after {length}, before any later manual step",
 }
@@ -118,6 +120,11 @@ REMEDIES = {
     "stopped.after-handler": _FIX_FAILURE,
     "stopped.after-handler-not-found": _FIX_NAME,
     "stopped.exit": _FIX_FAILURE,
+    "unchecked-handler": (
+        "add -ErrorAction Stop to the commands whose errors it should handle, or test a program's $LASTEXITCODE; "
+        "if it cannot run, add the comment 'failsim: ignore[not-reached]' to this line"
+    ),
+    "unchecked-handler.stops": "correct {where}, or let the handler continue after it",
     "only-functions": "call one with --call 'FUNCTION -Parameter VALUE'",
     "maybe-rejected": "check whether {earlier} prevents this error; if it does not, correct this line",
 }

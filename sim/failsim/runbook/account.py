@@ -14,12 +14,13 @@ from failsim.explore.runs.nothing_checked import find_nothing_checked
 from failsim.history import account
 from failsim.history.account import Entry, Location, Status
 from failsim.history.questions import QuestionKind
+from failsim.judge.rule_ids import NOT_REACHED
 from failsim.judge.wording import join_with_and
 from failsim.runbook.case import SKIPPED, CheckedCase
 from failsim.runbook.search import Searched
 from failsim.scenario.model import Scenario
 from failsim.syntax import lazy_re as re
-from failsim.syntax.reason import HarmlessOffer, get_argument
+from failsim.syntax.reason import HarmlessOffer, Reason, get_argument
 
 
 def merge_accounts(searched: Searched, main: CheckedCase, *, fails: bool, may_stop: bool) -> tuple[Entry, ...]:
@@ -37,6 +38,10 @@ def merge_accounts(searched: Searched, main: CheckedCase, *, fails: bool, may_st
         scenario, progress = main.scenario, [case.progress for case in cases]
         if reason := find_nothing_checked(scenario, progress, not_reached, partial(_suggest_input, scenario)):
             unresolved.append(reason)
+        else:
+            unchecked = {entry: doubt for entry in not_reached if (doubt := _doubt_handler(entry, searched.tried))}
+            unresolved += unchecked.values()
+            not_reached = [entry for entry in not_reached if entry not in unchecked]
 
     assumed = (entry for case in cases for entry in case.outcome.assumptions if not entry.is_about_cluster)
     return *unresolved, *not_reached, *dict.fromkeys(assumed)
@@ -119,6 +124,31 @@ def _never_reached(cases: Sequence[CheckedCase], unresolved: set[Location]) -> l
         if is_idle and (len(cases) == 1 or entry.location not in unresolved):
             by_command.setdefault(command, entry)
     return list(by_command.values())
+
+
+def _doubt_handler(write: Entry, cases: Sequence[CheckedCase]) -> Entry | None:
+    """Make a write that no case reaches unresolved if it is in an error handler, and no known value rules it out."""
+    is_accepted = account.find_suppression(cases[0].scenario.suppressions, write.location, NOT_REACHED)
+    if is_accepted or not account.may_write_registry(write):
+        return None
+
+    doubt, test = None, get_argument(write.why, "where")
+    # The handler's first run decides. With more forced failures, one of them may be what stops it.
+    for case in sorted(cases, key=lambda case: len(case.forced_failures)):
+        failed = {asked.location for asked in case.questions if asked.name in case.forced_failures}
+        for entry in (*case.unresolved, *case.outcome.not_reached):
+            if (entry.location, entry.text) != (write.location, write.text):
+                continue
+            stop = entry.code == account.STOPPED and get_argument(entry.why, "where")
+            is_entered = get_argument(entry.why, "entered") and not get_argument(write.why, "entered")
+            if get_argument(entry.why, "guards"):
+                doubt = write.to_unresolved(Reason.of(account.UNCHECKED_HANDLER))
+            # A branch is a handler too if a failure takes the script past the test that usually skips it.
+            elif is_entered or (failed and account.are_in_order(max(failed), test, stop, write.location)):
+                if stop and (get_argument(entry.why, "unplanned") or case.run.monitor.rejected_locations - failed):
+                    return write.to_unresolved(Reason.of("unchecked-handler.stops", cause=entry.why, where=stop))
+                return None  # the handler decides against the write
+    return doubt
 
 
 def _is_repeated(scenario: Scenario) -> bool:

@@ -14,6 +14,7 @@ from msgspec.structs import replace
 
 from failsim.cluster.state import initial_cluster
 from failsim.commands.transcript import decode_transcript
+from failsim.driver.handlers.varied_times import WAIT_LIMIT
 from failsim.explore.check import Check, skip_check
 from failsim.explore.checker.search import AT_MOST
 from failsim.explore.checker.slicing_disturbances import explain_listings
@@ -168,12 +169,12 @@ class Procedure:
         return self._plain[text]
 
     def confirm_timings(self, decision: Decision) -> Decision:
-        """Check every timing of a script that may pass by luck. Return the same decision if none has a problem."""
+        """Check every timing of a script that may pass by luck. Keep the decision if none has a problem or a limit."""
         if self.options.seed is not None or not is_script(self.file) or not decision.may_be_lucky:
             return decision
         searched = decision.searched.search.search(decision.searched.owners, self._check_case)
         checked = Decision(searched, decision.may_stop, decision.note)
-        return decision if checked.finds_no_problem else checked
+        return decision if checked.finds_no_problem and WAIT_LIMIT not in checked.outcome.assumptions else checked
 
     def check_timings(self, text: str) -> Check | None:
         """Check every timing of a text. Without `--check`, None unless that shows a problem that one timing hides."""

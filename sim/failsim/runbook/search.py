@@ -76,6 +76,8 @@ class Searched(NamedTuple):
     owners: Answers
     cases: Sequence[CheckedCase]
     left: str = ""
+    tried: Sequence[CheckedCase] = ()
+    """Every case that ran, including those that do not count."""
 
 
 class _Pending(NamedTuple):
@@ -175,7 +177,7 @@ class CaseSearch:
             # Stop at a failure only after all cases that differ in one answer have run.
             elif queue and len(queue[0].answers) > len(owners) + 1 and _is_certain_to_fail(done):
                 left = "a failure was found"
-        return Searched(self, owners, _count(done), left)
+        return Searched(self, owners, _count(done), left, [case for _, case in done])
 
     def _evaluate(self, answers: Answers, check: CheckCase | None) -> CheckedCase:
         while True:

@@ -75,6 +75,13 @@ def get_argument(why: str, name: str) -> Any:
     return why.arguments[name] if name in why.arguments else get_argument(why.arguments.get("cause", ""), name)
 
 
+def with_arguments(why: str, **arguments: object) -> Reason:
+    """Return the reason with more data, and the same text."""
+    reason = Reason(why, why.remedy, why.code) if isinstance(why, Reason) else Reason(why)
+    reason.arguments = {**reason.arguments, **arguments}
+    return reason
+
+
 def as_variant(why: str, variant: str) -> str:
     """Return the reason as it is worded in a certain place, if it has a wording for that place."""
     kind = f"{get_kind(why)}:{variant}"

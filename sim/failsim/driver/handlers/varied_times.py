@@ -23,6 +23,7 @@ from failsim.commands.side_effects import is_read_only
 from failsim.driver.core.pending_effects import PendingEffect
 from failsim.driver.core.running_script import RunningScript
 from failsim.driver.core.world import World
+from failsim.history.account import Entry, Location, Status
 from failsim.history.resource_types import WITHOUT_SETTINGS
 from failsim.registry import physical
 from failsim.scripts.protocol import Execute, Pause, Query, ScriptEnd, ShellRequest, TimeQuery
@@ -34,6 +35,13 @@ SLOW_SERVICE = 20 * SECOND
 MAX_EXTENSION = 90 * MINUTE
 MAX_SLOW_REQUESTS = 1_500
 """A script that waits longer, or polls more often, counts as waiting without a limit. Both are below a run's limits."""
+
+WAIT_LIMIT = Entry(
+    Status.ASSUMED,
+    Location(0),
+    "a slow resource starts or stops before the script gives up waiting",
+    f"failsim follows a wait for at most {MAX_EXTENSION // MINUTE} min, or {MAX_SLOW_REQUESTS:,} commands and pauses",
+)
 
 POLL_PHASE = Window(0, 5 * SECOND)  # one LooksAlive interval (fact 63)
 _TIMERS = {StartProcess: "resource_online", StopProcess: "resource_offline"}
@@ -189,6 +197,7 @@ def extend_pending_time(world: World, pending: PendingEffect) -> bool:
             continue
         if script.extension >= MAX_EXTENSION or script.slow_requests >= MAX_SLOW_REQUESTS:
             script.is_late = True
+            world.recorder.ledger.note(WAIT_LIMIT)
             continue
         if script.is_outlasted is None:  # not chosen yet
             script.is_outlasted = bool(world.choices.pick(f"outlasts_wait/{resource.name}", 2))

@@ -23,6 +23,7 @@ from failsim.history.account import (
     NOTHING_CHECKED,
     REJECTED,
     TOO_MANY_CASES,
+    UNCHECKED_HANDLER,
     UNKNOWN_CHECKPOINTS,
     UNNOTICED_FAULT,
     WRONG_KEY,
@@ -43,7 +44,16 @@ from failsim.report.runbook.pair_summary import PairSummary
 from failsim.report.runbook.reasons import drop_settled_doubts
 from failsim.report.runbook.uncertainty import describe_trigger, name_rollback
 
-_COUNTED_APART = (UNKNOWN_CHECKPOINTS, WRONG_KEY, REJECTED, MAYBE_REJECTED, NOT_UNDONE, NOTHING_CHECKED, TOO_MANY_CASES)
+_COUNTED_APART = (
+    UNKNOWN_CHECKPOINTS,
+    WRONG_KEY,
+    REJECTED,
+    MAYBE_REJECTED,
+    NOT_UNDONE,
+    NOTHING_CHECKED,
+    TOO_MANY_CASES,
+    UNCHECKED_HANDLER,
+)
 """The codes that have their own clause, and so do not count as lines that could not be analyzed."""
 
 _ONE_TIMING = "1 timing checked"
@@ -333,6 +343,8 @@ def _describe_unresolved(entries: Iterable[Entry]) -> Iterator[str]:
         yield "the run ends too early to confirm that quorum is kept"
     if FAILURE_RATES in codes:
         yield "this run does not cover 'failure_rates'"
+    if UNCHECKED_HANDLER in codes:
+        yield "an error handler never reaches its change"
     if TOO_MANY_CASES in codes:
         yield "not every case was checked"
 

@@ -24,6 +24,7 @@ from failsim.history.account import (
     NOTHING_CHECKED,
     REJECTED,
     TOO_MANY_CASES,
+    UNCHECKED_HANDLER,
     WRONG_KEY,
     Entry,
 )
@@ -393,8 +394,8 @@ def _show_account(
     commands = [entry for entry in unresolved if not entry.is_about_cluster]
     listing.entries("wrong key", (entry for entry in commands if entry.code == WRONG_KEY))
     listing.entries("rejected", (entry for entry in commands if entry.code == REJECTED))
-    unchecked = [entry for entry in commands if entry.code in (NOTHING_CHECKED, TOO_MANY_CASES)]
-    apart = WRONG_KEY, REJECTED, MAYBE_REJECTED, NOTHING_CHECKED, TOO_MANY_CASES
+    unchecked = [entry for entry in commands if entry.code in (NOTHING_CHECKED, TOO_MANY_CASES, UNCHECKED_HANDLER)]
+    apart = WRONG_KEY, REJECTED, MAYBE_REJECTED, NOTHING_CHECKED, TOO_MANY_CASES, UNCHECKED_HANDLER
     listing.entries("not analyzed", (entry for entry in commands if entry.code not in apart))
     listing.entries("may be rejected", (entry for entry in commands if entry.code == MAYBE_REJECTED))
     listing.entries("not checked", unchecked)

@@ -603,7 +603,7 @@ class PSState:
                 self._current_text() or str(where),
                 _explain_error("stopped.failed", signal.record, where="this line"),
             )
-            why: str = _explain_error("stopped.after-error", signal.record, where=where)
+            why: str = _explain_error("stopped.after-error", signal.record, where=where, unplanned=not signal.thrown)
             return SkipCause(why, known=False, origin=origin)
         if isinstance(signal, StopSignal):
             return SkipCause("Select-Object -First stops the pipeline before this command runs", known=False)

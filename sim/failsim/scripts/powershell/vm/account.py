@@ -9,6 +9,8 @@ Holds:    a command is omitted only if the interpreter recorded that it ran, or 
 
 from collections.abc import Iterator
 
+from msgspec.structs import replace
+
 from failsim.history.account import Entry, Status
 from failsim.scripts.ledger import Finding, site_numbers
 from failsim.scripts.powershell.library.analysis import side_effects
@@ -17,12 +19,15 @@ from failsim.scripts.powershell.runtime.command_sites import BODY, COMMAND, stri
 from failsim.scripts.powershell.runtime.coverage import SourceCoverage
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.values import PSValue
-from failsim.syntax.reason import Reason
+from failsim.syntax.powershell import nodes as ast
+from failsim.syntax.reason import Reason, with_arguments
 
 _NO_EVIDENCE = Finding(Status.UNRESOLVED, SourceCoverage.NO_EVIDENCE)
 _NEVER_RUN = Finding(Status.UNRESOLVED, Reason("the script block that contains it was never run", code="block-not-run"))
 ONLY_FUNCTIONS = Reason.of("only-functions")
 _MAX_CALL_DEPTH = 30
+_SETTLED = "get-", "test-", "write-", "out-null", "select", "where", "foreach", "start-sleep"
+"""The commands for which the script and the cluster file decide whether they fail, unless a question does."""
 _PER_CALL = ("_", "psitem", "args", "input", "matches")
 """Variables that PowerShell sets for each call, item or match."""
 
@@ -89,7 +94,9 @@ class _ReportBuilder:
         """Return the status of any point. `seen`: the functions whose callers are being examined."""
         if finding := evidence.find(number):
             idle_block = _find_idle_block(evidence, number) if finding.status is Status.NOT_REACHED else None
-            return finding if idle_block is None else self._explain_body(evidence, idle_block, seen)
+            if idle_block is None:
+                return replace(finding, why=_mark_handler(evidence, number, finding.why))
+            return self._explain_body(evidence, idle_block, seen)
         if evidence.covered >> number & 1:
             return None
         body = evidence.source.inventory.points[number].owner
@@ -147,6 +154,30 @@ class _ReportBuilder:
         if ran_no_change and evidence is self.all[0] and not surroundings.inputs.call:
             return Finding(Status.UNRESOLVED, ONLY_FUNCTIONS)
         return Finding(Status.NOT_REACHED, Reason.of("never-called", name=evidence.source.functions.get(name, name)))
+
+
+def _mark_handler(evidence: SourceCoverage, number: int, why: str) -> Reason:
+    """Add to a reason whether the `catch`, `trap` or function around its point was `entered`.
+
+    For a handler that was not, add whether it `guards` a command that ran and can fail.
+    """
+    inventory = evidence.source.inventory
+    for point in reversed(inventory.points[:number]):  # the innermost handler first
+        match point.node:
+            case ast.Try(body=body, catches=catches):
+                handler = [statement for _, block in catches for statement in block]
+            case ast.Trap():
+                body, handler = (inventory.script,), list(point.node.body)
+            case _:
+                continue
+        if (sites := inventory.within(handler)) >> number & 1:
+            if sites & evidence.executed:
+                return with_arguments(why, entered=True)
+            ran = (inventory.points[each] for each in site_numbers(inventory.within(body) & evidence.executed))
+            names = (side_effects.get_called_name(each.node) for each in ran if each.kind == COMMAND)
+            return with_arguments(why, guards=not all(name.startswith(_SETTLED) for name in names))
+    owner = inventory.points[number].owner
+    return with_arguments(why, entered=owner and evidence.executed >> owner & 1)
 
 
 def _find_idle_block(evidence: SourceCoverage, number: int) -> int | None:

@@ -1,0 +1,72 @@
+"""An error handler's write that runs in no case prevents a pass, unless known values rule it out."""
+
+import pytest
+
+import failsim
+from tests.runbook.test_rule import EDIT, START, STOP, cluster, shown
+
+pytestmark = pytest.mark.ci
+
+UNDO = r"Set-ItemProperty HKLM:\SOFTWARE\App Port 80"
+STRICT = "$ErrorActionPreference = 'Stop'"
+PROBE = "try { Invoke-WebRequest http://app }"
+
+
+def check(text):
+    """Check a script that starts with a saved edit. `|` separates lines."""
+    return failsim.check_procedure("a.ps1", cluster(), text=f"{EDIT}; Start-Sleep 30|{text}".replace("|", "\n"))
+
+
+def test_stop_restore_start_after_a_failed_start_fails():
+    assert check(f"{STRICT}|{STOP}|try {{ {START} }} catch {{|{STOP}|{UNDO}|{START} }}").passed is False
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        f"{STOP}|try {{ {START} }} catch {{|Stop-ClusterResource Typo|{UNDO} }}",
+        f"{STOP}|try {{ {START} }} catch {{|{START}|{UNDO} }}",
+        f"{PROBE} catch {{|Write-Error failed|{UNDO} }}",
+        f"function Undo {{ Write-Error failed|{UNDO} }}|{PROBE} catch {{ Undo }}",
+        f"{STOP}|{START} -ea 0|if ((Get-ClusterResource App).State -ne 'Online') {{|Write-Error failed|{UNDO} }}",
+    ],
+)
+def test_a_rollback_that_stops_before_its_write_is_reported(text):
+    result = check(f"{STRICT}|{text}")
+    assert result.passed is None
+    assert "the error handler stops early" in shown(result)
+
+
+def test_a_batch_rollback_that_stops_before_its_write_is_reported():
+    edit, start = r"reg add HKLM\SOFTWARE\App /v Port /t REG_DWORD /f /d", "cluster res App /on /wait"
+    change = f"{edit} 8080", "timeout 30", "cluster res App /off /wait", start, "if not errorlevel 1 exit /b 0"
+    text = "\n".join((*change, f"{start} || exit /b 2", f"{edit} 80"))
+    assert "the error handler stops early" in shown(failsim.check_procedure("a.cmd", cluster(), text=text))
+
+
+@pytest.mark.parametrize(("comment", "passed"), [("", None), ("# failsim: ignore[not-reached] unused", True)])
+def test_a_handler_that_no_failure_enters_prevents_a_pass(comment, passed):
+    assert check(f"try {{ {EDIT} -ea Continue }} catch {{|{UNDO} {comment}|}}").passed is passed
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        f"{PROBE} catch {{|if ($undo) {{ {UNDO} }} }}",
+        f"{PROBE} catch {{|if (-not $undo) {{ throw }}|{UNDO} }}",
+        f"try {{ {EDIT} }} catch {{|if (-not $undo) {{ exit 1 }}|{UNDO} }}",
+        f"function Undo {{ if ($undo) {{|{UNDO} }} }}|{PROBE} catch {{ Undo }}",
+        f"{PROBE} catch {{ Write-Error failed }}|if ($undo) {{ {UNDO} }}",
+        f"if ($undo) {{ {PROBE} catch {{|{UNDO} }} }}",
+        rf"try {{ Get-ItemProperty HKLM:\SOFTWARE\App Port }} catch {{|{UNDO} }}",
+    ],
+)
+def test_a_write_that_known_values_rule_out_does_not(text):
+    assert check(f"{STRICT}; $undo = $false|{text}").passed is True
+
+
+def test_a_pass_that_rests_on_the_limit_of_a_wait_says_so():
+    wait = "foreach ($i in 1..200) { if ((Get-ClusterResource App).State -eq 'Online') { break }; Start-Sleep 60 }"
+    result = check(f"{STOP}|{START} -Wait 0|{wait}|{UNDO}|Start-Sleep 30")
+    assert result.passed is True
+    assert "failsim follows a wait for at most 90 min" in shown(result)
