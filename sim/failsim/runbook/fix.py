@@ -154,15 +154,17 @@ def search_fix(text: str, original: Decision, build: ScenarioBuilder, trials: in
         return Correction(text, original.verdict)
 
     search = _Search(text, original, build, trials)
-    best = search.original
+    best, result = search.original, original
     try:
         while best.lost and (better := search.improve(best)) is not None:
-            best = better
+            # The corrected text may ask questions and touch checkpoints that the original did not.
+            best, result = better, decide(search.searches[better.run.text])
+            # A rollback often has nothing to lose until the change that it undoes is kept.
+            if not best.lost and (result.certain or result.disputed):
+                best = replace(best, runs=search.select_cases(best.run.text, result))
     except _OutOfTrialsError:
         return None
 
-    # The corrected text may ask questions and touch checkpoints that the original did not.
-    result = decide(search.searches[best.run.text]) if best.summary else original
     refusal, manual = search.explain_rest(best)
     if best.summary and not refusal and (result.certain or result.disputed):
         rollback, why = result.uncertainty.rollback, result.verdict.reasons[0]
@@ -202,11 +204,19 @@ class _Search:
         self.scenario, self.settings = original.scenario, original.settings
         self.build, self.shell, self.trials = build, _detect_shell(self.scenario, build), trials
         self.searches = {text: original.searched.search}
-        self.base = Baseline(original.shown[0].verdict, {}, self.settings.policy)
+        self._dry_runs: dict[tuple[str, int], list[str] | None] = {}
+        self.original = _Version(self.select_cases(text, original), range(text.count("\n") + 1))
+        self.seen, self.effort = {text}, EFFORT
+        self.rejected: list[str] = []
+        self.remedies: list[str] = []
+        self.simulated: list[str] = []
 
-        losing = _list_losing_cases(original)
+    def select_cases(self, text: str, result: Decision) -> list[TracedRun]:
+        """Use the cases of this text's result from now on, and return its runs in those that show the losses."""
+        self.base = Baseline(result.shown[0].verdict, {}, self.settings.policy)
+        losing = _list_losing_cases(result)
         self.cases = [case.answers for case in losing]
-        self.other_cases = [case.answers for case in original.cases if case not in losing]
+        self.other_cases = [case.answers for case in result.cases if case not in losing]
         self.other_owners: list[Answers] = []
         edited_nodes = {write.node for write in losing[0].verdict.writes}
         for role, node in _list_owner_changes(losing[0]):
@@ -217,13 +227,7 @@ class _Search:
                 self.cases.append(answers)
             else:
                 self.other_owners.append(answers)
-
-        self._dry_runs: dict[tuple[str, int], list[str] | None] = {}
-        self.original = _Version(self._run_cases(text), range(text.count("\n") + 1))
-        self.seen, self.effort = {text}, EFFORT
-        self.rejected: list[str] = []
-        self.remedies: list[str] = []
-        self.simulated: list[str] = []
+        return self._run_cases(text)
 
     def improve(self, best: _Version) -> _Version | None:
         """The version that loses least after one change, or else after two; None if none loses less.
@@ -542,9 +546,17 @@ def _find_harm(old: TracedRun, new: TracedRun, candidate: FixCandidate, *, excus
     if difference := find_difference(old, new, reads=not candidate.repair):
         return difference
     trial = Trial(old.verdict, new.verdict)
-    if trial.down or trial.wipes or (not excused and (trial.more_refused or trial.more_unresolved)):
+    more_refused = _count_refused(new) > _count_refused(old)
+    if trial.down or trial.wipes or (not excused and (more_refused or trial.more_unresolved)):
         return "a command would fail or could not be analyzed, or a resource would stay offline"
     return ""
+
+
+def _count_refused(run: TracedRun) -> int:
+    """The number of rejected commands, apart from the silent removal of a checkpoint that is already gone."""
+    monitor = run.verdict.monitor
+    needless = {at for at in monitor.excused if monitor.commands[at].text.startswith("Remove-ClusterCheckpoint")}
+    return len(monitor.refused.keys() - needless)
 
 
 def _only_adds_symptoms(old: TracedRun, new: TracedRun) -> bool:

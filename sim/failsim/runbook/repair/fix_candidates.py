@@ -380,6 +380,10 @@ class FixCandidates:
             check = rewrites.find_status_check(procedure, span.stop - 1)
             if check is not None and "$?" in lines[check]:  # `finally` would reset it
                 span = procedure.span([span.start, check]) or span
+            # The error that led here may be that of a checkpoint command. A second one must not end the rollback.
+            if self.barriers.is_in_handler(group[0]) and not remove.startswith("cluster"):
+                remove += " -ErrorAction SilentlyContinue"  # if the checkpoint stays, adding it reports an error
+                adds = [f"{add} -ErrorAction Continue" for add in adds]
             wrapped = rewrites.wrap_in_try(lines[span.start : span.stop], get_indent(lines[span.start]), remove, adds)
         else:
             # `^` continues a command on the next line.

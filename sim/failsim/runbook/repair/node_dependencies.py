@@ -38,6 +38,12 @@ _ARGUMENT = re.compile(r"(?<!%)%~?[1-9*]|\$args\b|\bRead-Host\b|\bset\s+/p\b", r
 """A value that the user gives, such as `%1`, `$args` or `Read-Host`."""
 _LOOKUP = re.compile(r"\b(?:Get|Import)-\w|\$env:|\bfor\s+/f\b|\]::|%COMPUTERNAME%", re.IGNORECASE)
 """A value that the script looks up, as with `Get-ClusterGroup` or `$env:COMPUTERNAME`."""
+_ALL_NODES = re.compile(
+    r"(?!.*(?:\[|Owner|-(?:ne|eq(?!\W+Up\b)|not\w+|in|like|match|contains|first|last|skip|index)\b))"
+    r".*\bGet-ClusterNode(?: +-Cluster +[^\s)]+)? *(?:[)|\n]|\Z)",
+    re.IGNORECASE | re.DOTALL,
+)
+"""Code that lists the nodes, and selects among them only by whether they are up."""
 _NODE_DATA = re.compile(
     r"\b(?:Get|Test|Resolve)-(?!Cluster|Date|Credential|Content|Path)\w"  # Get-NetIPAddress, but not Get-ClusterNode
     r"|\b(?:Environment|Dns)\]::|\.GetValue|\(g(?:p|pv|wmi)\s"  # [Environment]::MachineName, (gp $key)
@@ -255,11 +261,17 @@ def _describe_choice(target: str, barriers: FixBarriers, everywhere: bool) -> st
     parameters = [f"-{name}" for name in declared if re.search(rf"\${name}\b(?<!true)(?<!false)", text, re.IGNORECASE)]
 
     if _LOOKUP.search(text):
+        if _ALL_NODES.match(text) or _loses_on_every_node(barriers.run):  # the lookup leaves out no node
+            return "make sure that no error or condition skips the change on a node" if everywhere else EDIT_OWNER
         return f"change the lookup that sets {target}, so that it returns {_EVERY_NODE if everywhere else _OWNER_NODE}"
     if parameters or _ARGUMENT.search(text):
         how = "run the script for every node, with its name" if everywhere else PASS_OWNER
         return f"{how} as {parameters[0] if parameters else target}"
     return ""
+
+
+def _loses_on_every_node(run: TracedRun) -> bool:
+    return {write.node for write in run.lost} == set(run.verdict.begin.nodes)
 
 
 def _find_backup(edit: TracedEffect, destination: str, barriers: FixBarriers) -> str:

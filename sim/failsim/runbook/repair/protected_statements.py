@@ -235,6 +235,17 @@ class FixBarriers:
                     setters.setdefault(name.lower(), []).extend(self.procedure.callers(line))
         return setters
 
+    def is_in_handler(self, line: int) -> bool:
+        """Whether a line of PowerShell is in a `catch`, `finally` or `trap` block, or in a function that one calls."""
+        text = self.run.text
+        handlers: list[ast.Node] = []
+        for node in parse_script(text).walk():
+            if isinstance(node, ast.Try):
+                handlers += (child for child in node.children() if child not in node.body)
+            elif isinstance(node, ast.Trap):
+                handlers += node.body
+        return line in self._with_routines({text.count("\n", 0, part.at) for node in handlers for part in node.walk()})
+
     def is_nested(self, line: int) -> bool:
         """Whether a line of a batch file is inside parentheses."""
         # Parentheses do not count in strings, after `^`, or in comments.

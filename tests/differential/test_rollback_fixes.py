@@ -1,0 +1,100 @@
+"""In real PowerShell, a corrected script with a rollback ends as its original intends, whichever command fails."""
+
+from __future__ import annotations
+
+import re
+
+import pytest
+
+import failsim
+from failsim.runbook.fix import find_correction
+from tests import sizes
+from tests.differential.equivalence import CHECKPOINTS, lost
+from tests.differential.generator import NAMES, Script
+from tests.differential.pwsh import execute, require_pwsh
+from tests.differential.traces import Trace, cluster
+
+RESOURCE, PATH = f"'{NAMES['resource']}'", NAMES["path"]
+STATEMENTS = {
+    "stop": f"Stop-ClusterResource {RESOURCE}",
+    "start": f"Start-ClusterResource {RESOURCE}",
+    "edit": f"Set-ItemProperty {PATH} Port 8080",
+    "edit-mode": f"Set-ItemProperty {PATH} Mode live",
+    "undo": f"Set-ItemProperty {PATH} Port $old",
+    "verify": f"if ((Get-ItemProperty {PATH}).Port -ne 8080) {{ throw 'not set' }}",
+    "copy": "Copy-Item a b",
+    "exit": "exit 1",
+    "try": "try {",
+    "catch": "} catch {",
+    "finally": "} finally {",
+    "trap": "trap {",
+    "function": "function Undo-Change {",
+}
+SCRIPTS = [
+    "try stop edit verify catch undo throw finally start }",
+    "stop edit try start catch undo start exit }",
+    "try stop edit start catch undo start throw }",
+    "stop try edit edit-mode catch undo finally start }",
+    "stop edit start try copy catch stop undo start exit }",
+    "stop try edit copy catch undo throw finally start }",
+    "function undo start } try stop copy edit start catch Undo-Change exit }",
+    "trap undo start exit } stop edit start",
+]
+
+
+def build(words: str) -> str:
+    lines, depth = ["$ErrorActionPreference = 'Stop'", f"$old = (Get-ItemProperty {PATH}).Port"], 0
+    for line in (STATEMENTS.get(word, word) for word in words.split()):
+        depth -= line.startswith("}")
+        lines.append("    " * depth + line)
+        depth += line.endswith("{")
+    return "\n".join(lines)
+
+
+def run(text: str, failing: str = "", *, times: int = 1) -> Trace:
+    """The effects of a script in which a command fails the first `times` that it runs."""
+    if failing:
+        fail = rf"Get-Item {PATH}\Missing"
+        text = "$global:calls = 0\n" + re.sub(
+            rf"{failing}( -ErrorAction \w+)?",
+            lambda call: f"$(if (++$global:calls -le {times}) {{ {fail}{call[1] or ''} }} else {{ {call[0]} }})",
+            text,
+        )
+    (executed,) = execute([Script("change.ps1", {"change.ps1": text})])
+    assert all(problem.startswith("ended by an error") for problem in executed.problems)
+    return executed.effects
+
+
+def without(effects: Trace, *actions: str) -> Trace:
+    return tuple(effect for effect in effects if effect.action not in (*actions, *CHECKPOINTS))
+
+
+def values_at_starts(effects: Trace) -> list[dict[str | None, object]]:
+    starts = (at for at, effect in enumerate(effects) if effect.action == "online")
+    return [{effect.name: effect.data for effect in effects[:at] if effect.action == "set"} for at in starts]
+
+
+def ends_online(effects: Trace) -> bool:
+    actions = [effect.action for effect in effects]
+    return actions.count("offline") == actions.count("online")
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize("words", sizes.thinned(SCRIPTS, quick=4, ci=4))
+def test_the_change_and_its_rollback_are_corrected(words: str) -> None:
+    require_pwsh()
+    text = build(words)
+    fix = find_correction(text, lambda new: failsim.runbook("change.ps1", cluster(), text=new))
+    assert (fix.refusal, fix.verdict.passed) == ("", True), fix.text
+
+    for word in ("", "stop", "edit", "edit-mode", "copy", "start"):
+        failing = re.escape(STATEMENTS.get(word, ""))
+        before, after = run(text, failing), run(fix.text, failing)
+        assert not lost(after), word
+        assert without(after, "set", "offline") == without(before, "set", "offline"), word
+        assert values_at_starts(after) == values_at_starts(before), word
+        assert ends_online(after) >= ends_online(before), word
+
+    # The added commands can fail too, once or every time. The resource must still be started.
+    for verb, times in (("Remove", 1), ("Remove", 9), ("Add", 1), ("Add", 9)):
+        assert ends_online(run(fix.text, rf'{verb}-ClusterCheckpoint [^|]*"', times=times)), verb
