@@ -66,6 +66,7 @@ def fix(file, text, description=CLUSTER, **options):
         ("a.ps1", f"(Get-ClusterNode)[1] | % {{ icm $_.Name {{ {PORT} }} }}", {}, "change the lookup"),
         ("a.cmd", f"set N=%1\nreg add \\\\%N%\\{KEY} /v Port /d 1 /f", {"arguments": ["BIRCH"]}, "role as %N%"),
         ("a.ps1", f"$n = (Get-ClusterNode)[1].Name\nicm $n {{ {PORT} }}", {}, "change the lookup that sets $n"),
+        ("a.ps1", f"foreach ($n in (Get-ClusterNode).Name) {{\n  icm $n {{ {SET} x }}\n  break\n}}", {}, "skips the"),
         ("a.ps1", f"param($N)\nicm $N {{\n{PORT}\n{RESTART}\n}}", {"arguments": ["BIRCH"]}, "owns the role as -N"),
         ("a.ps1", f"param($N)\nicm $N {{\n{SET} x\n{RESTART}\n}}", {"arguments": ["BIRCH"]}, "its name as -N"),
         ("a.ps1", f"Copy-Item a.lic C:\\a.lic\n{PORT}", {"on": "BIRCH"}, OWNER),

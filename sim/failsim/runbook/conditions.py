@@ -51,6 +51,11 @@ def list_questions(cases: Sequence[CheckedCase]) -> tuple[Question, ...]:
     return tuple(by_place.values())
 
 
+def _format_ordinal(number: int) -> str:
+    suffixes = {} if number // 10 % 10 == 1 else {1: "st", 2: "nd", 3: "rd"}
+    return f"{number}{suffixes.get(number % 10, 'th')}"
+
+
 def list_script_facts(case: CheckedCase) -> list[Fact]:
     """The answers to a case's questions, in the order in which they were asked. A success is no condition."""
     facts = []
@@ -64,7 +69,7 @@ def list_script_facts(case: CheckedCase) -> list[Fact]:
 
         text, noticed = question.describe(answer), ""
         if times_asked[place] > 1:
-            text += f" (evaluation {times_asked[place]})"
+            text += f" the {_format_ordinal(times_asked[place])} time"
         elif question.kind is QuestionKind.POLL and answer == TRUE:
             noticed = question.text
         if answer != SUCCEEDS or PROBE.search(question.text):

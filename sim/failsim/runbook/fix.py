@@ -154,17 +154,21 @@ def search_fix(text: str, original: Decision, build: ScenarioBuilder, trials: in
         return Correction(text, original.verdict)
 
     search = _Search(text, original, build, trials)
-    best, result = search.original, original
+    best = search.original
+    solved: tuple[_Version, Decision] | None = None  # the latest version that lost nothing in its cases
     try:
         while best.lost and (better := search.improve(best)) is not None:
-            # The corrected text may ask questions and touch checkpoints that the original did not.
-            best, result = better, decide(search.searches[better.run.text])
-            # A rollback often has nothing to lose until the change that it undoes is kept.
-            if not best.lost and (result.certain or result.disputed):
-                best = replace(best, runs=search.select_cases(best.run.text, result))
+            best = better
+            if not best.lost:
+                # The corrected text has its own cases: a rollback has nothing to lose until the change is kept.
+                result = decide(search.searches[best.run.text])
+                solved = best, result
+                if result.certain or result.disputed:
+                    best = replace(best, runs=search.select_cases(best.run.text, result))
     except _OutOfTrialsError:
         return None
 
+    best, result = solved or (best, decide(search.searches[best.run.text]) if best.summary else original)
     refusal, manual = search.explain_rest(best)
     if best.summary and not refusal and (result.certain or result.disputed):
         rollback, why = result.uncertainty.rollback, result.verdict.reasons[0]
