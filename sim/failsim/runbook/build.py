@@ -1,17 +1,23 @@
 """Builds the scenario of a procedure: the text on a cluster, then a failover, in all cases."""
 
+from collections.abc import Callable
+from contextlib import suppress
+from functools import partial
+
 from msgspec.structs import replace
 
+from failsim.explore.runs.rerun import run_scenario
+from failsim.history.account import REJECTED, STOPPED
 from failsim.runbook.failover import find_failing_node
 from failsim.runbook.hosts import resolve_host
-from failsim.runbook.loading.line_by_line import parse_pace
-from failsim.runbook.loading.load import load_procedure, with_suppressions
+from failsim.runbook.loading.line_by_line import Runbook, parse_pace
+from failsim.runbook.loading.load import ScriptProcedure, load_procedure, with_suppressions
 from failsim.scenario.cases import with_all_cases
 from failsim.scenario.model import Scenario
 from failsim.scenario.times import to_microseconds
 from failsim.scripts.protocol import InputError, Inputs
 from failsim.syntax.procedure_file import read_procedure_file
-from failsim.syntax.yaml_document import quoted
+from failsim.syntax.yaml_document import ScenarioError, quoted
 
 
 def build_procedure_scenario(
@@ -39,7 +45,41 @@ def build_procedure_scenario(
     except ValueError as error:
         raise InputError("pace", f"{quoted(pace)}: {error}") from None
 
-    procedure = load_procedure(saved.text, file, cluster, on=node, pace=between, inputs=inputs, each_node=each_node)
+    load = partial(load_procedure, saved.text, file, cluster, on=node, pace=between, inputs=inputs, each_node=each_node)
+    procedure = _load_steps_or_script(load)
     failing = failing or find_failing_node(with_all_cases(procedure.scenario()))
     scenario = with_all_cases(with_suppressions(procedure.scenario(failing=failing), saved.text, file))
     return replace(scenario, remarks=(*saved.remarks, *scenario.remarks)) if saved.remarks else scenario
+
+
+def _load_steps_or_script(load: Callable[..., Runbook | ScriptProcedure]) -> Runbook | ScriptProcedure:
+    """Load a procedure. Pasted commands mean the same as a script; `do:` steps are only faster to explore.
+
+    Steps have no error handling and know fewer commands, so the interpreter takes over if one fails or does not load.
+    If it cannot analyze the text either, as with a typing error or a mix of shells, the steps or their error remain.
+    """
+    try:
+        procedure = load()
+    except ScenarioError:
+        if script := _load_analyzable_script(load):
+            return script
+        raise
+    if isinstance(procedure, Runbook):
+        verdict = run_scenario(procedure.scenario()).verdict()
+        if verdict.monitor.refused or verdict.unresolved:
+            return _load_analyzable_script(load) or procedure
+    return procedure
+
+
+def _load_analyzable_script(load: Callable[..., Runbook | ScriptProcedure]) -> Runbook | ScriptProcedure | None:
+    """Load the text as a script; None if it runs no command, or has a line that is not analyzed or not reached.
+
+    For example, `exit` ends a script, but a person opens another window and types the remaining lines.
+    """
+    with suppress(ScenarioError):
+        script = load(interpret=True)
+        verdict = run_scenario(with_all_cases(script.scenario())).verdict()
+        codes = {entry.code for entry in (*verdict.unresolved, *verdict.not_reached) if entry.location.line}
+        if verdict.monitor.commands and codes <= {REJECTED, STOPPED}:
+            return script
+    return None

@@ -17,6 +17,11 @@ from failsim.syntax.quoting import TargetShell
 # `cluster res` or `cluster.exe group`. The lookbehind excludes `Get-Cluster node`.
 _CLUSTER_EXE = re.compile(r"(?<![\w-])cluster(?:\.exe)?\s+(?:res|group|node)", re.IGNORECASE)
 _CMDLETS = re.compile(r"\b[A-Z][a-z]+-Cluster[A-Z]\w+")
+# A comment, or a message up to the next command
+_REMARK = re.compile(
+    r"""<#(?s:.*?)#>|(?<![^\s@;&({])(?:(?:#|::|rem\b).*|(?:echo|throw|Write-\w+)\b(?:".*?"|'.*?'|[^;&|}\n])*)""",
+    re.IGNORECASE,
+)
 # The start of PowerShell code: `& reg add`, `(Get-Item x)` or `Set-ItemProperty x`.
 _POWERSHELL = re.compile(r"\s*(?:[&(]|[a-z]+-[a-z]+\s)", re.IGNORECASE)
 # One argument, with any spaces in its quotes: `/moveto:"N 1"`.
@@ -47,9 +52,10 @@ class CommandWriter(Frozen):
     @staticmethod
     def of(text: str, profile: str, *, batch: bool = False, powershell: bool = False) -> CommandWriter:
         """Return the syntax that a procedure already uses, or else that of the cluster's profile."""
-        if _CLUSTER_EXE.search(text):
+        code = _REMARK.sub("", text)
+        if _CLUSTER_EXE.search(code):
             profile = "nt4"
-        elif _CMDLETS.search(text):
+        elif _CMDLETS.search(code):
             profile = "wsfc"
         return CommandWriter(profile, batch, powershell, find_batch_expansions(text) if batch else ())
 

@@ -15,13 +15,20 @@ from failsim.cluster.profile import Span
 from failsim.commands import certutil_exe
 from failsim.commands.arguments import find_name
 from failsim.commands.cluster_names import collect_cluster_names
-from failsim.commands.transcript import decode_transcript
+from failsim.commands.transcript import decode_transcript, strip_prompts
 from failsim.registry import KeyTree
 from failsim.runbook.loading.line_by_line import NO_INPUTS, Runbook
 from failsim.runbook.loading.scenario_builder import StepWithKeys, build_scenario, written_span
 from failsim.scenario.loading.source import RunbookSource
 from failsim.scenario.model import Do, Scenario, Script, Step
-from failsim.scripts.detect import DetectedProcedure, ProcedureForm, detect, shell_for_line, typed_lines_to_script
+from failsim.scripts.detect import (
+    DetectedProcedure,
+    ProcedureForm,
+    detect,
+    is_transcript,
+    shell_for_line,
+    typed_lines_to_script,
+)
 from failsim.scripts.environment import ScriptEnvironment
 from failsim.scripts.input_validation import check_inputs_for_shell, inputs_to_step_keys
 from failsim.scripts.launch import start_script
@@ -45,6 +52,8 @@ _RUN_ON = re.compile(
     re.IGNORECASE | re.MULTILINE,
 )
 
+_COMMENT_START = re.compile(r"(?im)^[ \t]*(?:@?rem\b|::|#(?!>)) ?")
+
 # `failsim: writes`, `failsim: begin`, or an edit by certutil
 _NEEDS_SHELL = re.compile(rf"failsim\s*:\s*(?:writes|begin)\b|\s{certutil_exe.EDIT.pattern}\s", re.IGNORECASE)
 
@@ -65,8 +74,12 @@ def load_procedure(
     pace: Span | None,
     inputs: Inputs = NO_INPUTS,
     each_node: bool = False,
+    interpret: bool = False,
 ) -> Runbook | ScriptProcedure:
-    """Load a procedure. Raises ScenarioError, or InputError for inputs that this kind of text cannot take."""
+    """Load a procedure. `interpret`: a list of commands is loaded as a script too.
+
+    Raises ScenarioError, or InputError for inputs that this kind of text cannot take.
+    """
     text, first_node = decode_transcript(data, file, cluster.code_page), cluster.cluster.nodes[0]
     if not text.strip():
         raise ScenarioError(
@@ -92,8 +105,8 @@ def load_procedure(
     typed_pace = DEFAULT_DELAY if pace is None else pace
     # Only a script can run elsewhere or repeatedly, or have writes that depend on its declarations or on the CA.
     needs_shell = each_node or on not in (None, *cluster.cluster.nodes) or inputs.writes or _NEEDS_SHELL.search(text)
-    if detected.form is ProcedureForm.COMMANDS and needs_shell:
-        detected = _detect_script(text, file, environment)
+    if detected.form is ProcedureForm.COMMANDS and (interpret or needs_shell):
+        detected = _detect_script(text, file, environment) if needs_shell else _to_script(text)
     if detected.form is ProcedureForm.COMMANDS:
         check_inputs_for_shell(inputs, None, environment)
         try:
@@ -110,12 +123,19 @@ def load_procedure(
 
 
 def _detect_script(text: str, file: str, environment: ScriptEnvironment) -> DetectedProcedure:
-    """Return a list of commands as a script."""
+    """Return a list of commands as a script, or as a ticket if it has instructions."""
     detected = detect(text, file, environment, line_by_line=False)
-    if detected.form is not ProcedureForm.COMMANDS:
-        return detected
-    is_powershell = "powershell" in map(shell_for_line, text.splitlines())
-    return detected._replace(form=ProcedureForm.POWERSHELL if is_powershell else ProcedureForm.CMD)
+    return _to_script(text) if detected.form is ProcedureForm.COMMANDS else detected
+
+
+def _to_script(text: str) -> DetectedProcedure:
+    """Return a list of commands as a script, without prompts and output, and with comments in its shell's syntax."""
+    if is_transcript(text):
+        text = strip_prompts(text)
+    batch = _COMMENT_START.sub("rem ", text)
+    if "powershell" in map(shell_for_line, batch.splitlines()):
+        return DetectedProcedure(ProcedureForm.POWERSHELL, _COMMENT_START.sub("# ", text))
+    return DetectedProcedure(ProcedureForm.CMD, batch)
 
 
 def _has_namesakes(scenario: Scenario) -> bool:

@@ -1,0 +1,50 @@
+"""An idle line or an ordinary comment changes no verdict or advice, and pasted commands mean the same as a script."""
+
+from __future__ import annotations
+
+import pytest
+
+import failsim
+from failsim.judge.fixes.suggested_cluster_commands import CommandWriter
+from tests import sizes
+from tests.differential.idle_lines import KEY, KINDS, PATH, cluster, list_violations
+
+EDIT = f"reg add {KEY} /v Mode /d live /f"
+REMOVE = f"Remove-ItemProperty {PATH} -Name Absent"
+QUIET_REMOVE = f"{REMOVE} -ErrorAction SilentlyContinue"
+RESTART = f'net stop "Billing Service"\n{EDIT}\nnet start "Billing Service"'
+OFFLINE_EDIT = f"Stop-ClusterGroup 'Billing Role'\nreg delete {KEY} /v Legacy /f\nStart-ClusterGroup 'Billing Role'"
+PASTED = {
+    "an ignored error": (f"{QUIET_REMOVE}\n{EDIT}", True),
+    "an error": (f"{REMOVE}\n{EDIT}", False),
+    "a service that the cluster restarts": (RESTART, True),
+    "a service outside the cluster": (f"{EDIT}\nStop-Service W32Time", True),
+    "a PowerShell comment among programs": (f"# CHG-4711\n{RESTART}", True),
+    "a batch comment among cmdlets": (f"rem CHG-4711\n{QUIET_REMOVE}\n{EDIT}", True),
+    "a transcript": (f"PS C:\\> {QUIET_REMOVE}\nPS C:\\> {EDIT}\nThe operation completed successfully.", True),
+    "a remote prompt": (f"PS C:\\> {QUIET_REMOVE}\n[NODE2]: PS C:\\> {EDIT}", False),
+    "a session": (f"{QUIET_REMOVE}\nEnter-PSSession NODE2\n{EDIT}", False),
+    "a session without its prompt": (f"PS C:\\> {QUIET_REMOVE}\nPS C:\\> Enter-PSSession NODE2\n{EDIT}", False),
+    "a loss after exit": (f"{QUIET_REMOVE}\n{EDIT}\nexit\n{OFFLINE_EDIT}", False),
+}
+
+
+@pytest.mark.parametrize("kind", sizes.late(KINDS))
+def test_an_idle_line_changes_no_verdict_or_advice(kind: str) -> None:
+    assert not "\n".join(violation for seed in range(sizes.IDLE_LINES) for violation in list_violations(kind, seed))
+
+
+@pytest.mark.parametrize(("text", "passed"), PASTED.values(), ids=PASTED)
+def test_pasted_commands_are_judged_like_a_script(text: str, passed: bool) -> None:
+    assert failsim.check_procedure("change.txt", cluster(), text=text).passed is passed
+
+
+def test_a_typing_error_is_still_reported_with_its_location() -> None:
+    with pytest.raises(failsim.ScenarioError, match=r"change\.txt:2:14: .*did you mean 'Billing Service'"):
+        failsim.check_procedure("change.txt", cluster(), text=f"{EDIT}\nStop-Service 'Biling Service'")
+
+
+@pytest.mark.parametrize("remark", ["# {}\n", "<#\n{}\n#>", "@rem {}\n", ":: {}\n", "echo {} & ", "Write-Host '{}'; "])
+def test_only_commands_decide_which_tool_the_advice_uses(remark: str) -> None:
+    assert CommandWriter.of(remark.format("the cluster resource") + "Stop-ClusterGroup A", "nt4").profile == "wsfc"
+    assert CommandWriter.of(remark.format("Stopping") + "cluster group A /offline", "wsfc").profile == "nt4"
