@@ -25,6 +25,7 @@ PASTED = {
     "a remote prompt": (f"PS C:\\> {QUIET_REMOVE}\n[NODE2]: PS C:\\> {EDIT}", False),
     "a session": (f"{QUIET_REMOVE}\nEnter-PSSession NODE2\n{EDIT}", False),
     "a session without its prompt": (f"PS C:\\> {QUIET_REMOVE}\nPS C:\\> Enter-PSSession NODE2\n{EDIT}", False),
+    "a comment that ends a session": (f"$x = 1\nEnter-PSSession NODE1\n{EDIT}\n# Done", True),
     "a loss after exit": (f"{QUIET_REMOVE}\n{EDIT}\nexit\n{OFFLINE_EDIT}", False),
 }
 

@@ -112,6 +112,7 @@ def strip_prompts(text: str) -> str:
     script: list[str] = []
     open_session: str | None = None  # the node of the `Invoke-Command` block that is open
     key = ""  # the registry key that is the script's current location, if any
+    entered = ""  # the node of a session that no prompt has shown yet
     for line in text.split("\n"):
         prompt = PROMPT.match(line)
         if prompt is None:
@@ -119,12 +120,16 @@ def strip_prompts(text: str) -> str:
                 script.append(" " * continuation.end() + line[continuation.end() :])
             else:
                 is_command = is_command_line(SourceLine(line.strip() or " ", [(0, 1, 1)]))
-                script.append(line if is_command else "")
+                is_continued = bool(script) and script[-1].rstrip().endswith(("^", "`"))
+                if is_command and entered and not open_session:
+                    line, open_session = f"Invoke-Command {entered} {{ {line}", entered
+                script.append(line if is_command or is_continued else "")
             continue
 
         # The prompt shows the node, so the commands that enter and leave a session are not needed.
         typed, node = line[prompt.end() :], prompt["node"]
-        if SESSION.fullmatch(typed.strip()) or (node and typed.strip().lower() in EXIT_COMMANDS):
+        entered = session["nodes"] if (session := SESSION.fullmatch(typed.strip())) else ""
+        if entered or (node and typed.strip().lower() in EXIT_COMMANDS):
             typed = ""
         typed, key = apply_prompt_location(prompt, typed, key)
 
@@ -136,7 +141,13 @@ def strip_prompts(text: str) -> str:
                 typed = "}; " + typed
             open_session = node
         script.append(" " * prompt.end() + typed if typed else "")
-    return "\n".join(script) + (" }" if open_session else "")
+    return _join_lines(script, is_open=bool(open_session))
+
+
+def _join_lines(script: list[str], *, is_open: bool) -> str:
+    """Join the lines, and close the block of an open session where no comment hides the brace."""
+    closing = "\n}" if "#" in script[-1] else " }"
+    return "\n".join(script) + (closing if is_open else "")
 
 
 def apply_prompt_location(prompt: re.Match[str], typed: str, key: str) -> tuple[str, str]:
@@ -158,7 +169,7 @@ def rewrite_sessions(text: str) -> str:
         elif closing and line.strip().lower() in EXIT_COMMANDS:
             line, closing = closing, ""
         script.append(line)
-    return "\n".join(script) + (" }" if closing else "")
+    return _join_lines(script, is_open=bool(closing))
 
 
 def to_batch_syntax(text: str) -> str:

@@ -52,7 +52,7 @@ _RUN_ON = re.compile(
     re.IGNORECASE | re.MULTILINE,
 )
 
-_COMMENT_START = re.compile(r"(?im)^[ \t]*(?:@?rem\b|::|#(?!>)) ?")
+_COMMENT_START = re.compile(r"(?im)^[ \t]*(?:@?rem\b|::|#(?!>)|// ) ?")
 
 # `failsim: writes`, `failsim: begin`, or an edit by certutil
 _NEEDS_SHELL = re.compile(rf"failsim\s*:\s*(?:writes|begin)\b|\s{certutil_exe.EDIT.pattern}\s", re.IGNORECASE)
