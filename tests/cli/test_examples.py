@@ -98,7 +98,7 @@ def test_a_changed_file_is_not_overwritten(capsys: Capture) -> None:
         (("run", "collected"), "found a folder; to audit a collected cluster, use 'failsim audit collected'"),
         (("run", "collected.zip"), "use 'failsim audit collected.zip'"),
         (("run", "app.reg"), "use 'failsim hive show app.reg'"),
-        (("run", str(ROOT / "scenarios")), "to run the scenarios in it, use 'failsim run "),
+        (("blame", str(ROOT / "scenarios")), "to run the scenarios in it, use 'failsim run "),
         (("run", "scenario.txt"), "scenario.txt:2:3: unknown key 'nodez'"),
         (("run", "missing.ps1"), "missing.ps1:1:1: file not found"),
         (("change.ps1",), "unknown command 'change.ps1'; to check a script, use 'failsim runbook change.ps1"),

@@ -18,6 +18,7 @@ def test_a_tab_may_follow_a_colon_a_comma_or_a_value() -> None:
     assert compose(text, "file.yaml").data() == {"a": ["x", "y\tz"], "b": "c"}
 
 
-def test_a_tab_may_not_indent() -> None:
+def test_a_tab_may_indent_unless_spaces_do_too() -> None:
+    assert compose(b"a:\n\tb: c\n", "file.yaml").data() == {"a": {"b": "c"}}
     with pytest.raises(ScenarioError, match=r"file\.yaml:2:1"):
-        compose(b"a:\n\tb: c\n", "file.yaml")
+        compose(b"a:\n\tb: c\n  d: e\n", "file.yaml")
