@@ -439,6 +439,7 @@ def _changed_then(shell: PSState, stage: PipelineStage, command: Command, writes
         )
     elif writes and not isinstance(command.request, SetParameters):
         shell.write([Unknown(f"depends on the output of {stage.does}, which is not simulated")], stage.out)
+        shell.failure_asked = False  # the next command keeps its own case, in which `--fix` compares two scripts
 
 
 # --- whole clusters and roles -------------------------------------------------------------------------------
