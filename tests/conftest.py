@@ -97,6 +97,7 @@ def pytest_collection() -> Generator[None, object, object]:
         return (yield)
     finally:
         gc.freeze()
+        gc.set_threshold(50_000)  # with the default, 700, full collections pause tests for seconds
         gc.enable()
 
 

@@ -28,7 +28,6 @@ def peak(plan: Scenario, *, streamed: bool) -> tuple[int, int]:
         return tracemalloc.get_traced_memory()[1] - before, last
     finally:
         tracemalloc.stop()
-        gc.unfreeze()
 
 
 def _streamed(running: ActiveRun) -> int:
