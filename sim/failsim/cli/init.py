@@ -348,7 +348,8 @@ def _complete_service(starter: Starter) -> Starter:
 def _ask(option: str, question: str, convert: Callable[[str], Answer], default: str | None = None) -> Answer:
     """Ask until the answer is valid. Without a terminal, report the missing option."""
     if not _is_terminal():
-        raise click.UsageError(f"missing option {option}")
+        examples = r"--service Spooler --checkpoint 'SOFTWARE\Contoso', or with --sql-server 2022 --network-name SQL1"
+        raise click.UsageError(f"missing option {option}; a complete example is --nodes NODE1,NODE2 with {examples}")
     answer: Answer = click.prompt(question, default, value_proc=convert, show_default=bool(default), err=True)
     return answer
 

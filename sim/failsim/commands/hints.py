@@ -30,7 +30,10 @@ TYPOGRAPHIC = {
 """Typographic quotes and dashes, mapped to their ASCII equivalents."""
 _STEPS = "to wait, add a step such as 'wait: 30s'"
 _NO_NEED = "remove it, because it has no effect on the simulated cluster"
-_KILL = "to end a resource's process, use a step with 'fault: fail' and 'resource: NAME'"
+_KILL = (
+    "to end a resource's process, use a step with 'fault: fail' and 'resource: NAME'; "
+    "for the Cluster service, use 'fault: stop-service' and 'node: NAME'"
+)
 _ON = "to run a command on another node, add 'on: NODE' to its step"
 _SHELL = "write the command without 'runas'"
 _WHOLE = "use the full path in each command instead"

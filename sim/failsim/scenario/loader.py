@@ -25,7 +25,14 @@ from failsim.scenario.loading.dictionaries import locate_by_key, to_plain
 from failsim.scenario.loading.expectations import add_default_labels, expect
 from failsim.scenario.loading.failure_rates import load_failure_rates, load_operator
 from failsim.scenario.loading.recovery import load_with_recovery
-from failsim.scenario.loading.registries import checkpointed, find_open_keys, healthy, registry, unstated_values
+from failsim.scenario.loading.registries import (
+    checkpointed,
+    find_open_keys,
+    healthy,
+    registry,
+    unstated_values,
+    with_checkpointed_keys,
+)
 from failsim.scenario.loading.sites import load_sites, with_site_nodes
 from failsim.scenario.loading.source import Source, entries, get_mapping_items, get_value
 from failsim.scenario.loading.sql_server import expand_sql_server
@@ -151,6 +158,8 @@ def _load_scenario(source: Source, document: YamlNode, digest: str = "") -> Scen
     installations = [instance.installation for instance in instances]
     registry_item = document.get("registry")
     installed = standard_registry(installations)
+    if registry_item is None:
+        installed = with_checkpointed_keys(source, plan, installed)
     registries = registry(source, plan, registry_item, installed)
     checkpointed(source, plan, cluster_item, registries)
     standard = StandardCheckpoints(source, cluster_item, plan, registries)

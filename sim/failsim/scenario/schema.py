@@ -379,7 +379,7 @@ _FAULT = {
     ),
     "node": {
         "anyOf": [WORD, _list(WORD, minItems=1), _OWNER],
-        "description": "the node that the fault affects, a list of nodes, or {owner_of: ROLE}",
+        "description": "the node that the fault affects (a partition isolates it), a list of nodes, or {owner_of: ROLE}",
     },
     "site": {**WORD, "description": "the site whose nodes the fault affects, instead of 'node'"},
     "resource": {**WORD, "description": "the resource that fails, hangs or is unavailable"},
@@ -398,7 +398,10 @@ _FAULT = {
         "description": "after a crash, an operator fails over the availability groups that have no automatic failover",
     },
     "one_way": {"type": "boolean", "description": "blocks only the traffic from the second side to the first"},
-    "share": {**SHARE, "description": "the percentage of heartbeats that are lost, such as 30%"},
+    "share": {
+        **SHARE,
+        "description": "the percentage of heartbeats that are lost, such as 30% (for 100%, use fault 'partition')",
+    },
 }
 _PLAIN_VALUE: Schema = {"anyOf": [TEXT, {"type": "integer"}]}
 STEP = _object(
@@ -463,6 +466,8 @@ EXPECT = _object(
                     "max_downtime": {**TIME, "description": "the limit on the total length of the role's outages"},
                     "max_failovers": {"type": "integer", "minimum": 0, "description": "moves by command do not count"},
                     "online": {"type": "boolean", "description": "whether the role is up at the end"},
+                    "state": _words((State.ONLINE, State.OFFLINE), "the final state of each resource listed in it"),
+                    "node": {**WORD, "description": "the final owner node of each resource listed in it"},
                 }
             ),
             "the expected availability, by role name",
@@ -667,6 +672,8 @@ def _check_object(item: YamlNode, file: str, described: Schema, where: str) -> I
             required = ()  # the unknown key may stand for a missing one
             nested = _find_nested(key, described)
             hint = f" (valid in '{nested}'){did_you_mean('', known)}" if nested else did_you_mean(key, known)
+            if key == "expect":
+                hint = "; move it to the top level. It is checked at the end, and 'quorum: lost' means at any time"
             yield _error_at(place, file, f"unknown key {quoted(key)} in {where}{hint}")
 
     for key in required:

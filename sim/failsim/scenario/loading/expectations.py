@@ -30,14 +30,16 @@ def expect(source: Source, steps: StepLoader, item: YamlNode | None) -> Expect:
     if item is None:
         return Expect()
     anomalies, events, changes = item.get("anomalies"), item.get("events"), item.get("changes")
+    resources = dict(_load_resources(source, steps, item.get("resources") or NO_SETTINGS))
+    roles = dict(_load_roles(source, steps, item.get("roles") or NO_SETTINGS, resources))
     return Expect(
         writes=dict(_load_writes(source, steps, item.get("writes") or NO_SETTINGS)),
-        resources=dict(_load_resources(source, steps, item.get("resources") or NO_SETTINGS)),
+        resources=resources,
         registry=tuple(_load_registry(source, steps, item.get("registry") or NO_SETTINGS)),
         events=tuple(events.data()) if events else None,
         anomalies=tuple(map(AnomalyKind, anomalies.data())) if anomalies else None,
         changes=Invariant(changes.value) if changes else None,
-        roles=dict(_load_roles(source, steps, item.get("roles") or NO_SETTINGS)),
+        roles=roles,
         quorum=get_value(item, "quorum"),
     )
 
@@ -97,13 +99,23 @@ def _load_resources(source: Source, steps: StepLoader, section: YamlNode) -> Ite
         yield resource, ExpectedResource(state, node)
 
 
-def _load_roles(source: Source, steps: StepLoader, section: YamlNode) -> Iterator[tuple[str, ExpectedRole]]:
+def _load_roles(
+    source: Source, steps: StepLoader, section: YamlNode, resources: dict[str, ExpectedResource]
+) -> Iterator[tuple[str, ExpectedRole]]:
+    """Load each role's limits. Its `state` and `node` are expected of its resources, and are added to `resources`."""
     for role, item in source.known_keys(_expand_all(source, section, steps.groups), steps.groups, "role"):
         limits = item.data()
         if not limits:
             raise source.fail(item, f"nothing is expected of {quoted(role)}; add max_downtime, max_failovers or online")
         if max_downtime := item.get("max_downtime"):
             limits["max_downtime"] = source.time(max_downtime)
+        state, node = limits.pop("state", None), limits.pop("node", None)
+        if state or node:
+            members = [name for name, resource in steps.plan.resources.items() if resource.group == role]
+            if not members or resources.keys() & members:
+                raise source.fail(item, f"write the state and node of {quoted(role)} only under 'resources'")
+            node = source.known_or_none(item.get("node"), steps.plan.nodes, "node")
+            resources |= dict.fromkeys(members, ExpectedResource(state, node))
         yield role, ExpectedRole(**limits)
 
 

@@ -1,5 +1,6 @@
 """Loads a fault and its parameters from a step or a `may:` entry. Raises ScenarioError."""
 
+from copy import copy
 from math import gcd
 
 from msgspec.structs import replace
@@ -28,10 +29,17 @@ PARAMETERS = ("site", *dict.fromkeys(name for names in ALLOWS.values() for name 
 LASTING = tuple(kind for kind, names in ALLOWS.items() if "for" in names)
 """The faults that may have `for:`."""
 
+_NODE_HINTS = {
+    FaultKind.FAIL: "remove it, or use 'fault: stop-service' without 'resource' to end a node's Cluster service",
+    FaultKind.NETWORK_LOSS: "remove it, or use 'fault: partition' to isolate a node",
+}
+
 
 def fault(source: Source, plan: ClusterPlan, resources: tuple[str, ...], sites: Sites, item: YamlNode) -> Fault:
     """Load a fault. Reject missing parameters and those that do not apply to it."""
     kind, name = load_kind(source, plan, item), item.value["fault"].value
+    if kind is FaultKind.PARTITION and "node" in item.value and "between" not in item.value:
+        item = _isolate_nodes(source, plan, item)
     _check_parameters(source, kind, item)
 
     between = load_sides(source, plan.nodes, sites, item.value["between"]) if kind is FaultKind.PARTITION else ()
@@ -75,9 +83,28 @@ def load_kind(source: Source, plan: ClusterPlan, item: YamlNode) -> FaultKind:
     return WITNESS_FAULTS[name][plan.quorum.model.is_share] if name in WITNESS_FAULTS else FaultKind(name)
 
 
+def _isolate_nodes(source: Source, plan: ClusterPlan, item: YamlNode) -> YamlNode:
+    """Rewrite a partition's `node` as `between`: each listed node is alone, and the others stay together."""
+    item = copy(item)
+    item.value = dict(item.value)
+    node = item.value.pop("node")
+    if isinstance(node.value, dict) or "one_way" in item.value:
+        raise source.fail(node, "this partition needs its sides by name; write 'between: [[NODE1], [NODE2]]'")
+    sides = as_item_list(node)
+    isolated = [source.known(side, plan.nodes, "node") for side in sides]
+    if others := [YamlNode(name, node.line, node.column) for name in plan.nodes if name not in isolated]:
+        if len(sides) > 1:
+            raise source.fail(node, "it is unclear whether these nodes reach each other; list all sides in 'between'")
+        sides.append(YamlNode(others, node.line, node.column))
+    item.value["between"] = YamlNode(sides, node.line, node.column)
+    return item
+
+
 def _check_parameters(source: Source, kind: FaultKind, item: YamlNode) -> None:
     """A fault that needs `node` accepts `site` instead."""
     stated = item.value["fault"].value
+    if "node" in item.value and kind in _NODE_HINTS:
+        raise source.fail(item.keys["node"], f"'node' cannot be used with fault '{stated}'; {_NODE_HINTS[kind]}")
     for name in NEEDS[kind]:
         if name not in item.value and not (name == "node" and "site" in item.value):
             meaning = STEP["properties"][name].get("description", "a time, such as 5s")

@@ -213,6 +213,16 @@ def _with_section(source: Source, item: YamlNode, tree: KeyTree, checkpointed: l
     return tree
 
 
+def with_checkpointed_keys(source: Source, plan: ClusterPlan, tree: KeyTree) -> KeyTree:
+    """Add each missing checkpointed key as an empty one, for a file that does not describe the registry."""
+    for resource in plan.resources.values():
+        for key in resource.checkpoints:
+            if tree.at(physical(key)) is None:
+                tree = tree.with_key(physical(key))
+                source.remark([f"Assumed: HKLM\\{key} is empty on every node. List its values under 'registry: all:'."])
+    return tree
+
+
 def checkpointed(source: Source, plan: ClusterPlan, cluster: YamlNode, registry: dict[str, KeyTree]) -> None:
     """Check that each checkpointed key exists on the resource's initial owner."""
     for resource in plan.resources.values():
@@ -221,7 +231,8 @@ def checkpointed(source: Source, plan: ClusterPlan, cluster: YamlNode, registry:
             if registry[owner].at(physical(key)) is None:
                 item = get_resources_item(cluster, resource.group).value[resource.name]
                 problem = (
-                    f"checkpoint '{key}': {owner} has no such key; check the spelling, or add it under 'registry: all:'"
+                    f"checkpoint '{key}': {owner} has no such key; check the spelling, "
+                    f"or add it at the top level: registry: {{all: {{'HKLM\\{key}': {{}}}}}}"
                 )
                 raise source.fail(item.value["checkpoints"].value[number], problem)
 
