@@ -35,6 +35,46 @@ def test_waits_add_up_and_a_final_wait_extends_the_run():
     assert result.history[-1].at / 1e6 == 8 + 3 * 3600 + 60
 
 
+@pytest.mark.parametrize("fault", ["partition, node: N1", "network-down, on: n1", "partition, nodes: [N1, N2]"])
+def test_a_partition_isolates_its_nodes(fault):
+    assert load(f"steps: [{{fault: {fault}}}]").steps[0].act.between == (("N1",), ("N2",))
+
+
+@pytest.mark.parametrize(
+    ("expected", "failures"),
+    [
+        ("nodes: {N1: down, n2: Up}, roles: {Orders: {state: online, owner: N2}}", []),
+        ("nodes: {all: Up}", ["nodes: N1: expected Up, found Down"]),
+        ("roles: {Orders: {node: N1}}", ["resources: Pay: expected on N1, found on N2"]),
+        ("roles: {Orders: {state: Offline}}", ["resources: Pay: expected Offline, found Online"]),
+    ],
+)
+def test_final_states_of_nodes_and_roles(expected, failures):
+    result = failsim.run(load(f"steps: [{{fault: crash, node: N1}}]\nexpect: {{{expected}}}"))
+    assert list(map(str, result.failed)) == failures
+
+
+@pytest.mark.parametrize(
+    ("step", "hint"),
+    [
+        ("do: Stop-Process -Name clussvc", "stop-service"),
+        ("fault: fail, resource: ClusSvc, node: N1", "stop-service"),
+        ("fault: network-loss, node: N1", "partition"),
+        ("fault: network-loss, share: 100%", "partition"),
+        ("fault: partition, node: {owner_of: Orders}", "between"),
+        ("expect: {quorum: lost}", "top level"),
+    ],
+)
+def test_an_error_leads_to_the_step_that_works(step, hint):
+    with pytest.raises(ScenarioError, match=hint):
+        load(f"steps: [{{{step}}}]")
+
+
+def test_checkpointed_keys_are_assumed_without_a_registry():
+    scenario = loads(r"cluster: {nodes: [N1], groups: {G: {resources: {R: {checkpoints: ['SOFTWARE\R']}}}}}")
+    assert scenario.remarks == (r"Assumed: HKLM\SOFTWARE\R exists, and is empty unless 'registry:' lists values.",)
+
+
 def test_a_wait_that_is_cut_short_is_unfinished():
     assert failsim.run(load("steps: [{wait: 1h}]\nuntil: 1min")).history[-1].unfinished == ("step 1 (wait)",)
 

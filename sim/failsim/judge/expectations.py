@@ -31,6 +31,7 @@ class Subject(StrEnum):
     ANOMALIES = "anomalies"
     ROLES = "roles"
     QUORUM = "quorum"
+    NODES = "nodes"
 
 
 class FailureLine(str):
@@ -88,6 +89,7 @@ def failures(monitor: Monitor, judged: Judge, found: tuple[Anomaly, ...]) -> tup
         *_check_changes(monitor, judged),
         *_check_commands(monitor, judged),
         *_check_resources(monitor),
+        *_check_nodes(monitor),
         *_check_registry(monitor),
         *_check_events(monitor),
         *_check_anomalies(monitor, found),
@@ -226,6 +228,13 @@ def _check_resources(monitor: Monitor) -> Iterator[Failure]:
             yield _mismatch(Subject.RESOURCES, name, f"expected {expected.state}", state)
         if expected.node is not None and node != expected.node:
             yield _mismatch(Subject.RESOURCES, name, f"expected on {expected.node}", f"on {node}")
+
+
+def _check_nodes(monitor: Monitor) -> Iterator[Failure]:
+    for node, expected in monitor.begin.expect.nodes.items():
+        state = "frozen" if node in monitor.frozen else monitor.members.get(node)
+        if state != expected:
+            yield _mismatch(Subject.NODES, node, f"expected {expected}", state)
 
 
 def _check_registry(monitor: Monitor) -> Iterator[Failure]:

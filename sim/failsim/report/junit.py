@@ -76,6 +76,7 @@ def _cases(verdict: Verdict) -> dict[str, list[str]]:
     names += [f"{Subject.RESOURCES}: {name}" for name in expect.resources]
     names += [f"{Subject.REGISTRY}: {each.node}" for each in expect.registry]
     names += [f"{Subject.ROLES}: {name}" for name in expect.roles]
+    names += [f"{Subject.NODES}: {name}" for name in expect.nodes]
     names += [str(Subject.QUORUM)] if expect.quorum is not None else []
     names += [str(Subject.EVENTS)] if expect.events is not None else []
     names += [str(Subject.ANOMALIES)] if expect.anomalies is not None else []

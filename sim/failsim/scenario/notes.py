@@ -219,7 +219,8 @@ def list_notes(origin: Origin, plan: ClusterPlan) -> Iterator[ScenarioNote]:
     if stated & _SILENT_FAULTS and plan.since("2019") and "heartbeats_missed" not in plan.timing.stated:
         text = (
             f"Assumed: a node is removed after {plan.timing.counts['heartbeats_missed']} missed heartbeats. Clusters "
-            "differ: set 'heartbeats_missed' under 'timing:' to the value of (Get-Cluster).SameSubnetThreshold."
+            "differ: set 'heartbeats_missed' under 'timing:' to the value of (Get-Cluster).SameSubnetThreshold. "
+            "A step that sets this property overrides it."
         )
         if plan.fault_domains:
             text += " Between sites, 'CrossSiteThreshold' under 'properties:' applies instead."

@@ -379,7 +379,7 @@ _FAULT = {
     ),
     "node": {
         "anyOf": [WORD, _list(WORD, minItems=1), _OWNER],
-        "description": "the node that the fault affects (a partition isolates it), a list of nodes, or {owner_of: ROLE}",
+        "description": "the node that the fault affects or isolates, a list of nodes, or {owner_of: ROLE}",
     },
     "site": {**WORD, "description": "the site whose nodes the fault affects, instead of 'node'"},
     "resource": {**WORD, "description": "the resource that fails, hangs or is unavailable"},
@@ -472,6 +472,7 @@ EXPECT = _object(
             ),
             "the expected availability, by role name",
         ),
+        "nodes": _map(_words(["Up", "Down", "Paused"]), "the final state of the Cluster service, by node name"),
         "quorum": _words(["kept", "lost"], "whether the cluster keeps quorum for the whole run"),
     },
     what="the expected results; the scenario fails if one is not met",

@@ -16,6 +16,8 @@ from msgspec.structs import replace
 from failsim.cluster import database
 from failsim.cluster.components.health import check_setting
 from failsim.cluster.components.ignored import blocks_cluster_service, is_ignored
+from failsim.cluster.properties import SINCE
+from failsim.commands.arguments import find_name
 from failsim.commands.requests import Command, ImportFile, RegistryRequest, Request, SetParameters, Target
 from failsim.driver.core.databases import UpdatePurpose
 from failsim.driver.core.outcomes import Edit, RegistryOutcome, group_by_call
@@ -105,6 +107,8 @@ def _list_ignored(edits: tuple[Edit, ...]) -> Iterator[tuple[Status, str, str]]:
             yield Status.ASSUMED, f"{edit.name} is not simulated, but can affect a real failover", ""
         elif database.ROOT.covers(edit.key) and (why := check_setting(edit.name, edit.value.plain())):
             yield Status.UNRESOLVED, why, "correct the value"
+        elif edit.key == database.ROOT and (name := find_name(edit.name, SINCE)):
+            yield Status.ASSUMED, f"the running cluster ignores this direct edit; set (Get-Cluster).{name} instead", ""
         elif blocks_cluster_service(edit.key, edit.name, edit.value):
             why = f"this value of {edit.name} can keep the Cluster service from starting, which is not simulated"
             yield Status.UNRESOLVED, why, "leave the value unchanged on cluster nodes, or review the line manually"

@@ -124,7 +124,9 @@ def format_subtitle(verdict: Verdict) -> str:
     policy = "" if begin.policy == "overwrite" else f", policy {begin.policy}"
     settings = f"{format_release(begin)}{policy}{seed}"
     nodes = format_count(len(begin.nodes), "node")
-    return f"{file}{nodes}, {settings}, {format_clock(find_settled_end(verdict.history))} simulated"
+    settled = find_settled_end(verdict.history)
+    idle = f", then idle until {format_clock(verdict.ended_at)}" if settled < verdict.ended_at else ""
+    return f"{file}{nodes}, {settings}, {format_clock(settled)} simulated{idle}"
 
 
 def show_conditions(conditions: Iterable[OwnerCondition], out: Console, *, passed: bool = True) -> None:

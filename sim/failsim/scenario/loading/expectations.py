@@ -32,6 +32,7 @@ def expect(source: Source, steps: StepLoader, item: YamlNode | None) -> Expect:
     anomalies, events, changes = item.get("anomalies"), item.get("events"), item.get("changes")
     resources = dict(_load_resources(source, steps, item.get("resources") or NO_SETTINGS))
     roles = dict(_load_roles(source, steps, item.get("roles") or NO_SETTINGS, resources))
+    nodes = _expand_all(source, item.get("nodes") or NO_SETTINGS, steps.plan.nodes)
     return Expect(
         writes=dict(_load_writes(source, steps, item.get("writes") or NO_SETTINGS)),
         resources=resources,
@@ -41,6 +42,7 @@ def expect(source: Source, steps: StepLoader, item: YamlNode | None) -> Expect:
         changes=Invariant(changes.value) if changes else None,
         roles=roles,
         quorum=get_value(item, "quorum"),
+        nodes={node: state.value for node, state in source.known_keys(nodes, steps.plan.nodes, "node")},
     )
 
 

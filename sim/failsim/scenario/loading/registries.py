@@ -219,7 +219,7 @@ def with_checkpointed_keys(source: Source, plan: ClusterPlan, tree: KeyTree) -> 
         for key in resource.checkpoints:
             if tree.at(physical(key)) is None:
                 tree = tree.with_key(physical(key))
-                source.remark([f"Assumed: HKLM\\{key} is empty on every node. List its values under 'registry: all:'."])
+                source.remark([f"Assumed: HKLM\\{key} exists, and is empty unless 'registry:' lists values."])
     return tree
 
 
