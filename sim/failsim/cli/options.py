@@ -116,7 +116,10 @@ def load_all(name: str, profile: str | None = None, *, only_one: bool = False) -
     """Load every variant of a file, as `load` does for one."""
     with exit_on(ScenarioError):
         variants = load_variants(name, only_one=only_one)
-    for line in dict.fromkeys(line for each in variants for line in each.remarks):
+    context = click.get_current_context(silent=True)
+    printed = context.meta.setdefault("failsim.remarks", set()) if context else set()  # files can share a cluster
+    for line in (line for each in variants for line in each.remarks if line not in printed):
+        printed.add(line)
         print_stderr(line)
     return variants if profile is None else [each.under(Profile(profile)) for each in variants]
 

@@ -99,7 +99,7 @@ def plain(event: AnyEvent, only: Iterable[str] | None = None) -> JsonObject:
 
     # The remaining rules are for single kinds. `_build_event` and `history.schema` must agree with them.
     if type(event) is events.Begin:
-        for name in ("changes", "roles", "quorum"):  # later additions: other histories keep their bytes
+        for name in ("changes", "roles", "quorum", "nodes"):  # later additions: other histories keep their bytes
             if not getattr(event.expect, name):
                 fields.get("expect", {}).pop(name, None)
     if type(event) is events.EventLog:
