@@ -48,6 +48,7 @@ class Inquiry:
     `asked`, `assumed`, `found` and `handled` collect what the driver records and clears after each resumption, so
     `copy` and `key` omit them. `found`: the unlisted values that equal a constant in this case, each as its identity
     and that constant. `handled`: the script has handled the error of its latest command.
+    `handlers`: see `Ledger.handlers`. `has_asked`: there was a question other than a trial.
     `files`: the place for which each supplied file was first read.
     """
 
@@ -62,6 +63,8 @@ class Inquiry:
         "files",
         "found",
         "handled",
+        "handlers",
+        "has_asked",
         "isolation",
     )
 
@@ -70,7 +73,8 @@ class Inquiry:
         self.asked: list[Question] = []
         self.assumed: list[Entry] = []
         self.found: list[tuple[str, str]] = []
-        self.handled = False
+        self.handled = self.has_asked = False
+        self.handlers: frozenset[int] = frozenset()
         self.files: dict[str, str] = {}
 
         # The answers are by kind and identity, and the counts by kind and text. `_identities` counts the new
@@ -85,6 +89,7 @@ class Inquiry:
         other = Inquiry(self.case)
         other._answers, other._occurrences = dict(self._answers), dict(self._occurrences)
         other._identities, other.isolation, other.files = self._identities, self.isolation, dict(self.files)
+        other.has_asked = self.has_asked
         return other
 
     def on_next_node(self) -> Inquiry:
@@ -113,15 +118,18 @@ class Inquiry:
         self.asked += (replace(question, is_isolated=False) for question in self.isolation.questions)
         self.isolation = Isolation(has_acted=self.isolation.has_acted)
 
-    def ask(self, kind: QuestionKind, location: Location, text: str, answers: tuple[str, ...]) -> str | None:
+    def ask(
+        self, kind: QuestionKind, location: Location, text: str, answers: tuple[str, ...], *, is_trial: bool = False
+    ) -> str | None:
         """Return the case's answer to a new question, or None if there is no case or it was asked too often."""
         text = shorten(text)
         occurrence = self._occurrences.get((kind, text), 0) + 1
         if occurrence > MAX_OCCURRENCES:
             return None
         self._occurrences[kind, text] = occurrence
+        self.has_asked |= not is_trial
 
-        question = Question(kind, location, text, occurrence, answers, self._isolating)
+        question = Question(kind, location, text, occurrence, answers, self._isolating, is_trial)
         self.asked.append(question)
         if self._isolating:
             self.isolation = self.isolation._replace(questions=(*self.isolation.questions, question))
@@ -129,10 +137,6 @@ class Inquiry:
             return None
         answer = self.case.get(question.name)
         return answer if answer in answers else answers[0]
-
-    @property
-    def has_asked(self) -> bool:
-        return bool(self._occurrences)
 
     @property
     def has_open_question(self) -> bool:

@@ -125,6 +125,10 @@ class Ledger:
     stopped_by = ""
     """The error that stopped it, in words."""
 
+    handlers: frozenset[int] = frozenset()
+    messages: frozenset[str] = frozenset()
+    """The lines at which a script has caught an error or tested a failed status, and the texts that it has printed."""
+
     has_other_answer = False
     """Whether one of a script's questions has had an answer other than its default."""
 

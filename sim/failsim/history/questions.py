@@ -53,6 +53,7 @@ class Question(Frozen):
     questions of a run with the same kind and text. `answers`: all answers, with the default first.
 
     `is_isolated`: the answer only chooses among writes of values. A run withdraws that by asking again without it.
+    `is_trial`: the command works in the simulator. Its failure counts only if the script reacts (`runbook.failures`).
 
     An `exists` question has no alternatives. It asks for the run to be repeated with an unlisted key or value.
     """
@@ -63,6 +64,7 @@ class Question(Frozen):
     occurrence: int = 1
     answers: tuple[str, ...] = (TRUE,)
     is_isolated: bool = False
+    is_trial: bool = False
 
     @property
     def name(self) -> str:

@@ -18,7 +18,7 @@ from failsim.judge import uncertainty
 from failsim.judge.expectations import Subject
 from failsim.judge.uncertainty import Fact, Summary, Uncertainty
 from failsim.judge.wording import join_with_and
-from failsim.report.runbook.findings import LineFinding, list_warnings
+from failsim.report.runbook.findings import WARNING, LineFinding, list_warnings
 from failsim.runbook.case import PROBE, Action, CheckedCase
 from failsim.scenario.cases import CHECKPOINT
 from failsim.syntax.reason import Reason
@@ -161,6 +161,15 @@ def list_case_warnings(cases: Sequence[CheckedCase]) -> Iterator[LineFinding]:
         if condition := describe_when(warned, finished):
             warning = warning._replace(message=f"{warning.message.removesuffix('.')} if {condition}.")
         yield warning
+
+
+def list_gap_warnings(gaps: Iterable[Question]) -> Iterator[LineFinding]:
+    """Yield a warning for each line whose failure the script reports, but does not make up for."""
+    message = (
+        "If this fails on one node, the script reports it, but the change is incomplete until you repeat it there."
+    )
+    for location in dict.fromkeys(gap.location for gap in gaps):
+        yield LineFinding(location, WARNING, message)
 
 
 def _explain_condition(ways: Sequence[_Way], outcome: str, *, is_change: bool) -> Reason:

@@ -32,7 +32,7 @@ from failsim.report.runbook.findings import merge_findings
 from failsim.report.runbook.pair_summary import PairSummary
 from failsim.report.runbook.runbook_result import RunbookContext
 from failsim.runbook.build import build_procedure_scenario
-from failsim.runbook.conditions import describe_when_interrupted, list_case_warnings
+from failsim.runbook.conditions import describe_when_interrupted, list_case_warnings, list_gap_warnings
 from failsim.runbook.disturbed import DisturbedChecks, list_windows
 from failsim.runbook.hosts import (
     EACH_NODE_FIX,
@@ -281,7 +281,10 @@ class Procedure:
             text=self.text,
             limits=self.limits,
             others={name: result.others for name, result in results.items()},
-            warnings=tuple(list_case_warnings(decision.cases)) if len(decision.cases) > 1 else (),
+            warnings=(
+                *(list_case_warnings(decision.cases) if len(decision.cases) > 1 else ()),
+                *list_gap_warnings(decision.searched.gaps),
+            ),
             is_check_implied=decision.check is not None and not options.every,
             sha256=hashlib.sha256(self.data).hexdigest().upper() if isinstance(self.data, bytes) else "",
         )

@@ -4,7 +4,10 @@ A run reports the questions that it asks. Each other answer to each of them give
 start and may ask new questions. Cases with fewer non-default answers come first. The timings stay inside a case.
 
 Holds:    if the search is complete, every combination of answers that the procedure can tell apart was run once,
-          apart from combinations of isolated answers.
+          apart from combinations of isolated answers and of trials.
+
+Trials (see `failures`) come after the normal cases. A second command fails only if it runs because of the first failure,
+as a retry or a handler does. Once every change has been reached, a failure that the script ignores is not tried again.
 
 An *isolated* answer only chooses among writes of values that nothing else in the script can notice
 (`driver.execution.isolation`). Of many such questions, the search varies each alone, and all at once. That shows each
@@ -33,19 +36,29 @@ from failsim.history.questions import TRUE, Question, QuestionKind
 from failsim.json_types import Frozen
 from failsim.judge.loss_window import LossWindow
 from failsim.judge.uncertainty import Fact
-from failsim.runbook.case import SKIPPED, Action, CheckedCase, find_failing
+from failsim.runbook import failures
+from failsim.runbook.case import CheckedCase, find_failing
 from failsim.runbook.failover import confirm_failing_node
 from failsim.scenario.cases import FAILOVER, get_failing_node, to_holder_answers, with_case
 from failsim.scenario.model import Scenario
+from failsim.syntax import lazy_re as re
 
 MAX_CASES = 600
 """The limit on cases for one assignment of owners."""
+
+MAX_RUNS = 4 * MAX_CASES
+"""The same limit, including the trials that do not count."""
 
 ENOUGH_FOR_FAILURE = 48
 """After this many cases, and all that differ in one answer, a change that each of them loses ends the search."""
 
 MIN_ISOLATED = 5
 """With fewer isolated questions, every combination is cheap enough."""
+
+_BRANCHES = re.compile(
+    r"(?i)\b(?:if|try|trap|switch|while|until|for|foreach|where|goto|call)\b|[|?]|&&|\.(?:ps.?1|cmd|bat)\b"
+)
+"""A script without any of these has no way to react to a failure, so it needs no trials."""
 
 Answers = Mapping[str, str]
 
@@ -70,26 +83,29 @@ def watch_cases(progress: Callable[[int, int], None]) -> Iterator[None]:
 
 
 class Searched(NamedTuple):
-    """The cases of one assignment of `owners`. `left`: why the search is incomplete; empty if it is complete."""
+    """The cases of one assignment of `owners`. `left`: why the search is incomplete; empty if it is complete.
+
+    `tried`: every case that ran, counted or not. `gaps`: the writes whose reported failure is only a warning.
+    """
 
     search: CaseSearch
     owners: Answers
     cases: Sequence[CheckedCase]
     left: str = ""
     tried: Sequence[CheckedCase] = ()
-    """Every case that ran, including those that do not count."""
+    gaps: Sequence[Question] = ()
 
 
 class _Pending(NamedTuple):
     """A case to run. `settled`: the questions whose other answers belong to other cases.
 
-    `holders`: None until the checkpoints have been varied. `started`: the case in which a resource starts instead.
+    `holders`: None until the checkpoints have been varied. `trial`: the latest change or start that is made to fail.
     """
 
     answers: Answers
     settled: frozenset[str] = frozenset()
     holders: tuple[Fact, ...] | None = None
-    started: CheckedCase | None = None
+    trial: Question | None = None
 
 
 class RunSettings(Frozen, kw_only=True):
@@ -106,6 +122,7 @@ class CaseSearch:
 
     def __init__(self, scenario: Scenario, settings: RunSettings) -> None:
         self.scenario, self.settings = scenario, settings
+        self._has_branches = any(_BRANCHES.search(script.text) for script in scenario.scripts)
         self._existing: dict[str, str] = {}
         self._built: dict[frozenset[tuple[str, str]], Scenario] = {}
 
@@ -134,15 +151,15 @@ class CaseSearch:
     def search(self, owners: Answers | None = None, check: CheckCase | None = None) -> Searched:
         """Run every case with these owners, or check all timings of each."""
         owners = owners or {}
-        evaluated: dict[frozenset[tuple[str, str]], CheckedCase] = {}
+        evaluated: dict[object, CheckedCase] = {}
 
-        def evaluate(answers: Answers) -> CheckedCase:
-            key = frozenset(answers.items())
+        def evaluate(answers: Answers, in_full: bool) -> CheckedCase:
+            key = frozenset(answers.items()), check if in_full else None
             if key not in evaluated:
-                evaluated[key] = self._evaluate(answers, check)
+                evaluated[key] = self._evaluate(answers, key[1])
             return evaluated[key]
 
-        isolated = _list_isolated(evaluate(owners))
+        isolated = _list_isolated(evaluate(owners, True))
         if len(isolated) >= MIN_ISOLATED and self._is_plain():
             reduced = self._search(owners, evaluate, isolated)
             if all(_is_independent(case, isolated) for case in reduced.cases):
@@ -154,30 +171,34 @@ class CaseSearch:
         is_alone = len(self.scenario.steps) == 2 and get_failing_node(self.scenario) is not None
         return is_alone and self.scenario.expect.changes is not None and self.settings.policy is None
 
-    def _search(self, owners: Answers, evaluate: Callable[[Answers], CheckedCase], isolated: Answers) -> Searched:
+    def _search(self, owners: Answers, evaluate: Callable[[Answers, bool], CheckedCase], isolated: Answers) -> Searched:
         """`isolated`: the other answer to each question that is not combined with the rest of them."""
-        queue = deque([_Pending(owners)])
-        done: list[tuple[_Pending, CheckedCase]] = []
+        normal, trials = deque([_Pending(owners)]), deque[_Pending]()
+        tally = failures.Tally(evaluate)
         left = ""  # why the search ends early
-        while queue and not left:
-            pending = queue.popleft()
-            case = evaluate(pending.answers)
-            done.append((pending, case))
-            queue += self._branch(pending, case, isolated)
-            _PROGRESS.get()(len(done), len(queue))
+        while (normal or trials) and not left:
+            pending = (normal or trials).popleft()
+            if tally.is_needless(pending.trial):
+                continue
+            case = tally.add(pending.answers, pending.trial)
+            for other in self._branch(pending, case, isolated):
+                if other.trial is pending.trial or tally.may_also_fail(case, other.trial):
+                    (trials if other.trial else normal).append(other)
+            queue = normal or trials
+            _PROGRESS.get()(len(tally.tried), len(normal) + len(trials))
 
             if case.check is not None and case.check.interrupted:
                 left = "the check was interrupted"
-            elif isolated and pending.started is None and not _is_independent(case, isolated):
+            elif isolated and pending.trial is None and not _is_independent(case, isolated):
                 left = "the writes depend on each other"
             elif queue and is_out_of_time():
                 left = "the time limit was reached"
-            elif queue and len(done) >= MAX_CASES:
+            elif queue and (len(tally.counted) >= MAX_CASES or len(tally.tried) >= MAX_RUNS):
                 left = f"failsim checks at most {MAX_CASES} cases"
             # Stop at a failure only after all cases that differ in one answer have run.
-            elif queue and len(queue[0].answers) > len(owners) + 1 and _is_certain_to_fail(done):
+            elif queue and len(queue[0].answers) > len(owners) + 1 and _is_certain_to_fail(tally):
                 left = "a failure was found"
-        return Searched(self, owners, _count(done), left, [case for _, case in done])
+        return Searched(self, owners, tally.counted, left, tally.tried, tally.gaps)
 
     def _evaluate(self, answers: Answers, check: CheckCase | None) -> CheckedCase:
         while True:
@@ -217,9 +238,11 @@ class CaseSearch:
             settled |= {question.name}
             if is_start and not any(map(may_write_registry, case.outcome.not_reached)):
                 continue  # no handler could change the registry
+            if question.is_trial and not self._has_branches:
+                continue
+            trial = question if is_start or question.is_trial else pending.trial
             for answer in question.answers[1:]:
-                started = pending.started or (case if is_start else None)
-                yield _Pending({**pending.answers, question.name: answer}, settled, pending.holders, started)
+                yield _Pending({**pending.answers, question.name: answer}, settled, pending.holders, trial)
 
         # Last, vary which resources hold the checkpoints, unless an earlier case has already chosen that.
         if pending.holders is not None:
@@ -229,7 +252,7 @@ class CaseSearch:
         case.holders = own.facts
         for variant in others:
             yield _Pending(
-                {**pending.answers, **to_holder_answers(variant.holders)}, settled, variant.facts, pending.started
+                {**pending.answers, **to_holder_answers(variant.holders)}, settled, variant.facts, pending.trial
             )
 
 
@@ -253,27 +276,6 @@ def _is_independent(case: CheckedCase, isolated: Answers) -> bool:
     return True
 
 
-def _is_certain_to_fail(done: Sequence[tuple[_Pending, CheckedCase]]) -> bool:
-    is_due = len(done) % ENOUGH_FOR_FAILURE == 0  # comparing all cases after each one would take quadratic time
-    return is_due and any(find_failing(_count(done)).values())
-
-
-def _count(done: Sequence[tuple[_Pending, CheckedCase]]) -> list[CheckedCase]:
-    """Return the cases that count. One in which a resource fails to start counts only if a handler then writes."""
-    usual = {action for pending, case in done if pending.started is None for action in case.actions}
-    return [case for pending, case in done if pending.started is None or _has_handler(case, pending.started, usual)]
-
-
-def _has_handler(case: CheckedCase, started: CheckedCase, usual: set[Action]) -> bool:
-    """Whether the failure causes a write: one that no other case makes, or one that overwrites an earlier change."""
-    earlier: set[object] = set()
-    for action in case.actions:
-        place = action.change and action.change[:2]  # its key and value name
-        if place and action not in started.actions and (action not in usual or place in earlier):
-            return True
-        earlier.add(place)
-
-    unknown = (entry for entry in case.unresolved if entry.code not in SKIPPED and may_write_registry(entry))
-    reached = started.executed | {entry.location for entry in started.unresolved}
-    reached -= {entry.location for entry in started.outcome.not_reached}  # a handler can share its line with the start
-    return any(entry.location not in reached for entry in unknown)
+def _is_certain_to_fail(tally: failures.Tally) -> bool:
+    is_due = len(tally.tried) % ENOUGH_FOR_FAILURE == 0  # comparing all cases after each one would take quadratic time
+    return is_due and any(find_failing(tally.counted).values())

@@ -117,13 +117,16 @@ def ask_length(location: Location, text: str, *, identity: str = "", may_be_empt
     return None if answer is None else _LENGTHS[answer]
 
 
-def ask_failure(location: Location, text: str) -> bool | None:
-    """Return whether the command `text`, whose outcome is unknown, fails in this case; None if that stays unknown."""
+def ask_failure(location: Location, text: str, *, is_trial: bool = False) -> bool | None:
+    """Return whether the command `text` fails in this case; None if that stays unknown.
+
+    `is_trial`: see `Question`. Without an answer, such a command works, as it does in the simulator.
+    """
     if (current := _CURRENT.get()) is None:
         return None
     inquiry = current.inquiry
-    answer = inquiry.ask(QuestionKind.OUTCOME, current.locate(location), text, (SUCCEEDS, FAILS))
-    return None if answer is None else answer == FAILS
+    answer = inquiry.ask(QuestionKind.OUTCOME, current.locate(location), text, (SUCCEEDS, FAILS), is_trial=is_trial)
+    return None if answer is None and not is_trial else answer == FAILS
 
 
 def new_identity() -> str:
@@ -136,6 +139,12 @@ def report_handled() -> None:
     """Report that the script handles the error of its latest simulated command: it catches, tests or silences it."""
     if (current := _CURRENT.get()) is not None:
         current.inquiry.handled = True
+
+
+def report_handler() -> None:
+    """Report that the script enters an error handler, or tests a status that may be a failure."""
+    if (current := _CURRENT.get()) is not None:
+        current.inquiry.handlers |= {current.line()}
 
 
 def report_data(entry: str, constant: str) -> None:

@@ -291,7 +291,7 @@ class World:
         self.recorder.ledger.ask(question)
         if self.case is None:
             return None
-        if self.case.stands_for_all:
+        if self.case.stands_for_all and not question.is_trial:
             why = "it is unknown, and this command checks only one of its answers"
             remedy = "use 'failsim run', 'failsim check' or 'failsim runbook', which check every case"
             entry = Entry(Status.UNRESOLVED, question.location, question.text, why, remedy, code=UNKNOWN_VALUE)

@@ -189,6 +189,9 @@ def _next_request(world: World, index: int, answer: Answer | None) -> ShellReque
         _note(world, index, entry)
     if inquiry.found:
         ledger.found_data, inquiry.found = ledger.found_data.union(inquiry.found), []
+    ledger.handlers |= inquiry.handlers
+    if isinstance(asked, protocol.Print):
+        ledger.messages |= {asked.text}
     if inquiry.handled:
         rejections.track_handled(ledger)
     inquiry.asked, inquiry.assumed, inquiry.handled = [], [], False

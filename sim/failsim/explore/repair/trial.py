@@ -101,7 +101,11 @@ class Trial:
 def leaves_more_unresolved(changed: Verdict, before: Verdict) -> bool:
     """Whether a changed procedure has an unresolved command that the original did not, wherever it is now."""
     # In a case that stops early or has an empty list, the added commands are skipped too, and another case runs them.
-    ignored = (STOPPED, NO_ELEMENTS) if changed.monitor.questions else ()
+    ignored = (
+        (STOPPED, NO_ELEMENTS)
+        if any(not asked.is_trial for asked in changed.monitor.questions) or changed.monitor.has_other_answer
+        else ()
+    )
 
     def collect_texts(verdict: Verdict) -> set[str]:
         # Digits do not count, because the text of an entry may name a line.

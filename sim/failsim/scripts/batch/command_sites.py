@@ -105,9 +105,6 @@ class SiteIndex:
                 sites |= self.reachable(target)
         return sites
 
-    def statements_after(self, line: int) -> Iterable[batch.Node]:
-        return (node for first, node in self.statements.items() if first > line)
-
     def targets(self, site: CommandSite) -> list[int]:
         """The lines of the labels that a command may jump to."""
         if site.kind not in ("goto", "call") or site.label == "eof":

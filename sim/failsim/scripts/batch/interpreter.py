@@ -267,6 +267,7 @@ class BatchInterpreter(BatchState):
         elif _SUCCEEDS.match(previous):
             runs = by == "&&"
         elif isinstance(self.status, UnknownStatus):
+            self.consult_status()
             mark = self.status.mark
             if skip_if_only_logging(self, letters, *commands):
                 return

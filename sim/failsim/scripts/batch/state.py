@@ -201,14 +201,6 @@ class AlreadyRunningStatus(FailedStatus):
     """The exit code of a start that fails only because the service is running."""
 
 
-class FailedChange(Frozen):
-    """A change that fails in this case, and the sites of the changes that this may lead to (see `rollbacks`)."""
-
-    text: str
-    file: str
-    handlers: int
-
-
 class NestedShell(ScriptMachine, Protocol):
     """A script of another shell, which returns its output at its end."""
 
@@ -249,7 +241,7 @@ class BatchState:
     values: dict[str, StoredValue] = field(default_factory=dict)  # the stored ones, by placeholder
     visits: Visits = ()
     uncertain_files: tuple[str, ...] = ()  # the names of files that may or may not exist
-    failed_changes: tuple[FailedChange, ...] = ()
+    failed_changes: frozenset[str] = frozenset()
 
     delayed: bool = False  # `!x!` is expanded
     failed: bool = False  # as in `ScriptEnd`
@@ -342,8 +334,10 @@ class BatchState:
 
     def consult_status(self) -> None:
         """Record that the current statement depends on the error level."""
-        if isinstance(self.status, FailedStatus) and not _ECHO.match(self.source_line(self.line)):
-            questions.report_handled()
+        if (self.status or isinstance(self.status, UnknownStatus)) and not _ECHO.match(self.source_line(self.line)):
+            questions.report_handler()
+            if isinstance(self.status, FailedStatus):
+                questions.report_handled()
 
     def status_text(self) -> str:
         """Return the error level as `%errorlevel%` expands. An unknown one gets its identity on the first use."""

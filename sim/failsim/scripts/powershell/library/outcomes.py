@@ -4,8 +4,8 @@ Whatever failsim does not simulate may fail, unless it is listed here. That is a
 error. Otherwise the output and `$?` are unknown, and a test of them is asked instead.
 
 `decide_command` and `decide_method` handle commands that are not simulated. The `decide_simulated_` functions let a
-simulated change fail, on behalf of `analysis.rollbacks`. All of them find out whether the error would be *caught* by a
-handler that matters (`has_handler`) or *seen* in another way, such as `$Error`, and only then `ask` whether it occurs.
+simulated change fail, on behalf of `analysis.rollbacks`. The former `ask` only if the error would be *caught* by a
+handler that matters (`has_handler`) or *seen* in another way, such as `$Error`. The latter always ask, as a trial.
 
 Assumed:  displaying and logging do not fail, and neither do casts and other computations in memory.
 """
@@ -91,16 +91,17 @@ def has_handler(shell: PSState, *, ends_block: bool = False, depth: int | None =
     return False
 
 
-def _fails(shell: PSState, text: str) -> bool:
+def _fails(shell: PSState, text: str, *, is_trial: bool) -> bool:
     """Ask whether a command fails, unless an earlier failure with the same consequences has been asked about."""
     if shell.failure_asked:
         return False
-    fails = questions.ask_failure(shell.location(), text)
+    fails = questions.ask_failure(shell.location(), text, is_trial=is_trial)
     if fails is None:
         why = Reason("whether this command fails is unknown, and the script handles its error", code=UNKNOWN_VALUE)
         shell.pass_over(shell.line(), text, why)
     if fails:
         shell.mark_loops("doubted")
+        shell.has_failed_trial |= is_trial
     return bool(fails)
 
 
@@ -136,7 +137,7 @@ def _doubt_caller(shell: PSState, succeeded: Unknown) -> None:
         caller.succeeded = caller.succeeded is not False and succeeded  # a known failure stays one
 
 
-def ask(shell: PSState, text: str, *, is_caught: bool) -> bool:
+def ask(shell: PSState, text: str, *, is_caught: bool, is_trial: bool = False) -> bool:
     """Ask whether a command fails. Errors that one local handler catches in the same state need one question.
 
     In `try { Get-A; Get-B } catch { ... }`, either failure leads to the same handler with the same variables, so the
@@ -145,7 +146,7 @@ def ask(shell: PSState, text: str, *, is_caught: bool) -> bool:
     """
     is_shared = is_caught and shell.find_remote() is None
     shell.failure_asked &= is_shared
-    fails = _fails(shell, text)
+    fails = _fails(shell, text, is_trial=is_trial)
     shell.failure_asked = is_shared and not fails
     return fails
 
@@ -205,10 +206,10 @@ def decide_command(shell: PSState, stage: PipelineStage) -> bool:
     return True
 
 
-def decide_simulated_cmdlet(shell: PSState, stage: PipelineStage, *, is_tested: bool) -> bool:
-    """Like `decide_command`, for a cmdlet that is about to send its change. `is_tested`: `$?` is read next."""
-    action, is_caught, is_seen = _find_route(shell, stage)
-    if not (is_seen or is_tested or jobs.is_running(shell)) or not ask(shell, stage.call.text, is_caught=is_caught):
+def decide_simulated_cmdlet(shell: PSState, stage: PipelineStage) -> bool:
+    """Like `decide_command`, for a cmdlet that is about to send its change."""
+    action, is_caught, _ = _find_route(shell, stage)
+    if not ask(shell, stage.call.text, is_caught=is_caught, is_trial=True):
         return False
     while getattr(shell.frames[-1], "acting", None) is not stage:
         shell.frames.pop()  # the rest of its work on this input object
@@ -216,24 +217,22 @@ def decide_simulated_cmdlet(shell: PSState, stage: PipelineStage, *, is_tested: 
     return True
 
 
-def decide_simulated_method(shell: PSState, text: str, *, is_tested: bool) -> bool:
+def decide_simulated_method(shell: PSState, text: str) -> bool:
     """Return False if a method or property sends its change. If it fails instead, throw its error and raise Unwind."""
-    is_caught = has_handler(shell)
-    is_seen = is_caught or is_tested or _is_recorded(shell) or jobs.is_running(shell)
-    if is_seen and ask(shell, text, is_caught=is_caught):
+    if ask(shell, text, is_caught=has_handler(shell), is_trial=True):
         throw(shell, text)
     return False
 
 
-def decide_simulated_program(shell: PSState, stage: PipelineStage, *, is_tested: bool) -> bool:
+def decide_simulated_program(shell: PSState, stage: PipelineStage) -> bool:
     """Return whether a program fails instead of sending its change, and if so answer its request. Raises Unwind."""
     text = stage.call.text
     # Error output is a PowerShell error in a remote block, and in Windows PowerShell also if it is redirected.
     is_stopped = external.stops_on_error_output(shell, stage) and has_handler(shell, ends_block=True)
-    if (is_stopped or _stops_caller(shell)) and ask(shell, text, is_caught=True):
+    if (is_stopped or _stops_caller(shell)) and ask(shell, text, is_caught=True, is_trial=True):
         shell.status = 1
         _fail(shell, stage, "stop")  # raises Unwind
-    if not is_tested or not ask(shell, text, is_caught=False):
+    if not ask(shell, text, is_caught=False, is_trial=True):
         return False
     shell.prove()
     shell.answer = external.ASSUMED_FAILURE

@@ -66,7 +66,7 @@ from failsim.scripts.powershell.runtime.unwinding import (
 )
 from failsim.scripts.powershell.runtime.values import NOTHING, PSObject, PSValue, ScriptBlock, ScriptError, Unknown
 from failsim.scripts.protocol import Answer, Note, Print, ScriptEnd, ShellRequest, Skipped
-from failsim.scripts.questions import ask_condition, has_asked, new_identity, report_handled
+from failsim.scripts.questions import ask_condition, has_asked, new_identity, report_handled, report_handler
 from failsim.syntax import lazy_re as re
 from failsim.syntax.reason import Reason, unsupported
 from failsim.windows.filesystem import FileSystem
@@ -136,8 +136,7 @@ class PSState:
     # Failures.
     complained: bool = False  # the script has reported an error since its last change
     failure_asked: bool = False  # a failure here would have the same consequences as the last one asked about
-    failed_change: tuple[object, int] | None = None
-    """The last change that was assumed to fail, and the number of branches not entered then (see `rollbacks`)."""
+    has_failed_trial: bool = False  # a simulated command was made to fail
 
     # The final report.
     notes: tuple[Note, ...] = ()  # its entries that have not been sent yet
@@ -643,6 +642,8 @@ class PSState:
             if not isinstance(block, GuardBlock):
                 continue
             if block.kind == "finally" or (block.kind == "try" and isinstance(signal, ErrorSignal)):
+                if isinstance(signal, ErrorSignal):
+                    report_handler()
                 self._record_skip(frame, block.target, cause)
                 frame.jump(block)
                 frame.values.append(signal)  # for `catch` to take, or for the end of `finally` to resume

@@ -50,7 +50,7 @@ from failsim.scripts.powershell.runtime.values import (
 from failsim.scripts.powershell.vm import branches, timed, value_ops
 from failsim.scripts.powershell.vm.value_ops import truth_or_unknown
 from failsim.scripts.protocol import Skipped
-from failsim.scripts.questions import report_handled
+from failsim.scripts.questions import report_handled, report_handler
 from failsim.syntax.reason import Reason, unsupported
 
 
@@ -135,6 +135,7 @@ def _has_succeeded(shell: PSState, frame: CallFrame, right: SkippedBranch, after
     """Test the status for `&&` or `||`. If it stays unknown, skip to `after` and return None."""
     if shell.succeeded is False:
         report_handled()
+        report_handler()
     if type(shell.succeeded) is not Unknown:
         return bool(shell.succeeded)
     holds = branches.decide(shell, frame, shell.succeeded, right, after)

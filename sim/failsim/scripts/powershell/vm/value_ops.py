@@ -49,7 +49,7 @@ from failsim.scripts.powershell.runtime.values import (
 )
 from failsim.scripts.powershell.vm import timed
 from failsim.scripts.protocol import TimeQuery
-from failsim.scripts.questions import UNKNOWN_DURATION, record_invocation, report_handled
+from failsim.scripts.questions import UNKNOWN_DURATION, record_invocation, report_handled, report_handler
 from failsim.syntax.powershell.source_text import cut_expression, quote_expression
 from failsim.syntax.reason import Reason, unsupported
 
@@ -63,6 +63,7 @@ def _get_variable(shell: PSState, frame: CallFrame, op: ops.GetOp | ops.GetOwnOp
         timed.mark_statement(shell)
     if (low == "?" and value is False) or (low.endswith("lastexitcode") and type(value) is int and value):
         report_handled()  # the script looks at the failure of its last command
+        report_handler()
 
     # Version 1 of strict mode tolerates an unset variable inside a string.
     allowed_version = 1 if isinstance(op, ops.GetOp) and op.in_string else 0

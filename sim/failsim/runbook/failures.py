@@ -1,0 +1,107 @@
+"""The one rule for error handling: which assumed failures count toward the result.
+
+Any change or start may fail. Almost every script goes wrong if a failure goes unnoticed, so the search runs each
+failure as a *trial*, and compares it with its *control*: the case with the same answers, in which that command works.
+
+A trial counts if the script then enters a handler, even an empty one, or does something that it does in no normal case.
+If the script reports the failure, and the only result is that the failed write is missing, that is a warning instead.
+"""
+
+from collections.abc import Callable, Mapping, Set
+
+from failsim.history.account import MAYBE_REJECTED
+from failsim.history.questions import Question
+from failsim.runbook.case import SKIPPED, CheckedCase, to_action
+
+
+class Tally:
+    """The cases of one search. The normal ones must be added first.
+
+    `evaluate` runs a case; its second argument says whether to check the timings too. See `Searched` for the lists.
+    """
+
+    def __init__(self, evaluate: Callable[[Mapping[str, str], bool], CheckedCase]) -> None:
+        self._evaluate = evaluate
+        self.tried: list[CheckedCase] = []
+        self.counted: list[CheckedCase] = []
+        self.gaps: list[Question] = []
+        self._usual: set[object] = set()
+        self._unreached: set[object] = set()
+        self._has_reaction: dict[Question | None, bool] = {}
+        self._controls: dict[CheckedCase, CheckedCase] = {}
+
+    def add(self, answers: Mapping[str, str], trial: Question | None) -> CheckedCase:
+        """Run a case, and count it unless the rule leaves it out. `trial`: its latest assumed failure."""
+        if trial is None:
+            case = self._evaluate(answers, True)
+            self._usual |= _list_steps(case)
+            self.counted.append(case)
+        else:
+            case = self._try(answers, trial)
+        idle: set[object] = {(entry.location, entry.text) for entry in (*case.outcome.not_reached, *case.unresolved)}
+        if not self.tried:
+            self._unreached = idle
+        elif not case.stopped:  # a case that stops does not list all that it skips
+            self._unreached &= idle
+        self.tried.append(case)
+        return case
+
+    def _try(self, answers: Mapping[str, str], trial: Question) -> CheckedCase:
+        # One timing shows how the script reacts, unless it is to a start, or the command runs only in other timings.
+        in_full = not trial.is_trial or trial not in self._evaluate(answers, False).questions
+        case = self._evaluate(answers, in_full)
+        control = self._evaluate({name: answers[name] for name in answers if name != trial.name}, in_full)
+        acts = _acts_on_failure(case, control, self._usual)
+        reacts = acts or (trial.is_trial and not case.run.monitor.handlers <= control.run.monitor.handlers)
+        self._has_reaction[trial] = reacts or self._has_reaction.get(trial, False)
+        if reacts:
+            case = self._evaluate(answers, True)
+            if not acts and _is_reported_gap(case, control):
+                self.gaps.append(trial)
+            else:
+                self.counted.append(case)
+        self._controls[case] = control
+        return case
+
+    def is_needless(self, trial: Question | None) -> bool:
+        """Whether the script has ignored this failure so far, and has no change left that it could lead to."""
+        return not (self._unreached or self._has_reaction.get(trial, True))
+
+    def may_also_fail(self, case: CheckedCase, trial: Question | None) -> bool:
+        """Whether to try a failure in a case. After another failure, the command must run only because of that."""
+        return case not in self._controls or trial not in self._controls[case].questions
+
+
+def _list_steps(case: CheckedCase) -> set[object]:
+    """What a case does: its changes with their callers, the values that it writes, and its unresolved commands."""
+    steps: set[object] = {action for action in case.actions if action.change and action.change[1] is not None}
+    for monitor in (verdict.monitor for verdict in case.verdicts):
+        for number, command in monitor.commands.items():
+            if command.is_change and number in monitor.locations:
+                steps.add((monitor.locations[number], monitor.callers.get(number), command.text))
+    unknown = (entry for entry in case.unresolved if entry.code not in (*SKIPPED, MAYBE_REJECTED))
+    return steps | {(entry.location, entry.text) for entry in unknown}
+
+
+def _acts_on_failure(trial: CheckedCase, control: CheckedCase, usual: Set[object]) -> bool:
+    """Whether the failure causes a step that is not `usual`, or a write over an earlier change."""
+    caused = _list_steps(trial) - _list_steps(control)
+    written = set()
+    for action in trial.actions:
+        place = action.change and action.change[:2]  # its key and value name
+        if action in caused and place in written:
+            return True
+        written.add(place)
+    return not caused <= usual
+
+
+def _is_reported_gap(trial: CheckedCase, control: CheckedCase) -> bool:
+    """Whether the script reports the failure, and all that fails is the same write on the other nodes."""
+    missing = {change for _, change in _list_writes(control) - _list_writes(trial)}
+    failing = {action.change for action in trial.actions if trial.fails(action)}
+    is_reported = trial.stopped or trial.run.monitor.messages - control.run.monitor.messages
+    return bool(is_reported and failing) and failing <= missing and _list_writes(trial) < _list_writes(control)
+
+
+def _list_writes(case: CheckedCase) -> set[tuple[str, object]]:
+    return {(write.node, to_action(case.verdict, write).change) for write in case.verdict.writes}
