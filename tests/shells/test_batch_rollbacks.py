@@ -1,4 +1,4 @@
-"""A change in a batch file is made to fail if the script would notice, and if a handler could then change something."""
+"""Any change in a batch file may fail. That case counts if the script reacts to the failure."""
 
 import pytest
 
@@ -108,8 +108,10 @@ def test_a_failure_reaches_the_handler(form):
         "CHANGE\nif errorlevel 1 (echo failed) else (STOP & START)",
     ],
 )
-def test_nothing_fails_if_no_handler_makes_a_change(text):
-    assert check(text) == (True, 1)
+def test_a_handler_that_makes_no_change_is_checked_and_passes(text):
+    passed, cases = check(text)
+    assert passed is True
+    assert cases > 1
 
 
 @pytest.mark.parametrize(

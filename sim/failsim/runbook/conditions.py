@@ -14,7 +14,7 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from failsim.history.account import CONDITIONAL, MAYBE_REJECTED, Entry, Location, Status
 from failsim.history.questions import SUCCEEDS, TRUE, Question, QuestionKind
-from failsim.judge import uncertainty
+from failsim.judge import rule_ids, uncertainty
 from failsim.judge.expectations import Subject
 from failsim.judge.uncertainty import Fact, Summary, Uncertainty
 from failsim.judge.wording import join_with_and
@@ -165,11 +165,9 @@ def list_case_warnings(cases: Sequence[CheckedCase]) -> Iterator[LineFinding]:
 
 def list_gap_warnings(gaps: Iterable[Question]) -> Iterator[LineFinding]:
     """Yield a warning for each line whose failure the script reports, but does not make up for."""
-    message = (
-        "If this fails on one node, the script reports it, but the change is incomplete until you repeat it there."
-    )
+    message = "If this fails on one node, the script reports it, but the change is incomplete until you repeat it."
     for location in dict.fromkeys(gap.location for gap in gaps):
-        yield LineFinding(location, WARNING, message)
+        yield LineFinding(location, WARNING, message, rule_ids.INCOMPLETE_ON_ERROR)
 
 
 def _explain_condition(ways: Sequence[_Way], outcome: str, *, is_change: bool) -> Reason:

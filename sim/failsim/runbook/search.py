@@ -6,7 +6,7 @@ start and may ask new questions. Cases with fewer non-default answers come first
 Holds:    if the search is complete, every combination of answers that the procedure can tell apart was run once,
           apart from combinations of isolated answers and of trials.
 
-Trials (see `failures`) come after the normal cases. A second command fails only if it runs because of the first failure,
+Trials (see `failures`) come after the normal cases. A second command fails only if it runs because of the first one,
 as a retry or a handler does. Once every change has been reached, a failure that the script ignores is not tried again.
 
 An *isolated* answer only chooses among writes of values that nothing else in the script can notice

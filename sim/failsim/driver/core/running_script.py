@@ -32,6 +32,7 @@ class RunningScript(Struct, eq=False):
     `command`: the event id of its latest simulated command, which is the one whose error it can handle; None after a
     query.
     `open_start`: the first resource whose start has no answer, and the line that the script had reached by then.
+    `open_change`: the line of the first change whose failure is not searched.
     """
 
     machine: LoadedScript
@@ -43,6 +44,7 @@ class RunningScript(Struct, eq=False):
     command: int | None = None
     missed: tuple[tuple[str, KeyPath], ...] = ()
     open_start: tuple[str, int] | None = None
+    open_change: int = 0
     delayed: tuple[tuple[str, str], ...] = ()  # the nodes and roles of the current series of changes
     accesses: tuple[RoleAccess, ...] = ()  # those of the latest parallel block
     is_late: bool = False  # a varied timing has delayed a command to the cluster

@@ -22,6 +22,11 @@ _WAY_BACK = re.compile(
 )
 """Code by which a script can return to an earlier line. A false match only makes the result more cautious."""
 
+_CHECKS_RESULT = re.compile(
+    r"(?i)\b(?:catch|trap|errorlevel|returnvalue|query)\b|exitcode|get-itemproperty|\$error\b|\$\?|&&|\|\|"
+)
+"""Code by which a script can notice that a change has failed."""
+
 
 def suggest_search(script: RunningScript, entry: Entry) -> Entry:
     """Say how to turn the search on, if a command is unresolved because a question has no answer."""
@@ -31,6 +36,17 @@ def suggest_search(script: RunningScript, entry: Entry) -> Entry:
     if entry.remedy in ("", MARK_HARMLESS, REPLACE_CHECK, REWRITE_EDIT):  # these are only last resorts
         return replace(entry, remedy=SEARCH_CASES)
     return replace(entry, remedy=f"{SEARCH_CASES}, or {entry.remedy}")
+
+
+def doubt_change_handler(script: RunningScript, text: str, entry: Entry) -> Entry:
+    """Make a write unresolved if it was not reached, but may run if an earlier change fails."""
+    if not script.open_change or entry.status is not Status.NOT_REACHED or not may_write_registry(entry):
+        return entry
+    between = "\n".join(text.split("\n")[script.open_change - 1 : entry.location.main_line])
+    if not _CHECKS_RESULT.search(text if _WAY_BACK.search(text) else between):
+        return entry
+    why = "this line may run if an earlier change fails"
+    return Entry(Status.UNRESOLVED, entry.location, entry.text, why, SEARCH_CASES, code=UNKNOWN_VALUE)
 
 
 def doubt_start_handler(script: RunningScript, text: str, entry: Entry) -> Entry:
