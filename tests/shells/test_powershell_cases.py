@@ -177,7 +177,7 @@ def test_another_value_gets_its_own_answer(first, second, between):
 )
 def test_unknown_data_is_written_and_verified_without_a_question(write):
     text = f"$cert = Get-Item Cert:\\a; $new = $cert.Thumbprint\n{write}\nif ((gp KEY).Name -ne $new) {{ LOSE }}"
-    assert outcome(text) == (False, 3)  # it works, or it fails and the old data is the same or different
+    assert outcome(text) == (False, 2)  # it works, or it fails and the old data is different
     safe = text.replace("LOSE", "throw 'not set'")
     assert outcome(safe) == (True, 1)
     assert "$cert.Thumbprint" in json.dumps(run(safe).to_json()["writes"])
@@ -345,7 +345,7 @@ def test_an_error_that_is_not_thrown_reaches_no_handler(text):
 def test_a_change_fails_without_its_effect_if_a_rollback_follows(guard):
     assert run(guard.replace("HANDLER", "LOSE")).passed is False
     assert outcome(guard.replace("HANDLER", "STOP; Set-ItemProperty KEY Port 80; START")) == (True, 2)
-    assert outcome(guard.replace("HANDLER", "Write-Host failed")) == (True, 1)
+    assert outcome(guard.replace("HANDLER", "Write-Host failed")) == (True, 2)
 
 
 @pytest.mark.parametrize(
@@ -415,7 +415,7 @@ def test_a_failure_that_does_not_throw_reaches_no_catch(text):
 def test_changes_fail_one_at_a_time_until_a_handler_runs():
     changes = f"foreach ($name in 1..6) {{ {OPEN_KEY}.SetValue($name, 1); if (-not $?) {{ $bad = 1 }} }}\n"
     assert outcome(f"{changes}if ($bad) {{ EDIT }}") == (True, 7)
-    assert outcome(f"{changes}if ($bad) {{ exit 1 }}") == (True, 1)
+    assert outcome(f"{changes}if ($bad) {{ exit 1 }}") == (True, 7)
 
 
 @pytest.mark.parametrize(

@@ -28,7 +28,9 @@ def merge_accounts(searched: Searched, main: CheckedCase, *, fails: bool, may_st
     cases = [main, *(case for case in searched.cases if case is not main)]
     unknown = [entry for case in cases for entry in list_unknown(case)]
     listed = {(entry.location, entry.text) for entry in unknown}
-    skipped = (entry for entry in _always_skipped(cases) if (entry.location, entry.text) not in listed)
+    # A command that the script gets to only because an earlier change fails is still skipped.
+    always_skipped = _always_skipped(cases) + _always_skipped([case for case in cases if not case.is_trial])
+    skipped = (entry for entry in always_skipped if (entry.location, entry.text) not in listed)
     unresolved = _first_for_each_command([*_without_unsafe_hints(unknown), *skipped])
     not_reached = _never_reached(cases, {entry.location for entry in unresolved})
 

@@ -114,6 +114,11 @@ class CheckedCase:
         return frozenset(name for name in self.forced_failures if not PROBE.search(name))
 
     @property
+    def is_trial(self) -> bool:
+        """Whether a command is made to fail that works in the simulator."""
+        return any(question.is_trial and question.name in self.answers for question in self.questions)
+
+    @property
     def stopped(self) -> bool:
         """Whether the script stops with an error of its own."""
         return self.run.monitor.stopped
