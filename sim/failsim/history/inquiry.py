@@ -48,7 +48,7 @@ class Inquiry:
     `asked`, `assumed`, `found` and `handled` collect what the driver records and clears after each resumption, so
     `copy` and `key` omit them. `found`: the unlisted values that equal a constant in this case, each as its identity
     and that constant. `handled`: the script has handled the error of its latest command.
-    `handlers`: see `Ledger.handlers`. `has_asked`: there was a question other than a trial.
+    `handlers`: see `Ledger.handlers`. `has_asked`: there was a question other than a trial that succeeds.
     `files`: the place for which each supplied file was first read.
     """
 
@@ -136,6 +136,7 @@ class Inquiry:
         if self.case is None:
             return None
         answer = self.case.get(question.name)
+        self.has_asked |= answer is not None
         return answer if answer in answers else answers[0]
 
     @property

@@ -1,0 +1,66 @@
+"""An assumed failure counts if the script enters a handler, or does something that it does in no normal case."""
+
+import pytest
+
+import failsim
+
+CLUSTER = failsim.loads(r"""
+cluster:
+  release: 2022
+  nodes: [A, B]
+  groups: {Books: {resources: {Ledger: {type: Generic Service, checkpoints: ['SOFTWARE\Ledger']}}}}
+registry: {all: {'HKLM\SOFTWARE\Ledger': {Port: 80}, 'HKLM\SOFTWARE\Local': {Port: 80}}}
+""")
+EDIT = r"Set-ItemProperty HKLM:\SOFTWARE\Ledger Port 8080"
+MOVE = "Move-ClusterGroup Books -Node B"
+
+
+def check(text, file="change.ps1"):
+    return failsim.check_procedure(file, CLUSTER, text=text)
+
+
+@pytest.mark.parametrize(
+    ("move", "passed"),
+    [
+        ("if ($true) { MOVE }", True),
+        ("try { MOVE -EA Stop } catch { throw }", True),
+        ("try { MOVE -EA Stop } catch { }", None),
+        ("MOVE; if (-not $?) { Write-Warning 'Not moved' }", None),
+    ],
+)
+def test_a_script_that_provides_for_a_failure_must_be_safe_after_it(move, passed):
+    assert check(f"{move.replace('MOVE', MOVE)}\nInvoke-Command B {{ {EDIT} }}").passed is passed
+
+
+@pytest.mark.parametrize(
+    ("handler", "passed"),
+    [
+        ("\necho %errorlevel%", True),
+        ("|| exit /b 1", True),
+        ("|| echo Not moved", None),
+        ("\nif errorlevel 1 echo Not moved", None),
+        ("\nif %errorlevel% neq 0 echo Not moved", None),
+    ],
+)
+def test_the_rule_is_the_same_in_a_batch_file(handler, passed):
+    edit = r"if 1==1 reg add \\B\HKLM\SOFTWARE\Ledger /v Port /t REG_DWORD /d 8080 /f"
+    assert check(f"cluster group Books /moveto:B /wait {handler}\n{edit}", "change.cmd").passed is passed
+
+
+def test_the_same_line_is_another_action_if_another_line_calls_it():
+    text = rf"""function Edit {{ {EDIT} }}
+        function Test-Port {{ (Get-ItemProperty HKLM:\SOFTWARE\Ledger).Port -eq 8080 }}
+        Edit
+        Stop-ClusterResource Ledger
+        if (-not (Test-Port)) {{ Edit }}
+        Start-ClusterResource Ledger"""
+    assert check(text).passed is False
+
+
+@pytest.mark.parametrize("key", ["Ledger", "Local"])
+def test_a_missing_write_is_a_warning_only_if_the_script_reports_it(key):
+    attempt = f"try {{ Invoke-Command $node -EA Stop {{ {EDIT.replace('Ledger', key)} }} }}"
+    reported = check(f"foreach ($node in 'A', 'B') {{ {attempt} catch {{ Write-Warning $_ }} }}")
+    assert reported.passed is True
+    assert [warning.id for warning in reported.warnings] == ["incomplete-on-error"]
+    assert check(f"foreach ($node in 'A', 'B') {{ {attempt} catch {{ }} }}").passed is None
