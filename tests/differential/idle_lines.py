@@ -108,9 +108,10 @@ def choose_procedure(kind: str, rng: Random) -> tuple[str, str, list[str]]:
         for before, after in rng.sample(SURROUNDINGS[shell], rng.randint(1, 2)):
             lines = rng.choice(([before, *lines, after], [*lines, before, after]))
         return "change.txt", shell, lines
-    pairs = map(generate, count(rng.randrange(10**9)))
-    pair = next(pair for pair in pairs if pair.shell == kind and len(pair.losing.files) == len(pair.twin.files) == 1)
-    script = rng.choice((pair.losing, pair.twin))
+    pairs = (pair for pair in map(generate, count(rng.randrange(10**9))) if pair.shell == kind)
+    scripts = (rng.choice((pair.losing, pair.twin)) for pair in pairs)
+    # No statement may follow a named block such as `process`.
+    script = next(script for script in scripts if len(script.files) == 1 and "\nprocess {" not in str(script))
     return script.main, kind, [script.files[script.main]]
 
 
