@@ -59,7 +59,7 @@ def test_each_error_of_a_dictionary_is_located_by_key() -> None:
 
 def test_a_node_name_that_looks_like_two_gets_a_warning() -> None:
     (remark,) = loads("cluster: {nodes: [N1 N2]}").remarks
-    assert "write [N1, N2]" in remark
+    assert "use commas: [N1, N2]" in remark
 
 
 def test_a_choice_that_cannot_exist_gets_a_warning() -> None:

@@ -170,7 +170,7 @@ def test_the_page_has_the_notes() -> None:
 
 def test_notes_follow_a_profile_override() -> None:
     loaded = as_scenario(scenario("2022-share"))
-    assert [note.code for note in loaded.notes] == ["assumed-setting"] * 2  # heartbeats, and the witness server
+    assert [note.code for note in loaded.notes] == ["assumed-setting"] * 3  # heartbeats, witness server, clients
     assert [each.key for each in loaded.under(Profile.NT4).notes] == ["release", "quorum"]
     assert "release" not in [each.key for each in failsim.loads(TEXT).under(Profile.WSFC).notes]
 
@@ -197,3 +197,8 @@ def test_an_assumption_cites_the_line_in_the_file(step: str, line: int) -> None:
     loaded = failsim.loads(f"cluster: {{release: 2022, nodes: [A, B, C]}}\nsteps:\n  - on: B\n    {step}\n")
     for result in (failsim.run(loaded), failsim.check(loaded)):
         assert [each.location.line for each in result.assumptions] == [line]
+
+
+def test_isolating_a_node_says_that_it_still_serves_clients() -> None:
+    document = {"cluster": {"release": 2022, "nodes": ["A", "B"]}, "steps": [{"fault": "network-down", "node": "A"}]}
+    assert "still reach their clients" in json.dumps(failsim.run(document).to_json())

@@ -321,10 +321,10 @@ def _list_network_notes(stated: set[str], plan: ClusterPlan) -> Iterator[Scenari
     if "network: unavailable" in stated:
         yield from list_client_notes(plan)
 
-    if addresses and "network: partition" in stated:
+    if "fault: partition" in stated:
         text = (
             "Assumed: both sides of a partition still reach their clients and gateway. To disconnect a node from "
-            "them, use 'fault: unavailable' with 'network' and 'node'."
+            "them, give its role an IP address, and use 'fault: unavailable' with 'network' and 'node'."
         )
         yield ScenarioNote(ASSUMED_SETTING, "between", 0, text)
 
