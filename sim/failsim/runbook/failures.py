@@ -79,6 +79,8 @@ def _list_steps(case: CheckedCase) -> set[object]:
         for number, command in monitor.commands.items():
             if command.is_change and number in monitor.locations:
                 steps.add((monitor.locations[number], monitor.callers.get(number), command.text))
+                # It is no new step if a failure leaves it unresolved, like an import after a failed export.
+                steps.add((monitor.locations[number], command.text))
     unknown = (entry for entry in case.unresolved if entry.code not in (*SKIPPED, MAYBE_REJECTED))
     return steps | {(entry.location, entry.text) for entry in unknown}
 

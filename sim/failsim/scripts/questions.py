@@ -129,6 +129,14 @@ def ask_failure(location: Location, text: str, *, is_trial: bool = False) -> boo
     return None if answer is None and not is_trial else answer == FAILS
 
 
+def ask_access_failure(location: Location, text: str, node: str | None) -> bool:
+    """Return whether a command fails to reach a node or file. Once it has worked, it does in each round of a loop."""
+    identity = f"reaches/{location}/{node}/{text}"
+    fails = not recall_condition(identity) and bool(ask_failure(location, text, is_trial=True))
+    remember_condition(identity, not fails)
+    return fails
+
+
 def new_identity() -> str:
     """Return an identity that no other value of this script has; empty outside a run."""
     current = _CURRENT.get()

@@ -509,6 +509,8 @@ class BatchInterpreter(BatchState):
         """Apply a command's redirections until it ends. Return whether the files can be opened."""
         if not node.redirects:
             return True
+        # A file may fail to open. That is tried only before `&&` or `||`, so that a line of a log needs no case.
+        is_tested = any(isinstance(task, ChainTask) and task.by != "&" for task in self.stack[-1:])
         self.stack.append(self.save_streams())
         for redirect in node.redirects:
             marked = self.expand(redirect.target, letters)
@@ -523,6 +525,9 @@ class BatchInterpreter(BatchState):
                 if redirect.handle and (why := self._explain_open_failure(marked)):
                     reason = prefix_reason(f"depends on the output file '{target}', which cmd cannot open because", why)
                     skipped.skip_branch(self, self.unknown(reason), node)
+                    return False
+                if is_tested and rollbacks.decide_failure(self, self.source_line(self.line), self.line):
+                    self.skip(f"cmd cannot open '{target}'", node)
                     return False
 
             if redirect.handle == batch.STDIN:

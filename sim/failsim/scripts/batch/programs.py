@@ -209,6 +209,9 @@ def _run_modelled(shell: BatchState, text: str, words: list[Word], line: int, da
     if isinstance(request, _READS_FILE) and not _file_exists(shell, request.file):
         return shell.pass_over(line, text, shell.located.missing(request.file, shell.disks, shell.node), 1)
 
+    if rollbacks.decide_change(shell, command, text, line):  # the case in which this command fails
+        return None
+
     # The script redirects or captures the output of a query.
     if shell.out != CONSOLE and is_read_only(command) and not isinstance(request, _WRITES_FILE):
         if isinstance(request, requests.OnCluster) and request.verb is not requests.ClusterVerb.QUORUM:
@@ -218,8 +221,6 @@ def _run_modelled(shell: BatchState, text: str, words: list[Word], line: int, da
         shell.stack.append(ResultTask(asked=registry_query))
         return Query(command, shell.node)
 
-    if rollbacks.decide_change(shell, command, text, line):  # the case in which this change fails
-        return None
     return shell.request(with_unknown_data(shell, command, data), line)
 
 
@@ -358,6 +359,8 @@ def _run_on_nodes(shell: BatchState, command: str, nodes: list[str], line: int, 
     known = [shell.disks.machine(node, shell.node) for node in nodes]
     if None in known:
         return shell.pass_over(line, text, shell.surroundings.astray(nodes[known.index(None)]))
+    if known != [shell.node] and rollbacks.decide_failure(shell, text, line, is_access=True):
+        return None
     for node in reversed(known):
         shell.start(_strip_quotes(command), line, node=node, answered=False)
     return None
@@ -376,7 +379,7 @@ def _wait(shell: BatchState, seconds: int) -> Pause | None:
     return Pause(seconds * SECOND, endless_at=locate_endless_wait(shell)) if seconds > 0 else None
 
 
-def _ping(shell: BatchState, text: str, words: list[Word], _: int) -> ShellRequest | None:
+def _ping(shell: BatchState, text: str, words: list[Word], line: int) -> ShellRequest | None:
     """Wait a second between echoes (four by default), and report whether a cluster node is up."""
     count = re.search(r"\s[-/]n\s+(\d{1,6})\b", text, re.IGNORECASE)
     echoes = int(count[1]) if count else 4
@@ -384,6 +387,8 @@ def _ping(shell: BatchState, text: str, words: list[Word], _: int) -> ShellReque
     pause = _wait(shell, echoes - 1)
     if node is None:
         _assume_unmodelled(shell, "ping")
+        return pause
+    if node != shell.node and rollbacks.decide_failure(shell, text, line, is_access=True):
         return pause
 
     # An empty query finds out whether the node answers. It follows the pause.

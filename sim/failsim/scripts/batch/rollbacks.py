@@ -1,11 +1,11 @@
 """Lets a simulated change fail without its effect, so that the script's handler for that failure is checked.
 
-Any change may fail, including one of a PowerShell script that the batch file waits for. `runbook.failures` decides
+Any change, export or remote call may fail, even in a nested PowerShell script. `runbook.failures` decides
 whether that case counts. Whether a start works is a question of its own.
 """
 
-from failsim.commands.requests import Command, Shell
-from failsim.commands.side_effects import is_read_only
+from failsim.commands.requests import Command
+from failsim.commands.side_effects import FAILURE_CODES, STATE_CODES, is_read_only, may_fail
 from failsim.registry import Win32
 from failsim.scripts import questions
 from failsim.scripts.batch import conditions
@@ -15,22 +15,18 @@ from failsim.syntax.batch import (
     IfCondition,
 )
 
-_NOT_FAILURES = ("0", "183", "997", "1062")
-"""Win32 codes that follow from the simulated state: success, already exists, pending, and service not started."""
-
 
 def decide_change(shell: BatchState, command: Command, text: str, line: int) -> bool:
     """Return whether a simulated command fails in this case. If so, it has ended with its program's exit code."""
-    is_start = getattr(command.request, "verb", "") in ("online", "start")
-    if is_read_only(command) or is_start or not decide_failure(shell, text, line):
+    if not may_fail(command) or not decide_failure(shell, text, line, is_access=is_read_only(command)):
         return False
 
-    if command.shell is Shell.NET:
-        shell.status = 2
-    elif command.shell in (Shell.CLUSTER, Shell.SC):  # they exit with a Win32 code (assumed: fact 122)
+    if status := FAILURE_CODES.get(command.shell, 1):
+        shell.status = status
+    else:
         shell.forget_status()
         mark = shell.status_text()
-        for code in _NOT_FAILURES:
+        for code in map(str, STATE_CODES):
             conditions.learn(shell, mark, IfCondition("equ", mark, code), False)
     return True
 
@@ -41,13 +37,15 @@ def excuse_undo(shell: BatchState) -> None:
         questions.report_handled()
 
 
-def decide_failure(shell: BatchState, text: str, line: int) -> bool:
+def decide_failure(shell: BatchState, text: str, line: int, *, is_access: bool = False) -> bool:
     """Return whether a command fails in this case. If so, it has ended with an error message and the exit code 1."""
     text, location = text.strip(), shell.location(line)
     is_retry = text in shell.failed_changes
 
     def ask() -> bool | None:
         with shell.asking_at(location):
+            if is_access:  # it only connects or reads
+                return questions.ask_access_failure(location, text, shell.node)
             return questions.ask_failure(location, text, is_trial=True)
 
     fails = conditions.ask_in_loop(shell, location, text, ask) if is_retry else ask()

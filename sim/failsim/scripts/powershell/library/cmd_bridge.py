@@ -15,7 +15,7 @@ from failsim.scripts.batch import unknowns
 from failsim.scripts.batch.interpreter import BatchInterpreter
 from failsim.scripts.batch.state import UnknownStatus
 from failsim.scripts.powershell.library.analysis import skipped
-from failsim.scripts.powershell.library.external import handle_failure, is_confirmed
+from failsim.scripts.powershell.library.external import handle_failure, is_confirmed, list_exit_codes, unknown_exit_code
 from failsim.scripts.powershell.runtime.frames import CallFrame, PipelineStage
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.values import Assumed, Unknown, to_ps_string
@@ -25,8 +25,6 @@ from failsim.syntax import lazy_re as re
 # Up to six lines that are not blank, starting with the rest of the current one.
 _NEXT_LINES = re.compile(r"(?:\s*\S.*){1,6}")
 _TESTS_STATUS = re.compile(r"\$(?:global:)?LASTEXITCODE|\$\?|\.ExitCode|&&|\|\|", re.IGNORECASE)
-# A number that the script may compare an exit code with: 3010, but no digits of NODE1, $2 or the fraction of 1.5
-_NUMBER = re.compile(r"(?<![\w.$])\d{1,5}\b")
 
 
 def start(shell: PSState, stage: PipelineStage, text: str) -> None:
@@ -110,15 +108,11 @@ def _ask_outcome(shell: PSState, stage: PipelineStage, code: unknowns.ExitCode) 
     if fails is None:
         return
 
-    # One exit code of each kind that the script's comparisons can tell apart.
-    numbers = {0, 1, code.lowest_failure, *map(int, _NUMBER.findall(text))}
-    nearby = {near for number in numbers for near in range(max(number - 1, 0), number + 2)}
-    codes = tuple(number for number in sorted(nearby) if (number >= code.lowest_failure) == fails)
-
-    why = f"depends on the exit code of {stage.call.text}, which is unknown"
-    shell.status = 0 if codes == (0,) else Unknown(why, among=codes, identity=questions.new_identity())
+    codes = tuple(number for number in list_exit_codes(shell) if (number >= code.lowest_failure) == fails)
+    status = unknown_exit_code(stage, codes)
+    shell.status = 0 if codes == (0,) else status
     # `$?` is true only for 0, so it stays unknown if other codes count as success too.
-    shell.fault(Unknown(why) if 0 in codes and len(codes) > 1 else not fails)
+    shell.fault(status.derived() if 0 in codes and len(codes) > 1 else not fails)
 
 
 def _convert_line(machine: BatchInterpreter, line: str) -> str | Unknown:

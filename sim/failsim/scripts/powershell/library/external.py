@@ -11,6 +11,7 @@ from failsim.scripts.powershell.runtime.frames import PipelineStage
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.values import PSValue, Unknown, to_ps_string
 from failsim.scripts.protocol import Answer, Skipped
+from failsim.scripts.questions import new_identity
 from failsim.syntax import lazy_re as re
 from failsim.syntax.reason import Reason
 
@@ -32,6 +33,21 @@ def report_stage(shell: PSState, stage: PipelineStage, why: str) -> None:
 def unknown_output(name: str) -> Unknown:
     """Return an Unknown for the output of a command that is not simulated."""
     return Unknown(Reason.of("unknown-value", what=f"the result of {name}"))
+
+
+# A number that the script may compare an exit code with: 3010, but no digits of NODE1, $2 or the fraction of 1.5
+_NUMBER = re.compile(r"(?<![\w.$])\d{1,5}\b")
+
+
+def list_exit_codes(shell: PSState) -> list[int]:
+    """Return one exit code of each kind that the script's comparisons can tell apart. `robocopy` fails from 8 on."""
+    numbers = {1, 8, *map(int, _NUMBER.findall(shell.run_frame().code.whole.source.text))}
+    return sorted({near for number in numbers for near in range(max(number - 1, 0), number + 2)})
+
+
+def unknown_exit_code(stage: PipelineStage, codes: tuple[int, ...]) -> Unknown:
+    why = f"depends on the exit code of {stage.call.text}, which is unknown"
+    return Unknown(why, among=codes, identity=new_identity())
 
 
 def may_change_state(shell: PSState, words: Sequence[PSValue], *, piped: bool) -> bool:

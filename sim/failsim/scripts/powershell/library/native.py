@@ -282,7 +282,9 @@ def _send_command(shell: PSState, stage: PipelineStage, command: requests.Comman
             _reject(shell, stage, command.text, missing)
             return
 
-    shell.then(_returned_then, stage, ask=Execute(command, format_label(shell, stage.call.line), shell.node))
+    shell.then(
+        _returned_then, stage, command.shell, ask=Execute(command, format_label(shell, stage.call.line), shell.node)
+    )
 
 
 def _is_own_backup(shell: PSState, stage: PipelineStage, file: str) -> bool:
@@ -296,10 +298,13 @@ def _is_own_backup(shell: PSState, stage: PipelineStage, file: str) -> bool:
     return re.search(export, shell.run_frame().code.whole.source.text) is not None
 
 
-def _returned_then(shell: PSState, stage: PipelineStage) -> None:
+def _returned_then(shell: PSState, stage: PipelineStage, tool: requests.Shell) -> None:
     """Take the exit code and the output from the simulator's reply."""
     answer = shell.reply
     shell.status = answer.status
+    if answer == external.ASSUMED_FAILURE:
+        codes = tuple(code for code in external.list_exit_codes(shell) if code not in side_effects.STATE_CODES)
+        shell.status = side_effects.FAILURE_CODES.get(tool, 1) or external.unknown_exit_code(stage, codes)
     if answer.output == requests.CANCELLED:
         report_stage(shell, stage, requests.UNANSWERED)
     if answer.status:

@@ -217,6 +217,14 @@ def decide_simulated_cmdlet(shell: PSState, stage: PipelineStage) -> bool:
     return True
 
 
+def decide_connection(shell: PSState, stage: PipelineStage, node: str | None) -> bool:
+    """Return whether a cmdlet fails to connect to another node, which may well be up. Raises Unwind."""
+    if node == shell.here or not questions.ask_access_failure(shell.location(), stage.call.text, node):
+        return False
+    _fail(shell, stage, stage.action)
+    return True
+
+
 def decide_simulated_method(shell: PSState, text: str) -> bool:
     """Return False if a method or property sends its change. If it fails instead, throw its error and raise Unwind."""
     if ask(shell, text, is_caught=has_handler(shell), is_trial=True):
@@ -298,6 +306,8 @@ def _find_argument(shell: PSState, stage: PipelineStage, name: str, alias: str =
 def decide_method(shell: PSState, of: values.PSValue, name: str, text: str) -> bool:
     """Return whether a call such as `$connection.Open()` fails. The caller must then call `throw`."""
     low = name.lower()
+    if low == "openremotebasekey":
+        return ask(shell, text, is_caught=False, is_trial=True)
     if isinstance(of, values.TypeLiteral):
         is_external = not _is_infallible_type(of.name)
     else:

@@ -15,7 +15,7 @@ from failsim.commands.reasons import needs_edit_reason
 from failsim.commands.requests import Command, Nothing
 from failsim.commands.requests import Shell as Tool
 from failsim.history.account import STOPPED
-from failsim.scripts.powershell.library import jobs, modules
+from failsim.scripts.powershell.library import jobs, modules, outcomes
 from failsim.scripts.powershell.library.analysis import pipeline_coverage, skipped
 from failsim.scripts.powershell.library.declared import Take, declare
 from failsim.scripts.powershell.library.external import report_stage, unknown_output
@@ -27,6 +27,7 @@ from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.unwinding import RemoteBlock
 from failsim.scripts.powershell.runtime.values import NOTHING, PSObject, PSValue, ScriptBlock, ScriptError, to_ps_string
 from failsim.scripts.protocol import Execute, ParallelCopy, Query, Skipped
+from failsim.scripts.questions import ask_access_failure
 from failsim.syntax import lazy_re as re
 from failsim.syntax.reason import Reason, unsupported
 from failsim.windows.windows_defaults import UNSUPPORTED_32_BIT
@@ -59,6 +60,8 @@ def new_session(shell: PSState, stage: frames.PipelineStage, item: PSValue) -> N
         return
     opened: list[PSValue] = []
     for name, _ in _list_machines(stage) or [(shell.here if item is NOTHING else to_ps_string(item), None)]:
+        if outcomes.decide_connection(shell, stage, resolve_node_name(shell, name)):
+            continue
         number = len(shell.processes)
         shell.processes[number] = frames.ShellProcess()
         properties = (
@@ -206,6 +209,8 @@ _OPEN_PORTS = ("", "135", "445", "5985")
 
 def _tested_then(shell: PSState, stage: frames.PipelineStage, node: str) -> None:
     is_reachable = shell.answer is None or not shell.answer.error
+    if is_reachable and node != shell.here:
+        is_reachable = not ask_access_failure(shell.location(), stage.call.text, node)
     if is_reachable and to_ps_string(stage.given.get("Port")) not in _OPEN_PORTS:
         why = f"depends on whether port {to_ps_string(stage.given['Port'])} is open on {node}, which is unknown"
         shell.write([values.Unknown(why)], stage.out)
@@ -250,6 +255,10 @@ def _remote_then(
         text = f"[{node}] Connecting to remote server {node} failed."
         shell.complain(ScriptError("NetworkPathNotFound,PSSessionStateBroken", text), stage.action)
         stage.failed = Reason(f"the command fails: {text}", f"run it while {node} is up", STOPPED)
+        return
+    if outcomes.decide_connection(shell, stage, node):
+        why = Reason(f"the connection to {node} fails", code=STOPPED)
+        pipeline_coverage.record_unrun_blocks(shell, stage, (block.code,), why)
         return
 
     process = frames.ShellProcess() if number is None else shell.processes.setdefault(number, frames.ShellProcess())

@@ -27,7 +27,7 @@ from failsim.commands.services import (
 from failsim.history.account import UNKNOWN_VALUE
 from failsim.json_types import Frozen
 from failsim.registry import EMPTY
-from failsim.scripts.powershell.library import failover, native
+from failsim.scripts.powershell.library import failover, native, outcomes
 from failsim.scripts.powershell.library.declared import Take, declare
 from failsim.scripts.powershell.library.requests import format_label, send_query
 from failsim.scripts.powershell.library.service_filters import NameFilter, find_piped_filter
@@ -177,7 +177,7 @@ def _write_services(shell: PSState, stage: PipelineStage, selected: _Selected, m
         candidates = (None, _make_service_object(selected.name, Unknown(why), "." if node == shell.here else machine))
         shell.then(PSState.write, [Unknown(why, among=() if is_pattern else candidates)], stage.out)
 
-    if node is not None:
+    if node is not None and not outcomes.decide_connection(shell, stage, node):
         for service in reversed(selected.services):
             _query_state(shell, _service_then, stage, service, node)
 

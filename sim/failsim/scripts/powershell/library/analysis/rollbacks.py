@@ -10,7 +10,7 @@ each command to `decide_change` before it sends it. `outcomes` asks the question
 """
 
 from failsim.commands.requests import Command
-from failsim.commands.side_effects import is_read_only
+from failsim.commands.side_effects import may_fail
 from failsim.scripts.powershell.library import external, outcomes
 from failsim.scripts.powershell.library.requests import ALREADY_EXISTS
 from failsim.scripts.powershell.runtime.frames import Continuation, PipelineStage
@@ -23,14 +23,13 @@ from failsim.scripts.questions import report_handled
 def decide_change(shell: PSState, asked: Execute) -> None:
     """Send a request to the simulator, unless its command fails in this case. Raises Unwind."""
     command, stage = asked.command, shell.acting()
-    is_start = getattr(command.request, "verb", "") in ("online", "start")
     # A cmdlet may send several changes for one input object. It fails before the first, or not at all.
-    is_first_change = not is_read_only(command) and (stage is None or not stage.has_changed)
+    is_first_change = may_fail(command) and (stage is None or not stage.has_changed)
     if is_first_change and stage is not None:
         stage.has_changed = True
 
-    may_fail, sender = is_first_change and not is_start, shell.frames[-1]
-    if may_fail and _fails(shell, stage, command):
+    sender = shell.frames[-1]
+    if is_first_change and _fails(shell, stage, command):
         return
     if shell.frames[-1] is sender:
         shell.wanted = asked
