@@ -63,7 +63,7 @@ def list_script_facts(case: CheckedCase) -> list[Fact]:
     for question in case.questions:
         if len(question.answers) <= 1:
             continue
-        place = question.kind, question.location, question.text
+        place = question.kind, question.location, question.text, question.is_trial
         times_asked[place] += 1
         answer = case.answers.get(question.name, question.answers[0])
 
