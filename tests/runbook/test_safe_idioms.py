@@ -23,6 +23,7 @@ SAFE = {
     "wait": f"{CHANGE}; sleep 30; {STOP} -Wait 0; {WAIT}('Stopped', '00:02:00'); {STOP}; {START}",
     "cleanup": f"try {{ Suspend-ClusterNode B -ea 1; {CHANGE} }} catch {{ throw }} finally {{ Resume-ClusterNode B }}",
     "rollback": f"try {{ {ON_BOTH(CHANGE)} }}\ncatch {{ Invoke-Command B {{ {UNDO} }}; throw }}",
+    "stored steps": f"$steps = {{ {CHANGE} }},\n{{ {STOP} }},\n{{ {START} }}\nforeach ($step in $steps) {{ & $step }}",
     "subkeys": r"reg query HKLM\SOFTWARE\Contoso | ? { $_ } | % { reg add $_ /v Mode /d fast /f }",
 }
 UNSAFE = {

@@ -26,7 +26,7 @@ from failsim.syntax.reason import HarmlessOffer, Reason, get_argument
 def merge_accounts(searched: Searched, main: CheckedCase, *, fails: bool, may_stop: bool) -> tuple[Entry, ...]:
     """Return the entries of all cases. Where several cases explain one command, `main` comes first."""
     cases = [main, *(case for case in searched.cases if case is not main)]
-    unknown = [entry for case in cases for entry in list_unknown(case)]
+    unknown = [entry for case in cases for entry in list_unknown(case) if not _is_cut_off(entry, case, cases)]
     listed = {(entry.location, entry.text) for entry in unknown}
     # A command that the script gets to only because an earlier change fails is still skipped.
     always_skipped = _always_skipped(cases) + _always_skipped([case for case in cases if not case.is_trial])
@@ -52,6 +52,12 @@ def merge_accounts(searched: Searched, main: CheckedCase, *, fails: bool, may_st
 def list_unknown(case: CheckedCase) -> list[Entry]:
     """The unresolved commands of a case, apart from those that it is known to skip."""
     return [entry for entry in case.unresolved if entry.code not in SKIPPED]
+
+
+def _is_cut_off(entry: Entry, case: CheckedCase, cases: Sequence[CheckedCase]) -> bool:
+    """Whether an assumed failure ends the script before it calls a stored script block that another case runs."""
+    is_skipped = entry.code == "block-not-run" and case.is_trial and case.stopped
+    return is_skipped and any(entry.location in other.change_locations for other in cases)
 
 
 def make_owner_note(owners: str) -> Entry:
