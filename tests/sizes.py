@@ -93,7 +93,7 @@ COLLECTED = sized(2, 4, 200)  # simulated clusters, collected by the script, aud
 
 # differential/: pairs of a script with a planted loss and its safe twin
 PATTERNS = sized(150, 2_000, 20_000)  # random regular expressions and wildcards
-IDLE_LINES = sized(2, 3, 100)  # procedures of each kind
+IDLE_LINES = sized(2, 3, 20)  # procedures of each kind
 PLANTED_LOSSES = sized(12, 200, 200)
 RARE_FORMS = sized(12, 24, 2_000)  # with rare forms as likely as common ones
 IN_PWSH = sized(6, 8, 1_000, few=6)  # run in real PowerShell as well

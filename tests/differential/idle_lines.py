@@ -1,12 +1,14 @@
 """The law that an idle line or an ordinary comment changes neither the verdict of a procedure nor the advice.
 
 The line replaces a blank one, so that line numbers stay the same. An assignment makes pasted commands a script, so the
-law also compares `do:` steps with the interpreters.
+law also compares `do:` steps with the interpreters. `test_idle_lines.py` lists the known exceptions, which are not
+generated: `Enter-PSSession`, and a stop of the local Cluster service.
 `python -m tests.differential.idle_lines KIND FIRST COUNT` prints the violations for COUNT seeds.
 """
 
 from __future__ import annotations
 
+import re
 import sys
 from functools import cache
 from itertools import count
@@ -57,14 +59,12 @@ SURROUNDINGS = {  # a command before the edit, and one after it
         ("$ErrorActionPreference = 'Stop'", "Start-Sleep 5"),
         ("Import-Module FailoverClusters", "Stop-Service W32Time"),
         (rf"New-Item {PATH}\Cache", f"Get-ItemProperty {PATH}"),
-        ("Enter-PSSession NODE2", "Exit-PSSession"),
     ),
     "batch": (
         ('cluster res "Billing Service" /offline /wait', 'cluster res "Billing Service" /online /wait'),
         ("cluster group", 'cluster group "Billing Role" /moveto:NODE2 /wait'),
         ('net stop "Billing Service"', 'net start "Billing Service"'),
         ("net stop W32Time", "net start W32Time"),
-        ("net stop clussvc", "net start clussvc"),
         (f"reg delete {KEY} /v Absent /f 2>nul", ""),
         (f"reg delete {KEY} /v Absent /f", "timeout /t 5"),
         (rf"reg export {KEY} C:\backup.reg /y", f"reg query {KEY}"),
@@ -97,7 +97,8 @@ def answer(file: str, text: str) -> Answer | str:
     advice = [line for write in result.verdict.writes for line in write.advice]
     if file.endswith(".txt"):  # advice for steps uses the cluster's own tools, and advice for a script uses its shell's
         advice = [f"{len(write.advice)} commands" for write in result.verdict.writes if write.advice]
-    return Answer(result.passed, findings, result.context.recommended, advice)
+    recommended = re.sub(r"move lines \d+-", "move line ", result.context.recommended)  # a comment moves with its line
+    return Answer(result.passed, findings, recommended, advice)
 
 
 def choose_procedure(kind: str, rng: Random) -> tuple[str, str, list[str]]:

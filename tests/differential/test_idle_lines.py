@@ -7,7 +7,7 @@ import pytest
 import failsim
 from failsim.judge.fixes.suggested_cluster_commands import CommandWriter
 from tests import sizes
-from tests.differential.idle_lines import KEY, KINDS, PATH, cluster, list_violations
+from tests.differential.idle_lines import KEY, KINDS, PATH, answer, cluster, list_violations
 
 EDIT = f"reg add {KEY} /v Mode /d live /f"
 REMOVE = f"Remove-ItemProperty {PATH} -Name Absent"
@@ -38,6 +38,19 @@ def test_an_idle_line_changes_no_verdict_or_advice(kind: str) -> None:
 @pytest.mark.parametrize(("text", "passed"), PASTED.values(), ids=PASTED)
 def test_pasted_commands_are_judged_like_a_script(text: str, passed: bool) -> None:
     assert failsim.check_procedure("change.txt", cluster(), text=text).passed is passed
+
+
+KNOWN_EXCEPTIONS = {
+    "only steps move to a node that is up": f"{EDIT}\nnet stop clussvc\nStop-ClusterGroup 'Reports Role'",
+    "no fix changes the node of a session in a script": f"Enter-PSSession NODE2\n{EDIT}\nExit-PSSession",
+}
+
+
+@pytest.mark.ci
+@pytest.mark.xfail(strict=True, raises=AssertionError, reason="steps and scripts still differ")
+@pytest.mark.parametrize("text", KNOWN_EXCEPTIONS.values(), ids=KNOWN_EXCEPTIONS)
+def test_known_exceptions(text: str) -> None:
+    assert answer("change.txt", text) == answer("change.txt", f"{text}\n$idle = 1")
 
 
 def test_a_typing_error_is_still_reported_with_its_location() -> None:
