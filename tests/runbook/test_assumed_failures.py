@@ -47,6 +47,12 @@ def test_the_rule_is_the_same_in_a_batch_file(handler, passed):
     assert check(f"cluster group Books /moveto:B /wait {handler}\n{edit}", "change.cmd").passed is passed
 
 
+def test_waiting_for_the_effect_of_a_failed_command_is_no_loss():
+    edit = r"reg add \\B\HKLM\SOFTWARE\Ledger /v Port /t REG_DWORD /d 8080 /f"
+    poll = r'sc \\B query Ledger | find "RUNNING" || goto wait'
+    assert check(f"cluster group Books /moveto:B /wait\n:wait\ntimeout 60\n{poll}\n{edit}", "change.cmd").passed is True
+
+
 def test_the_same_line_is_another_action_if_another_line_calls_it():
     text = rf"""function Edit {{ {EDIT} }}
         function Test-Port {{ (Get-ItemProperty HKLM:\SOFTWARE\Ledger).Port -eq 8080 }}
@@ -58,9 +64,10 @@ def test_the_same_line_is_another_action_if_another_line_calls_it():
 
 
 @pytest.mark.parametrize("key", ["Ledger", "Local"])
-def test_a_missing_write_is_a_warning_only_if_the_script_reports_it(key):
+@pytest.mark.parametrize("report", ["Write-Host skipped", "Add-Content change.log $_"])
+def test_a_missing_write_is_a_warning_only_if_the_script_reports_it(key, report):
     attempt = f"try {{ Invoke-Command $node -EA Stop {{ {EDIT.replace('Ledger', key)} }} }}"
-    reported = check(f"foreach ($node in 'A', 'B') {{ {attempt} catch {{ Write-Warning $_ }} }}")
+    reported = check(f"foreach ($node in 'A', 'B') {{ {attempt} catch {{ {report} }} }}")
     assert reported.passed is True
     assert [warning.id for warning in reported.warnings] == ["incomplete-on-error"]
     assert check(f"foreach ($node in 'A', 'B') {{ {attempt} catch {{ }} }}").passed is None

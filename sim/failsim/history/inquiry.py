@@ -48,7 +48,7 @@ class Inquiry:
     `asked`, `assumed`, `found` and `handled` collect what the driver records and clears after each resumption, so
     `copy` and `key` omit them. `found`: the unlisted values that equal a constant in this case, each as its identity
     and that constant. `handled`: the script has handled the error of its latest command.
-    `handlers`: see `Ledger.handlers`. `has_asked`: there was a question other than a trial that succeeds.
+    `handlers`, `messages`: see `Ledger`. `has_asked`: there was a question other than a trial that succeeds.
     `files`: the place for which each supplied file was first read.
     """
 
@@ -66,6 +66,7 @@ class Inquiry:
         "handlers",
         "has_asked",
         "isolation",
+        "messages",
     )
 
     def __init__(self, case: Mapping[str, str] | None) -> None:
@@ -75,6 +76,7 @@ class Inquiry:
         self.found: list[tuple[str, str]] = []
         self.handled = self.has_asked = False
         self.handlers: frozenset[int] = frozenset()
+        self.messages: frozenset[str] = frozenset()
         self.files: dict[str, str] = {}
 
         # The answers are by kind and identity, and the counts by kind and text. `_identities` counts the new

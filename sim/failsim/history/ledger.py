@@ -127,7 +127,7 @@ class Ledger:
 
     handlers: frozenset[int] = frozenset()
     messages: frozenset[str] = frozenset()
-    """The lines at which a script has caught an error or tested a failed status, and the texts that it has printed."""
+    """The lines at which a script has caught an error or tested a failed status, and what it has printed or logged."""
 
     has_other_answer = False
     """Whether one of a script's questions has had an answer other than its default."""

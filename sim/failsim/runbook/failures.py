@@ -11,7 +11,10 @@ from collections.abc import Callable, Mapping, Set
 
 from failsim.history.account import MAYBE_REJECTED
 from failsim.history.questions import Question
+from failsim.judge.expectations import NEVER_COMPLETED
 from failsim.runbook.case import SKIPPED, CheckedCase, to_action
+
+_ENDLESS = (NEVER_COMPLETED, "did not finish within", "appears to loop forever")
 
 
 class Tally:
@@ -53,10 +56,12 @@ class Tally:
         control = self._evaluate({name: answers[name] for name in answers if name != trial.name}, in_full)
         acts = _acts_on_failure(case, control, self._usual)
         reacts = acts or (trial.is_trial and not case.run.monitor.handlers <= control.run.monitor.handlers)
+        if not self._unreached and _only_waits(case):  # otherwise a later time-out might lead to a change
+            reacts = False
         self._has_reaction[trial] = reacts or self._has_reaction.get(trial, False)
         if reacts:
             case = self._evaluate(answers, True)
-            if not acts and _is_reported_gap(case, control):
+            if not acts and _is_reported_gap(case, control, trial.text):
                 self.gaps.append(trial)
             else:
                 self.counted.append(case)
@@ -97,11 +102,18 @@ def _acts_on_failure(trial: CheckedCase, control: CheckedCase, usual: Set[object
     return not caused <= usual
 
 
-def _is_reported_gap(trial: CheckedCase, control: CheckedCase) -> bool:
-    """Whether the script reports the failure, and all that fails is the same write on the other nodes."""
+def _only_waits(case: CheckedCase) -> bool:
+    """Whether the script loses nothing and never ends, as when it polls for the effect of the failed command."""
+    reasons = " ".join((*case.failure_by_subject.values(), *(entry.why for entry in case.unresolved)))
+    loses = any(action.change and case.fails(action) for action in case.actions)
+    return not loses and any(words in reasons for words in _ENDLESS)
+
+
+def _is_reported_gap(trial: CheckedCase, control: CheckedCase, command: str) -> bool:
+    """Whether the script reports that `command` fails, and all that fails is the same write on the other nodes."""
     missing = {change for _, change in _list_writes(control) - _list_writes(trial)}
     failing = {action.change for action in trial.actions if trial.fails(action)}
-    is_reported = trial.stopped or trial.run.monitor.messages - control.run.monitor.messages
+    is_reported = trial.stopped or trial.run.monitor.messages - control.run.monitor.messages - {command}
     return bool(is_reported and failing) and failing <= missing and _list_writes(trial) < _list_writes(control)
 
 

@@ -155,6 +155,12 @@ def report_handler() -> None:
         current.inquiry.handlers |= {current.line()}
 
 
+def report_logged(error: str) -> None:
+    """Report that a handler passes an error on to the operator, if only through a log."""
+    if (current := _CURRENT.get()) is not None:
+        current.inquiry.messages |= {error}
+
+
 def report_data(entry: str, constant: str) -> None:
     """Report that in this case, the unlisted registry value with this identity equals a constant (as its `repr`)."""
     if (current := _CURRENT.get()) is not None:

@@ -31,7 +31,7 @@ from failsim.driver.handlers.authors import note_query, note_reads
 from failsim.driver.handlers.varied_times import allow_for_delay, take_command_delay, track_open_timing, track_polling
 from failsim.history import events
 from failsim.history.account import NO_ELEMENTS, STOPPED, UNKNOWN_VALUE, Entry, Location, Status
-from failsim.history.inquiry import Inquiry
+from failsim.history.inquiry import Inquiry, shorten
 from failsim.registry import KeyPath, as_typed
 from failsim.scenario.model import Do, Script
 from failsim.scripts import loader, protocol
@@ -192,8 +192,9 @@ def _next_request(world: World, index: int, answer: Answer | None) -> ShellReque
     if inquiry.found:
         ledger.found_data, inquiry.found = ledger.found_data.union(inquiry.found), []
     ledger.handlers |= inquiry.handlers
+    ledger.messages |= inquiry.messages
     if isinstance(asked, protocol.Print):
-        ledger.messages |= {asked.text}
+        ledger.messages |= {shorten(asked.text)}
     if inquiry.handled:
         rejections.track_handled(ledger)
     inquiry.asked, inquiry.assumed, inquiry.handled = [], [], False

@@ -50,7 +50,7 @@ from failsim.scripts.powershell.runtime.values import (
 from failsim.scripts.powershell.vm import branches, timed, value_ops
 from failsim.scripts.powershell.vm.value_ops import truth_or_unknown
 from failsim.scripts.protocol import Skipped
-from failsim.scripts.questions import report_handled, report_handler
+from failsim.scripts.questions import report_handled, report_handler, report_logged
 from failsim.syntax.reason import Reason, unsupported
 
 
@@ -380,6 +380,8 @@ def _take_error(shell: PSState, record: PSObject, *, reports: bool) -> None:
     shell.remember(record)
     shell.failure_asked = False
     shell.complained = reports and (shell.complained or record.has(values.UNKNOWN_DETAILS))
+    if reports:
+        report_logged(record.text or "")
     if record.has(SIMULATED):
         report_handled()
 
