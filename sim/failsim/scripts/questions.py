@@ -123,7 +123,7 @@ def ask_failure(location: Location, text: str, *, is_trial: bool = False) -> boo
     `is_trial`: see `Question`. Without an answer, such a command works, as it does in the simulator.
     """
     if (current := _CURRENT.get()) is None:
-        return None
+        return False if is_trial else None
     inquiry = current.inquiry
     answer = inquiry.ask(QuestionKind.OUTCOME, current.locate(location), text, (SUCCEEDS, FAILS), is_trial=is_trial)
     return None if answer is None and not is_trial else answer == FAILS
@@ -155,10 +155,10 @@ def report_handler() -> None:
         current.inquiry.handlers |= {current.line()}
 
 
-def report_logged(error: str) -> None:
-    """Report that a handler passes an error on to the operator, if only through a log."""
+def report_logged(text: str) -> None:
+    """Report that the script tells its operator something that the transcript omits, if only through a log."""
     if (current := _CURRENT.get()) is not None:
-        current.inquiry.messages |= {error}
+        current.inquiry.messages |= {text}
 
 
 def report_data(entry: str, constant: str) -> None:

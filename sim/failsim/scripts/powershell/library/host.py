@@ -25,6 +25,7 @@ from failsim.scripts.powershell.runtime.values import (
     to_ps_string,
 )
 from failsim.scripts.protocol import Pause, TimeQuery
+from failsim.scripts.questions import report_logged
 from failsim.syntax.reason import Reason
 
 
@@ -71,6 +72,7 @@ def _begin_host(shell: PSState, stage: PipelineStage) -> None:
 
 def _write_host(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     _merge_stream(shell, stage)
+    report_logged(stage.call.text)
     if shell.result is not None:
         words = stage.get_list("InputObject") if item is NOTHING else [item]
         shell.said.append(" ".join(map(to_ps_string, words)))
