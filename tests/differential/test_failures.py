@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from random import Random
 
 import pytest
@@ -61,21 +61,84 @@ GUARDED_CHANGES = (
     *((f"«{SET_VALUE}»", guard) for guard in (*CATCHES, *TESTS)),
 )
 HANDLERS = (EDIT, f"{EDIT}; exit 1", f"{EDIT}; {STOP}; {START}", f"{STOP}; {EDIT}; {START}", f"{MOVE}; exit 1")
+EXTERNAL = (
+    *FALLIBLE,
+    "Set-Content D:\\App\\app.ini done",
+    "Out-File D:\\App\\state.txt -InputObject done",
+    "Export-Clixml D:\\App\\state.xml -InputObject done",
+    "New-PSSession NODE2",
+    "Invoke-Command NODE2 { Get-Date }",
+)
+"""Commands that change neither the registry nor the cluster."""
+REMOTE_EDIT = f"Invoke-Command NODE2 {{ {EDIT} }}"
+OWNER = f"(Get-ClusterGroup '{NAMES['group']}').OwnerNode.Name"
+OWNER_EDIT = f"Invoke-Command {OWNER} {{ {EDIT} }}"
+PORT = f"(Get-ItemProperty {NAMES['path']}).Port"
+INDIRECT_GUARDS = (
+    "$Error.Clear(); <command>; if ($Error.Count) { <handler> }",
+    "$before = $Error.Count; <command> -ErrorAction SilentlyContinue; if ($Error.Count -gt $before) { <handler> }",
+    "$done = $false; try { <command> -ErrorAction Stop; $done = $true } catch { }; if (-not $done) { <handler> }",
+    "$errors = @(); try { <command> -ErrorAction Stop } catch { $errors += $_ }; if ($errors.Count) { <handler> }",
+    "$state = @{}; try { <command> -ErrorAction Stop } catch { $state.Bad = 1 }; if ($state.Bad) { <handler> }",
+    "function Step { try { $null = <command> -ErrorAction Stop; 1 } catch { 0 } }; if (-not (Step)) { <handler> }",
+    "function Step { $null = <command>; $? }; if (-not (Step)) { <handler> }",
+    "$ok = 0; try { try { <command> -ErrorAction Stop; $ok = 1 } finally { if (-not $ok) { <handler> } } } catch { }",
+    "& { try { <command> -ErrorAction Stop; return } catch { }; <handler> }",
+)
+"""The handler is outside any `catch` block, and does not test the status itself."""
+TESTS_OF_EFFECT = (
+    *(f"$old = {PORT}; «{edit}»; if ({PORT} -eq $old) {{ <handler> }}" for edit in (EDIT, REG, SET_VALUE, OWNER_EDIT)),
+    f"«{MOVE}»; if ({OWNER} -ne 'NODE2') {{ <handler> }}",
+    f"«{STOP}»; if ((Get-ClusterResource '{NAMES['resource']}').State -eq 'Online') {{ <handler> }}; {START}",
+    *(f"$result = «{each}»; if (-not $result) {{ <handler> }}" for each in (MOVE, "New-PSSession NODE2")),
+    "$answer = «Invoke-Command NODE2 { 'up' }»; if ($answer -ne 'up') { <handler> }",
+)
+LOGS = ("", 'Write-Warning "Failed: $_"', "Write-Host 'Skipped'", "$notes += 'skipped'")
+LOGGING_GUARDS = (
+    "try { <command> -ErrorAction Stop; <skipped> } catch { <log> }",
+    "& { $ErrorActionPreference = 'Stop'; try { <command>; <skipped> } catch { <log> } }",
+    "& { trap { <log>; continue }; & { <command> -ErrorAction Stop; <skipped> } }",
+    "<command>; if ($?) { <skipped> } else { <log> }",
+)
+AFTER_LOGGING = (
+    f"<guarded>; {EDIT}",
+    f"<guarded>; {OWNER_EDIT}",
+    f"<guarded>; {REMOTE_EDIT}",
+    f"<guarded>; {STOP}; {START}",
+)
+"""The script continues, and may rely on what the failure skipped."""
 MARKED = re.compile("«([^»]*)»")
 
 
-def generate(seed: int) -> str:
-    """A script in which each command that is to fail is marked. A change is marked where a handler would undo it."""
+def handle_directly(random: Random) -> str:
+    if random.random() < 0.5:
+        guarded, guard = random.choice(GUARDED_CHANGES)
+    else:
+        action, guard = random.choice((*GUARDS, ("", CATCHES[0])))
+        guarded = random.choice(PLACES).replace("<command>", f"«{random.choice(FALLIBLE)}»")
+        guarded = guarded.replace("<action>", action)
+    return guard.replace("<guarded>", guarded).replace("<handler>", random.choice(HANDLERS))
+
+
+def handle_indirectly(random: Random) -> str:
+    guard = random.choice((*INDIRECT_GUARDS, *TESTS_OF_EFFECT))
+    return guard.replace("<command>", choose_failing(random)).replace("<handler>", random.choice(HANDLERS))
+
+
+def only_log(random: Random) -> str:
+    guarded = random.choice(LOGGING_GUARDS).replace("<command>", choose_failing(random))
+    guarded = guarded.replace("<skipped>", random.choice((OWNER_EDIT, MOVE))).replace("<log>", random.choice(LOGS))
+    return random.choice(AFTER_LOGGING).replace("<guarded>", guarded)
+
+
+def choose_failing(random: Random) -> str:
+    return f"«{random.choice(EXTERNAL if random.random() < 0.5 else (EDIT, OWNER_EDIT, MOVE))}»"
+
+
+def generate(seed: int, make_line: Callable[[Random], str]) -> str:
+    """A script in which each command that is to fail is marked."""
     random = Random(seed)
-    lines = [EDIT]
-    for _ in range(random.choice((1, 2))):
-        if random.random() < 0.5:
-            guarded, guard = random.choice(GUARDED_CHANGES)
-        else:
-            action, guard = random.choice((*GUARDS, ("", CATCHES[0])))
-            guarded = random.choice(PLACES).replace("<command>", f"«{random.choice(FALLIBLE)}»")
-            guarded = guarded.replace("<action>", action)
-        lines.append(guard.replace("<guarded>", guarded).replace("<handler>", random.choice(HANDLERS)))
+    lines = [EDIT, *(make_line(random) for _ in range(random.choice((1, 2))))]
     return re.sub("<port>", lambda found: str(8000 + found.start()), "\n".join(lines))
 
 
@@ -95,14 +158,14 @@ def inject_failures(marked: str) -> Iterator[Script]:
     """Yield the script once for each marked command, with a failing command in its place."""
     for failing in MARKED.finditer(marked):
         text = marked[: failing.start()] + make_failing(failing[1]) + marked[failing.end() :]
-        yield as_script(MARKED.sub(lambda found: "Out-Null" if found[1] in FALLIBLE else found[1], text))
+        yield as_script(MARKED.sub(lambda found: "Write-Output done" if found[1] in EXTERNAL else found[1], text))
 
 
-def compare(seeds: range) -> tuple[int, list[str]]:
+def compare(seeds: range, make_line: Callable[[Random], str]) -> tuple[int, list[str]]:
     """Return the number of failing runs of the scripts that pass, and those runs that failsim did not check."""
     compared, unchecked = 0, []
     for seed in seeds:
-        marked = generate(seed)
+        marked = generate(seed, make_line)
         script = as_script(MARKED.sub(r"\1", marked))
         if simulate(script).exit_code != 0:
             continue
@@ -116,8 +179,9 @@ def compare(seeds: range) -> tuple[int, list[str]]:
 
 
 @pytest.mark.ci
-def test_a_script_passes_only_if_every_failure_was_checked() -> None:
+@pytest.mark.parametrize("make_line", [handle_directly, handle_indirectly, only_log])
+def test_a_script_passes_only_if_every_failure_was_checked(make_line: Callable[[Random], str]) -> None:
     require_pwsh()
-    compared, unchecked = compare(range(sizes.FAILING_IN_PWSH))
+    compared, unchecked = compare(range(sizes.FAILING_IN_PWSH), make_line)
     assert not "\n".join(unchecked)
     assert compared >= sizes.FAILING_IN_PWSH // 3
