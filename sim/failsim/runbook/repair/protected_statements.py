@@ -244,7 +244,8 @@ class FixBarriers:
                 handlers += (child for child in node.children() if child not in node.body)
             elif isinstance(node, ast.Trap):
                 handlers += node.body
-        return line in self._with_routines({text.count("\n", 0, part.at) for node in handlers for part in node.walk()})
+        lines = self._with_routines({text.count("\n", 0, part.at) for node in handlers for part in node.walk()})
+        return line in lines and not re.match(r"\s*try\b", self.lines[line], re.IGNORECASE)
 
     def is_nested(self, line: int) -> bool:
         """Whether a line of a batch file is inside parentheses."""
