@@ -330,7 +330,7 @@ def test_a_failure_reaches_the_handler(text):
     [
         "try { 'a' | Out-File D:\\a.log -Append } catch { LOSE }",
         f"try {{ Invoke-Command NODE2 {{ {COPY} }} }} catch {{ LOSE }}",
-        f"try {{ Invoke-Command NODE2 {{ {COPY} -EA SilentlyContinue }} -EA Stop }} catch {{ LOSE }}",
+        f"try {{ Invoke-Command NODE1 {{ {COPY} -EA SilentlyContinue }} -EA Stop }} catch {{ LOSE }}",
     ],
 )
 def test_an_error_that_is_not_thrown_reaches_no_handler(text):
