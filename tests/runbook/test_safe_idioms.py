@@ -24,6 +24,7 @@ SAFE = {
     "cleanup": f"try {{ Suspend-ClusterNode B -ea 1; {CHANGE} }} catch {{ throw }} finally {{ Resume-ClusterNode B }}",
     "rollback": f"try {{ {ON_BOTH(CHANGE)} }}\ncatch {{ Invoke-Command B {{ {UNDO} }}; throw }}",
     "stored steps": f"$steps = {{ {CHANGE} }},\n{{ {STOP} }},\n{{ {START} }}\nforeach ($step in $steps) {{ & $step }}",
+    "remote pipeline": f"Invoke-Command A -ea Stop {{ {CHANGE.removesuffix(' -ea Stop')} | Out-Null\nsleep 30 }}",
     "subkeys": r"reg query HKLM\SOFTWARE\Contoso | ? { $_ } | % { reg add $_ /v Mode /d fast /f }",
 }
 UNSAFE = {

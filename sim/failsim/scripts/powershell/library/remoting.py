@@ -22,6 +22,7 @@ from failsim.scripts.powershell.library.external import report_stage, unknown_ou
 from failsim.scripts.powershell.runtime import frames, values
 from failsim.scripts.powershell.runtime.binding import cmdlet, expand_arguments
 from failsim.scripts.powershell.runtime.compiler import Code
+from failsim.scripts.powershell.runtime.coverage import SkipCause
 from failsim.scripts.powershell.runtime.parameters import bind_parameters
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.unwinding import RemoteBlock
@@ -300,8 +301,10 @@ def forward_error(shell: PSState, record: PSObject) -> None:
     frame = shell.frames[depth]
     next(pipe for pipe in reversed(shell.frames[:depth]) if type(pipe) is frames.PipelineFrame).succeeded = False
     if block.action in ("stop", "1"):
-        shell.frames[depth:] = [frames.Continuation(PSState.throw, (record,))]
         why = "an earlier error stops Invoke-Command, so this command may or may not run"
+        for inner in shell.frames[depth:]:
+            shell.abandon(inner, SkipCause(Reason(why, code=STOPPED), known=False))
+        shell.frames[depth:] = [frames.Continuation(PSState.throw, (record,))]
         skipped.report_unreached(shell, frame, why)
 
 
