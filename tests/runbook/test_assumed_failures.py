@@ -26,6 +26,9 @@ def check(text, file="change.ps1"):
         ("try { MOVE -EA Stop } catch { throw }", True),
         ("try { MOVE -EA Stop } catch { }", None),
         ("MOVE; if (-not $?) { Write-Warning 'Not moved' }", None),
+        ("MOVE -ErrorVariable problem; if ($problem) { Write-Warning 'Not moved' }", None),
+        ("MOVE; if ((Get-ClusterGroup Books).OwnerNode.Name -ne 'B') { Write-Host 'Move failed' }", None),
+        ("function Step($do) { try { & $do } catch { } }; Step { throw 'optional' }; Step { MOVE -EA Stop }", None),
     ],
 )
 def test_a_script_that_provides_for_a_failure_must_be_safe_after_it(move, passed):
@@ -45,6 +48,15 @@ def test_a_script_that_provides_for_a_failure_must_be_safe_after_it(move, passed
 def test_the_rule_is_the_same_in_a_batch_file(handler, passed):
     edit = r"if 1==1 reg add \\B\HKLM\SOFTWARE\Ledger /v Port /t REG_DWORD /d 8080 /f"
     assert check(f"cluster group Books /moveto:B /wait {handler}\n{edit}", "change.cmd").passed is passed
+
+
+@pytest.mark.parametrize(("cast", "passed"), [("$n = [int]$t", False), ("[xml]$n = $t", False), ("[string]$t", True)])
+def test_a_cast_of_an_unknown_value_can_lead_to_a_rollback(cast, passed):
+    text = f"""$t = Read-Host; {EDIT}
+        Stop-ClusterResource Ledger
+        try {{ {cast} }} catch {{ {EDIT.replace("8080", "80")} }}
+        Start-ClusterResource Ledger"""
+    assert check(text).passed is passed
 
 
 def test_waiting_for_the_effect_of_a_failed_command_is_no_loss():

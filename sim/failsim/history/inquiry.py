@@ -75,7 +75,7 @@ class Inquiry:
         self.assumed: list[Entry] = []
         self.found: list[tuple[str, str]] = []
         self.handled = self.has_asked = False
-        self.handlers: frozenset[int] = frozenset()
+        self.handlers: frozenset[tuple[int, str | None]] = frozenset()
         self.messages: frozenset[str] = frozenset()
         self.files: dict[str, str] = {}
 

@@ -125,9 +125,9 @@ class Ledger:
     stopped_by = ""
     """The error that stopped it, in words."""
 
-    handlers: frozenset[int] = frozenset()
+    handlers: frozenset[tuple[int, str | None]] = frozenset()
     messages: frozenset[str] = frozenset()
-    """The lines at which a script has caught an error or tested a failed status, and what it has printed or logged."""
+    """The lines at which a script has noticed a failure, each with any caught error, and what it printed or logged."""
 
     has_other_answer = False
     """Whether one of a script's questions has had an answer other than its default."""

@@ -149,10 +149,13 @@ def report_handled() -> None:
         current.inquiry.handled = True
 
 
-def report_handler() -> None:
-    """Report that the script enters an error handler, or tests a status that may be a failure."""
+def report_handler(error: str | None = None) -> None:
+    """Report that the script enters an error handler, tests a status that may be a failure, or prints a warning.
+
+    `error`: the caught error. It tells apart the failures that share one handler.
+    """
     if (current := _CURRENT.get()) is not None:
-        current.inquiry.handlers |= {current.line()}
+        current.inquiry.handlers |= {(current.line(), error)}
 
 
 def report_logged(text: str) -> None:

@@ -10,6 +10,7 @@ from failsim.scripts.powershell.library.analysis.tallies import locate_endless_w
 from failsim.scripts.powershell.library.declared import Phase, Take, declare
 from failsim.scripts.powershell.runtime import dates, opaque_types, operators, values
 from failsim.scripts.powershell.runtime.binding import BINDING, COMMON, COMMON_SWITCHES, cmdlet, expand_arguments
+from failsim.scripts.powershell.runtime.compiler import ERROR_MESSAGE
 from failsim.scripts.powershell.runtime.frames import PipelineFrame, PipelineStage
 from failsim.scripts.powershell.runtime.members import get
 from failsim.scripts.powershell.runtime.state import PSState
@@ -25,7 +26,7 @@ from failsim.scripts.powershell.runtime.values import (
     to_ps_string,
 )
 from failsim.scripts.protocol import Pause, TimeQuery
-from failsim.scripts.questions import report_logged
+from failsim.scripts.questions import report_handler, report_logged
 from failsim.syntax.reason import Reason
 
 
@@ -73,6 +74,8 @@ def _begin_host(shell: PSState, stage: PipelineStage) -> None:
 def _write_host(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     _merge_stream(shell, stage)
     report_logged(stage.call.text)
+    if ERROR_MESSAGE.search(stage.call.text):
+        report_handler()
     if shell.result is not None:
         words = stage.get_list("InputObject") if item is NOTHING else [item]
         shell.said.append(" ".join(map(to_ps_string, words)))
@@ -91,6 +94,7 @@ def _write_error(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     text = _get_message(next(given, item))
     name = _get_message(stage.given.get("ErrorId", text))
     shell.complained = True
+    report_handler()
     shell.complain(ScriptError(name, text, "Microsoft.PowerShell.Commands.WriteErrorException"), stage.action)
 
 
@@ -111,6 +115,8 @@ def _merge_stream(shell: PSState, stage: PipelineStage, _: object = None) -> Non
 
 def _write_warning(shell: PSState, stage: PipelineStage, _: object) -> None:
     _merge_stream(shell, stage)
+    report_handler()
+    report_logged(stage.call.text)
     given = re.search(r"\s-(?:WarningAction|wa)\W+(\w+)", stage.call.text, re.IGNORECASE)
     action = given[1] if given else to_ps_string(shell.variable("warningpreference"))
     if action.lower() == "stop":

@@ -826,7 +826,7 @@ def _evaluate_unsigned(node: ast.Number) -> Number:
     return number if abs(number) < 2**31 else float(number)
 
 
-_ERROR_MESSAGE = re.compile(
+ERROR_MESSAGE = re.compile(
     r"\$(?:_|PSItem)\b|error(?!action)|warn|fail|fatal|abort|unable|could not|cannot", re.IGNORECASE
 )
 
@@ -834,4 +834,4 @@ _ERROR_MESSAGE = re.compile(
 def _reports_error(text: str, handler: Nodes) -> bool:
     """Whether a `catch` block has a command that evidently reports an error, such as `Write-Log "Failed: $_"`."""
     nodes = (node for statement in handler if not isinstance(statement, ast.Assignment) for node in statement.walk())
-    return any(isinstance(node, ast.Command) and _ERROR_MESSAGE.search(text, node.at, node.end) for node in nodes)
+    return any(isinstance(node, ast.Command) and ERROR_MESSAGE.search(text, node.at, node.end) for node in nodes)

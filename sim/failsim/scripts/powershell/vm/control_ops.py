@@ -378,6 +378,7 @@ def _handles(shell: PSState, statement: str, kinds: tuple[str, ...], record: PSO
 def _take_error(shell: PSState, record: PSObject, *, reports: bool) -> None:
     """Record that a handler receives an error. `reports`: it is taken to pass a failure on to the operator."""
     shell.remember(record)
+    report_handler(record.text)
     shell.failure_asked = False
     shell.complained = reports and (shell.complained or record.has(values.UNKNOWN_DETAILS))
     if reports:

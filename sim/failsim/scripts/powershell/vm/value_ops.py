@@ -53,6 +53,9 @@ from failsim.scripts.questions import UNKNOWN_DURATION, record_invocation, repor
 from failsim.syntax.powershell.source_text import cut_expression, quote_expression
 from failsim.syntax.reason import Reason, unsupported
 
+_ACCEPTS_ANYTHING = "string", "bool", "array", "object", "psobject", "pscustomobject", "ref"
+"""The types to which any value can be cast."""
+
 
 def _get_variable(shell: PSState, frame: CallFrame, op: ops.GetOp | ops.GetOwnOp) -> None:
     low = op.name.lower()
@@ -103,6 +106,8 @@ def _make_reference(_: PSState, frame: CallFrame, op: ops.ReferenceOp) -> None:
 def _set_variable(shell: PSState, frame: CallFrame, op: ops.SetOp) -> None:
     scope = frame.scope.root if op.name.lower().startswith(("script:", "global:")) else frame.scope
     shell.failure_asked = shell.failure_asked and not get_traits(shell).is_relevant(op.name)
+    if op.type_name and type(frame.values[-1]) is Unknown:
+        _decide_cast(shell, op.type_name)
     timed.assign(shell, frame, op.name, frame.values[-1])
 
     attributes = scope.validators.get(strip_scope_prefix(op.name))
@@ -246,6 +251,12 @@ def _cast(shell: PSState, frame: CallFrame, op: ops.CastOp) -> None:
         frame.values.append(NOTHING)
     else:
         frame.values.append(smo.cast(shell, op.type_name, value) or convert_lenient(op.type_name, value))
+
+
+def _decide_cast(shell: PSState, type_name: str) -> None:
+    """Let the conversion of an unknown value fail, if a handler would then change something. Raises Unwind."""
+    if not type_name.lower().removeprefix("system.").startswith(_ACCEPTS_ANYTHING) and outcomes.reaches_rollback(shell):
+        outcomes.decide_simulated_method(shell, f"[{type_name}]")
 
 
 def truth_or_unknown(shell: PSState, value: PSValue) -> bool | Unknown:
@@ -505,6 +516,8 @@ def run_value_instruction(shell: PSState, frame: CallFrame, step: ops.Op) -> Non
         except UnknownValueError as error:
             result = error.value
     else:
+        if type(step) is ops.CastOp:
+            _decide_cast(shell, step.type_name)
         result = _compute_unknown(shell, frame, step, operands, unknown)
 
     if type(step) is ops.BinaryOp and step.operator.endswith("match") and type(result) is Unknown:
