@@ -97,7 +97,7 @@ IDLE_LINES = sized(2, 3, 20)  # procedures of each kind
 PLANTED_LOSSES = sized(12, 200, 200)
 RARE_FORMS = sized(12, 24, 2_000)  # with rare forms as likely as common ones
 IN_PWSH = sized(6, 8, 1_000, few=6)  # run in real PowerShell as well
-FAILING_IN_PWSH = sized(12, 12, 500, few=12)  # scripts in which each command fails in turn
+FAILING_IN_PWSH = sized(8, 8, 150, few=8)  # scripts of each kind in which each command fails in turn
 FORM_STRIDE = sized(3, 3, 1, few=3)  # every n-th form is tested on its own
 FORM_STRIDE_IN_PWSH = sized(16, 16, 1, few=16)
 MUTATED = sized(4, 4, 4, few=4)  # under each mutation of an interpreter
