@@ -65,6 +65,12 @@ def test_waiting_for_the_effect_of_a_failed_command_is_no_loss():
     assert check(f"cluster group Books /moveto:B /wait\n:wait\ntimeout 60\n{poll}\n{edit}", "change.cmd").passed is True
 
 
+def test_an_edit_after_a_logged_start_failure_may_be_lost():
+    restart = f"{EDIT}; Stop-ClusterResource Ledger; try {{ Start-ClusterResource Ledger -EA Stop }} catch {{ }}"
+    assert check(restart).passed is True
+    assert check(f"{restart}\n{EDIT.replace('Port', 'Limit')}").passed is None
+
+
 def test_the_same_line_is_another_action_if_another_line_calls_it():
     text = rf"""function Edit {{ {EDIT} }}
         function Test-Port {{ (Get-ItemProperty HKLM:\SOFTWARE\Ledger).Port -eq 8080 }}

@@ -9,7 +9,7 @@ If the script reports the failure, and the only result is that the failed write 
 
 from collections.abc import Callable, Mapping, Set
 
-from failsim.history.account import MAYBE_REJECTED
+from failsim.history.account import MAYBE_REJECTED, may_write_registry
 from failsim.history.questions import Question
 from failsim.judge.expectations import NEVER_COMPLETED
 from failsim.runbook.case import SKIPPED, CheckedCase, to_action
@@ -50,12 +50,17 @@ class Tally:
         return case
 
     def _try(self, answers: Mapping[str, str], trial: Question) -> CheckedCase:
-        # One timing shows how the script reacts, unless it is to a start, or the command runs only in other timings.
-        in_full = not trial.is_trial or trial not in self._evaluate(answers, False).questions
+        # One timing shows how the script reacts, unless a start may have a rollback, or only other timings run it.
+        in_full = (not trial.is_trial and bool(self._unreached)) or trial not in self._evaluate(
+            answers, False
+        ).questions
         case = self._evaluate(answers, in_full)
         control = self._evaluate({name: answers[name] for name in answers if name != trial.name}, in_full)
         acts = _acts_on_failure(case, control, self._usual)
-        reacts = acts or (trial.is_trial and not case.run.monitor.handlers <= control.run.monitor.handlers)
+        reacts = acts or not case.run.monitor.handlers <= control.run.monitor.handlers
+        if not trial.is_trial and not (acts and any(map(may_write_registry, control.outcome.not_reached))):
+            # A role that does not start is no finding in itself. Without a rollback, only a further loss is.
+            reacts = reacts and bool(_list_lost(case) - _list_lost(control))
         if not self._unreached and _only_waits(case):  # otherwise a later time-out might lead to a change
             reacts = False
         self._has_reaction[trial] = reacts or self._has_reaction.get(trial, False)
@@ -102,11 +107,14 @@ def _acts_on_failure(trial: CheckedCase, control: CheckedCase, usual: Set[object
     return not caused <= usual
 
 
+def _list_lost(case: CheckedCase) -> set[object]:
+    return {action for action in case.actions if action.change and case.fails(action)}
+
+
 def _only_waits(case: CheckedCase) -> bool:
     """Whether the script loses nothing and never ends, as when it polls for the effect of the failed command."""
     reasons = " ".join((*case.failure_by_subject.values(), *(entry.why for entry in case.unresolved)))
-    loses = any(action.change and case.fails(action) for action in case.actions)
-    return not loses and any(words in reasons for words in _ENDLESS)
+    return not _list_lost(case) and any(words in reasons for words in _ENDLESS)
 
 
 def _is_reported_gap(trial: CheckedCase, control: CheckedCase, command: str) -> bool:

@@ -30,7 +30,6 @@ from failsim.explore.check import Check
 from failsim.explore.runs.alternatives import list_variants
 from failsim.explore.runs.deadline import is_out_of_time
 from failsim.explore.runs.rerun import RunResult, run_scenario, share_default_run
-from failsim.history.account import may_write_registry
 from failsim.history.fates import Fate
 from failsim.history.questions import TRUE, Question, QuestionKind
 from failsim.json_types import Frozen
@@ -225,7 +224,7 @@ class CaseSearch:
         """
         settled = pending.settled
         for question in case.questions:
-            is_start = question.kind is QuestionKind.START
+            is_trial = question.is_trial or question.kind is QuestionKind.START
             if question.name in settled:
                 continue
             if question.name in isolated:
@@ -236,11 +235,9 @@ class CaseSearch:
                 continue
 
             settled |= {question.name}
-            if is_start and not any(map(may_write_registry, case.outcome.not_reached)):
-                continue  # no handler could change the registry
-            if question.is_trial and not self._has_branches:
+            if is_trial and not self._has_branches:
                 continue
-            trial = question if is_start or question.is_trial else pending.trial
+            trial = question if is_trial else pending.trial
             for answer in question.answers[1:]:
                 yield _Pending({**pending.answers, question.name: answer}, settled, pending.holders, trial)
 

@@ -718,6 +718,8 @@ class BatchState:
         if self.out == CONSOLE:
             shown = unknowns.format_with_unknowns
             return Print(shown(command.strip()), shown(text), self.label(line))
+        if self.out.startswith("file "):
+            questions.report_logged(command)
         self.write(text, self.out)
         return None
 
