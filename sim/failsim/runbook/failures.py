@@ -51,9 +51,8 @@ class Tally:
 
     def _try(self, answers: Mapping[str, str], trial: Question) -> CheckedCase:
         # One timing shows how the script reacts, unless a start may have a rollback, or only other timings run it.
-        in_full = (not trial.is_trial and bool(self._unreached)) or trial not in self._evaluate(
-            answers, False
-        ).questions
+        may_roll_back = not trial.is_trial and bool(self._unreached)
+        in_full = may_roll_back or trial not in self._evaluate(answers, False).questions
         case = self._evaluate(answers, in_full)
         control = self._evaluate({name: answers[name] for name in answers if name != trial.name}, in_full)
         acts = _acts_on_failure(case, control, self._usual)

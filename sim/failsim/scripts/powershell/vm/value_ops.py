@@ -49,7 +49,7 @@ from failsim.scripts.powershell.runtime.values import (
 )
 from failsim.scripts.powershell.vm import timed
 from failsim.scripts.protocol import TimeQuery
-from failsim.scripts.questions import UNKNOWN_DURATION, record_invocation, report_handled, report_handler
+from failsim.scripts.questions import UNKNOWN_DURATION, record_invocation, report_handled, report_handler, report_logged
 from failsim.syntax.powershell.source_text import cut_expression, quote_expression
 from failsim.syntax.reason import Reason, unsupported
 
@@ -67,6 +67,8 @@ def _get_variable(shell: PSState, frame: CallFrame, op: ops.GetOp | ops.GetOwnOp
     if (low == "?" and value is False) or (low.endswith("lastexitcode") and type(value) is int and value):
         report_handled()  # the script looks at the failure of its last command
         report_handler()
+    if low == "_" and isinstance(value, PSObject) and value.has(values.UNKNOWN_DETAILS):
+        report_logged(value.text or "")  # a handler keeps the error, as for a table of results
 
     # Version 1 of strict mode tolerates an unset variable inside a string.
     allowed_version = 1 if isinstance(op, ops.GetOp) and op.in_string else 0
