@@ -98,3 +98,10 @@ def test_the_change_and_its_rollback_are_corrected(words: str) -> None:
     # The added commands can fail too, once or every time. The resource must still be started.
     for verb, times in (("Remove", 1), ("Remove", 9), ("Add", 1), ("Add", 9)):
         assert ends_online(run(fix.text, rf'{verb}-ClusterCheckpoint [^|]*"', times=times)), verb
+
+
+def test_a_guarded_start_never_runs_without_the_checkpoint() -> None:
+    text = build("stop edit") + "\ntry {{ {start} }} catch {{ {undo}; {start} }}".format_map(STATEMENTS)
+    fix = find_correction(text, lambda new: failsim.runbook("change.ps1", cluster(), text=new))
+    assert "Checkpoint" not in fix.text
+    assert "the rollback still fails" in fix.refusal

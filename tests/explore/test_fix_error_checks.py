@@ -92,7 +92,10 @@ def test_a_fix_for_a_loop_over_the_nodes_covers_every_owner():
     found = fix("a.cmd", "\n".join(lines))
     for owner in ("ALDER", "BIRCH"):
         cluster = failsim.loads(CLUSTER.replace("Quotes Role:", f"Quotes Role:\n      owner: {owner}"))
-        assert failsim.run(failsim.runbook("a.cmd", cluster, text=found.text)).passed
+        run = failsim.run(failsim.runbook("a.cmd", cluster, text=found.text))
+        assert [write.survives for write in run.writes] == [True] * 4
+        # If its second edit on ALDER fails, the script gives up before it reaches BIRCH.
+        assert run.passed is (True if owner == "ALDER" else None)
 
 
 RENAME = (

@@ -25,6 +25,7 @@ from failsim.runbook.repair.equivalence import EffectKind, TracedRun, is_cluster
 from failsim.runbook.repair.protected_statements import FixBarriers, is_comment, reads_earlier_status
 from failsim.runbook.repair.rewrite import ProcedureEditor
 from failsim.scenario.model import Scenario
+from failsim.syntax import lazy_re as re
 
 NEAR = 12
 """How many lines above an edit may name its node."""
@@ -35,6 +36,7 @@ EDITABLE = ("powershell", "cmd", "prose")
 UNSETTLED = "the checkpoint can be removed during the edit only if the cluster file says which resource holds it"
 ON_PASSIVE_NODE = "the change is made on a passive node; make it on the node that owns the role"
 
+_TRY_OR_CATCH = re.compile(r"\b(?:try|catch)\b", re.IGNORECASE)
 _DELETES = (DeleteKey, DeleteValue, DeleteValues)
 
 
@@ -351,6 +353,14 @@ class FixCandidates:
         spans = (span for write in lost for span in reading.covering(write.key))
         is_passive = all(write.cause is Cause.WRONG_NODE for write in self._list_lost_on(group))
         unsettled = ON_PASSIVE_NODE if is_passive else UNSETTLED
+
+        # Only whole lines are wrapped, and a start that is expected to fail must not run without the checkpoint.
+        shared = (
+            self.lines[step.line - 1] for step in self.run.effects if step.line - 1 in group and is_cluster_change(step)
+        )
+        if any(map(_TRY_OR_CATCH.search, shared)):
+            yield FixCandidate("", "", tuple(group), barrier="an edit shares its line with a stop or start")
+            return
 
         for resource, key in dict.fromkeys((span.resource, span.key) for span in spans):
             # The alternatives for what is added back: the same key, the new names, or both.
