@@ -90,6 +90,8 @@ def check(text):
         f"@{COUNT} set /a N+=1|if %N% GTR 5 STOP",
         f"@{COUNT} call :add|if %N% GTR 5 STOP|goto edit|:add|set /a N+=1|exit /b|:edit",
         f"@setlocal enabledelayedexpansion|{COUNT} (|set /a N+=1|if !N! GTR 5 STOP|)",
+        r"del b.reg -ea 0; reg export HKLM\SOFTWARE\App b.reg; if (-not (Test-Path b.reg)) { STOP }",
+        r"@del b.reg|reg export HKLM\SOFTWARE\App b.reg|if not exist b.reg STOP",
     ],
 )
 def test_a_branch_that_rests_on_an_assumption_is_checked(text):
@@ -102,7 +104,6 @@ def test_a_branch_that_rests_on_an_assumption_is_checked(text):
     "text",
     [
         r"Remove-Item D:\c -ErrorAction Stop; if (Test-Path D:\c) { STOP }",
-        r"del b.reg -ea 0; reg export HKLM\SOFTWARE\App b.reg; if (-not (Test-Path b.reg)) { STOP }",
         "$n = 0; foreach ($f in 1, 2, 3) { $n++ }; if ($n -gt 5) { STOP }",
         DEADLINE.replace("LATE", "throw 'timeout'"),
         """if ("$(Get-Date -f s) all is well" -match 'ERROR') { STOP }""",
@@ -115,7 +116,6 @@ def test_a_branch_that_rests_on_an_assumption_is_checked(text):
         r"Set-Location D:\test; if ((Get-Location).Path -like '*prod') { STOP }",
         r'@echo x>D:\a.txt|echo y>>D:\a.txt|find "fail" D:\a.txt && STOP',
         BATCH_POLL.replace("LATE", "exit /b 1"),
-        r"@del b.reg|reg export HKLM\SOFTWARE\App b.reg|if not exist b.reg STOP",
         f"@{COUNT} set /a N+=1|if %N% LSS 0 STOP",
         "@set N=0|for %%f in (a b c) do set /a N+=1|if %N% GTR 5 STOP",
     ],
