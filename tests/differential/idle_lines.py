@@ -2,7 +2,7 @@
 
 The line replaces a blank one, so that line numbers stay the same. An assignment makes pasted commands a script, so the
 law also compares `do:` steps with the interpreters. `test_idle_lines.py` lists the known exceptions, which are not
-generated: `Enter-PSSession`, and a stop of the local Cluster service.
+generated: `Enter-PSSession`.
 `python -m tests.differential.idle_lines KIND FIRST COUNT` prints the violations for COUNT seeds.
 """
 
@@ -57,6 +57,7 @@ SURROUNDINGS = {  # a command before the edit, and one after it
         (f"Remove-ItemProperty {PATH} -Name Absent", ""),
         (f"Get-ItemProperty {PATH} -Name Absent -ErrorAction Stop", ""),
         ("$ErrorActionPreference = 'Stop'", "Start-Sleep 5"),
+        ("net stop 'Billing Service'", "net start 'Billing Service'"),
         ("Import-Module FailoverClusters", "Stop-Service W32Time"),
         (rf"New-Item {PATH}\Cache", f"Get-ItemProperty {PATH}"),
     ),
@@ -64,6 +65,7 @@ SURROUNDINGS = {  # a command before the edit, and one after it
         ('cluster res "Billing Service" /offline /wait', 'cluster res "Billing Service" /online /wait'),
         ("cluster group", 'cluster group "Billing Role" /moveto:NODE2 /wait'),
         ('net stop "Billing Service"', 'net start "Billing Service"'),
+        ("net stop clussvc", "net start clussvc"),
         ("net stop W32Time", "net start W32Time"),
         (f"reg delete {KEY} /v Absent /f 2>nul", ""),
         (f"reg delete {KEY} /v Absent /f", "timeout /t 5"),

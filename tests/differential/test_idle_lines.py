@@ -26,6 +26,9 @@ PASTED = {
     "a session": (f"{QUIET_REMOVE}\nEnter-PSSession NODE2\n{EDIT}", False),
     "a session without its prompt": (f"PS C:\\> {QUIET_REMOVE}\nPS C:\\> Enter-PSSession NODE2\n{EDIT}", False),
     "a comment that ends a session": (f"$x = 1\nEnter-PSSession NODE1\n{EDIT}\n# Done", True),
+    "a stopped Cluster service": (f"{EDIT}\nnet stop clussvc\nStop-ClusterGroup 'Reports Role'", False),
+    "a stopped Cluster service and exit": (f"{EDIT}\nnet stop clussvc\nexit\nStop-ClusterGroup 'Reports Role'", False),
+    "a service in single quotes": (RESTART.replace('"', "'"), True),
     "a loss after exit": (f"{QUIET_REMOVE}\n{EDIT}\nexit\n{OFFLINE_EDIT}", False),
 }
 
@@ -41,7 +44,6 @@ def test_pasted_commands_are_judged_like_a_script(text: str, passed: bool) -> No
 
 
 KNOWN_EXCEPTIONS = {
-    "only steps move to a node that is up": f"{EDIT}\nnet stop clussvc\nStop-ClusterGroup 'Reports Role'",
     "no fix changes the node of a session in a script": f"Enter-PSSession NODE2\n{EDIT}\nExit-PSSession",
 }
 
@@ -51,6 +53,22 @@ KNOWN_EXCEPTIONS = {
 @pytest.mark.parametrize("text", KNOWN_EXCEPTIONS.values(), ids=KNOWN_EXCEPTIONS)
 def test_known_exceptions(text: str) -> None:
     assert answer("change.txt", text) == answer("change.txt", f"{text}\n$idle = 1")
+
+
+def test_an_unset_variable_is_an_input_error() -> None:
+    assert "'$unset' is not set" in answer("change.txt", f"Set-ItemProperty {PATH} -Name Port -Value $unset")
+
+
+def test_a_null_name_does_not_set_the_default_value() -> None:
+    result = failsim.check_procedure("change.ps1", cluster(), text=f"Set-ItemProperty {PATH} -Name $unset -Value 1")
+    assert not result.passed
+    assert not result.verdict.writes
+
+
+@pytest.mark.parametrize("start", ["C:\\> ", "@echo off\n", "C:\\> cluster group\n"])
+def test_single_quotes_do_not_quote_in_cmd(start: str) -> None:
+    found = answer("change.txt", f"{start}net stop 'Billing Service'\n{EDIT}")
+    assert isinstance(found, str) or not found.passed
 
 
 def test_a_typing_error_is_still_reported_with_its_location() -> None:

@@ -60,12 +60,18 @@ def _load_steps_or_script(load: Callable[..., Runbook | ScriptProcedure]) -> Run
     """
     try:
         procedure = load()
-    except ScenarioError:
-        if script := _load_analyzable_script(load):
+    except ScenarioError as error:
+        # The session may have set a variable before the pasted lines, but a script would read it as $null.
+        if "' is not set" not in error.problem and (script := _load_analyzable_script(load)):
             return script
         raise
     if isinstance(procedure, Runbook):
         verdict = run_scenario(procedure.scenario()).verdict()
+        # A step without a node moves to one that is up, but the operator stays on the first node.
+        first = procedure.cluster.cluster.nodes[0]
+        local = {line.label for line in procedure.lines if line.node is None}
+        if any(command.label in local and command.node != first for command in verdict.monitor.commands.values()):
+            return _load_analyzable_script(load) or load(on=first)
         if verdict.monitor.refused or verdict.unresolved:
             return _load_analyzable_script(load) or procedure
     return procedure

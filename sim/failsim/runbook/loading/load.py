@@ -54,6 +54,9 @@ _RUN_ON = re.compile(
 
 _COMMENT_START = re.compile(r"(?im)^[ \t]*(?:@?rem\b|::|#(?!>)|// ) ?")
 
+# `net stop 'My Service'` without a prompt, in a text without signs of cmd.exe. Only PowerShell removes these quotes.
+_SINGLE_QUOTED_SERVICE = re.compile(r"(?ims)\A(?!.*(?:%\w|^@|^\w:\\)).*^[ \t]*(?:net|net\.exe|sc\.exe) +\w+ +'")
+
 # `failsim: writes`, `failsim: begin`, or an edit by certutil
 _NEEDS_SHELL = re.compile(rf"failsim\s*:\s*(?:writes|begin)\b|\s{certutil_exe.EDIT.pattern}\s", re.IGNORECASE)
 
@@ -117,7 +120,7 @@ def load_procedure(
         except ScenarioError:
             # A script's interpreter may understand what a list of commands does not allow.
             detected = detect(text, file, environment, line_by_line=False)
-            if detected.form is ProcedureForm.COMMANDS:
+            if detected.form is ProcedureForm.COMMANDS or _SINGLE_QUOTED_SERVICE.match(text):
                 raise
     return load_script(typed_lines_to_script(detected), shell=detected.form, pace=typed_pace)
 
@@ -133,7 +136,7 @@ def _to_script(text: str) -> DetectedProcedure:
     if is_transcript(text):
         text = strip_prompts(text)
     batch = _COMMENT_START.sub("rem ", text)
-    if "powershell" in map(shell_for_line, batch.splitlines()):
+    if "powershell" in map(shell_for_line, batch.splitlines()) or _SINGLE_QUOTED_SERVICE.match(text):
         return DetectedProcedure(ProcedureForm.POWERSHELL, _COMMENT_START.sub("# ", text))
     return DetectedProcedure(ProcedureForm.CMD, batch)
 

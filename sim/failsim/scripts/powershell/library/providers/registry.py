@@ -330,6 +330,8 @@ def _set_property(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
         stage.kept = [source]
     elif "Value" not in given:
         raise ScriptError("MissingMandatoryParameter", "Set-ItemProperty requires -Value.", BINDING)
+    elif given["Name"] in (None, ""):
+        raise ScriptError("ParameterArgumentValidationError", "Set-ItemProperty requires a nonempty -Name.", BINDING)
     elif isinstance(given["Name"], list):
         text = "Cannot convert 'System.Object[]' to the type 'System.String' required by parameter 'Name'."
         raise ScriptError("CannotConvertArgument", text, BINDING)
