@@ -133,10 +133,11 @@ def _detect_script(text: str, file: str, environment: ScriptEnvironment) -> Dete
 
 def _to_script(text: str) -> DetectedProcedure:
     """Return a list of commands as a script, without prompts and output, and with comments in its shell's syntax."""
+    has_single_quotes = _SINGLE_QUOTED_SERVICE.match(text)
     if is_transcript(text):
         text = strip_prompts(text)
     batch = _COMMENT_START.sub("rem ", text)
-    if "powershell" in map(shell_for_line, batch.splitlines()) or _SINGLE_QUOTED_SERVICE.match(text):
+    if "powershell" in map(shell_for_line, batch.splitlines()) or has_single_quotes:
         return DetectedProcedure(ProcedureForm.POWERSHELL, _COMMENT_START.sub("# ", text))
     return DetectedProcedure(ProcedureForm.CMD, batch)
 

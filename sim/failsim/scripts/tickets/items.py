@@ -184,11 +184,12 @@ _WORDS = (
     "echo rem exit goto call set setlocal endlocal shift pause timeout ping cd pushd popd type del copy title cls if"
     " for try catch finally param function return throw while do else switch"
 )
-# A sign such as `#` or `}`, a type or attribute such as `[int]`, or a keyword in lowercase or in capitals.
+# A sign such as `#` or `}`, a type or attribute such as `[int]`, a keyword in lowercase or in capitals,
+# or `net stop 'My Service'`.
 _OF_SHELLS = re.compile(
     r"\s*(?:[@:#{}()$%&|<>]|\[[A-Za-z][\w.]+(?:[\]\[]|\(.*\]\s*\Z)|(?:"
     + "|".join(form for word in _WORDS.split() for form in (word, word.upper()))
-    + r"|Write-\w+)\b)"
+    + r"|Write-\w+)\b|(?i:net(?:\.exe)? +\w+ +'[^']+'(?: +/\w+)?\s*\Z))"
 )
 """The start of any other script line. Sentences do not match because they are capitalized."""
 
