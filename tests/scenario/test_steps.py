@@ -44,6 +44,9 @@ def test_a_partition_isolates_its_nodes(fault):
     ("expected", "failures"),
     [
         ("nodes: {N1: down, n2: Up}, roles: {Orders: {state: online, owner: N2}}", []),
+        ("roles: {Orders: offline}", ["resources: Pay: expected Offline, found Online"]),
+        ("roles: {Orders: {node: N1}}, resources: {Pay: Online}", ["resources: Pay: expected on N1, found on N2"]),
+        ("roles: {Orders: {node: N2}}, resources: {Pay: Failed}", ["resources: Pay: expected Failed, found Online"]),
         ("nodes: {all: Up}", ["nodes: N1: expected Up, found Down"]),
         ("roles: {Orders: {node: N1}}", ["resources: Pay: expected on N1, found on N2"]),
         ("roles: {Orders: {state: Offline}}", ["resources: Pay: expected Offline, found Online"]),
@@ -59,6 +62,8 @@ def test_final_states_of_nodes_and_roles(expected, failures):
     [
         ("do: Stop-Process -Name clussvc", "stop-service"),
         ("fault: fail, resource: ClusSvc, node: N1", "stop-service"),
+        ("fault: crash-service, node: N1", "'stop-service' with .* 'fail' with"),
+        ("fault: kill-service, node: N1", "'stop-service' with .* 'fail' with"),
         ("fault: network-loss, node: N1", "partition"),
         ("fault: network-loss, share: 100%", "partition"),
         ("fault: partition, node: {owner_of: Orders}", "between"),
@@ -68,6 +73,40 @@ def test_final_states_of_nodes_and_roles(expected, failures):
 def test_an_error_leads_to_the_step_that_works(step, hint):
     with pytest.raises(ScenarioError, match=hint):
         load(f"steps: [{{{step}}}]")
+
+
+@pytest.mark.parametrize(
+    ("expected", "hint"),
+    [
+        ("kept", "expected a mapping"),
+        ("{cluster: Up}", "'quorum: kept'.*'nodes:"),
+        ("{events: {1135: 0}}", r"events: \[\]"),
+        ("{events: [{id: 1135, count: 0}]}", r"events: \[\]"),
+        ("{roles: {Orders: Online}, resources: {Pay: Offline}}", "contradicts 'Pay'"),
+        ("{roles: {Orders: {node: N1}}, resources: {Pay: {node: N2}}}", "contradicts 'Pay'"),
+    ],
+)
+def test_an_unclear_expectation_is_refused(expected, hint):
+    with pytest.raises(ScenarioError, match=hint):
+        load(f"expect: {expected}")
+
+
+@pytest.mark.parametrize("model", ["NodeMajority", "CloudWitness"])
+def test_a_quorum_model_can_stand_alone(model):
+    assert loads(f"cluster: {{release: 2022, nodes: [A, B], quorum: {model}}}").cluster.quorum.model == model
+
+
+def test_a_service_that_stays_stopped_is_noted():
+    assert "stays stopped" in load("steps: [{fault: stop-service, node: N1}]").remarks[0]
+    assert not load("steps: [{fault: stop-service, node: N1, for: 1min}]").remarks
+
+
+@pytest.mark.parametrize(("start", "fix"), [(4, "undo this change"), (2, "make this change on each node")])
+def test_no_fix_disables_the_cluster_service_on_other_nodes(start, fix):
+    command = rf"reg add HKLM\SYSTEM\CurrentControlSet\Services\ClusSvc /v Start /t REG_DWORD /d {start} /f"
+    (write,) = run(f"{{do: '{command}', on: N2}}").writes
+    assert write.advised.fix.startswith(fix)
+    assert start == 2 or not write.advised.commands
 
 
 def test_checkpointed_keys_are_assumed_without_a_registry():

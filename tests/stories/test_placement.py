@@ -181,7 +181,6 @@ def test_no_auto_start_is_an_outage():
     ("cluster", "message"),
     [
         ({"release": "2012 R2"}, "a cloud witness needs Server 2016"),
-        ({"quorum": {"model": "CloudWitness"}}, "requires a storage account"),
         ({"properties": {"PreferredSite": "Nort"}}, "unknown site"),
         ({"properties": {"PreferredSite": ["North"]}}, "must be one name"),
         ({"properties": {"SameSubnetDelay": 0}}, "at least 1"),

@@ -54,6 +54,10 @@ from failsim.syntax.yaml_writer import write
 NO_FILE = "<scenario>"
 """The file name in error messages for a scenario that has no file."""
 
+_STAYS_STOPPED = (
+    "Note: after 'stop-service', the Cluster service stays stopped until a step starts it. "
+    "Windows restarts a crashed one; to simulate that, add a time such as 'for: 1min'."
+)
 _PROCEDURE_TITLE = re.compile(" on (the cluster of |a guessed cluster)")
 
 
@@ -172,6 +176,10 @@ def _load_scenario(source: Source, document: YamlNode, digest: str = "") -> Scen
     steps = StepLoader(source, plan, stored=True, sites=load_sites(source, cluster_item, plan.nodes))
     steps.recorded = get_value(document, "recorded", default=False)
     loaded_steps = steps.steps(document.get("steps"), until)
+    if any(
+        get_value(step, "fault") == "stop-service" and not step.get("for") for step in entries(document.get("steps"))
+    ):
+        source.remark([_STAYS_STOPPED])
     may = tuple(steps.may(item) for item in entries(document.get("may")))
     expected = expect(source, steps, document.get("expect"))
 

@@ -12,13 +12,14 @@ from msgspec.structs import replace
 
 from failsim.cluster import quarantine
 from failsim.cluster.components import health
-from failsim.cluster.components.ignored import SERVICE_VALUES, is_ignored
+from failsim.cluster.components.ignored import is_ignored
 from failsim.cluster.plan import ClusterPlan, ResourceType
 from failsim.cluster.profile import Profile, shortest
 from failsim.cluster.properties import SINCE, has_property, isolation_period
 from failsim.cluster.votes import Model
 from failsim.history.faults import Impact, kinds_with
 from failsim.history.notes import ASSUMED_SETTING, DEFAULT_RELEASE, IGNORED_SETTING, ScenarioNote, summarize_names
+from failsim.history.service_values import SERVICE_VALUES
 from failsim.json_types import Frozen
 from failsim.registry import EMPTY, KeyTree, as_typed
 from failsim.scenario.loading.source import NO_SETTINGS, alike, entries, get_mapping_items

@@ -438,6 +438,7 @@ STEP = _object(
 _FATES = _words(Fate)
 FATES: Schema = {"anyOf": [_FATES, _list(_FATES, minItems=1)]}
 CAUSES: Schema = {"anyOf": [_words(Cause), _list(_words(Cause), minItems=1)]}
+_EVENTS = _list({"type": "integer"}, description="event IDs that must be in the event log; [] expects none")
 EXPECT = _object(
     {
         "writes": _map(
@@ -452,7 +453,7 @@ EXPECT = _object(
             _map({"anyOf": [_map(OR_ABSENT), {"type": "null"}]}),
             "the expected final registry values, by node and key; null means that the key or value does not exist",
         ),
-        "events": _list({"type": "integer"}, description="event IDs that must be in the event log; [] expects none"),
+        "events": _EVENTS,
         "anomalies": _list(_words(AnomalyKind), description="the expected anomalies"),
         "changes": {
             **_words(Invariant),
@@ -622,6 +623,8 @@ def _describe_expected(item: YamlNode, described: Schema) -> str:
     name = _NAMES[described["type"]]
     if "enum" in described:
         return join_with_or(described["enum"])
+    if described is _EVENTS or described is _EVENTS["items"]:
+        return "IDs that must be logged, as in 'events: [1135]', or 'events: []' for none at all, without counts"
     if described["type"] == "array" and isinstance(item.value, dict):
         return f"{name}, with '- ' before each entry"
     if described.get("items") == WORD and isinstance(item.value, str) and item.value:
@@ -675,6 +678,8 @@ def _check_object(item: YamlNode, file: str, described: Schema, where: str) -> I
             hint = f" (valid in '{nested}'){did_you_mean('', known)}" if nested else did_you_mean(key, known)
             if key == "expect":
                 hint = "; move it to the top level. It is checked at the end, and 'quorum: lost' means at any time"
+            elif described is EXPECT and key.lower() in ("cluster", "witness"):
+                hint = "; use 'quorum: kept' or 'quorum: lost' for the whole run, or 'nodes: {NAME: Up}' for its end"
             yield _error_at(place, file, f"unknown key {quoted(key)} in {where}{hint}")
 
     for key in required:
@@ -716,6 +721,8 @@ def _check_scalar(item: YamlNode, file: str, described: Schema, where: str) -> N
         cause = _find_cause(value) if described["enum"] == _FATES["enum"] else None
         if cause is not None:
             hint = f"; expected a fate, so write {{fate: lost, cause: {cause}}}"
+        elif where == "'fault'" and re.match("(?i)(crash|kill).?service|service.?(crash|kill)", value):
+            hint = "; use 'stop-service' with 'node' and 'for' for the Cluster service, or 'fail' with 'resource'"
         elif isinstance(value, str):
             hint = did_you_mean(value, described["enum"])
             if described["enum"] in _EXPLAINED:

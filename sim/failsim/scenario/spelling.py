@@ -46,6 +46,12 @@ SYNONYMS = {
 }
 """Other words for a key or a value. They apply only where the schema has the standard word, and not the typed one."""
 
+_MAIN_KEYS = ("state", "model", "type")
+"""Keys whose value can stand for its mapping, as in `quorum: NodeMajority`. No two of them take the same word.
+
+Not every key can: `expect: kept` may be about the quorum or the writes, and `cluster: wsfc` names a file.
+"""
+
 _BOOLEANS = {"true": True, "yes": True, "on": True, "false": False, "no": False, "off": False}
 _PRODUCT_WORDS = re.compile(r"(?i)microsoft|windows|win|ws|server|standard|datacenter|enterprise")
 # `N1` or `N1, N2`. A space may be a missing comma, and `none` or `all` is not meant as a name.
@@ -80,6 +86,11 @@ def normalize(item: YamlNode, described: Schema = SCENARIO, key: str = "") -> Ya
             result.value = int(text)
         case str(text), {"array": array} if array["items"] == WORD and _NAMES.fullmatch(text):
             result.value = [YamlNode(name.strip(), item.line, item.column) for name in text.split(",")]
+        case str(text), {"object": {"properties": known}}:
+            for name in _MAIN_KEYS:
+                if word := _find_word(text, known.get(name, {}).get("enum", ())):
+                    result.value = {name: YamlNode(word, item.line, item.column)}
+                    result.keys = {name: item}
     return result
 
 

@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from failsim.cluster import database
 from failsim.cluster.components.health import check_setting
-from failsim.cluster.components.ignored import blocks_cluster_service, is_ignored
+from failsim.cluster.components.ignored import is_ignored
 from failsim.cluster.properties import SINCE
 from failsim.commands.arguments import find_name
 from failsim.commands.requests import Command, ImportFile, RegistryRequest, Request, SetParameters, Target
@@ -48,6 +48,7 @@ from failsim.history import events
 from failsim.history.account import WRONG_KEY, Entry, Location, Status
 from failsim.history.events import OPERATOR
 from failsim.history.notes import IGNORED_SETTING
+from failsim.history.service_values import blocks_cluster_service
 from failsim.registry import EMPTY, ChangeKind, KeyPath, KeyTree, Registry, Win32, Win32Error, diff, physical
 from failsim.registry.registry import check_value
 from failsim.registry.unknown_text import show_unknown

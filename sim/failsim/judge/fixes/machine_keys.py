@@ -4,7 +4,7 @@ A checkpoint replaces the whole key on the next owner node, including the values
 such a key is made on each node instead.
 
 Assumed:  rows marked `ASSUMED` are settings of the whole operating system. No document forbids a checkpoint on them,
-          but setting a value on each node is always safe, so the table errs on that side.
+          but setting a value on each node overwrites no other value, so the table errs on that side.
 """
 
 from failsim.judge.uniform_values import SERVICES, is_root_of_service

@@ -414,7 +414,7 @@ def _load_quorum(source: Source, item: YamlNode | None, nodes: tuple[str, ...]) 
     if model is Model.NODE_AND_SHARE and "witness" not in stated:
         raise source.fail(stated["model"], f"'{model}' requires a file share; add 'witness: \\\\SERVER\\SHARE'")
     if model is Model.CLOUD and "witness" not in stated:
-        raise source.fail(stated["model"], f"'{model}' requires a storage account; add 'witness: ACCOUNT'")
+        stated["witness"] = YamlNode("Cloud Witness", item.line, item.column)  # the account is only a label
     if model is Model.NODE_MAJORITY and "witness" in stated:
         raise source.fail(item.keys["witness"], f"'{model}' does not use a witness; remove it or change 'model'")
 

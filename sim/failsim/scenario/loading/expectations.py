@@ -114,10 +114,14 @@ def _load_roles(
         state, node = limits.pop("state", None), limits.pop("node", None)
         if state or node:
             members = [name for name, resource in steps.plan.resources.items() if resource.group == role]
-            if not members or resources.keys() & members:
+            if not members:
                 raise source.fail(item, f"write the state and node of {quoted(role)} only under 'resources'")
             node = source.known_or_none(item.get("node"), steps.plan.nodes, "node")
-            resources |= dict.fromkeys(members, ExpectedResource(state, node))
+            for name in members:
+                own = resources.get(name, ExpectedResource(state, node))
+                resources[name] = ExpectedResource(state or own.state, node or own.node)
+                if resources[name] != ExpectedResource(own.state or state, own.node or node):
+                    raise source.fail(item, f"this contradicts {quoted(name)} under 'resources'; remove one of them")
         yield role, ExpectedRole(**limits)
 
 

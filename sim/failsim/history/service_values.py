@@ -1,0 +1,20 @@
+"""The registry values that can keep the Cluster service from starting."""
+
+from failsim.registry import KeyPath, Value, physical
+
+SERVICE_VALUES = (
+    (KeyPath.parse(r"SOFTWARE\Policies\Microsoft\Windows\System"), "AllowCustomSSPsAPs", 1),
+    (physical(KeyPath.parse(r"SYSTEM\CurrentControlSet\Services\ClusSvc")), "Start", 2),
+)
+"""The key, name and usual data of the registry values that can keep the Cluster service from starting.
+
+The first is reported for Server 2025 (normanbauer.com 2025-02), and is assumed to matter in every release.
+"""
+
+
+def blocks_cluster_service(key: KeyPath, name: str, value: Value) -> bool:
+    """Return whether this registry value can keep the Cluster service from starting."""
+    return any(
+        name.lower() == known.lower() and key == place and value.plain() != usual
+        for place, known, usual in SERVICE_VALUES
+    )
