@@ -3,6 +3,7 @@
 import pytest
 
 import failsim
+from failsim.cli import main
 from failsim.history import events
 from failsim.scenario.loader import loads
 from failsim.syntax.yaml_document import ScenarioError
@@ -101,12 +102,24 @@ def test_a_service_that_stays_stopped_is_noted():
     assert not load("steps: [{fault: stop-service, node: N1, for: 1min}]").remarks
 
 
-@pytest.mark.parametrize(("start", "fix"), [(4, "undo this change"), (2, "make this change on each node")])
+@pytest.mark.parametrize(("start", "fix"), [(4, "undo or remove"), (2, "make this change on each node")])
 def test_no_fix_disables_the_cluster_service_on_other_nodes(start, fix):
     command = rf"reg add HKLM\SYSTEM\CurrentControlSet\Services\ClusSvc /v Start /t REG_DWORD /d {start} /f"
     (write,) = run(f"{{do: '{command}', on: N2}}").writes
     assert write.advised.fix.startswith(fix)
     assert start == 2 or not write.advised.commands
+
+
+def test_no_script_fix_disables_the_cluster_service_on_other_nodes(tmp_path, capsys):
+    command = r"reg add HKLM\SYSTEM\CurrentControlSet\Services\ClusSvc /v Start /t REG_DWORD /d 4 /f"
+    script, cluster = tmp_path / "disable.cmd", tmp_path / "cluster.yaml"
+    script.write_text(command, encoding="utf-8")
+    cluster.write_text(load("").text, encoding="utf-8")
+    with pytest.raises(SystemExit, match="1"):
+        main(["runbook", str(script), "--cluster", str(cluster)])
+    output = " ".join(capsys.readouterr().out.split())
+    assert "Fix: undo or remove" in output
+    assert "every node" not in output
 
 
 def test_checkpointed_keys_are_assumed_without_a_registry():

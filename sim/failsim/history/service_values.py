@@ -1,5 +1,6 @@
 """The registry values that can keep the Cluster service from starting."""
 
+from failsim.history.events import Event, Write
 from failsim.registry import KeyPath, Value, physical
 
 SERVICE_VALUES = (
@@ -10,6 +11,18 @@ SERVICE_VALUES = (
 
 The first is reported for Server 2025 (normanbauer.com 2025-02), and is assumed to matter in every release.
 """
+
+
+UNDO_BLOCKING_WRITE = "undo or remove the change that can keep the Cluster service from starting; do not copy it"
+
+
+def is_blocking_write(event: Event) -> bool:
+    """Return whether the event sets such a value, which no fix may repeat on other nodes."""
+    return (
+        isinstance(event, Write)
+        and event.data is not None
+        and blocks_cluster_service(event.key, event.value or "", event.data)
+    )
 
 
 def blocks_cluster_service(key: KeyPath, name: str, value: Value) -> bool:

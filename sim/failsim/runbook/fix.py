@@ -31,6 +31,7 @@ from failsim.explore.repair.trial import Baseline, Trial, place
 from failsim.explore.runs.deadline import require_time
 from failsim.history.account import UNCLEAR_SENTENCE, WRONG_KEY
 from failsim.history.fates import Cause, Fate
+from failsim.history.service_values import UNDO_BLOCKING_WRITE, is_blocking_write
 from failsim.json_types import Frozen
 from failsim.judge.verdict import WriteVerdict
 from failsim.judge.wording import MAX_LISTED, format_line_ranges
@@ -294,6 +295,8 @@ class _Search:
 
         The first that applies wins: a specific mistake in the script, advice from the trials, and then general advice.
         """
+        if any(map(is_blocking_write, best.run.verdict.history)):
+            return UNDO_BLOCKING_WRITE
         for entry in best.run.verdict.unresolved:
             if entry.code == WRONG_KEY:
                 return f"the key is wrong; {entry.remedy}"

@@ -6,6 +6,7 @@ from failsim.commands.arguments import LOCALHOST_NAMES, find_name
 from failsim.commands.cluster_names import collect_cluster_names
 from failsim.explore.runs.rerun import run_scenario
 from failsim.history.fates import Fate
+from failsim.history.service_values import is_blocking_write
 from failsim.judge.verdict import Verdict
 from failsim.registry.typos import guess_intended_name
 from failsim.scenario.model import Scenario, Script
@@ -95,6 +96,8 @@ def _list_restarted(verdict: Verdict) -> set[str]:
 def is_meant_for_each_node(text: str, verdict: Verdict, node: str) -> bool:
     """Whether a script changes only its own node, and either says that it is for each node or leaves the others out."""
     if _NAMED_SERVER.search(text):  # it reaches the same server from every node
+        return False
+    if any(map(is_blocking_write, verdict.history)):
         return False
     is_local = bool(verdict.writes) and all(write.node == node for write in verdict.writes)
     return is_local and (

@@ -623,7 +623,7 @@ def _describe_expected(item: YamlNode, described: Schema) -> str:
     name = _NAMES[described["type"]]
     if "enum" in described:
         return join_with_or(described["enum"])
-    if described is _EVENTS or described is _EVENTS["items"]:
+    if isinstance(item.value, dict) and (described is _EVENTS or described is _EVENTS["items"]):
         return "IDs that must be logged, as in 'events: [1135]', or 'events: []' for none at all, without counts"
     if described["type"] == "array" and isinstance(item.value, dict):
         return f"{name}, with '- ' before each entry"

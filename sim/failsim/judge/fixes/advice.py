@@ -28,7 +28,7 @@ from failsim.history.fates import Cause, Fate
 from failsim.history.faults import Impact, kinds_with
 from failsim.history.ledger import Ledger
 from failsim.history.resource_types import WITHOUT_SETTINGS, ResourceType
-from failsim.history.service_values import blocks_cluster_service
+from failsim.history.service_values import UNDO_BLOCKING_WRITE, is_blocking_write
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.fate import judge
 from failsim.judge.fate_database import is_local
@@ -588,8 +588,8 @@ def _fix_unprotected(reading: HistoryIndex, event: events.Write, tool: CommandWr
     begin = reading.begin
     if any(guess_intended_key(tree, event.key) is not None for tree in begin.registry.values()):
         return Advice()  # a misspelled key should not be copied anywhere
-    if event.value and event.data and blocks_cluster_service(event.key, event.value, event.data):
-        return Advice(fix="undo this change, and do not copy it: it can keep the Cluster service from starting")
+    if is_blocking_write(event):
+        return Advice(fix=UNDO_BLOCKING_WRITE)
     if find_known_prefix(event.key) != event.key:
         return Advice(fix="make this change on each node")
 
