@@ -22,11 +22,11 @@ jobs:
         if: runner.environment != 'github-hosted'
         run: throw 'This workflow runs only on GitHub-hosted runners.'
         timeout-minutes: 1
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
         timeout-minutes: 5
-      - uses: actions/setup-python@v5
+      - uses: actions/setup-python@v7
         with:
           python-version: '3.12'
         timeout-minutes: 5
@@ -51,7 +51,7 @@ jobs:
         timeout-minutes: 2
       - name: Upload the results
         if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: test-results-${{ github.run_attempt }}
           path: ${{ runner.temp }}/results
@@ -66,11 +66,11 @@ jobs:
         if: runner.environment != 'github-hosted'
         run: throw 'This workflow runs only on GitHub-hosted runners.'
         timeout-minutes: 1
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
         timeout-minutes: 5
-      - uses: actions/setup-python@v5
+      - uses: actions/setup-python@v7
         with:
           python-version: '3.12'
         timeout-minutes: 5
@@ -109,7 +109,7 @@ jobs:
         timeout-minutes: 2
       - name: Upload the results and the cluster log
         if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: cluster-results-${{ github.run_attempt }}
           path: ${{ runner.temp }}/results
