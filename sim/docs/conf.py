@@ -36,6 +36,11 @@ def examples(_app: Any, _command: Any, lines: list[str]) -> None:
         lines[:] = ["::", "", *(f"    {line.removeprefix('| ')}" for line in lines)]
 
 
+def escape_help(_app: Any, _command: Any, lines: list[str]) -> None:
+    """Keep the wildcards and backslashes of help text, except in the markup that sphinx-click adds."""
+    lines[:] = [re.sub(r"(``.*?``|\*\*Required\*\*)|[*\\]", lambda m: m[1] or f"\\{m[0]}", line) for line in lines]
+
+
 def fit(_app: Any, page: str, text: list[str]) -> None:
     """Let links lead to where things are in the site, and make anchors that are HTML known to it."""
     text[0] = re.sub(r'(?m)^<a id="([\w-]+)"></a>', r"(\1)=\n", text[0])
@@ -52,4 +57,6 @@ def setup(app: Any) -> None:
     """Fetch and fit the sources before they are read."""
     app.connect("builder-inited", fetch)
     app.connect("source-read", fit)
+    app.connect("sphinx-click-process-description", escape_help)
+    app.connect("sphinx-click-process-options", escape_help)
     app.connect("sphinx-click-process-epilog", examples)
