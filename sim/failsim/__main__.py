@@ -14,7 +14,7 @@ from failsim.cli import main
 def run(*arguments: Any, **keywords: Any) -> Any:
     if arguments or keywords:  # another program calls the entry point, and the process is not ours
         return main(*arguments, **keywords)
-    gc.set_threshold(100_000)  # the default, 700, searches the modules for garbage many times while they load
+    gc.set_threshold(250_000)  # enough to load the modules and check a short script without a search for garbage
     _defer_package("simpy")  # it looks up its own version, which imports dozens of modules
 
     # Receives the exit code, for `_exit_at_once`. It stays empty after an unexpected error, and Python exits as usual.

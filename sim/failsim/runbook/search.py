@@ -31,7 +31,7 @@ from failsim.explore.runs.alternatives import list_variants
 from failsim.explore.runs.deadline import is_out_of_time
 from failsim.explore.runs.rerun import RunResult, run_scenario, share_default_run
 from failsim.history.fates import Fate
-from failsim.history.questions import TRUE, Question, QuestionKind
+from failsim.history.questions import FAILS, TRUE, Question, QuestionKind
 from failsim.json_types import Frozen
 from failsim.judge.loss_window import LossWindow
 from failsim.judge.uncertainty import Fact
@@ -128,18 +128,22 @@ class CaseSearch:
     def build(self, answers: Answers) -> Scenario:
         """Return the scenario of a case, with the right failover and the entries that it deletes."""
         key = frozenset(answers.items())
-        failover: Answers | None = None
+        default = answers.get(FAILOVER) or get_failing_node(self.scenario)
+        # A failed command seldom changes which node must fail, and a wrong guess costs a second run.
+        normal = self._built.get(frozenset(item for item in key if item[1] != FAILS))
+        node = get_failing_node(normal) if normal else default
+        is_confirmed = self.scenario.expect.changes is None  # then the crash is the scenario's own
         while key not in self._built:  # only a run shows both, and each of them changes the run
-            case = with_case(self.scenario, {**answers, **self._existing, **(failover or {})})
+            failover = {FAILOVER: node} if node and node != default else {}
+            case = with_case(self.scenario, {**answers, **self._existing, **failover})
             # The other holders are other cases, and the text of a case is not that of the file.
             case = share_default_run(replace(case, assumed_checkpoints=(), sha256=""))
             run = self.run_default(case)
             if self._add_existing(run.monitor.questions):
                 continue
-            if failover is None and case.expect.changes is not None:  # otherwise the crash is the scenario's own
-                node = confirm_failing_node(case, run.verdict(), self.settings.policy)
-                if node is not None and node != get_failing_node(case):
-                    failover = {FAILOVER: node}
+            if not is_confirmed:
+                node, is_confirmed = confirm_failing_node(case, run.verdict(), self.settings.policy) or default, True
+                if node != get_failing_node(case):
                     continue
             self._built[key] = case
         return self._built[key]
