@@ -2419,7 +2419,7 @@ chapters:
       - id: name-limits
         statement: 'A key name can have up to 256 characters (255 are documented), and a value name up to 16,383.'
         source: ['fact 95', 'page learn.microsoft.com/windows/win32/sysinfo/registry-element-size-limits']
-        strength: documented
+        strength: observed
         code: [failsim.registry.registry.Registry.create_key, failsim.registry.registry.Registry.set_value]
         pins:
           - tests/registry/test_registry.py::test_a_key_name_has_at_most_256_characters
@@ -2441,7 +2441,7 @@ chapters:
         pins:
           - tests/registry/test_registry.py::test_create_is_limited_to_32_levels_per_call_and_512_total
       - id: data-limit
-        statement: 'A value can contain up to 1 MB of data.'
+        statement: 'A value can contain up to 1 MB of data in the standard (older) hive format. Unlike Windows, failsim applies this limit to newer formats too.'
         source: ['fact 95', 'page learn.microsoft.com/windows/win32/sysinfo/registry-element-size-limits']
         strength: documented
         code: [failsim.registry.registry.check_value]
@@ -3448,8 +3448,8 @@ disagreements:
     one: 'learn.microsoft.com (registry element size limits) says that the 255 characters include the full path.'
     other: 'Every real registry has longer paths, and Wine 8.0 accepts them. Wine also accepts a single name of 256 characters, which is not documented.'
     decision: >-
-      Apply the limit to each name, as real registries do. Reject a name of 256 characters, as documented, even though
-      Wine accepts it.
+      Apply the limit to each name, as real registries do. Accept a name of 256 characters, because Wine does and
+      CPython's winreg tests create one.
     clauses: [name-limits, limit-is-by-component, limit-errors]
   - title: Whether a checkpointed key can start with a backslash
     one: 'MSDN clusctl-resource-add-registry-checkpoint says that a leading backslash makes the call fail.'
