@@ -234,3 +234,15 @@ def main(first, count, cells="5"):
 
 if __name__ == "__main__":
     sys.exit(main(*sys.argv[1:]))
+
+
+def test_only_a_role_with_checkpoints_waits_for_those_of_other_roles():
+    keys = {"Plain": [], "One": [r"SOFTWARE\A"], "Two": [r"SOFTWARE\B", r"SOFTWARE\C"]}
+    groups = {name: {"resources": {name: {"checkpoints": each}}} for name, each in keys.items()}
+    registry = {"all": {rf"HKLM\SOFTWARE\{name}": {} for name in "ABC"}}
+    (design,) = load_designs(
+        {"cluster": {"release": 2022, "nodes": ["A", "B"], "groups": groups}, "registry": registry}
+    )
+    parts = split_design(design.scenario)
+    assert parts["Plain"].queue_time == 0
+    assert parts["One"].queue_time == 2 * parts["Two"].queue_time > 0

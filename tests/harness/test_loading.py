@@ -5,6 +5,7 @@ import logging
 import os
 import signal
 import sys
+import warnings
 from contextlib import suppress
 from types import ModuleType
 from unittest.mock import Mock
@@ -205,3 +206,9 @@ def test_the_number_of_a_handle_is_refused(program):
     tool = program("import win32event\nint(win32event.CreateEvent(None, 0, 0, None))")
     with pytest.raises(failsim.SimulationError, match="handle is not simulated"):
         failsim.Simulation(CLUSTER).run(tool, on="NODE1")
+
+
+def test_a_program_has_its_own_warning_filters(program):
+    before = warnings.filters[:]
+    assert run(program("import warnings; warnings.filterwarnings('ignore', 'old'); warnings.warn('old')")).status == 0
+    assert warnings.filters == before

@@ -122,3 +122,14 @@ def test_a_failure_shrinks_to_at_most_two_steps():
         run_state_machine_as_test(machine, settings=settings(stateful_step_count=10, deadline=None, database=None))
     steps = [each for each in caught.value.__notes__ if each.startswith("state.") and "=" in each]
     assert 1 <= len(steps) <= 2
+
+
+def test_it_fails_on_a_stranded_change():
+    machine = machine_class()()
+    machine.sim.do("Stop-ClusterResource Orders")
+    with machine.sim.on("NODE1"):
+        write("Port", 1)
+    machine.move(ROLE)
+    machine.sim.do("Start-ClusterResource Orders")
+    with pytest.raises(AssertionError, match=r"a change is stranded \(offline-edit\)"):
+        machine.check_updates()

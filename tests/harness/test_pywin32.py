@@ -228,3 +228,10 @@ def test_a_stand_in_for_sc_gives_the_state_of_another_service(program):
     stand_ins = {"sc.exe": lambda words: "STATE : 4 RUNNING" if "Spooler" in words else None}
     text = SERVICE + "for name in ('Spooler', 'Orders'): log(win32serviceutil.QueryServiceStatus(name)[1])"
     assert read_log(start(program(text, stand_ins=stand_ins))) == "4 4 NODE1"
+
+
+def test_an_unknown_service_command_prints_the_usage(program):
+    tool = failsim.Program(program(SERVICE + COMMAND_LINE).target, ["begin"])
+    result = failsim.Simulation(CLUSTER).run(tool, on="NODE1")
+    assert result.status == 1
+    assert result.output.startswith("Usage: ")

@@ -1,5 +1,6 @@
 """`failsim.Simulation`: driving, looking, judging and exporting."""
 
+import json
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -159,3 +160,27 @@ def test_misuse_raises_one_error_and_leaves_the_simulation_usable(sim, misuse, m
 def test_benchmark_prints_its_ratios(capsys):
     harness_steps.main(5, 10)
     assert capsys.readouterr().out.count("times as much") == 3
+
+
+def test_a_script_that_fails_without_an_exit_code_has_status_1(sim):
+    assert sim.script("Write-Error 'no disk'").status == 1
+    assert sim.script("Write-Output 'done'").status == 0
+
+
+def test_checkpoints_show_only_the_keys_of_one_resource():
+    document, other = make_cluster(), r"HKLM\SOFTWARE\Billing"
+    document["cluster"]["groups"]["Orders"]["resources"]["Billing"] = {"checkpoints": [r"SOFTWARE\Billing"]}
+    document["registry"]["all"][other] = {"Port": 90}
+    sim = failsim.Simulation(document)
+    assert {KEY, other} & set(sim.checkpoints("Orders")) == {KEY}
+    assert {KEY, other} & set(sim.checkpoints("Billing")) == {other}
+
+
+def test_commands_find_files_beside_the_cluster_file(tmp_path):
+    (tmp_path / "cluster.yaml").write_text(json.dumps(make_cluster()), encoding="utf-8")
+    (tmp_path / "port.reg").write_text(
+        f'REGEDIT4\n\n[HKEY_LOCAL_MACHINE\\{SUBKEY}]\n"Port"=dword:00000001\n', encoding="utf-8"
+    )
+    sim = failsim.Simulation(tmp_path / "cluster.yaml")
+    sim.do("reg import port.reg", on="NODE1")
+    assert sim.registry("NODE1")[KEY]["Port"] == 1

@@ -6,9 +6,10 @@ import pytest
 
 import failsim
 from failsim.judge.expectations import Failure, Subject
-from failsim.judge.outages import Obstacle, ObstacleKind
+from failsim.judge.outages import Obstacle, ObstacleKind, reasons
 from failsim.judge.outages.obstacles import explain_obstacles
 from failsim.judge.outages.parts import Part, Phrase
+from failsim.judge.outages.stops import Stops
 from failsim.judge.uncertainty import get_failure_subject
 from failsim.report.availability.run import describe_availability
 
@@ -146,3 +147,16 @@ def test_a_failure_is_certain_only_if_the_same_expectation_fails_in_every_altern
     result = judge({"scenario": "t", "cluster": cluster, "steps": steps, "expect": expect})
     assert result.passed is passed
     assert all(type(line) is str for line in result.failures)
+
+
+def test_booting_a_node_ends_only_its_own_crash():
+    history = list(run(crash(10, "A"), crash(40, "B", "30s")).history)
+    assert [(each.fault, each.node) for each in Stops(history).faults_at(history[-1])] == [("crash", "A")]
+
+
+def test_a_snapshot_exists_for_every_event_in_any_order(monkeypatch):
+    monkeypatch.setattr(reasons, "MIN_STRIDE", 1)
+    history = list(run(crash(10, "A")).history)
+    explainer = reasons.OutageExplainer(Stops(history), {})
+    for event in (*history, *reversed(history)):
+        assert explainer.snapshot(event).last == event

@@ -44,6 +44,19 @@ MORE_TESTS = {
 }
 """By folder, the test files that cover the most of `scripts`, `explore` and `runbook` for their time."""
 
+SIMULATOR_FLOORS = {"cluster": 88, "driver": 79, "design": 77, "harness": 85}
+"""These have a short run of their own, because tracing `cluster` and `driver` would slow down all the tests above."""
+
+SIMULATOR_TESTS = {
+    "design": "components conclusion regressions suggestions",
+    "harness": "children clocks contract loading machine misuse pywin32 winreg",
+    "stories": (
+        "changes_while_waiting clauses current_releases fault_aftermath interrupted_work library quarantine "
+        "recovery resource_settings setup stale_and_unreachable_nodes stalls"
+    ),
+}
+"""By folder, the test files that cover the most of those packages for their time."""
+
 REDUNDANT = (
     "cli/test_results.py::test_a_failed_disturbance_rules_out_a_pass",
     "cli/test_results.py::test_many_findings_are_counted_but_every_unresolved_line_is_listed",
@@ -85,20 +98,29 @@ REDUNDANT = (
 """Tests among them that are slow under coverage and add next to nothing to it. The other stages run them."""
 
 
-def main(options: list[str]) -> int:
+def list_files(folders: dict[str, str]) -> list[str]:
+    return [f"{folder}/test_{name}.py" for folder, names in folders.items() for name in names.split()]
+
+
+def check(floors: dict[str, int], paths: list[str], options: list[str]) -> int:
     """Print each package's coverage. Return 1 if one is below its floor or a test fails."""
-    measured = [f"--cov=sim/failsim/{package}" for package in FLOORS]
-    tests = [f"tests/{each}" for each in TESTS] + [f"--deselect=tests/{each}" for each in REDUNDANT]
-    tests += [f"tests/{folder}/test_{name}.py" for folder, names in MORE_TESTS.items() for name in names.split()]
+    measured = [f"--cov=sim/failsim/{package}" for package in floors]
+    tests = [f"tests/{each}" for each in paths] + [f"--deselect=tests/{each}" for each in REDUNDANT]
     command = [sys.executable, "-m", "pytest", "-n", "logical", *measured, "--cov-report=", *tests, *options]
     few = {**os.environ, "FAILSIM_TESTS": "few"}
     status = int(subprocess.run(command, check=False, env=few).returncode != 0)
-    for package, floor in FLOORS.items():
+    for package, floor in floors.items():
         command = [sys.executable, "-m", "coverage", "report", f"--include=sim/failsim/{package}/*", "--format=total"]
         total = float(subprocess.run(command, capture_output=True, text=True, check=True).stdout)
         print(f"coverage of {package}: {total:.0f} %, floor {floor} %")
         status |= total < floor
     return status
+
+
+def main(options: list[str]) -> int:
+    """Check both groups of packages, even if the first fails."""
+    status = check(FLOORS, [*TESTS, *list_files(MORE_TESTS)], options)
+    return status | check(SIMULATOR_FLOORS, list_files(SIMULATOR_TESTS), options)
 
 
 if __name__ == "__main__":

@@ -62,3 +62,14 @@ until: 10min
     history = failsim.run(failsim.loads(scenario)).history
     last_states = {each.resource: each.state for each in history if isinstance(each, events.ResourceState)}
     assert not [name for name, state in last_states.items() if "Pending" in state]
+
+
+def test_join_does_not_wait_for_the_detection_of_a_crash_that_the_cluster_can_ignore() -> None:
+    scenario = CLUSTER.format(release="2022", owner="N1").replace("[N1, N2, N3]", "[N1, N2, N3, N4]")
+    run = failsim.run(failsim.loads(scenario.replace("64s, fault: crash, node: N1", "59s, fault: crash, node: N4")))
+    undisturbed = failsim.run(failsim.loads(scenario.replace("64s", "5min")))
+    joined, usual = (
+        next(each.at for each in history if isinstance(each, events.NodeState) and each.state == "Up")
+        for history in (run.history, undisturbed.history)
+    )
+    assert joined == usual
