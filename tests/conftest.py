@@ -6,6 +6,7 @@ import gc
 import os
 import signal
 import sys
+from collections import Counter
 from collections.abc import Generator, Iterator
 from typing import TYPE_CHECKING
 
@@ -14,6 +15,7 @@ import rich.console
 from hypothesis import HealthCheck, settings
 
 from failsim.explore.runs.executors import cpu_count
+from failsim.pytest_plugin.items import NOTED
 from tests.sizes import EXAMPLES, SIZE, SIZES
 
 if TYPE_CHECKING:
@@ -72,14 +74,21 @@ def pytest_configure(config: pytest.Config) -> None:
     """
     for size in SIZES[2:]:
         config.addinivalue_line("markers", f"{size}: runs where FAILSIM_TESTS is {size} or larger, or by its name")
+    config.addinivalue_line("markers", "sampled(n): `quick` runs every n-th set of parameters, and `ci` the others")
     if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
         signal.signal(signal.SIGINT, signal.default_int_handler)
 
 
 @pytest.hookimpl(tryfirst=True)  # before `-m` selects by mark
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    """Mark the tests that drive other programs, and leave out what is for a larger size."""
+    """Mark the tests that drive other programs or are not sampled, and leave out what is for a larger size."""
+    seen: Counter[str] = Counter()
     for item in items:
+        if SIZE != "few" and (sampled := item.get_closest_marker("sampled")):  # coverage depends on all parameters
+            test = item.nodeid.partition("[")[0]
+            if seen[test] % sampled.args[0]:
+                item.add_marker(pytest.mark.ci)
+            seen[test] += 1
         if "browser" in getattr(item, "fixturenames", ()) or item.nodeid.startswith(WITH_OTHER_PROGRAMS):
             item.add_marker(pytest.mark.ci)
     larger = SIZES[SIZES.index(SIZE) + 1 :]
@@ -99,6 +108,18 @@ def pytest_collection() -> Generator[None, object, object]:
         gc.freeze()
         gc.set_threshold(50_000)  # with the default, 700, full collections pause tests for seconds
         gc.enable()
+
+
+@pytest.hookimpl(tryfirst=True)  # before failsim's plugin prints the notes
+def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
+    """Only count the notes of the library's passing scenarios, many of which demonstrate a warning on purpose."""
+    if config.option.verbose >= 0:
+        return
+    noted = [report for report in terminalreporter.stats.get("passed", ()) if NOTED in dict(report.user_properties)]
+    for report in noted:
+        report.user_properties = [(name, value) for name, value in report.user_properties if name != NOTED]
+    if noted:
+        terminalreporter.line(f"failsim: passing scenarios with notes: {len(noted)}; use -v to see the notes")
 
 
 @pytest.fixture(scope="session")

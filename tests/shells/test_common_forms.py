@@ -7,7 +7,7 @@ import pytest
 import failsim
 from failsim.scripts.powershell.library.analysis.skipped import EffectAnalysis
 from tests.shells.stored import run_without_cases
-from tests.shells.test_accounting import port, run
+from tests.shells.test_accounting import port, run, run_stored
 
 TABLE = "$edit = @{ Path = 'KEY'; Name = 'Port'; Value = 7 }\n"
 
@@ -42,10 +42,10 @@ def test_a_command_that_cannot_begin_is_abandoned_every_time():
 def test_a_function_is_not_surveyed_once_for_every_path_to_it(monkeypatch):
     surveys, survey = [], EffectAnalysis.of
     monkeypatch.setattr(EffectAnalysis, "of", lambda self, doubt: surveys.append(doubt) or survey(self, doubt))
-    functions = "".join(f"function F{depth} {{ F{depth + 1}; F{depth + 1} }}\n" for depth in range(12))
-    verdict = run(f"function F12 {{ EDIT }}\n{functions}if (Get-Process x) {{ F0 }}")
+    functions = "".join(f"function F{depth} {{ F{depth + 1}; F{depth + 1} }}\n" for depth in range(8))
+    verdict = run_stored(f"function F8 {{ EDIT }}\n{functions}if (Get-Process x) {{ F0 }}")
     assert verdict.to_json()["passed_over"][0]["line"] == 1
-    assert len(surveys) < 100
+    assert 0 < len(surveys) < 100
 
 
 def test_enumerating_a_key_of_windows_needs_a_collected_cluster():
