@@ -332,6 +332,7 @@ WRONG = [
 ]
 
 
+@pytest.mark.sampled(5)
 @pytest.mark.parametrize(("arguments", "says"), WRONG, ids=lambda each: " ".join(each)[-30:])
 def test_usage_error_prints_one_line_and_exits_2(
     capsys: pytest.CaptureFixture[str], arguments: tuple[str, ...], says: str

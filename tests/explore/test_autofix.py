@@ -95,6 +95,7 @@ ADD = 'Add-ClusterCheckpoint -ResourceName "Mail Relay" -RegistryCheckpoint "SOF
 REMOVE = "Remove-ClusterCheckpoint 'Mail Relay' -CheckpointName 'SOFTWARE\\Corvin\\Relay' -Force"
 
 
+@pytest.mark.sampled(3)
 @pytest.mark.parametrize(
     ("file", "text", "right"),
     [

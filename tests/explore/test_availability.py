@@ -101,6 +101,7 @@ def test_a_fault_at_any_moment_is_decided() -> None:
     assert worst_downtime(move, may=[{"fault": "crash", "node": "B"}]) > downtime(move)
 
 
+@pytest.mark.sampled(3)
 @pytest.mark.parametrize(
     ("expect", "passed"),
     [

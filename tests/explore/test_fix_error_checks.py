@@ -86,6 +86,7 @@ def test_a_shared_address_is_copied(value):
     assert fix("a.ps1", SET.replace("File", value)).verdict.passed
 
 
+@pytest.mark.ci
 def test_a_fix_for_a_loop_over_the_nodes_covers_every_owner():
     edit = REG.replace("HKLM", r"\\%%N\HKLM") + " || goto done"
     lines = OFF, "pause", "for %%N in (ALDER BIRCH) do (", edit, edit.replace("Port", "Size"), ")", ON, ":done"

@@ -167,6 +167,7 @@ LOOKS = {
 }
 
 
+@pytest.mark.sampled(3)
 @pytest.mark.parametrize("name", LOOKS)
 def test_a_script_that_looks_at_a_twin_has_another_result_for_it(name: str) -> None:
     looking = without_failover(case(f"if ({LOOKS[name]}) {{\n{EDIT}\n}}"))

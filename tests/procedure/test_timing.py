@@ -100,6 +100,7 @@ IS_ONLINE = IS_OFFLINE.replace("Offline", "Online")
 UNTIL_ONLINE = "while ((Get-ClusterGroup Role).State -ne 'Online') { Start-Sleep 5 }"
 
 
+@pytest.mark.sampled(3)
 @pytest.mark.parametrize(
     ("lines", "passed"),
     [

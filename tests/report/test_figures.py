@@ -57,6 +57,7 @@ MAP = [
 # --- data ---------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.sampled(5)
 @pytest.mark.parametrize("name", NAMES)
 def test_plotted_values_match_the_ledger(name: str) -> None:
     """After each event, the writes drawn on a node are those whose data the provenance ledger finds there."""
@@ -115,6 +116,7 @@ def test_states_and_images_match_the_end_of_the_run(name: str) -> None:
             assert span.what == str(image["version"])
 
 
+@pytest.mark.sampled(5)
 @pytest.mark.parametrize("name", NAMES)
 def test_arrows_lead_from_writes_to_images_and_back(name: str) -> None:
     verdict = verdict_of(name)

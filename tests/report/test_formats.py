@@ -57,6 +57,7 @@ def read_markdown(text: str) -> list[tuple[str, str]]:
     return found
 
 
+@pytest.mark.sampled(5)
 @pytest.mark.parametrize("name", NAMES)
 def test_ticket_format_shows_the_timeline_verbatim(name: str) -> None:
     verdict = verdict_of(name)

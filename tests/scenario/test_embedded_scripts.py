@@ -31,6 +31,7 @@ def embed(*lines, expect=None, **more):
     return CLUSTER | {"steps": [step], "expect": expect or {"changes": "survive"}} | more
 
 
+@pytest.mark.sampled(3)
 @pytest.mark.parametrize(
     ("lines", "passed"),
     [

@@ -46,6 +46,7 @@ HARMLESS = [
 ]
 
 
+@pytest.mark.sampled(5)
 @pytest.mark.parametrize("text", HARMLESS)
 def test_harmless_code_does_not_block_a_verdict(text):
     assert run(f"$ErrorActionPreference = 'Stop'\n{text}\nEDIT").passed

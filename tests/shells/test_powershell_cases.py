@@ -45,6 +45,7 @@ LOG = 'function Log($text) { $line = "$(Get-Date) $text"; Add-Content D:\\a.log 
 LEVELS = "function Say($Text, $Level = 'Info') { switch ($Level) { Error { exit 1 } default { Log $Text } } }\n"
 
 
+@pytest.mark.sampled(5)
 @pytest.mark.parametrize(
     ("text", "cases"),
     [
@@ -77,6 +78,7 @@ def test_a_question_is_asked_only_if_its_answer_can_matter(text, cases):
     assert outcome(f"{LOG}{text}\nEDIT") == (True, cases)
 
 
+@pytest.mark.sampled(5)
 @pytest.mark.parametrize(
     "text",
     [
@@ -203,6 +205,7 @@ def test_a_command_that_ran_before_an_error_exit_is_not_unresolved():
     assert (verdict.passed, list(verdict.unresolved)) == (False, [])
 
 
+@pytest.mark.ci
 def test_a_wait_that_never_ends_stops_the_script_only_in_that_case():
     wait = "do { sleep 1 } until ((Get-ClusterResource Spooler).State -eq 'Online')"
     assert run(f"EDIT; STOP; if (MAYBE) {{ START }}; {wait}; Set-ItemProperty KEY Name b").passed is True
@@ -239,6 +242,7 @@ def test_an_error_that_ends_every_case_is_named():
     assert "an error on line 2 stops the script: Cannot find path" in entry.why
 
 
+@pytest.mark.sampled(3)
 @pytest.mark.parametrize(
     "text",
     [
@@ -319,6 +323,7 @@ FALLIBLE = [
 ]
 
 
+@pytest.mark.sampled(3)
 @pytest.mark.parametrize("text", FALLIBLE)
 def test_a_failure_reaches_the_handler(text):
     assert run(f"EDIT; {text.replace('HANDLER', 'LOSE')}").passed is False
@@ -392,6 +397,7 @@ GUARDED_CHANGES = [
 ]
 
 
+@pytest.mark.sampled(5)
 @pytest.mark.parametrize("text", GUARDED_CHANGES)
 def test_a_simulated_change_or_a_remote_throw_reaches_the_handler(text):
     assert run(f"EDIT; {text.replace('HANDLER', 'LOSE')}").passed is False

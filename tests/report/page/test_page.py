@@ -206,6 +206,7 @@ def test_run_page_is_accessible(scheme: str, width: int, opened: Opened) -> None
     assert_accessible(there)
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize("name", SAMPLE)
 def test_library_page_is_small_and_deterministic(name: str) -> None:
     text = page(verdict_of(name))
