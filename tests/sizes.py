@@ -52,7 +52,7 @@ def thinned(values: Iterable[Any], *, quick: int, ci: int | None = None, long: I
 EXAMPLES = sized(20, 100, 1_000, few=5)
 """The default number of examples for a Hypothesis property."""
 
-# laws/, stories/: random timelines
+# laws/, cluster/: random timelines
 REORDERED = sized(2, 12, 300)  # random scenarios that are checked with their nodes and roles in two orders
 RUNS = sized(10, 100, 1_000)  # of each law of the engine, by Hypothesis
 POLICIES = sized(12, 200, 2_500)  # under each policy other than the product's
@@ -110,7 +110,7 @@ QUOTED_IN_PWSH = sized(40, 500, 10_000)
 QUOTED_IN_WINE = sized(2, 40, 1_000)  # at a prompt, and as many in a batch file
 QUOTED_READ_BACK = sized(5, 60, 1_000)  # by each of failsim's readers
 
-# procedure/
+# runbook/
 TIMED_SCRIPTS = sized(2, 10, 250)  # that pass --check, and are then slowed down
 SLEEPS_OF_A_SCRIPT = sized(1, 3, 10)  # ways to insert sleeps, each run with four seeds
 

@@ -3,6 +3,6 @@ param([switch]$TestTools)
 . "$PSScriptRoot/common.ps1"
 
 $packages = @($repository)
-if ($TestTools) { $packages += '--requirement', (Join-Path $repository 'tests/windows/requirements.txt') }
+if ($TestTools) { $packages += '--requirement', (Join-Path $repository 'tests/windows_build/requirements.txt') }
 python -m pip install --disable-pip-version-check @packages
 Assert-Success 'pip'

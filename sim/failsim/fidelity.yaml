@@ -70,7 +70,7 @@ chapters:
         strength: assumed
         code: [failsim.checkpoint.obligations.MONITORING]
         pins:
-          - tests/stories/test_measured.py::test_wsfc_does_not_save_at_offline
+          - tests/driver/test_measured.py::test_wsfc_does_not_save_at_offline
         set: 'engine: saves_on_offline'
       - id: watch-ends-with-its-key
         statement: 'If a monitored key is deleted and recreated, the cluster silently stops saving changes to it.'
@@ -78,17 +78,17 @@ chapters:
         strength: observed
         code: [failsim.driver.handlers.node_registries.end_watches]
         pins:
-          - tests/stories/test_measured.py::test_recreated_key_is_not_saved_and_next_node_gets_the_old_value
-          - tests/stories/test_measured.py::test_key_recreated_by_import_is_not_saved
+          - tests/driver/test_measured.py::test_recreated_key_is_not_saved_and_next_node_gets_the_old_value
+          - tests/driver/test_measured.py::test_key_recreated_by_import_is_not_saved
       - id: watch-begins-anew
         statement: 'Monitoring of a recreated key resumes when the resource next comes online on that node, or when the checkpoint is added again.'
         source: ['fact 150']
         strength: assumed
         code: [failsim.checkpoint.engine.before_online, failsim.checkpoint.engine.add_checkpoint]
         pins:
-          - tests/stories/test_measured.py::test_recreated_key_is_saved_again_after_next_online
-          - tests/stories/test_measured.py::test_readded_checkpoint_saves_current_values
-          - tests/stories/test_engine_settings.py::test_monitoring_does_not_resume
+          - tests/driver/test_measured.py::test_recreated_key_is_saved_again_after_next_online
+          - tests/driver/test_measured.py::test_readded_checkpoint_saves_current_values
+          - tests/driver/test_engine_settings.py::test_monitoring_does_not_resume
         set: 'engine: resumes_monitoring'
       - id: watch-ends-before-2008
         statement: 'Before Windows Server 2008, deleting a key also ends its monitoring, but its contents are still saved when the resource goes offline.'
@@ -96,7 +96,7 @@ chapters:
         strength: assumed
         code: [failsim.driver.handlers.node_registries.end_watches]
         pins:
-          - tests/stories/test_measured.py::test_before_2008_recreated_key_is_saved_at_offline_but_not_on_crash
+          - tests/driver/test_measured.py::test_before_2008_recreated_key_is_saved_at_offline_but_not_on_crash
         set: 'engine: saves_on_offline'
       - id: whole-tree-is-saved
         statement: 'A save stores the whole key and its subkeys, not only the change.'
@@ -129,7 +129,7 @@ chapters:
         strength: documented
         code: [failsim.judge.fate.judge]
         pins:
-          - tests/stories/test_offline_at_start.py::test_edit_equal_to_an_unread_image_has_unknown_fate
+          - tests/driver/test_offline_at_start.py::test_edit_equal_to_an_unread_image_has_unknown_fate
           - scenarios/unread-checkpoint.yaml
       - id: restore-replaces
         statement: 'A restore replaces the whole subtree and deletes anything that was added locally.'
@@ -241,7 +241,7 @@ chapters:
         code: [failsim.checkpoint.engine.after_offline]
         pins:
           - tests/checkpoint/test_engine.py::test_offline_stops_watching_waits_for_saves_in_flight_then_saves_all
-          - tests/stories/test_engine_settings.py::test_offline_abandons_a_save
+          - tests/driver/test_engine_settings.py::test_offline_abandons_a_save
         set: 'engine: offline_waits_for_saves'
       - id: save-after-process-stopped
         statement: 'The final save happens after the process stops and before the resource''s state becomes Offline.'
@@ -278,9 +278,9 @@ chapters:
         code: [failsim.driver.execution.cluster_commands.ChangeList, failsim.driver.run._form]
         pins:
           - tests/checkpoint/test_engine.py::test_a_key_of_an_offline_resource_is_not_watched
-          - tests/stories/test_offline_at_start.py::test_an_edit_is_undone_by_the_next_online
+          - tests/driver/test_offline_at_start.py::test_an_edit_is_undone_by_the_next_online
           - scenarios/laggard.yaml
-          - tests/stories/test_engine_settings.py::test_first_checkpoint_comes_from_the_commands_node
+          - tests/driver/test_engine_settings.py::test_first_checkpoint_comes_from_the_commands_node
         set: 'engine: first_checkpoint_from_owner'
       - id: add-twice
         statement: 'Adding a key that is already checkpointed fails with ERROR_ALREADY_EXISTS.'
@@ -321,7 +321,7 @@ chapters:
         strength: MUST
         code: [failsim.driver.execution.cluster_commands._list]
         pins:
-          - tests/stories/test_clauses.py::test_checkpoint_commands_need_the_node_that_owns_the_group
+          - tests/driver/test_clauses.py::test_checkpoint_commands_need_the_node_that_owns_the_group
           - scenarios/checkpoint-added.yaml
       - id: add-refused-without-owner
         statement: 'If the owner node is unreachable, adding or removing a checkpoint fails with ERROR_HOST_NODE_NOT_AVAILABLE.'
@@ -329,7 +329,7 @@ chapters:
         strength: assumed
         code: [failsim.driver.execution.cluster_commands._list]
         pins:
-          - tests/stories/test_clauses.py::test_checkpoint_commands_need_the_node_that_owns_the_group
+          - tests/driver/test_clauses.py::test_checkpoint_commands_need_the_node_that_owns_the_group
         fixed: 'the registry to save is unreachable, and no error code is documented'
       - id: not-the-database
         statement: 'A key in the cluster database cannot be checkpointed.'
@@ -380,7 +380,7 @@ chapters:
         strength: assumed
         code: [failsim.checkpoint.engine.add_checkpoint, failsim.cluster.database.listed_checkpoints]
         pins:
-          - tests/stories/test_clauses.py::test_nested_keys_have_an_image_each_restored_in_the_order_of_their_numbers
+          - tests/driver/test_clauses.py::test_nested_keys_have_an_image_each_restored_in_the_order_of_their_numbers
         fixed: 'the order matters only where keys overlap, and the file numbers are the only stored order'
       - id: shared-keys
         statement: 'Two resources that checkpoint the same key revert each other''s changes.'
@@ -396,7 +396,7 @@ chapters:
         code: [failsim.scenario.loader.load, failsim.driver.execution.cluster_commands.run_cluster_command]
         pins:
           - tests/scenario/test_malformed.py::test_malformed_scenario_error_has_a_location
-          - tests/stories/test_clauses.py::test_disk_resource_rejects_checkpoints
+          - tests/driver/test_clauses.py::test_disk_resource_rejects_checkpoints
         fixed: 'the quorum resource must not depend on files that it stores itself; no rule is documented'
       - id: delete-deletes-checkpoints
         statement: 'Deleting a resource deletes its checkpoints and their files.'
@@ -404,7 +404,7 @@ chapters:
         strength: documented
         code: [failsim.driver.handlers.cluster_changes.apply_change]
         pins:
-          - tests/stories/test_setup.py::test_deleting_a_resource_deletes_its_checkpoints_and_their_files
+          - tests/driver/test_setup.py::test_deleting_a_resource_deletes_its_checkpoints_and_their_files
       - id: any-type
         statement: 'Both Generic Service and Generic Application resources can have checkpoints.'
         source: ['fact 2', 'KB 174070']
@@ -635,8 +635,8 @@ chapters:
         strength: documented
         code: [failsim.cluster.resource.BringOnline]
         pins:
-          - tests/stories/test_clauses.py::test_dependents_go_offline_on_failure_and_return_after_restart
-          - tests/stories/test_setup.py::test_added_dependency_takes_effect_immediately
+          - tests/driver/test_clauses.py::test_dependents_go_offline_on_failure_and_return_after_restart
+          - tests/driver/test_setup.py::test_added_dependency_takes_effect_immediately
           - scenarios/dependent-service.yaml
       - id: or-dependency
         statement: 'One resource of an OR dependency is enough. The failure of another one stops no dependent and causes no failover.'
@@ -644,15 +644,15 @@ chapters:
         strength: documented
         code: [failsim.cluster.state.ClusterState.stopping_with]
         pins:
-          - tests/stories/test_resource_settings.py::test_one_address_of_an_or_dependency_is_enough
-          - tests/stories/test_resource_settings.py::test_multi_subnet_role_moves_to_the_other_address
+          - tests/cluster/test_resource_settings.py::test_one_address_of_an_or_dependency_is_enough
+          - tests/cluster/test_resource_settings.py::test_multi_subnet_role_moves_to_the_other_address
       - id: address-subnets
         statement: 'An Offline IP address in the OR dependency of an online resource is in another subnet than the owner and its site. The Online one is not valid in another site, or on the second of two nodes.'
         source: ['fact 219']
         strength: assumed
         code: [failsim.scenario.loading.cluster._with_subnets]
         pins:
-          - tests/stories/test_resource_settings.py::test_address_of_another_subnet_does_not_stand_in
+          - tests/cluster/test_resource_settings.py::test_address_of_another_subnet_does_not_stand_in
         set: 'scenario: possible_owners'
       - id: vm-isolation
         statement: 'From Server 2016 on, a virtual machine stays on a lost node for the resiliency period, 240 s by default.'
@@ -660,14 +660,14 @@ chapters:
         strength: documented
         code: [failsim.cluster.membership.AwaitIsolatedNode]
         pins:
-          - tests/stories/test_resource_settings.py::test_crashed_host_keeps_its_virtual_machine_for_the_period
+          - tests/cluster/test_resource_settings.py::test_crashed_host_keeps_its_virtual_machine_for_the_period
       - id: vm-isolation-settings
         statement: 'ResiliencyLevel is 2 by default. With level 1, a period of 0 or a quarantined node, a virtual machine fails over at once.'
         source: ['fact 220']
         strength: assumed
         code: [failsim.cluster.properties.isolation_period]
         pins:
-          - tests/stories/test_resource_settings.py::test_crashed_host_keeps_its_virtual_machine_for_the_period
+          - tests/cluster/test_resource_settings.py::test_crashed_host_keeps_its_virtual_machine_for_the_period
         set: 'scenario: properties'
       - id: vm-runs-unmonitored
         statement: 'A virtual machine keeps running on an isolated node that has power, while the cluster has other members, unless its role has checkpoints.'
@@ -675,7 +675,7 @@ chapters:
         strength: assumed
         code: [failsim.driver.handlers.isolation.find_surviving_groups]
         pins:
-          - tests/stories/test_resource_settings.py::test_virtual_machine_outlives_a_short_partition
+          - tests/cluster/test_resource_settings.py::test_virtual_machine_outlives_a_short_partition
         set: 'scenario: isolated_vms_run'
       - id: offline-is-of-the-named
         statement: 'Taking a resource offline sets the persistent state of only that resource to offline, not that of its dependents.'
@@ -683,14 +683,14 @@ chapters:
         strength: documented
         code: [failsim.driver.execution.cluster_commands._resource]
         pins:
-          - tests/stories/test_as_documented.py::test_dependent_may_bring_an_offline_dependency_online
+          - tests/cluster/test_as_documented.py::test_dependent_may_bring_an_offline_dependency_online
       - id: dependent-brings-its-needs
         statement: 'When a group comes online, a dependent resource might start a dependency that an administrator took offline. The sources disagree; a run without a seed starts it.'
         source: ['fact 158']
         strength: assumed
         code: [failsim.cluster.effects.MayBring]
         pins:
-          - tests/stories/test_as_documented.py::test_dependent_may_bring_an_offline_dependency_online
+          - tests/cluster/test_as_documented.py::test_dependent_may_bring_an_offline_dependency_online
         fixed: 'failsim sweep samples both behaviors, and failsim check explores both'
       - id: disabled-service
         statement: 'A Generic Service that is disabled on its node (Start = 4) does not start. The resource fails with error 1058.'
@@ -698,7 +698,7 @@ chapters:
         strength: documented
         code: [failsim.cluster.application.check_service_disabled]
         pins:
-          - tests/stories/test_as_documented.py::test_a_disabled_service_does_not_start
+          - tests/cluster/test_as_documented.py::test_a_disabled_service_does_not_start
       - id: unavailable-resource
         statement: 'The cluster learns that a resource cannot run on a node only from a failed health check or start, and learns of the repair only from its next attempt.'
         source: ['fact 63', 'fact 65', 'fact 66']
@@ -714,7 +714,7 @@ chapters:
         code: [failsim.cluster.resource.TakeOffline]
         pins:
           - scenarios/dependent-service.yaml
-          - tests/stories/test_setup.py::test_added_dependency_takes_effect_immediately
+          - tests/driver/test_setup.py::test_added_dependency_takes_effect_immediately
       - id: dependency-in-group
         statement: 'A resource can depend only on resources in the same group.'
         source: ['fact 71', 'KB 171791']
@@ -729,7 +729,7 @@ chapters:
         strength: documented
         code: [failsim.cluster.resource.Recover]
         pins:
-          - tests/stories/test_clauses.py::test_dependents_go_offline_on_failure_and_return_after_restart
+          - tests/driver/test_clauses.py::test_dependents_go_offline_on_failure_and_return_after_restart
       - id: online-time
         statement: 'A resource takes time to come online.'
         source: ['our default']
@@ -760,14 +760,14 @@ chapters:
         strength: documented
         code: [failsim.driver.handlers.unnoticed_stops.ask_whether_stop_is_noticed]
         pins:
-          - tests/procedure/test_timing.py::test_edit_after_a_direct_stop_depends_on_the_health_check
+          - tests/runbook/test_timing.py::test_edit_after_a_direct_stop_depends_on_the_health_check
       - id: script-races
         statement: 'A script can be delayed for up to 60 s before a command, and so can a failback or a drain without -Wait. The cluster can take 20 s to start or stop a resource, or longer than a script waits. A direct start or stop always takes no time.'
         source: ['fact 64', 'fact 160', 'fact 201', 'our default']
         strength: assumed
         code: [failsim.driver.handlers.varied_times.take_command_delay, failsim.driver.handlers.varied_times.delay_moves, failsim.driver.handlers.varied_times.draw_pending_time, failsim.driver.handlers.varied_times.extend_pending_time]
         pins:
-          - tests/procedure/test_timing.py::test_check_finds_a_race_that_one_run_wins
+          - tests/runbook/test_timing.py::test_check_finds_a_race_that_one_run_wins
         set: 'timing: resource_online'
       - id: poll-interval-of-type
         statement: 'A poll interval of 0xFFFFFFFF means that the resource uses the interval of its resource type.'
@@ -775,7 +775,7 @@ chapters:
         strength: documented
         code: [failsim.driver.handlers.polls.start_polls]
         pins:
-          - tests/stories/test_setup.py::test_property_changes_take_effect_at_run_time
+          - tests/driver/test_setup.py::test_property_changes_take_effect_at_run_time
           - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
       - id: is-alive
         statement: 'The more thorough IsAlive check runs every 60 s. Except for the generic types, it detects a hung process.'
@@ -790,14 +790,14 @@ chapters:
         strength: documented
         code: [failsim.cluster.plan.ResourcePlan.fails_when_hung]
         pins:
-          - tests/stories/test_failure_handling.py::test_hang_is_detected_only_by_a_health_check_that_can
+          - tests/cluster/test_failure_handling.py::test_hang_is_detected_only_by_a_health_check_that_can
       - id: sql-health-check
         statement: 'HealthCheckTimeout, FailureConditionLevel, the lease and the session timeout decide when a stall of SQL Server is noticed.'
         source: ['fact 223']
         strength: documented
         code: [failsim.driver.handlers.stalls.start_timeouts, failsim.driver.handlers.stalls.LoseSession]
         pins:
-          - tests/stories/test_stalls.py::test_instance_fails_after_its_health_check_timeout
+          - tests/driver/test_stalls.py::test_instance_fails_after_its_health_check_timeout
           - scenarios/sql-lease-timeout.yaml
       - id: sql-timeout-range
         statement: 'A lease lasts for half to all of LeaseTimeout, a hang may keep renewing it, and a new value may need a restart. Changing a setting during a hang starts the timeouts again.'
@@ -805,7 +805,7 @@ chapters:
         strength: assumed
         code: [failsim.driver.handlers.stalls.start_timeouts]
         pins:
-          - tests/stories/test_stalls.py::test_new_lease_is_certain_to_apply_only_after_a_restart
+          - tests/driver/test_stalls.py::test_new_lease_is_certain_to_apply_only_after_a_restart
         set: 'scenario: choices'
       - id: sql-hung-instance
         statement: 'An availability group that starts on a hung instance waits for up to PendingTimeout, or may fail at once if it has a failover target.'
@@ -813,7 +813,7 @@ chapters:
         strength: assumed
         code: [failsim.driver.handlers.processes.is_hung]
         pins:
-          - tests/stories/test_stalls.py::test_restart_of_a_group_does_not_end_the_hang_of_its_instance
+          - tests/driver/test_stalls.py::test_restart_of_a_group_does_not_end_the_hang_of_its_instance
         set: 'scenario: choices'
       - id: application-exit
         statement: 'The exit of a Generic Application is noticed almost at once, without a poll.'
@@ -821,7 +821,7 @@ chapters:
         strength: assumed
         code: [failsim.cluster.resource.WatchProcess]
         pins:
-          - tests/stories/test_failure_handling.py::test_exit_of_an_application_is_noticed_without_a_poll
+          - tests/cluster/test_failure_handling.py::test_exit_of_an_application_is_noticed_without_a_poll
         set: 'timing: application_exit'
       - id: hung-looks-alive
         statement: 'A hung process still exists, so it passes the LooksAlive check.'
@@ -852,21 +852,21 @@ chapters:
         strength: documented
         code: [failsim.cluster.resource.Recover.restart]
         pins:
-          - tests/stories/test_clauses.py::test_a_restart_waits_for_its_delay
+          - tests/driver/test_clauses.py::test_a_restart_waits_for_its_delay
       - id: retry-period
         statement: 'A resource that remains failed is retried after RetryPeriodOnFailure, if that property is set.'
         source: ['fact 66', 'MSDN resources-retryperiodonfailure']
         strength: documented
         code: [failsim.cluster.resource.Recover.retry]
         pins:
-          - tests/stories/test_clauses.py::test_failed_resource_is_retried_when_configured
+          - tests/driver/test_clauses.py::test_failed_resource_is_retried_when_configured
       - id: restart-period-2022
         statement: 'From Windows Server 2022 on, RestartPeriod and RetryPeriodOnFailure are 10 minutes by default.'
         source: ['fact 211']
         strength: assumed
         code: [failsim.history.defaults.TEN_MINUTES]
         pins:
-          - tests/stories/test_failure_handling.py::test_restart_period_is_ten_minutes_from_server_2022
+          - tests/cluster/test_failure_handling.py::test_restart_period_is_ten_minutes_from_server_2022
         set: 'scenario: defaults'
       - id: dependency-keeps-its-policy
         statement: 'An automatic start does not restart a failed dependency against the restart policy of that dependency.'
@@ -874,14 +874,14 @@ chapters:
         strength: documented
         code: [failsim.cluster.resource.is_left_failed]
         pins:
-          - tests/stories/test_failure_handling.py::test_dependent_does_not_restart_a_dependency_that_failed_to_start
+          - tests/cluster/test_failure_handling.py::test_dependent_does_not_restart_a_dependency_that_failed_to_start
       - id: retry-never
         statement: 'Before Windows Server 2008, a resource that remains failed is not retried unless RetryPeriodOnFailure is set.'
         source: ['KB 228923']
         strength: documented
         code: [failsim.cluster.properties.resource_default]
         pins:
-          - tests/stories/test_clauses.py::test_failed_resource_is_retried_when_configured
+          - tests/driver/test_clauses.py::test_failed_resource_is_retried_when_configured
           - scenarios/ping-pong.yaml
       - id: application-needs
         statement: 'A process reads its registry keys at startup and crashes if a value is invalid.'
@@ -897,8 +897,8 @@ chapters:
         strength: assumed
         code: [failsim.driver.handlers.start_failures.ask_whether_start_fails]
         pins:
-          - tests/procedure/test_start_failures.py::test_rollback_while_the_resource_is_failed_is_lost
-          - tests/procedure/test_start_failures.py::test_starting_the_role_reports_the_failure
+          - tests/runbook/test_start_failures.py::test_rollback_while_the_resource_is_failed_is_lost
+          - tests/runbook/test_start_failures.py::test_starting_the_role_reports_the_failure
         set: 'scenario: cases'
       - id: application-reads-always
         statement: 'A process that rereads its keys after every change crashes as soon as a value is invalid.'
@@ -914,7 +914,7 @@ chapters:
         strength: documented
         code: [failsim.cluster.resource.Recover]
         pins:
-          - tests/stories/test_setup.py::test_property_changes_take_effect_at_run_time
+          - tests/driver/test_setup.py::test_property_changes_take_effect_at_run_time
           - scenarios/restart-after-failure.yaml
       - id: restart-threshold
         statement: 'A resource is restarted up to RestartThreshold times (3) within RestartPeriod (900 s). After that, its group fails over.'
@@ -922,22 +922,22 @@ chapters:
         strength: documented
         code: [failsim.cluster.resource.Recover, failsim.cluster.resource.LetFailureLapse, failsim.cluster.properties.resource_default]
         pins:
-          - tests/stories/test_clauses.py::test_three_restarts_and_the_fourth_failure_moves_the_group
+          - tests/driver/test_clauses.py::test_three_restarts_and_the_fourth_failure_moves_the_group
       - id: one-restart
         statement: 'In Windows Server 2008 and later, a resource is restarted once within RestartPeriod.'
         source: ['KB 947712', 'KB 228923']
         strength: documented
         code: [failsim.history.defaults.RESOURCE_DEFAULTS]
         pins:
-          - tests/stories/test_clauses.py::test_from_2008_on_the_second_failure_moves_the_group
+          - tests/driver/test_clauses.py::test_from_2008_on_the_second_failure_moves_the_group
       - id: threshold-before-group
         statement: 'A group fails over only when a resource exceeds its restart threshold and is set to affect the group.'
         source: ['fact 68', 'KB 197047']
         strength: documented
         code: [failsim.cluster.resource.Recover.fail_over]
         pins:
-          - tests/stories/test_clauses.py::test_three_restarts_and_the_fourth_failure_moves_the_group
-          - tests/stories/test_setup.py::test_property_changes_take_effect_at_run_time
+          - tests/driver/test_clauses.py::test_three_restarts_and_the_fourth_failure_moves_the_group
+          - tests/driver/test_setup.py::test_property_changes_take_effect_at_run_time
       - id: initiate-failure
         statement: 'Initiate Failure fails a resource immediately.'
         source: ['fact 68', 'KB 197047']
@@ -945,30 +945,30 @@ chapters:
         code: [failsim.driver.execution.cluster_commands._resource]
         pins:
           - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
-          - tests/stories/test_setup.py::test_failover_skips_nodes_that_are_not_possible_owners
+          - tests/driver/test_setup.py::test_failover_skips_nodes_that_are_not_possible_owners
       - id: fail-online-only
         statement: 'Initiate Failure returns ERROR_RESMON_INVALID_STATE if the resource is not online.'
         source: ['MS-CMRP 3.1.4.1.17', 'fact 125']
         strength: MUST
         code: [failsim.driver.execution.cluster_commands._resource]
         pins:
-          - tests/stories/test_clauses.py::test_only_an_online_resource_can_be_failed
-          - tests/stories/test_clauses.py::test_pending_state_rejects_the_opposite_transition
+          - tests/driver/test_clauses.py::test_only_an_online_resource_can_be_failed
+          - tests/driver/test_clauses.py::test_pending_state_rejects_the_opposite_transition
       - id: offline-of-failed
         statement: 'From Server 2008 R2 on, a failed resource can be taken offline. Earlier releases return ERROR_RESOURCE_FAILED, and stop trying to bring it online.'
         source: ['MS-CMRP 3.1.4.1.19', 'MSDN offlineclusterresource']
         strength: documented
         code: [failsim.driver.execution.cluster_commands._resource]
         pins:
-          - tests/stories/test_current_releases.py::test_rule_depends_on_the_release
-          - tests/stories/test_clauses.py::test_a_failed_resource_that_is_taken_offline_is_left_alone
+          - tests/cluster/test_current_releases.py::test_rule_depends_on_the_release
+          - tests/driver/test_clauses.py::test_a_failed_resource_that_is_taken_offline_is_left_alone
       - id: stays-failed
         statement: 'Before Server 2008 R2, a failed resource that is taken offline stays Failed until its whole group goes offline or moves, or until it is brought online.'
         source: ['MS-CMRP 3.1.4.1.19']
         strength: assumed
         code: [failsim.driver.execution.cluster_commands._resource]
         pins:
-          - tests/stories/test_clauses.py::test_a_failed_resource_that_is_taken_offline_is_left_alone
+          - tests/driver/test_clauses.py::test_a_failed_resource_that_is_taken_offline_is_left_alone
         fixed: 'the protocol specifies the Offline state only for a call that succeeds'
       - id: event-1069
         statement: 'A resource failure logs event 1069.'
@@ -976,7 +976,7 @@ chapters:
         strength: documented
         code: [failsim.cluster.resource.HandleFailure]
         pins:
-          - tests/stories/test_clauses.py::test_failure_event_text_depends_on_the_generation
+          - tests/driver/test_clauses.py::test_failure_event_text_depends_on_the_generation
           - scenarios/restart-after-failure.yaml
           - scenarios/saves-on-failure.yaml
       - id: event-1205
@@ -985,21 +985,21 @@ chapters:
         strength: documented
         code: [failsim.cluster.resource.role_failed_text]
         pins:
-          - tests/stories/test_failure_handling.py::test_events_of_current_releases
+          - tests/cluster/test_failure_handling.py::test_events_of_current_releases
       - id: event-1254
         statement: 'A group that exceeds its failover threshold logs event 1254.'
         source: ['fact 45', 'page learn.microsoft.com/windows-server/failover-clustering/system-events']
         strength: documented
         code: [failsim.cluster.resource.Recover.fail_over]
         pins:
-          - tests/stories/test_clauses.py::test_failure_event_text_depends_on_the_generation
+          - tests/driver/test_clauses.py::test_failure_event_text_depends_on_the_generation
       - id: event-1254-before-2008
         statement: 'Versions before Windows Server 2008 also log event 1254 for an exceeded failover threshold.'
         source: ['fact 45']
         strength: assumed
         code: [failsim.cluster.resource.Recover.fail_over]
         pins:
-          - tests/stories/test_clauses.py::test_failure_event_text_depends_on_the_generation
+          - tests/driver/test_clauses.py::test_failure_event_text_depends_on_the_generation
           - scenarios/ping-pong.yaml
         fixed: 'an event needs an ID, and none is documented for those versions'
       - id: by-command-stays-offline
@@ -1046,15 +1046,15 @@ chapters:
         strength: documented
         code: [failsim.history.resource_types.service_of]
         pins:
-          - tests/stories/test_resource_types.py::test_externally_stopped_service_is_detected_and_restarted
+          - tests/cluster/test_resource_types.py::test_externally_stopped_service_is_detected_and_restarted
       - id: agent-depends-on-engine
         statement: 'The service of a clustered SQL Server Agent depends on the engine, which stops only after it or with force.'
         source: ['fact 188', 'our default']
         strength: assumed
         code: [failsim.sql_server.services.find_dependent_service]
         pins:
-          - tests/shells/test_dbatools.py::test_service_commands_bypass_the_cluster
-          - tests/shells/test_dbatools.py::test_engine_does_not_stop_while_the_agent_runs
+          - tests/scripts/test_dbatools.py::test_service_commands_bypass_the_cluster
+          - tests/scripts/test_dbatools.py::test_engine_does_not_stop_while_the_agent_runs
         fixed: 'a cluster file does not list service dependencies'
       - id: service-startup-options
         statement: 'Startup options after net start apply to that start only, and write nothing.'
@@ -1062,7 +1062,7 @@ chapters:
         strength: assumed
         code: [failsim.commands.net_exe.parse]
         pins:
-          - tests/shells/test_dbatools.py::test_service_commands_bypass_the_cluster
+          - tests/scripts/test_dbatools.py::test_service_commands_bypass_the_cluster
         fixed: 'the options affect only the running engine, whose connections are not simulated'
       - id: dbatools-writes
         statement: 'dbatools writes on the computer that is named, or through the engine, and does not consider checkpoints.'
@@ -1070,22 +1070,22 @@ chapters:
         strength: documented
         code: [failsim.scripts.powershell.library.sql_server.dbatools.CMDLETS]
         pins:
-          - tests/shells/test_dbatools.py::test_command_writes_its_settings
-          - tests/shells/test_dbatools.py::test_change_on_the_passive_node_is_lost
+          - tests/scripts/test_dbatools.py::test_command_writes_its_settings
+          - tests/scripts/test_dbatools.py::test_change_on_the_passive_node_is_lost
       - id: dbatools-restarts
         statement: 'dbatools stops and starts services directly, bypassing the cluster, also on a passive node.'
         source: ['page github.com/dataplat/dbatools']
         strength: documented
         code: [failsim.scripts.powershell.library.sql_server.dbatools_services.control]
         pins:
-          - tests/shells/test_dbatools.py::test_service_commands_bypass_the_cluster
+          - tests/scripts/test_dbatools.py::test_service_commands_bypass_the_cluster
       - id: other-types
         statement: 'Resource types other than disks and Generic Application start and stop like a Generic Service.'
         source: ['fact 187', 'our default']
         strength: assumed
         code: [failsim.history.resource_types.ResourceType]
         pins:
-          - tests/stories/test_resource_types.py::test_every_resource_type_moves_stops_and_starts
+          - tests/cluster/test_resource_types.py::test_every_resource_type_moves_stops_and_starts
         set: 'scenario: type'
       - id: started-by-hand
         statement: 'A service started from the Services console uses the node''s local values, and the cluster does not know that it is running.'
@@ -1107,16 +1107,16 @@ chapters:
         strength: documented
         code: [failsim.cluster.reconfiguration.AddDependency]
         pins:
-          - tests/stories/test_current_releases.py::test_rule_depends_on_the_release
+          - tests/cluster/test_current_releases.py::test_rule_depends_on_the_release
           - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
-          - tests/stories/test_setup.py::test_added_dependency_takes_effect_immediately
+          - tests/driver/test_setup.py::test_added_dependency_takes_effect_immediately
       - id: remove-dependency-online
         statement: 'Before Server 2008, a dependency can be removed only while both resources are Offline or Failed. Later releases refuse only to remove an online member of an OR dependency from a running resource.'
         source: ['MS-CMRP 3.1.4.1.21', 'MS-CMRP 3.1.4.2.21']
         strength: documented
         code: [failsim.cluster.reconfiguration.RemoveDependency]
         pins:
-          - tests/stories/test_current_releases.py::test_online_member_of_an_or_dependency_cannot_be_removed
+          - tests/cluster/test_current_releases.py::test_online_member_of_an_or_dependency_cannot_be_removed
           - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
       - id: change-group-same-node
         statement: 'A resource can move to another group only if both groups have the same owner node.'
@@ -1124,7 +1124,7 @@ chapters:
         strength: documented
         code: [failsim.cluster.reconfiguration.ChangeGroup]
         pins:
-          - tests/stories/test_setup.py::test_moving_a_resource_moves_its_dependency_tree
+          - tests/driver/test_setup.py::test_moving_a_resource_moves_its_dependency_tree
           - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
   - title: Groups
     clauses:
@@ -1134,7 +1134,7 @@ chapters:
         strength: documented
         code: [failsim.driver.execution.listings.format_group_status]
         pins:
-          - tests/stories/test_current_releases.py::test_group_can_be_failed_or_pending
+          - tests/cluster/test_current_releases.py::test_group_can_be_failed_or_pending
           - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
       - id: group-moves-whole
         statement: 'A group moves as a unit. It goes offline on the old node, which saves its checkpoints, and comes online on the new node, which restores them.'
@@ -1143,21 +1143,21 @@ chapters:
         code: [failsim.cluster.group.MoveGroup]
         pins:
           - scenarios/application-updates-itself.yaml
-          - tests/stories/test_setup.py::test_group_move_completes_when_the_group_is_online
+          - tests/driver/test_setup.py::test_group_move_completes_when_the_group_is_online
       - id: preferred-owners
         statement: 'A group''s node list contains its preferred owners, followed by the other nodes in order of ID. A move with no target goes to the first node in the list.'
         source: ['fact 69', 'fact 151', 'KB 299631', 'MSDN clusresgroup-move']
         strength: documented
         code: [failsim.cluster.state.ClusterState.best_owner]
         pins:
-          - tests/stories/test_setup.py::test_changed_preferred_owners_take_effect
+          - tests/driver/test_setup.py::test_changed_preferred_owners_take_effect
       - id: next-owner
         statement: 'After a resource failure, a group moves to the next node in its node list, wrapping around to the first. A group with preferred owners does the same after a node failure.'
         source: ['KB 299631', 'page blogs.msdn.microsoft.com/clustering/2008/10/14/preferred-owners-in-a-cluster']
         strength: documented
         code: [failsim.cluster.state.ClusterState.best_owner, failsim.cluster.state.ClusterState.heir]
         pins:
-          - tests/stories/test_clauses.py::test_failing_group_moves_to_the_next_node_in_its_list
+          - tests/driver/test_clauses.py::test_failing_group_moves_to_the_next_node_in_its_list
           - tests/reference/test_reference.py::test_the_reference_agrees
       - id: random-owner
         statement: 'A group without preferred owners goes to a random active node when its node fails or when it is moved with no target.'
@@ -1165,15 +1165,15 @@ chapters:
         strength: documented
         code: [failsim.cluster.state.ClusterState.by_chance]
         pins:
-          - tests/stories/test_owners.py::test_group_without_preferred_owners_moves_to_any_up_node
-          - tests/stories/test_owners.py::test_a_move_whose_preferred_owners_are_all_down_goes_to_any_other
+          - tests/driver/test_owners.py::test_group_without_preferred_owners_moves_to_any_up_node
+          - tests/driver/test_owners.py::test_a_move_whose_preferred_owners_are_all_down_goes_to_any_other
       - id: random-owner-when-service-stops
         statement: 'The random choice also applies when the owner node''s Cluster service is stopped, and in versions before Windows Server 2003.'
         source: ['fact 152', 'fact 154', 'fact 164']
         strength: assumed
         code: [failsim.cluster.node.LeaveCluster, failsim.cluster.state.ClusterState.by_chance]
         pins:
-          - tests/stories/test_owners.py::test_group_without_preferred_owners_moves_to_any_up_node
+          - tests/driver/test_owners.py::test_group_without_preferred_owners_moves_to_any_up_node
         set: 'scenario: preferred_owners'
       - id: possible-owners
         statement: 'A resource moves only to its possible owners.'
@@ -1181,56 +1181,56 @@ chapters:
         strength: documented
         code: [failsim.cluster.state.ClusterState.may_host]
         pins:
-          - tests/stories/test_setup.py::test_a_group_goes_to_possible_owners_only
+          - tests/driver/test_setup.py::test_a_group_goes_to_possible_owners_only
       - id: no-possible-owner
         statement: 'If no possible owner is active, another node hosts the resource and it stays Offline.'
         source: ['MS-CMRP 3.1.4.1.25', 'fact 70', 'MS-CMRP 3.1.4.2.25']
         strength: MUST
         code: [failsim.cluster.state.ClusterState.heir, failsim.cluster.resource.BringOnline]
         pins:
-          - tests/stories/test_setup.py::test_where_no_possible_owner_is_left_a_resource_stays_offline
+          - tests/driver/test_setup.py::test_where_no_possible_owner_is_left_a_resource_stays_offline
       - id: possible-owner-returns
         statement: 'A group on a node that is not a possible owner moves to one that becomes available.'
         source: ['fact 212', 'MS-CMRP 3.1.4.1.25', 'MS-CMRP 3.1.4.2.25']
         strength: MUST
         code: [failsim.cluster.group.AwaitPossibleOwner]
         pins:
-          - tests/stories/test_failure_handling.py::test_role_returns_to_its_only_possible_owner
+          - tests/cluster/test_failure_handling.py::test_role_returns_to_its_only_possible_owner
       - id: remove-current-owner
         statement: 'The owner node stays a possible owner of a resource that is online or pending. Before Server 2008, the whole group must be offline to remove it.'
         source: ['MS-CMRP 3.1.4.1.25', 'MS-CMRP 3.1.4.2.25']
         strength: MUST
         code: [failsim.cluster.reconfiguration.RemoveOwner]
         pins:
-          - tests/stories/test_current_releases.py::test_rule_depends_on_the_release
+          - tests/cluster/test_current_releases.py::test_rule_depends_on_the_release
       - id: move-to-current-owner
         statement: 'A move to the current owner node succeeds and changes nothing.'
         source: ['MS-CMRP 3.1.4.2.53']
         strength: MUST
         code: [failsim.driver.execution.cluster_commands._move]
         pins:
-          - tests/stories/test_current_releases.py::test_command_depends_on_the_state_of_its_nodes
+          - tests/cluster/test_current_releases.py::test_command_depends_on_the_state_of_its_nodes
       - id: drain-target-up
         statement: 'A drain to a target node that is not Up is rejected.'
         source: ['MS-CMRP 3.1.4.2.126']
         strength: MUST
         code: [failsim.driver.execution.cluster_commands._node]
         pins:
-          - tests/stories/test_current_releases.py::test_command_depends_on_the_state_of_its_nodes
+          - tests/cluster/test_current_releases.py::test_command_depends_on_the_state_of_its_nodes
       - id: start-beside-rival
         statement: 'A group cannot be started on a node from which enforced anti-affinity excludes it.'
         source: ['MS-CMRP 3.1.4.2.50', 'fact 217']
         strength: MUST
         code: [failsim.driver.execution.cluster_commands._group]
         pins:
-          - tests/stories/test_current_releases.py::test_start_next_to_an_enforced_rival_is_rejected
+          - tests/cluster/test_current_releases.py::test_start_next_to_an_enforced_rival_is_rejected
       - id: move-to-no-owner
         statement: 'A move to a node that is not a possible owner is rejected.'
         source: ['MS-CMRP 3.1.4.1.53', 'MS-CMRP 3.1.4.2.53']
         strength: SHOULD
         code: [failsim.driver.execution.cluster_commands._move]
         pins:
-          - tests/stories/test_setup.py::test_a_group_goes_to_possible_owners_only
+          - tests/driver/test_setup.py::test_a_group_goes_to_possible_owners_only
           - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
       - id: move-to-no-owner-number
         statement: 'The error for a move to a node that is not a possible owner is ERROR_HOST_NODE_NOT_RESOURCE_OWNER.'
@@ -1246,8 +1246,8 @@ chapters:
         strength: documented
         code: [failsim.cluster.resource.Recover.fail_over, failsim.cluster.resource.LetFailoverLapse, failsim.cluster.properties.failover_threshold]
         pins:
-          - tests/stories/test_clauses.py::test_a_group_beyond_its_threshold_is_left_failed
-          - tests/stories/test_setup.py::test_property_changes_take_effect_at_run_time
+          - tests/driver/test_clauses.py::test_a_group_beyond_its_threshold_is_left_failed
+          - tests/driver/test_setup.py::test_property_changes_take_effect_at_run_time
           - scenarios/ping-pong.yaml
       - id: target-gone
         statement: 'If the target node goes down while a group is going offline for a move, the group comes back online on its original node.'
@@ -1255,7 +1255,7 @@ chapters:
         strength: assumed
         code: [failsim.cluster.group.MoveGroup]
         pins:
-          - tests/stories/test_clauses.py::test_group_returns_to_source_when_move_target_crashes
+          - tests/driver/test_clauses.py::test_group_returns_to_source_when_move_target_crashes
         fixed: 'the group needs an owner, and the original node is available'
       - id: no-failback
         statement: 'By default, a group does not fail back.'
@@ -1263,14 +1263,14 @@ chapters:
         strength: documented
         code: [failsim.cluster.properties.group_default, failsim.cluster.group.FailBack]
         pins:
-          - tests/stories/test_clauses.py::test_failback_happens_only_when_enabled
+          - tests/driver/test_clauses.py::test_failback_happens_only_when_enabled
       - id: failback
         statement: 'With AutoFailbackType 1, a group fails back when a preferred owner rejoins the cluster.'
         source: ['fact 69', 'KB 197047', 'MSDN groups-autofailbacktype']
         strength: documented
         code: [failsim.cluster.group.FailBack]
         pins:
-          - tests/stories/test_clauses.py::test_failback_happens_only_when_enabled
+          - tests/driver/test_clauses.py::test_failback_happens_only_when_enabled
           - scenarios/failback-in-change.yaml
       - id: failback-window
         statement: 'A group fails back only during its failback window. The window applies only if both its start and its end are set.'
@@ -1278,7 +1278,7 @@ chapters:
         strength: documented
         code: [failsim.cluster.properties.failback_window, failsim.cluster.group.FailBack]
         pins:
-          - tests/stories/test_clauses.py::test_incomplete_failback_window_is_ignored
+          - tests/driver/test_clauses.py::test_incomplete_failback_window_is_ignored
           - scenarios/failback-in-change.yaml
       - id: failback-joins-only
         statement: 'Failback is triggered only when a node joins the cluster, not when a paused node is resumed.'
@@ -1286,7 +1286,7 @@ chapters:
         strength: assumed
         code: [failsim.cluster.group.FailBack]
         pins:
-          - tests/stories/test_clauses.py::test_resuming_a_node_does_not_trigger_failback
+          - tests/driver/test_clauses.py::test_resuming_a_node_does_not_trigger_failback
         set: 'property: AutoFailbackType'
       - id: delete-group
         statement: 'A group that contains resources cannot be deleted.'
@@ -1301,7 +1301,7 @@ chapters:
         strength: assumed
         code: [failsim.cluster.reconfiguration.CreateGroup]
         pins:
-          - tests/stories/test_setup.py::test_new_group_accepts_resources_and_fails_over
+          - tests/driver/test_setup.py::test_new_group_accepts_resources_and_fails_over
         set: 'scenario: on'
   - title: Nodes, membership, and quorum
     clauses:
@@ -1319,7 +1319,7 @@ chapters:
         strength: MUST
         code: [failsim.cluster.state.ClusterState.is_paused, failsim.cluster.state.ClusterState.best_owner]
         pins:
-          - tests/stories/test_clauses.py::test_paused_node_keeps_its_groups_and_accepts_no_new_ones
+          - tests/driver/test_clauses.py::test_paused_node_keeps_its_groups_and_accepts_no_new_ones
       - id: drained-node
         statement: 'Suspend-ClusterNode -Drain pauses a node and moves its groups to other nodes.'
         source: ['page learn.microsoft.com/powershell/module/failoverclusters/suspend-clusternode']
@@ -1333,8 +1333,8 @@ chapters:
         strength: assumed
         code: [failsim.driver.execution.cluster_commands._drain]
         pins:
-          - tests/procedure/test_timing.py::test_drain_waits_for_a_role_that_is_already_leaving
-          - tests/procedure/test_timing.py::test_drain_fails_if_the_role_has_nowhere_to_go
+          - tests/runbook/test_timing.py::test_drain_waits_for_a_role_that_is_already_leaving
+          - tests/runbook/test_timing.py::test_drain_fails_if_the_role_has_nowhere_to_go
         set: 'scenario: Suspend-ClusterNode -Drain'
       - id: drained-groups-return
         statement: 'Resume-ClusterNode -Failback moves the drained groups back, either immediately or according to each group''s failback policy.'
@@ -1342,14 +1342,14 @@ chapters:
         strength: documented
         code: [failsim.driver.execution.cluster_commands._failback_operations]
         pins:
-          - tests/stories/test_as_documented.py::test_drained_groups_fail_back_when_requested
+          - tests/cluster/test_as_documented.py::test_drained_groups_fail_back_when_requested
       - id: drained-groups-stay
         statement: 'Without -Failback, Resume-ClusterNode does not move the drained groups back.'
         source: ['fact 160']
         strength: assumed
         code: [failsim.driver.execution.cluster_commands._failback_operations]
         pins:
-          - tests/stories/test_as_documented.py::test_drained_groups_fail_back_when_requested
+          - tests/cluster/test_as_documented.py::test_drained_groups_fail_back_when_requested
         set: 'scenario: Resume-ClusterNode -Failback'
       - id: move-must-arrive
         statement: 'Like a drain, a command that waits for a move fails if the group does not reach its destination.'
@@ -1357,7 +1357,7 @@ chapters:
         strength: assumed
         code: [failsim.driver.execution.results._has_failed_move]
         pins:
-          - tests/stories/test_unmet_requests.py::test_a_move_fails_if_the_role_does_not_arrive
+          - tests/driver/test_unmet_requests.py::test_a_move_fails_if_the_role_does_not_arrive
         set: 'scenario: Move-ClusterGroup -Wait'
       - id: drain-from-2012
         statement: 'Draining a node requires Windows Server 2012 or later.'
@@ -1365,14 +1365,14 @@ chapters:
         strength: documented
         code: [failsim.driver.execution.cluster_commands._node]
         pins:
-          - tests/stories/test_as_documented.py::test_server_2008_r2_drains_no_node
+          - tests/cluster/test_as_documented.py::test_server_2008_r2_drains_no_node
       - id: paused-last-resort
         statement: 'If only paused nodes remain, one of them takes over the groups of a node that left, and keeps them offline.'
         source: ['MS-CMRP 3.1.4.1.70', 'MS-CMRP 3.1.4.2.125']
         strength: MUST
         code: [failsim.cluster.state.ClusterState.keeper, failsim.cluster.group.OnlineGroup]
         pins:
-          - tests/stories/test_clauses.py::test_paused_node_is_last_resort_host_and_keeps_group_offline
+          - tests/driver/test_clauses.py::test_paused_node_is_last_resort_host_and_keeps_group_offline
           - tests/laws/test_membership.py::test_group_without_a_host_waits_for_an_eligible_node
       - id: paused-until-resumed
         statement: 'A group that is kept offline on a paused node comes online as soon as that node is resumed or another node can host it.'
@@ -1380,7 +1380,7 @@ chapters:
         strength: assumed
         code: [failsim.cluster.conditions.HasHost]
         pins:
-          - tests/stories/test_clauses.py::test_paused_node_is_last_resort_host_and_keeps_group_offline
+          - tests/driver/test_clauses.py::test_paused_node_is_last_resort_host_and_keeps_group_offline
         fixed: 'the cluster must maintain each resource''s persistent state; when it retries is not documented'
       - id: paused-nothing-online
         statement: 'Nothing can be brought online on a paused node. Bringing a group online there fails with ERROR_SHARING_PAUSED.'
@@ -1388,14 +1388,14 @@ chapters:
         strength: MUST
         code: [failsim.driver.execution.cluster_commands._group, failsim.cluster.resource.BringOnline]
         pins:
-          - tests/stories/test_clauses.py::test_nothing_comes_online_on_a_paused_node
+          - tests/driver/test_clauses.py::test_nothing_comes_online_on_a_paused_node
       - id: paused-nothing-online-number
         statement: 'Bringing a single resource online on a paused node also fails with ERROR_SHARING_PAUSED.'
         source: ['MS-CMRP 3.1.4.1.70']
         strength: assumed
         code: [failsim.driver.execution.cluster_commands._resource]
         pins:
-          - tests/stories/test_clauses.py::test_nothing_comes_online_on_a_paused_node
+          - tests/driver/test_clauses.py::test_nothing_comes_online_on_a_paused_node
         fixed: 'the protocol gives no error code, so failsim chooses one'
       - id: paused-failure-moves
         statement: 'A resource that fails on a paused node is not restarted there until the node is resumed. Its group fails over immediately if RestartAction allows it.'
@@ -1403,7 +1403,7 @@ chapters:
         strength: assumed
         code: [failsim.cluster.resource.Recover]
         pins:
-          - tests/stories/test_clauses.py::test_nothing_comes_online_on_a_paused_node
+          - tests/driver/test_clauses.py::test_nothing_comes_online_on_a_paused_node
         set: 'property: RestartAction'
       - id: paused-persists
         statement: 'A paused node is still paused after a restart.'
@@ -1411,7 +1411,7 @@ chapters:
         strength: documented
         code: [failsim.cluster.state.NodeRecord.as_member, failsim.cluster.node.StartService]
         pins:
-          - tests/stories/test_clauses.py::test_a_paused_node_is_still_paused_after_a_restart
+          - tests/driver/test_clauses.py::test_a_paused_node_is_still_paused_after_a_restart
       - id: heartbeat
         statement: 'Nodes send a heartbeat every 1.2 s, from every interface to every interface.'
         source: ['fact 74', 'KB 892422']
@@ -1466,7 +1466,7 @@ chapters:
         strength: assumed
         code: [failsim.scenario.notes.list_notes]
         pins:
-          - tests/stories/test_failure_handling.py::test_default_heartbeat_threshold_is_a_stated_assumption_from_2019
+          - tests/cluster/test_failure_handling.py::test_default_heartbeat_threshold_is_a_stated_assumption_from_2019
         set: 'timing: heartbeats_missed'
       - id: late-heartbeats
         statement: 'If all heartbeats are delayed by the same amount, only the gap before the first delayed heartbeat is detected.'
@@ -1642,7 +1642,7 @@ chapters:
         strength: documented
         code: [failsim.cluster.conditions.NodeGone]
         pins:
-          - tests/stories/test_as_documented.py::test_nt4_runs_a_service_on_two_nodes_until_the_loser_withdraws
+          - tests/cluster/test_as_documented.py::test_nt4_runs_a_service_on_two_nodes_until_the_loser_withdraws
       - id: winner-takes-all
         statement: 'A challenging node that wins the quorum disk takes over all groups immediately, even if another node is still running them.'
         source: ['fact 78', 'page microsoft.public.windows.server.clustering 2004-07-14']
@@ -1664,7 +1664,7 @@ chapters:
         strength: documented
         code: [failsim.cluster.node.StartService.form]
         pins:
-          - tests/stories/test_clauses.py::test_service_that_cannot_join_or_form_logs_1009_and_stops
+          - tests/driver/test_clauses.py::test_service_that_cannot_join_or_form_logs_1009_and_stops
       - id: join-after-removal
         statement: 'A node that restarts before the others have removed it from the membership can join only after they have done so.'
         source: ['our default']
@@ -1696,7 +1696,7 @@ chapters:
         code: [failsim.cluster.node.LeaveCluster]
         pins:
           - scenarios/graceful-stop.yaml
-          - tests/stories/test_recovery.py::test_only_possible_owner_stops
+          - tests/cluster/test_recovery.py::test_only_possible_owner_stops
         fixed: 'to kill the service instead, use the stop-service fault'
       - id: killed-service-noticed
         statement: 'From Windows Server 2016 on, connected nodes notice a killed Cluster service after 4 s, without waiting for heartbeats.'
@@ -1704,7 +1704,7 @@ chapters:
         strength: assumed
         code: [failsim.cluster.membership.NoticeExit]
         pins:
-          - tests/stories/test_failure_handling.py::test_killed_service_is_noticed_without_heartbeats
+          - tests/cluster/test_failure_handling.py::test_killed_service_is_noticed_without_heartbeats
         set: 'timing: service_exit'
       - id: killed-service-processes
         statement: 'When the Cluster service is killed, the processes of the node''s resources also end.'
@@ -1720,7 +1720,7 @@ chapters:
         strength: documented
         code: [failsim.cluster.reconfiguration.EvictNode]
         pins:
-          - tests/stories/test_setup.py::test_an_evicted_node_does_not_come_back
+          - tests/driver/test_setup.py::test_an_evicted_node_does_not_come_back
       - id: evict-down-only
         statement: 'Before Windows Server 2008, a node can be evicted only while it is down.'
         source: ['fact 125', 'SEC 4000-5999']
@@ -1734,22 +1734,22 @@ chapters:
         strength: SHOULD
         code: [failsim.driver.handlers.cluster_changes.finish_config_change]
         pins:
-          - tests/stories/test_as_documented.py::test_evicting_a_running_node_moves_its_group
-          - tests/stories/test_as_documented.py::test_the_last_active_member_cannot_be_evicted
+          - tests/cluster/test_as_documented.py::test_evicting_a_running_node_moves_its_group
+          - tests/cluster/test_as_documented.py::test_the_last_active_member_cannot_be_evicted
       - id: stop-below-quorum
         statement: 'Stop-ClusterNode fails if the remaining nodes would lose quorum.'
         source: ['fact 163']
         strength: documented
         code: [failsim.driver.execution.cluster_commands._costs_quorum]
         pins:
-          - tests/stories/test_as_documented.py::test_stopping_a_node_needed_for_quorum_is_refused
+          - tests/cluster/test_as_documented.py::test_stopping_a_node_needed_for_quorum_is_refused
       - id: stop-below-quorum-before-2016
         statement: 'Stop-ClusterNode also protects quorum before Windows Server 2016, and its error is ERROR_INVALID_STATE. The last running node can be stopped.'
         source: ['fact 163']
         strength: assumed
         code: [failsim.driver.execution.cluster_commands._costs_quorum]
         pins:
-          - tests/stories/test_as_documented.py::test_stopping_a_node_needed_for_quorum_is_refused
+          - tests/cluster/test_as_documented.py::test_stopping_a_node_needed_for_quorum_is_refused
         set: 'quorum: dynamic'
       - id: equal-views
         statement: 'At most one set of cluster members is active at a time, provided that the quorum disk behaves as documented.'
@@ -1765,8 +1765,8 @@ chapters:
         strength: assumed
         code: [failsim.cluster.clocks.NodeClock.shows, failsim.driver.core.world.World.log_event]
         pins:
-          - tests/stories/test_clocks.py::test_log_entry_uses_its_nodes_clock
-          - tests/stories/test_clocks.py::test_clock_skew_reverses_the_order_of_merged_logs
+          - tests/driver/test_clocks.py::test_log_entry_uses_its_nodes_clock
+          - tests/driver/test_clocks.py::test_clock_skew_reverses_the_order_of_merged_logs
           - scenarios/two-event-logs.yaml
         set: 'scenario: clocks'
       - id: counted-by-own-clock
@@ -1775,8 +1775,8 @@ chapters:
         strength: assumed
         code: [failsim.cluster.clocks.LOCAL_CLOCK_TIMERS, failsim.driver.core.world.World.counted]
         pins:
-          - tests/stories/test_clocks.py::test_a_fast_clock_polls_too_often
-          - tests/stories/test_clocks.py::test_skipping_heartbeats_preserves_history_with_clock_drift
+          - tests/driver/test_clocks.py::test_a_fast_clock_polls_too_often
+          - tests/driver/test_clocks.py::test_skipping_heartbeats_preserves_history_with_clock_drift
         set: 'scenario: clocks'
       - id: failback-window-by-owner
         statement: 'A failback window uses the clock of the group''s owner node.'
@@ -1784,7 +1784,7 @@ chapters:
         strength: assumed
         code: [failsim.cluster.effects.AwaitHour]
         pins:
-          - tests/stories/test_clocks.py::test_a_failback_window_opens_by_the_owners_clock
+          - tests/driver/test_clocks.py::test_a_failback_window_opens_by_the_owners_clock
         set: 'scenario: clocks'
   - title: Votes and witnesses (wsfc)
     clauses:
@@ -1804,7 +1804,7 @@ chapters:
         strength: documented
         code: [failsim.cluster.votes.VoteAssignment.suffice]
         pins:
-          - tests/stories/test_survival.py::test_failure_tolerance_matches_the_documented_table
+          - tests/cluster/test_survival.py::test_failure_tolerance_matches_the_documented_table
           - tests/laws/test_votes.py::test_half_of_the_votes_is_not_enough
           - tests/laws/test_votes.py::test_at_most_one_side_has_quorum
       - id: votes-models
@@ -1909,7 +1909,7 @@ chapters:
         code: [failsim.cluster.quorum.quorum_by_votes, failsim.cluster.membership.GoOn.withdraw]
         pins:
           - scenarios/minority-gives-way.yaml
-          - tests/stories/test_generations.py::test_a_half_without_a_witness_is_none
+          - tests/cluster/test_generations.py::test_a_half_without_a_witness_is_none
       - id: wsfc-waits-to-form
         statement: 'A node that starts without quorum waits for other nodes to join it.'
         source: ['page Start-ClusterNode (FailoverClusters module)']
@@ -1924,14 +1924,14 @@ chapters:
         strength: documented
         code: [failsim.cluster.node.RestartService]
         pins:
-          - tests/stories/test_forced_quorum.py::test_a_minority_rejoins_when_the_network_is_back
+          - tests/cluster/test_forced_quorum.py::test_a_minority_rejoins_when_the_network_is_back
       - id: wsfc-restarts-at-once
         statement: 'That restart begins as soon as the node can join or form a cluster.'
         source: ['fact 204', 'our default']
         strength: assumed
         code: [failsim.cluster.quorum.MayRestart]
         pins:
-          - tests/stories/test_forced_quorum.py::test_the_cluster_forms_again_when_a_majority_is_back
+          - tests/cluster/test_forced_quorum.py::test_the_cluster_forms_again_when_a_majority_is_back
         set: 'timing: service_start'
       - id: forced-quorum
         statement: 'A forced node has quorum until the members have a majority, and its copy of the cluster database becomes authoritative.'
@@ -1939,23 +1939,23 @@ chapters:
         strength: documented
         code: [failsim.cluster.quorum.quorum_by_votes, failsim.cluster.effects.Prevail]
         pins:
-          - tests/stories/test_forced_quorum.py::test_changes_that_the_forced_node_missed_are_lost
-          - tests/stories/test_forced_quorum.py::test_forced_mode_ends_with_a_majority
-          - tests/stories/test_forced_quorum.py::test_prevent_quorum_avoids_a_second_cluster
+          - tests/cluster/test_forced_quorum.py::test_changes_that_the_forced_node_missed_are_lost
+          - tests/cluster/test_forced_quorum.py::test_forced_mode_ends_with_a_majority
+          - tests/cluster/test_forced_quorum.py::test_prevent_quorum_avoids_a_second_cluster
       - id: forced-votes
         statement: 'Votes can be changed while quorum is forced, although the members have no majority.'
         source: ['fact 203']
         strength: documented
         code: [failsim.cluster.reconfiguration._with_quorum]
         pins:
-          - tests/stories/test_failure_handling.py::test_votes_can_be_changed_after_forced_quorum
+          - tests/cluster/test_failure_handling.py::test_votes_can_be_changed_after_forced_quorum
       - id: forced-checkpoints
         statement: 'Forced quorum also reverts each checkpoint to the one that the forced node last received.'
         source: ['fact 203', 'our default']
         strength: assumed
         code: [failsim.driver.core.world.World.note_image_change]
         pins:
-          - tests/stories/test_forced_quorum.py::test_the_assumption_about_checkpoints_can_be_changed
+          - tests/cluster/test_forced_quorum.py::test_the_assumption_about_checkpoints_can_be_changed
         set: 'quorum: force_reverts_checkpoints'
       - id: wsfc-leaving
         statement: 'A node that leaves gracefully gives up its vote, so the remaining nodes keep a majority.'
@@ -1963,7 +1963,7 @@ chapters:
         strength: observed
         code: [failsim.cluster.node.LeaveCluster, failsim.cluster.effects.AgreeOnVotes]
         pins:
-          - tests/stories/test_generations.py::test_a_node_that_leaves_in_order_hands_its_vote_over
+          - tests/cluster/test_generations.py::test_a_node_that_leaves_in_order_hands_its_vote_over
           - tests/laws/test_votes.py::test_graceful_shutdown_transfers_the_vote
       - id: wsfc-runs-down
         statement: 'If nodes fail one at a time, the cluster keeps running down to the last node.'
@@ -1972,7 +1972,7 @@ chapters:
         code: [failsim.cluster.state.with_votes]
         pins:
           - scenarios/node-by-node.yaml
-          - tests/stories/test_generations.py::test_fixed_votes_lose_quorum_when_three_of_five_nodes_fail
+          - tests/cluster/test_generations.py::test_fixed_votes_lose_quorum_when_three_of_five_nodes_fail
       - id: wsfc-the-one-vote
         statement: 'In a two-node cluster without a witness, the node without a vote stops when the other node fails.'
         source: ['page dbi-services, minimal configurations II']
@@ -1986,7 +1986,7 @@ chapters:
         strength: documented
         code: [failsim.cluster.quorum.challenge, failsim.cluster.state.ClusterState.holds_witness]
         pins:
-          - tests/stories/test_generations.py::test_the_half_that_holds_the_witness_goes_on
+          - tests/cluster/test_generations.py::test_the_half_that_holds_the_witness_goes_on
       - id: site-witness
         statement: 'A witness in a site goes offline when the site crashes, and stays on its side of a partition. Every node reaches a witness that is in no site.'
         source: ['our default']
@@ -2002,16 +2002,16 @@ chapters:
         strength: documented
         code: [failsim.cluster.components.blockers.find_blocker, failsim.cluster.components.interfaces.has_lost_routes]
         pins:
-          - tests/stories/test_networks.py::test_an_address_fails_with_its_own_network
-          - tests/stories/test_networks.py::test_a_lone_node_that_reaches_no_other_site_fails_its_addresses
+          - tests/cluster/test_networks.py::test_an_address_fails_with_its_own_network
+          - tests/cluster/test_networks.py::test_a_lone_node_that_reaches_no_other_site_fails_its_addresses
       - id: client-networks
         statement: 'A file share or cloud witness is reached through any client or mixed network. An address whose network is unknown fails with each of them.'
         source: ['our default']
         strength: assumed
         code: [failsim.cluster.components.interfaces.list_lost_links, failsim.cluster.plan.ClusterPlan.address_networks]
         pins:
-          - tests/stories/test_networks.py::test_a_private_network_does_not_lead_to_the_witness
-          - tests/stories/test_networks.py::test_an_address_without_a_known_network_fails_with_each
+          - tests/cluster/test_networks.py::test_a_private_network_does_not_lead_to_the_witness
+          - tests/cluster/test_networks.py::test_an_address_without_a_known_network_fails_with_each
         set: 'scenario: networks'
       - id: cloud-witness
         statement: 'A cloud witness votes like a file share witness.'
@@ -2019,14 +2019,14 @@ chapters:
         strength: documented
         code: [failsim.cluster.votes.Model]
         pins:
-          - tests/stories/test_placement.py::test_a_cloud_witness_lets_half_of_the_nodes_continue
+          - tests/cluster/test_placement.py::test_a_cloud_witness_lets_half_of_the_nodes_continue
       - id: cross-site-heartbeats
         statement: 'Between sites, 20 heartbeats may be missed.'
         source: ['fact 215', 'fact 168']
         strength: assumed
         code: [failsim.cluster.properties.heartbeat_threshold]
         pins:
-          - tests/stories/test_placement.py::test_heartbeats_between_sites_have_their_own_threshold
+          - tests/cluster/test_placement.py::test_heartbeats_between_sites_have_their_own_threshold
         set: 'scenario: properties'
       - id: storage-loss
         statement: 'Resources and the witness fail with their storage, which fails with its site. A witness share fails with the node that serves it.'
@@ -2034,8 +2034,8 @@ chapters:
         strength: assumed
         code: [failsim.cluster.state.ClusterState.reaches_storage]
         pins:
-          - tests/stories/test_storage.py::test_storage_fails_and_returns_with_its_site
-          - tests/stories/test_storage.py::test_a_witness_share_fails_with_the_node_that_serves_it
+          - tests/cluster/test_storage.py::test_storage_fails_and_returns_with_its_site
+          - tests/cluster/test_storage.py::test_a_witness_share_fails_with_the_node_that_serves_it
         set: 'scenario: storage'
       - id: pool-quorum
         statement: 'A pool is offline if more than half of its nodes, or more than two, are missing.'
@@ -2043,7 +2043,7 @@ chapters:
         strength: assumed
         code: [failsim.cluster.components.storage.find_storage_blocker]
         pins:
-          - tests/stories/test_storage.py::test_pool_quorum_is_static
+          - tests/cluster/test_storage.py::test_pool_quorum_is_static
         set: 'scenario: storage'
       - id: asynchronous-storage
         statement: 'An asynchronous copy takes over only when a command starts or moves its role.'
@@ -2051,7 +2051,7 @@ chapters:
         strength: assumed
         code: [failsim.cluster.components.storage.with_source_at]
         pins:
-          - tests/stories/test_storage.py::test_a_command_switches_to_an_asynchronous_copy
+          - tests/cluster/test_storage.py::test_a_command_switches_to_an_asynchronous_copy
         set: 'scenario: storage'
       - id: site-placement
         statement: 'A role goes to its preferred site, or else stays in its site, or else goes to the preferred site of the cluster. Anti-affinity and preferred owners count first. A role leaves a site once it has failed on every node there.'
@@ -2059,9 +2059,9 @@ chapters:
         strength: assumed
         code: [failsim.cluster.state.ClusterState.candidates, failsim.cluster.group.start_cold]
         pins:
-          - tests/stories/test_placement.py::test_the_site_that_takes_a_role
-          - tests/stories/test_site_outages.py::test_a_role_leaves_a_site_after_failing_on_every_node
-          - tests/stories/test_placement.py::test_a_cold_start_uses_the_preferred_site
+          - tests/cluster/test_placement.py::test_the_site_that_takes_a_role
+          - tests/cluster/test_site_outages.py::test_a_role_leaves_a_site_after_failing_on_every_node
+          - tests/cluster/test_placement.py::test_a_cold_start_uses_the_preferred_site
         set: 'scenario: site_aware'
       - id: preferred-site-votes
         statement: 'A node outside the preferred site gives up its vote first.'
@@ -2069,7 +2069,7 @@ chapters:
         strength: assumed
         code: [failsim.cluster.votes.adjust_votes]
         pins:
-          - tests/stories/test_placement.py::test_the_preferred_site_wins_an_even_split
+          - tests/cluster/test_placement.py::test_the_preferred_site_wins_an_even_split
         set: 'quorum: lower_priority'
       - id: anti-affinity
         statement: 'Roles with a common anti-affinity class share a node only as a last resort, or never if that is enforced.'
@@ -2077,15 +2077,15 @@ chapters:
         strength: documented
         code: [failsim.cluster.state.ClusterState.rivals_on]
         pins:
-          - tests/stories/test_placement.py::test_anti_affinity_avoids_a_node_while_there_is_another
+          - tests/cluster/test_placement.py::test_anti_affinity_avoids_a_node_while_there_is_another
       - id: role-priority
         statement: 'Roles are placed in order of priority, and then in listed order; check varies the order of anti-affined roles that have lost their nodes. A role with priority 0 stays offline after a failover or a cluster start.'
         source: ['fact 218']
         strength: assumed
         code: [failsim.cluster.properties.by_priority, failsim.cluster.effects.forgo_auto_start]
         pins:
-          - tests/stories/test_placement.py::test_the_higher_priority_gets_the_last_node
-          - tests/stories/test_placement.py::test_no_auto_start_needs_a_command_after_a_failure
+          - tests/cluster/test_placement.py::test_the_higher_priority_gets_the_last_node
+          - tests/cluster/test_placement.py::test_no_auto_start_needs_a_command_after_a_failure
         set: 'scenario: properties'
       - id: wsfc-witness-fails
         statement: 'A failed witness logs event 1069, loses its vote while the other votes form a majority, and is retried after 15 minutes.'
@@ -2094,15 +2094,15 @@ chapters:
         code: [failsim.cluster.membership.WatchWitness]
         pins:
           - scenarios/share-gone.yaml
-          - tests/stories/test_generations.py::test_a_last_node_that_loses_its_share_stops
-          - tests/stories/test_generations.py::test_failed_witness_votes_again_after_15_minutes
+          - tests/cluster/test_generations.py::test_a_last_node_that_loses_its_share_stops
+          - tests/cluster/test_generations.py::test_failed_witness_votes_again_after_15_minutes
       - id: wsfc-witness-on-demand
         statement: 'A failed witness that is reachable again gives its vote when quorum needs it, even before its retry.'
         source: ['fact 221']
         strength: assumed
         code: [failsim.cluster.quorum.quorum_by_votes]
         pins:
-          - tests/stories/test_generations.py::test_vote_of_a_witness_before_its_retry_is_a_stated_assumption
+          - tests/cluster/test_generations.py::test_vote_of_a_witness_before_its_retry_is_a_stated_assumption
         fixed: 'A scenario can test the opposite by extending the outage of the witness to its retry.'
       - id: wsfc-witness-polled
         statement: 'The owner of the core group detects an unresponsive witness within 5 s.'
@@ -2118,31 +2118,31 @@ chapters:
         strength: documented
         code: [failsim.cluster.quarantine.count_departures, failsim.cluster.conditions.MayJoin]
         pins:
-          - tests/stories/test_quarantine.py::test_third_failure_in_an_hour_quarantines_a_node_for_two_hours
-          - tests/stories/test_quarantine.py::test_node_below_the_threshold_rejoins_immediately
-          - tests/stories/test_quarantine.py::test_graceful_shutdown_does_not_count_toward_quarantine
+          - tests/cluster/test_quarantine.py::test_third_failure_in_an_hour_quarantines_a_node_for_two_hours
+          - tests/cluster/test_quarantine.py::test_node_below_the_threshold_rejoins_immediately
+          - tests/cluster/test_quarantine.py::test_graceful_shutdown_does_not_count_toward_quarantine
       - id: wsfc-quarantine-cleared
         statement: 'Start-ClusterNode -ClearQuarantine lets a node join before its quarantine ends.'
         source: ['fact 169']
         strength: documented
         code: [failsim.commands.requests.OnNode, failsim.cluster.quarantine.EndQuarantine]
         pins:
-          - tests/stories/test_quarantine.py::test_quarantine_can_be_cleared
-          - tests/stories/test_quarantine.py::test_starting_a_node_does_not_clear_quarantine
+          - tests/cluster/test_quarantine.py::test_quarantine_can_be_cleared
+          - tests/cluster/test_quarantine.py::test_starting_a_node_does_not_clear_quarantine
       - id: wsfc-quarantine-share
         statement: 'At most a quarter of the nodes can be quarantined at a time, or one node in a cluster with fewer than four.'
         source: ['fact 169', 'page urtech.ca 2018-03']
         strength: documented
         code: [failsim.cluster.quarantine.can_quarantine_more]
         pins:
-          - tests/stories/test_quarantine.py::test_at_most_a_quarter_of_nodes_are_quarantined
+          - tests/cluster/test_quarantine.py::test_at_most_a_quarter_of_nodes_are_quarantined
       - id: wsfc-quarantine-by-members
         statement: 'Quarantine prevents a node from joining a running cluster. If no members remain, the node can form a cluster with other nodes.'
         source: ['our default']
         strength: assumed
         code: [failsim.cluster.conditions.MayJoin]
         pins:
-          - tests/stories/test_quarantine.py::test_quarantined_node_can_form_a_cluster_when_no_member_is_left
+          - tests/cluster/test_quarantine.py::test_quarantined_node_can_form_a_cluster_when_no_member_is_left
         set: 'timing: quarantine_duration'
       - id: wsfc-witness-refused
         statement: 'If the witness is owned by a cluster that a node cannot reach, that node does not form a cluster. It logs event 1573 and stops.'
@@ -2150,22 +2150,22 @@ chapters:
         strength: documented
         code: [failsim.cluster.node.StartService.give_up]
         pins:
-          - tests/stories/test_generations.py::test_a_node_that_is_refused_the_witness_does_not_form_a_second_cluster
+          - tests/cluster/test_generations.py::test_a_node_that_is_refused_the_witness_does_not_form_a_second_cluster
       - id: wsfc-disk-tells
         statement: 'With a disk witness, a node that missed changes forms the cluster from the witness''s copy of the cluster database.'
         source: ['fact 30', 'page Savill, Mastering Windows Server 2016 Hyper-V, chapter 7']
         strength: documented
         code: [failsim.cluster.quorum.quorum_by_votes]
         pins:
-          - tests/stories/test_generations.py::test_returning_node_forms_cluster_from_disk_witness_database
-          - tests/stories/test_fault_aftermath.py::test_disk_witness_supplies_a_missed_change
+          - tests/cluster/test_generations.py::test_returning_node_forms_cluster_from_disk_witness_database
+          - tests/driver/test_fault_aftermath.py::test_disk_witness_supplies_a_missed_change
       - id: wsfc-disk-only
         statement: 'In the disk-only quorum model, one node is enough to run the cluster, and the cluster stops if the disk fails.'
         source: ['page Set-ClusterQuorum (FailoverClusters module)']
         strength: documented
         code: [failsim.cluster.votes.configured_votes, failsim.cluster.membership.WatchWitness]
         pins:
-          - tests/stories/test_generations.py::test_disk_only_quorum_needs_one_node_and_the_disk
+          - tests/cluster/test_generations.py::test_disk_only_quorum_needs_one_node_and_the_disk
       - id: wsfc-share-stamp
         statement: 'A file share witness stores the time of the last change, but no copy of the database. A node with an older database cannot form the cluster (event 1561).'
         source: ['fact 44', 'page Savill, Mastering Windows Server 2016 Hyper-V, chapter 7']
@@ -2179,11 +2179,11 @@ chapters:
         strength: assumed
         code: [failsim.cluster.generation.Images, failsim.driver.handlers.images.PERFORMERS]
         pins:
-          - tests/stories/test_generations.py::test_the_library_runs_under_both_generations
+          - tests/cluster/test_generations.py::test_the_library_runs_under_both_generations
           - scenarios/node-by-node.yaml
-          - tests/stories/test_fault_aftermath.py::test_restore_does_not_need_the_previous_owner
-          - tests/stories/test_fault_aftermath.py::test_save_waits_for_the_witness_of_a_lost_node
-          - tests/stories/test_fault_aftermath.py::test_member_catches_up_after_a_short_interruption
+          - tests/driver/test_fault_aftermath.py::test_restore_does_not_need_the_previous_owner
+          - tests/driver/test_fault_aftermath.py::test_save_waits_for_the_witness_of_a_lost_node
+          - tests/driver/test_fault_aftermath.py::test_member_catches_up_after_a_short_interruption
         fixed: 'a cluster without a shared disk has no other location that every node can reach'
       - id: wsfc-save-needs-majority
         statement: 'Changing cluster data requires a majority. A node that cannot reach a majority cannot save checkpoints or update the database.'
@@ -2193,14 +2193,14 @@ chapters:
         pins:
           - scenarios/minority-gives-way.yaml
           - tests/laws/test_majority.py::test_only_a_majority_acts
-          - tests/stories/test_generations.py::test_a_minority_changes_nothing_that_the_cluster_keeps
+          - tests/cluster/test_generations.py::test_a_minority_changes_nothing_that_the_cluster_keeps
       - id: wsfc-log-source
         statement: 'The Cluster service logs events under the event source name that its Windows Server version uses.'
         source: ['fact 37', 'KB 316772', 'TechNet cc773517']
         strength: documented
         code: [failsim.driver.core.world.World.log_event]
         pins:
-          - tests/stories/test_generations.py::test_event_source_name_depends_on_the_generation
+          - tests/cluster/test_generations.py::test_event_source_name_depends_on_the_generation
       - id: wsfc-cmdlets
         statement: 'Get-ClusterQuorum, Set-ClusterQuorum, NodeWeight, DynamicWeight, DynamicQuorum, and LowerQuorumPriorityNodeID show and set the quorum votes.'
         source: ['page Set-ClusterQuorum (FailoverClusters module)', 'MSDN nodes-nodeweight', 'MSDN clusters-dynamicquorum']
@@ -2216,14 +2216,14 @@ chapters:
         strength: documented
         code: [failsim.cluster.database.database_from_plan]
         pins:
-          - tests/stories/test_setup.py::test_database_matches_the_cluster_configuration
+          - tests/driver/test_setup.py::test_database_matches_the_cluster_configuration
       - id: list-in-database
         statement: 'A resource''s list of checkpoints is stored in the cluster database under Resources\GUID\RegSync.'
         source: ['fact 28', 'page suhde 2009-05-26']
         strength: observed
         code: [failsim.cluster.database.checkpoint_list_key, failsim.cluster.database.listed_checkpoints]
         pins:
-          - tests/stories/test_setup.py::test_database_matches_the_cluster_configuration
+          - tests/driver/test_setup.py::test_database_matches_the_cluster_configuration
           - scenarios/checkpoint-added.yaml
       - id: database-follows
         statement: 'Each node has a copy of the cluster database, and an update changes the copy on every active node.'
@@ -2232,7 +2232,7 @@ chapters:
         code: [failsim.driver.core.databases.Databases, failsim.cluster.global_update.GlobalUpdate, failsim.judge.fate_database.judge_database_write]
         pins:
           - scenarios/cluster-aware.yaml
-          - tests/stories/test_database.py::test_database_story_produces_expected_events
+          - tests/cluster/test_database.py::test_database_story_produces_expected_events
           - tests/laws/test_database.py::test_an_update_is_in_every_member_or_in_none_whoever_dies
       - id: locker-first
         statement: 'The locker node applies a global update first, and then all other members apply it. If the locker node fails to apply it, the sender receives the error.'
@@ -2241,7 +2241,7 @@ chapters:
         code: [failsim.cluster.global_update.GlobalUpdate.spread]
         pins:
           - tests/laws/test_database.py::test_the_locker_applies_first
-          - tests/stories/test_database.py::test_database_story_produces_expected_events
+          - tests/cluster/test_database.py::test_database_story_produces_expected_events
       - id: majority-acts
         statement: 'With vote-based quorum, the side of a partition that has a majority accepts commands before the regroup. It replaces an unreachable locker node without an error.'
         source: ['fact 87']
@@ -2256,7 +2256,7 @@ chapters:
         strength: documented
         code: [failsim.cluster.global_update.propagate_update]
         pins:
-          - tests/stories/test_database.py::test_database_story_produces_expected_events
+          - tests/cluster/test_database.py::test_database_story_produces_expected_events
       - id: locker-completes
         statement: 'If the sender of an update fails, the locker node completes the update if any node has applied it. Otherwise, the update is discarded.'
         source: ['fact 87']
@@ -2279,7 +2279,7 @@ chapters:
         strength: documented
         code: [failsim.driver.handlers.global_updates._write_ahead, failsim.cluster.quorum_log.append]
         pins:
-          - tests/stories/test_database.py::test_database_story_produces_expected_events
+          - tests/cluster/test_database.py::test_database_story_produces_expected_events
           - scenarios/quorum-log-saves.yaml
       - id: log-refused
         statement: 'An update that cannot be logged is rejected.'
@@ -2287,7 +2287,7 @@ chapters:
         strength: assumed
         code: [failsim.cluster.global_update.WriteAhead]
         pins:
-          - tests/stories/test_database.py::test_rejected_update_fails_its_command
+          - tests/cluster/test_database.py::test_rejected_update_fails_its_command
         fixed: 'event 1021 says that changes may be prevented; the alternative would be to acknowledge a change without storing it'
       - id: log-size
         statement: 'When the quorum log reaches its maximum size of 64 KB, the cluster takes a database checkpoint and resets the log.'
@@ -2310,14 +2310,14 @@ chapters:
         strength: documented
         code: [failsim.driver.handlers.database_disk.checkpoint, failsim.driver.handlers.database_disk.TakeCheckpoints, failsim.cluster.quorum_log.take_checkpoint]
         pins:
-          - tests/stories/test_database.py::test_database_story_produces_expected_events
+          - tests/cluster/test_database.py::test_database_story_produces_expected_events
       - id: form-from-log
         statement: 'The node that forms the cluster loads the database checkpoint, verifies it against the checksum in the quorum log, and replays the log.'
         source: ['fact 84', 'fact 83', 'KB 217147']
         strength: documented
         code: [failsim.cluster.quorum_log.recover, failsim.driver.handlers.joining._form, failsim.driver.handlers.cluster_changes.adopt_database]
         pins:
-          - tests/stories/test_database.py::test_database_story_produces_expected_events
+          - tests/cluster/test_database.py::test_database_story_produces_expected_events
           - tests/laws/test_database.py::test_a_replay_is_the_fold_of_the_updates
           - scenarios/quorum-log-saves.yaml
       - id: outdated-start
@@ -2326,14 +2326,14 @@ chapters:
         strength: documented
         code: [failsim.driver.handlers.joining._form]
         pins:
-          - tests/stories/test_database.py::test_start_from_outdated_database_is_explained
+          - tests/cluster/test_database.py::test_start_from_outdated_database_is_explained
       - id: form-from-clusdb
         statement: 'If the quorum log or the database checkpoint is missing or inconsistent, the cluster is formed from the local CLUSDB, even if that is older.'
         source: ['fact 84', 'fact 43', 'KB 217147', 'KB 172951']
         strength: documented
         code: [failsim.cluster.quorum_log.RecoveryFailure, failsim.driver.handlers.joining._form]
         pins:
-          - tests/stories/test_database.py::test_database_story_produces_expected_events
+          - tests/cluster/test_database.py::test_database_story_produces_expected_events
           - scenarios/stale-node-forms.yaml
       - id: reset-by-itself
         statement: 'An unusable quorum log is reset automatically, as on NT 4.0. Later versions of Windows Server require -resetquorumlog.'
@@ -2341,7 +2341,7 @@ chapters:
         strength: assumed
         code: [failsim.driver.handlers.joining._form]
         pins:
-          - tests/stories/test_database.py::test_database_story_produces_expected_events
+          - tests/cluster/test_database.py::test_database_story_produces_expected_events
         fixed: 'the startup switches of the Cluster service are not simulated'
       - id: join-takes-the-sponsors
         statement: 'A joining node replaces its database with that of its sponsor, the active node that it joins through.'
@@ -2349,14 +2349,14 @@ chapters:
         strength: documented
         code: [failsim.driver.handlers.joining._join]
         pins:
-          - tests/stories/test_database.py::test_database_story_produces_expected_events
+          - tests/cluster/test_database.py::test_database_story_produces_expected_events
       - id: reg-exe-is-local
         statement: 'A reg.exe change under HKLM\Cluster affects only one node''s copy and is not replicated.'
         source: ['fact 23', 'MSDN cluster-database']
         strength: assumed
         code: [failsim.driver.core.databases.NodeDatabase, failsim.driver.execution.writes.apply_edits]
         pins:
-          - tests/stories/test_clauses.py::test_reg_exe_changes_the_copy_of_one_node_alone
+          - tests/driver/test_clauses.py::test_reg_exe_changes_the_copy_of_one_node_alone
         fixed: 'the documentation says never to do this, and any other effects are unknown'
       - id: clusdb-at-once
         statement: 'An update is written to the node''s CLUSDB file as soon as it completes, and not before.'
@@ -2372,15 +2372,15 @@ chapters:
         strength: documented
         code: [failsim.driver.handlers.cluster_changes.apply_change]
         pins:
-          - tests/stories/test_setup.py::test_database_matches_the_cluster_configuration
-          - tests/stories/test_setup.py::test_resource_created_at_run_time_keeps_its_writes
+          - tests/driver/test_setup.py::test_database_matches_the_cluster_configuration
+          - tests/driver/test_setup.py::test_resource_created_at_run_time_keeps_its_writes
       - id: database-needs-members
         statement: 'A database change is rejected on a node that is disconnected from the cluster.'
         source: ['fact 87']
         strength: documented
         code: [failsim.driver.execution.registry_commands.run_registry_command]
         pins:
-          - tests/stories/test_clauses.py::test_database_write_fails_when_the_cluster_is_unreachable
+          - tests/driver/test_clauses.py::test_database_write_fails_when_the_cluster_is_unreachable
           - scenarios/wrong-side.yaml
       - id: private-is-a-write
         statement: 'Setting a private property writes a value under HKLM\Cluster.'
@@ -2389,14 +2389,14 @@ chapters:
         code: [failsim.driver.execution.registry_commands.run_registry_command, failsim.cluster.database.parameter_key]
         pins:
           - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
-          - tests/stories/test_setup.py::test_property_changes_take_effect_at_run_time
+          - tests/driver/test_setup.py::test_property_changes_take_effect_at_run_time
       - id: names-identify
         statement: 'An object that is deleted and recreated with the same name gets the same GUID.'
         source: ['our default']
         strength: assumed
         code: [failsim.cluster.plan.guid]
         pins:
-          - tests/stories/test_setup.py::test_resource_created_at_run_time_keeps_its_writes
+          - tests/driver/test_setup.py::test_resource_created_at_run_time_keeps_its_writes
         fixed: 'identical scenarios must produce identical file names'
   - title: The registry
     clauses:
@@ -2686,7 +2686,7 @@ chapters:
         strength: assumed
         code: [failsim.driver.execution.scripts.RunScript]
         pins:
-          - tests/shells/test_protocol.py::test_script_branches_on_the_state_that_it_reads
+          - tests/scripts/test_protocol.py::test_script_branches_on_the_state_that_it_reads
         set: 'scenario: pace'
       - id: scripts-unknown
         statement: 'Anything that a script reads from outside the simulation has an unknown value. A command that depends on such a value is skipped and reported.'
@@ -2694,8 +2694,8 @@ chapters:
         strength: assumed
         code: [failsim.scripts.powershell.library.analysis.skipped.skip_branch, failsim.scripts.protocol.Skipped]
         pins:
-          - tests/shells/test_skipped.py::test_script_that_depends_on_an_unknown_value
-          - tests/shells/test_skipped.py::test_batch_file_that_depends_on_an_unknown_value
+          - tests/scripts/test_skipped.py::test_script_that_depends_on_an_unknown_value
+          - tests/scripts/test_skipped.py::test_batch_file_that_depends_on_an_unknown_value
         fixed: 'any assumed value would be wrong on some computers'
       - id: scripts-look-on
         statement: 'A script command that only reads from outside the simulation does not fail.'
@@ -2703,7 +2703,7 @@ chapters:
         strength: assumed
         code: [failsim.scripts.powershell.library.analysis.skipped.skip_branch]
         pins:
-          - tests/shells/test_skipped.py::test_script_that_depends_on_an_unknown_value
+          - tests/scripts/test_skipped.py::test_script_that_depends_on_an_unknown_value
         fixed: 'a script is assumed to run on computers that it was written for'
       - id: import-offline-images
         statement: 'In a collected cluster, the checkpoints of an offline resource match the registry of its owner node.'
@@ -2775,7 +2775,7 @@ chapters:
         strength: documented
         code: [failsim.scripts.powershell.library.providers.registry_values.to_registry_type, failsim.scripts.powershell.library.providers.registry_values.infer_value]
         pins:
-          - tests/shells/test_powershell.py::test_registry_state_matches_powershell
+          - tests/scripts/test_powershell.py::test_registry_state_matches_powershell
       - id: hive-format
         statement: 'Hives are regf files of version 1.3 to 1.5.'
         source: ['page msuhanov/regf, Windows registry file format specification']
@@ -2862,15 +2862,15 @@ chapters:
         strength: documented
         code: [failsim.windows.filesystem.FileSystem, failsim.scripts.file_commands.run_file_command]
         pins:
-          - tests/shells/test_files.py::test_file_on_another_node_is_not_imported
-          - tests/shells/test_files.py::test_copied_file_exists_on_the_target_node
+          - tests/scripts/test_files.py::test_file_on_another_node_is_not_imported
+          - tests/scripts/test_files.py::test_copied_file_exists_on_the_target_node
       - id: network-names
         statement: 'A group''s network name resolves to the group''s owner node while the name is online.'
         source: ['fact 191']
         strength: documented
         code: [failsim.cluster.plan.ClusterPlan.network_names, failsim.driver.execution.name_resolution.network_name_owners]
         pins:
-          - tests/shells/test_network_names.py::test_network_name_resolves_to_the_owner_of_its_group
+          - tests/scripts/test_network_names.py::test_network_name_resolves_to_the_owner_of_its_group
           - tests/scenario/test_sql_server.py::test_virtual_name_resolves_while_only_the_engine_is_offline
       - id: reg-asks-nobody
         statement: 'When reg.exe prompts for confirmation, an interactive user answers yes. If no user can answer, it changes nothing and returns exit code 0.'
@@ -2920,7 +2920,7 @@ chapters:
         code: [failsim.commands.cluster_exe.parse, failsim.driver.execution.steps.RunStep]
         pins:
           - tests/commands/test_examples.py::test_command_behaves_as_documented_or_is_rejected
-          - tests/stories/test_setup.py::test_group_move_completes_when_the_group_is_online
+          - tests/driver/test_setup.py::test_group_move_completes_when_the_group_is_online
       - id: cluster-exe-status
         statement: 'cluster.exe returns the Win32 error code as its exit code.'
         source: ['fact 122']
@@ -2958,21 +2958,21 @@ chapters:
         strength: documented
         code: [failsim.scripts.powershell.library.failover.process_input]
         pins:
-          - tests/shells/test_cluster_commands.py::test_cluster_cmdlets
+          - tests/scripts/test_cluster_commands.py::test_cluster_cmdlets
       - id: checkpoint-by-name
         statement: 'Remove-ClusterCheckpoint needs no resource name if only one resource has a checkpoint with the given name.'
         source: ['fact 35']
         strength: documented
         code: [failsim.scripts.powershell.library.failover.process_input]
         pins:
-          - tests/shells/test_cluster_commands.py::test_a_checkpoint_is_found_by_its_name
+          - tests/scripts/test_cluster_commands.py::test_a_checkpoint_is_found_by_its_name
       - id: first-cluster-name
         statement: 'If the scenario does not name the cluster, the first name passed to -Cluster or /cluster: becomes its name. Any other name refers to a different cluster.'
         source: ['our default']
         strength: assumed
         code: [failsim.commands.cluster_names.explain_other_cluster]
         pins:
-          - tests/shells/test_cluster_commands.py::test_a_second_cluster
+          - tests/scripts/test_cluster_commands.py::test_a_second_cluster
         set: 'scenario: cluster.name'
       - id: unclustered-service
         statement: 'A service is treated as not clustered if every resource''s service is known, and its name neither matches one of them nor could be the display name of one.'
@@ -2980,7 +2980,7 @@ chapters:
         strength: assumed
         code: [failsim.commands.services.explain_uncertainty]
         pins:
-          - tests/shells/test_cluster_commands.py::test_service_names
+          - tests/scripts/test_cluster_commands.py::test_service_names
         set: 'scenario: properties: ServiceName'
       - id: registry-cmdlets
         statement: 'The registry provider''s cmdlets work on HKLM: paths and support the documented value types.'
@@ -3027,30 +3027,30 @@ chapters:
         strength: documented
         code: [failsim.driver.execution.cluster_commands._resource]
         pins:
-          - tests/stories/test_clauses.py::test_pending_state_rejects_the_opposite_transition
+          - tests/driver/test_clauses.py::test_pending_state_rejects_the_opposite_transition
       - id: percent-signs
         statement: 'In a batch file, %% becomes one percent sign. On the command line, it stays as two.'
         source: ['fact 186']
         strength: documented
         code: [failsim.scripts.batch.expansion.expand_percent]
         pins:
-          - tests/shells/test_batch.py::test_output_and_registry_match_cmd
+          - tests/scripts/test_batch.py::test_output_and_registry_match_cmd
       - id: batch-files
         statement: 'Batch files are parsed as in cmd.exe: variables are expanded line by line, a block in parentheses is read as a whole, and errorlevel controls branching.'
         source: ['page learn.microsoft.com/windows-server/administration/windows-commands/cmd']
         strength: documented
         code: [failsim.syntax.batch.parse_command, failsim.scripts.batch.interpreter.BatchInterpreter]
         pins:
-          - tests/shells/test_batch.py::test_output_and_registry_match_cmd
-          - tests/shells/test_batch.py::test_a_command_runs_however_it_is_started
+          - tests/scripts/test_batch.py::test_output_and_registry_match_cmd
+          - tests/scripts/test_batch.py::test_a_command_runs_however_it_is_started
       - id: restart-of-a-node
         statement: 'A node that restarts leaves the cluster gracefully and is back after two minutes. A script continues meanwhile, unless it uses -Wait, which ends when the node has rejoined.'
         source: ['KB 169414', 'fact 200', 'our default']
         strength: assumed
         code: [failsim.scripts.batch.programs.run_program, failsim.scripts.rewrites.restarts.Restarts]
         pins:
-          - tests/shells/test_batch.py::test_restarted_node_leaves_and_rejoins
-          - tests/shells/test_cluster_commands.py::test_a_restart_does_not_wait
+          - tests/scripts/test_batch.py::test_restarted_node_leaves_and_rejoins
+          - tests/scripts/test_cluster_commands.py::test_a_restart_does_not_wait
         fixed: 'boot time varies by computer, and a script that needs the node checks whether it is back'
   - title: SQL Server
     clauses:
@@ -3192,15 +3192,15 @@ chapters:
         strength: documented
         code: [failsim.scripts.powershell.library.sql_server.smo.call_method, failsim.scripts.powershell.library.sql_server.smo.assign_property]
         pins:
-          - tests/shells/test_smo.py::test_alter_writes_when_it_is_called_and_on_the_current_owner
-          - tests/shells/test_smo.py::test_what_is_not_saved_or_not_modelled_is_unresolved
+          - tests/scripts/test_smo.py::test_alter_writes_when_it_is_called_and_on_the_current_owner
+          - tests/scripts/test_smo.py::test_what_is_not_saved_or_not_modelled_is_unresolved
       - id: sql-wmi-values
         statement: 'The WMI provider of SQL Server stores each property in the registry value of the same name, on the computer that is named.'
         source: ['our default']
         strength: assumed
         code: [failsim.scripts.powershell.library.sql_server.wmi_provider.send_fields]
         pins:
-          - tests/shells/test_smo.py::test_a_change_is_written_where_the_tool_writes_it
+          - tests/scripts/test_smo.py::test_a_change_is_written_where_the_tool_writes_it
         fixed: 'the names of the properties match those of the values in a public registry export'
       - id: sqlps-module
         statement: 'A SQL Server node has the SQLPS module, whose SQLSERVER: drive returns the SMO objects of a computer and its instances.'
@@ -3216,7 +3216,7 @@ chapters:
         strength: assumed
         code: [failsim.scripts.powershell.library.sql_server.wmi_provider.control_service]
         pins:
-          - tests/shells/test_smo.py::test_a_property_is_cached_from_its_first_use_until_refresh
+          - tests/scripts/test_smo.py::test_a_property_is_cached_from_its_first_use_until_refresh
         fixed: 'a public report shows that the provider, used on a passive node, stopped the whole clustered instance'
       - id: sql-server-other-checkpoints
         statement: 'Six more keys of a SQL Server instance may be checkpointed, and either the SQL Server resource or its network name holds the checkpoints.'
@@ -3233,7 +3233,7 @@ chapters:
         strength: assumed
         code: [failsim.history.resource_types.MANAGED_KEYS]
         pins:
-          - tests/stories/test_unstated_facts.py::test_built_in_type_may_checkpoint_its_keys
+          - tests/driver/test_unstated_facts.py::test_built_in_type_may_checkpoint_its_keys
         set: 'scenario: cluster.groups.resources.checkpoints'
       - id: dtc-in-database
         statement: 'From Windows Server 2008 on, a clustered DTC has its settings in the cluster database.'
@@ -3241,7 +3241,7 @@ chapters:
         strength: documented
         code: [failsim.scenario.built_in_keys.DTC_KEY]
         pins:
-          - tests/stories/test_unstated_facts.py::test_clustered_dtc_has_its_key
+          - tests/driver/test_unstated_facts.py::test_clustered_dtc_has_its_key
       - id: sql-server-registry
         statement: 'A new instance of SQL Server 2012 to 2025 has the registry values and types that were seen in 2008 R2.'
         source: ['page learn.microsoft.com File locations for default and named instances of SQL Server', 'our default']
@@ -3257,7 +3257,7 @@ chapters:
         strength: assumed
         code: [failsim.scripts.tsql.procedures.run_procedure, failsim.scripts.tsql.interpreter.SqlInterpreter]
         pins:
-          - tests/shells/test_tsql.py::test_script_makes_the_expected_writes
+          - tests/scripts/test_tsql.py::test_script_makes_the_expected_writes
         fixed: 'the procedures have no reference pages; they run in the engine''s process'
       - id: tsql-key-translation
         statement: 'The xp_instance_ procedures insert the instance id into the key, and the other registry procedures do not.'
@@ -3265,7 +3265,7 @@ chapters:
         strength: assumed
         code: [failsim.sql_server.key_paths.TRANSLATIONS, failsim.sql_server.key_paths.find_mistake]
         pins:
-          - tests/shells/test_tsql.py::test_instance_procedures_translate_the_key
+          - tests/scripts/test_tsql.py::test_instance_procedures_translate_the_key
         fixed: 'SMO''s source shows the short path and the engine''s service key; the long path is seen in public scripts, and the Agent''s service key is assumed'
       - id: tsql-harmless-statements
         statement: 'Queries, changes to databases, logins and Agent jobs, and sp_configure change no registry key, and are assumed to succeed.'
@@ -3273,8 +3273,8 @@ chapters:
         strength: assumed
         code: [failsim.commands.harmless_sql.explain_risk]
         pins:
-          - tests/shells/test_tsql.py::test_no_statement_hides_the_one_after_it
-          - tests/shells/test_sql_remedies.py::test_agent_job_with_harmless_steps_passes
+          - tests/scripts/test_tsql.py::test_no_statement_hides_the_one_after_it
+          - tests/scripts/test_sql_remedies.py::test_agent_job_with_harmless_steps_passes
         fixed: 'databases are not simulated'
       - id: certutil-registry-edits
         statement: 'certutil -setreg and -delreg change one value in the key that its prefix selects. The CA is taken to use the default policy and exit modules, unless an Active value names others.'
@@ -3282,7 +3282,7 @@ chapters:
         strength: assumed
         code: [failsim.commands.certutil_exe.parse]
         pins:
-          - tests/shells/test_program_writes.py::test_certutil_names_a_key_by_its_prefix
+          - tests/scripts/test_program_writes.py::test_certutil_names_a_key_by_its_prefix
         set: 'scenario: registry'
       - id: sql-startup-parameter-gap
         statement: 'The engine reads the SQLArg values in order, and ignores those after a missing number.'
@@ -3298,7 +3298,7 @@ chapters:
         strength: assumed
         code: [failsim.scripts.prose.ticket_sql.SqlStepRunner, failsim.sql_server.display_names.BOXES]
         pins:
-          - tests/tickets/test_sql_tools.py::test_ticket_makes_the_expected_writes
+          - tests/scripts/tickets/test_sql_tools.py::test_ticket_makes_the_expected_writes
         fixed: 'Microsoft documents that the other node gets a startup parameter only by a failover'
       - id: sql-tools-restart
         statement: 'Stop, Start and Restart in Configuration Manager and SSMS act on the SQL Server resource, through the cluster.'
@@ -3306,7 +3306,7 @@ chapters:
         strength: assumed
         code: [failsim.scripts.prose.ticket_sql.SqlStepRunner]
         pins:
-          - tests/tickets/test_sql_tools.py::test_ticket_makes_the_expected_writes
+          - tests/scripts/tickets/test_sql_tools.py::test_ticket_makes_the_expected_writes
         fixed: 'to simulate a stop that bypasses the cluster, write the step as Stop-Service'
   - title: Python programs
     clauses:

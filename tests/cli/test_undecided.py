@@ -8,8 +8,8 @@ import pytest
 from click.testing import CliRunner
 
 from failsim.cli import main
-from tests.plugin.conftest import QUIET
-from tests.tickets.test_tickets import CLUSTER, EDIT
+from tests.pytest_plugin.conftest import QUIET
+from tests.scripts.tickets.test_tickets import CLUSTER, EDIT
 
 
 def call(line):

@@ -416,7 +416,7 @@ CMDLETS = [
     Row("Stop-ClusterNode NODE3"),
     Row("Start-ClusterNode NODE3", before=("Stop-ClusterNode NODE3",)),
     refused("Start-ClusterNode NODE3 -IgnorePersistentState", "is not supported;"),
-    *(  # only with vote-based quorum; see tests/stories/test_forced_quorum.py
+    *(  # only with vote-based quorum; see tests/cluster/test_forced_quorum.py
         fails(f"Start-ClusterNode NODE3 -{each}", "ERROR_NOT_SUPPORTED", 1)
         for each in ("PreventQuorum", "PQ", "FQ", "FixQuorum", "ForceQuorum")
     ),

@@ -15,7 +15,7 @@ from failsim.commands.side_effects import can_change_state, suggest_harmless_rem
 from failsim.scripts.powershell.library.table import CMDLETS
 from tests.commands.test_side_effects import harmless
 from tests.maintenance.catalog import count_reading, list_missing
-from tests.shells.test_sql_remedies import EDIT, remedies, run
+from tests.scripts.test_sql_remedies import EDIT, remedies, run
 
 
 def test_each_cmdlet_has_one_valid_entry():

@@ -17,7 +17,7 @@ import failsim
 from failsim.cli.exit_codes import exit_code_for_runs
 from failsim.runbook.loading.load import taken_for_talk
 from failsim.scripts.detect import is_script
-from tests.procedure.procedures import PROCEDURES
+from tests.runbook.procedures import PROCEDURES
 from tests.sizes import sized
 
 BRANCH = re.compile(r"^(?:If|Otherwise)\b.*:$", re.MULTILINE)

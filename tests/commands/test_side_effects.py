@@ -8,7 +8,7 @@ from failsim.commands import harmless_cmdlets
 from failsim.commands.side_effects import can_change_state, is_harmless
 from failsim.scripts.powershell.library.table import CMDLETS
 from failsim.scripts.protocol import Note, Skipped
-from tests.shells.alone import Alone
+from tests.scripts.alone import Alone
 
 HARMLESS = """
 ping ? -n 3

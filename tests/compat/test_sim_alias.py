@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from tests.library import ROOT
-from tests.plugin.conftest import QUIET
+from tests.pytest_plugin.conftest import QUIET
 from tests.sizes import late
 
 OWN = "import sim\n\ndef test_it_is_ours():\n    assert sim.OURS == 'the project'\n"

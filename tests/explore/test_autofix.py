@@ -6,7 +6,7 @@ import failsim
 from failsim.cli.exit_codes import exit_code_for_runs
 from failsim.compat.runbook_steps import correct_text
 from tests import sizes
-from tests.procedure.procedures import MAIL, PROCEDURES, SCAN
+from tests.runbook.procedures import MAIL, PROCEDURES, SCAN
 
 LOSSY = [each for each in PROCEDURES if each.status == 1]
 SLOW = [each for each in LOSSY if each.file == "port-rolling.ps1"]

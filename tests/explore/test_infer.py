@@ -15,7 +15,7 @@ from failsim.scenario.loader import loads
 from failsim.scenario.model import Scenario
 from failsim.scripts.protocol import InputError, Inputs
 from failsim.syntax.yaml_document import ScenarioError
-from tests.procedure.procedures import PROCEDURES
+from tests.runbook.procedures import PROCEDURES
 
 SQL = r"HKLM:\SOFTWARE\Microsoft\Microsoft SQL Server"
 APP = r"HKLM:\SOFTWARE\Tern\Billing"

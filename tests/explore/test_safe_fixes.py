@@ -8,7 +8,7 @@ from failsim.explore.runs.rerun import run_scenario
 from failsim.runbook.fix import find_correction
 from failsim.runbook.repair.rewrites import enable_what_if
 from failsim.scripts.protocol import TracedCall
-from tests.procedure.procedures import MAIL, SCAN
+from tests.runbook.procedures import MAIL, SCAN
 
 KEY, SCAN_KEY = "HKLM:\\SOFTWARE\\Corvin\\Relay", "HKLM:\\SOFTWARE\\Lumen\\Scan"
 STOP, START = "Stop-ClusterGroup 'Relay Role'", "Start-ClusterGroup 'Relay Role'"

@@ -21,7 +21,7 @@ from pathlib import Path, PurePath
 from typing import Any
 
 from failsim.cli import main
-from tests.procedure.procedures import PROCEDURES
+from tests.runbook.procedures import PROCEDURES
 
 PIECES = [
     *"\"'`${}()[]|;,@%^&<>:\\/ \n\t#=!*.-",

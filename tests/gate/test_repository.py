@@ -20,7 +20,7 @@ from failsim.cli import main
 from tests.environment import QUIET
 from tests.gate import sample_repository as sample
 from tests.library import ROOT
-from tests.plugin.conftest import Project, project  # noqa: F401 - the fixture
+from tests.pytest_plugin.conftest import Project, project  # noqa: F401 - the fixture
 from tests.snapshots.ci_files import SCRIPT_PAGE, SCRIPT_SERVICES, Service, shown_file
 
 pytestmark = pytest.mark.ci
@@ -98,7 +98,7 @@ def failed_in_report(report: Path) -> set[str]:
 @pytest.mark.parametrize("service", SCRIPT_SERVICES, ids=lambda service: service.file)
 def test_ci_job_fails_and_writes_the_report_that_it_publishes(service: Service, repository: Path) -> None:
     install, *commands = service.typed()
-    assert install == "python -m pip install vendor/failsim-*.whl"  # tests/plugin/test_foreign.py runs this one
+    assert install == "python -m pip install vendor/failsim-*.whl"  # tests/pytest_plugin/test_foreign.py runs this one
     for command in commands:
         call, _, redirected = command.partition(" > ")
         code, output = failsim(*shlex.split(call)[1:])

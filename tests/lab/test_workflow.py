@@ -201,7 +201,7 @@ def test_quick_tests_step_reports_the_result_of_pytest(tmp_path: Path, passes: b
     (project / "test_one.py").write_text(f"def test_one(): assert {passes}", encoding="utf-8")
     runner.variables |= {"GITHUB_WORKSPACE": str(project), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
     assert runner.run(step("tests", "install")), runner.printed
-    assert runner.calls["install"][0].target.endswith("/tests/windows/requirements.txt")
+    assert runner.calls["install"][0].target.endswith("/tests/windows_build/requirements.txt")
     assert runner.run(step("tests", "quick-tests")) == passes, runner.printed
     assert 'name="test_one"' in (runner.results / "quick-tests.xml").read_text(encoding="utf-8")
 

@@ -13,7 +13,8 @@ TESTS = (
     *(
         "judge",
         "registry",
-        "stories",
+        "cluster",
+        "driver",
         "checkpoint",
         "history",
         "inventory/test_loose_files.py",
@@ -22,7 +23,7 @@ TESTS = (
     ),
     *("laws/test_database.py", "laws/test_runs.py", "quality/test_advice.py", "snapshots/test_documents.py"),
     *("syntax/quoting/test_read_back.py", "report/test_terminal.py", "report/test_rules.py"),
-    *("procedure/test_script_errors.py", "procedure/test_start_failures.py"),
+    *("runbook/test_script_errors.py", "runbook/test_start_failures.py"),
     *("explore/test_recommendation.py", "syntax/quoting/test_reports.py", "cli/test_wording.py", "cli/test_results.py"),
 )
 """The tests that cover those packages. The whole suite would take ten times as long and add few lines."""
@@ -33,14 +34,13 @@ MORE_TESTS = {
         "attack commands disturbances infer interrupted risk safe_fixes shrink slicing_mechanisms "
         "state_merging stops zone"
     ),
-    "procedure": "line_by_line",
-    "runbook": "rolling rule sql_shell_commands",
-    "shells": (
+    "runbook": "line_by_line rolling rule sql_shell_commands",
+    "scripts": (
         "accounting batch_account dbatools deciding guards patterns program_writes provider reasons skipped smo tsql "
         "wrong_thing"
     ),
     "sql_server": "script_idioms unknown_data",
-    "tickets": "tickets",
+    "scripts/tickets": "tickets",
 }
 """By folder, the test files that cover the most of `scripts`, `explore` and `runbook` for their time."""
 
@@ -85,15 +85,15 @@ REDUNDANT = (
     "snapshots/test_documents.py::test_documented_python_runs",
     "snapshots/test_documents.py::test_every_field_of_the_json_is_explained",
     "snapshots/test_documents.py::test_the_generated_pages_are_current",
-    "stories/test_database.py::test_database_story_produces_expected_events",
-    "stories/test_generations.py::test_skipping_heartbeats_preserves_history_under_majority_quorum",
-    "stories/test_generations.py::test_the_library_runs_under_both_generations",
-    "stories/test_many_values.py::test_advice_repeats_the_import_instead_of_each_value",
-    "stories/test_many_values.py::test_work_is_linear_in_file_size",
-    "stories/test_measured.py::test_key_can_be_deleted_on_every_node_after_checkpoint_removal",
-    "stories/test_offline_at_start.py::test_runbook_does_not_report_an_offline_edit_as_kept",
-    "stories/test_policies.py::test_skipping_heartbeats_preserves_policy_histories",
-    "stories/test_survival.py::test_failure_tolerance_matches_the_documented_table",
+    "cluster/test_database.py::test_database_story_produces_expected_events",
+    "cluster/test_generations.py::test_skipping_heartbeats_preserves_history_under_majority_quorum",
+    "cluster/test_generations.py::test_the_library_runs_under_both_generations",
+    "driver/test_many_values.py::test_advice_repeats_the_import_instead_of_each_value",
+    "driver/test_many_values.py::test_work_is_linear_in_file_size",
+    "driver/test_measured.py::test_key_can_be_deleted_on_every_node_after_checkpoint_removal",
+    "driver/test_offline_at_start.py::test_runbook_does_not_report_an_offline_edit_as_kept",
+    "cluster/test_policies.py::test_skipping_heartbeats_preserves_policy_histories",
+    "cluster/test_survival.py::test_failure_tolerance_matches_the_documented_table",
 )
 """Tests among them that are slow under coverage and add next to nothing to it. The other stages run them."""
 

@@ -43,16 +43,16 @@ def printed(title: str, module: str) -> Check:
 
 
 _UNIT_FOLDERS = (
-    "tests/benchmarks tests/checkpoint tests/cli tests/commands tests/compat tests/history tests/judge tests/plugin "
-    "tests/registry tests/runbook tests/scenario tests/shells tests/snapshots tests/sql_server tests/stories "
-    "tests/syntax tests/tickets scenarios"
+    "tests/benchmarks tests/checkpoint tests/cli tests/commands tests/compat tests/history tests/judge tests/pytest_plugin "
+    "tests/registry tests/scenario tests/scripts tests/snapshots tests/sql_server tests/cluster "
+    "tests/syntax tests/driver scenarios"
 )
 
 # `tests/differential` and `tests/fuzz` are divided by file, because each is too slow for one part.
 PARTS = {
     "units": Part(13, [tests("Unit tests, stories and bundled scenarios", _UNIT_FOLDERS)]),
-    "harness": Part(8, [tests("The Python harness and its exports", "tests/harness")]),
-    "procedures": Part(8, [tests("Procedures, the CI gate and the lab", "tests/procedure tests/gate tests/lab")]),
+    "harness": Part(8, [tests("The Python harness and its exports", "tests/harness tests/winreg")]),
+    "procedures": Part(8, [tests("Procedures, the CI gate and the lab", "tests/runbook tests/gate tests/lab")]),
     "inventory": Part(20, [tests("The collector, audit and import", "tests/inventory")]),
     "pages": Part(10, [tests("Reports and the playground", "tests/report tests/playground")]),
     "explore": Part(23, [tests("Checks, loss maps, sweeps, replays and shrinking", "tests/explore")]),

@@ -12,7 +12,7 @@ import pytest
 from tests.library import ROOT
 from tests.maintenance import long_run
 
-DEBUGGING_PROGRAMS = ("commands/test_planted.py", "explore/test_availability.py", "shells/test_deciding.py")
+DEBUGGING_PROGRAMS = ("commands/test_planted.py", "explore/test_availability.py", "scripts/test_deciding.py")
 """As programs, these only repeat their tests, for other seeds or with details."""
 
 

@@ -1,7 +1,7 @@
 """Mistakes in the cluster database, each planted on purpose, and what catches it: stories, laws, random timelines.
 
 `python -m tests.quality.test_planted_database` prints mistake → everything that turns red, and how many random
-timelines (of the laws and of the reference) it takes until one does. Stories: `tests/stories/databases`.
+timelines (of the laws and of the reference) it takes until one does. Stories: `tests/cluster/databases`.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from failsim.simulated.run import run, start_run
 from tests.laws import test_database as laws
 from tests.reference.test_reference import differences
 from tests.reference.timeline import with_updates
-from tests.stories.databases import STORIES, describe_history, fates
+from tests.cluster.databases import STORIES, describe_history, fates
 
 Break = Callable[[pytest.MonkeyPatch], None]
 

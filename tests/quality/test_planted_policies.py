@@ -1,7 +1,7 @@
 """Mistakes in the policies of resources and groups, each planted on purpose, and the stories that catch it.
 
 `python -m tests.quality.test_planted_policies` prints mistake → everything that turns red: scenarios of the library,
-and stories of `tests/stories/policies.py` (in quotes).
+and stories of `tests/cluster/policies.py` (in quotes).
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ from failsim.simulated.run import run
 from tests import sizes
 from tests.library import NAMES
 from tests.quality.test_sabotage import red
-from tests.stories.policies import STORIES, describe_history
+from tests.cluster.policies import STORIES, describe_history
 
 Break = Callable[[pytest.MonkeyPatch], None]
 

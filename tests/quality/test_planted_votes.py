@@ -1,7 +1,7 @@
 """Mistakes in how votes are counted and witnesses held, each planted on purpose, and what catches it.
 
 `python -m tests.quality.test_planted_votes` prints mistake → everything that turns red: laws of `tests/laws` (by the
-number of examples that Hypothesis needs), scenarios of the library, and stories of tests/stories/test_generations.py.
+number of examples that Hypothesis needs), scenarios of the library, and stories of tests/cluster/test_generations.py.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from tests import sizes
 from tests.laws import test_reservation, test_votes
 from tests.library import NAMES, scenario, variants
 from tests.quality.test_sabotage import red
-from tests.stories import test_generations
+from tests.cluster import test_generations
 
 Break = Callable[[pytest.MonkeyPatch], None]
 

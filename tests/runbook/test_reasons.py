@@ -7,7 +7,7 @@ import pytest
 import failsim
 from failsim.report.runbook.reasons import explain_rejection
 from failsim.report.runbook.result_lines import summarize_procedure
-from tests.procedure.one_case import CLUSTER, KEY, run_case
+from tests.runbook.one_case import CLUSTER, KEY, run_case
 
 CREATE = f"New-ItemProperty {KEY} -Name Port -Value 8443"
 EDIT = f"Set-ItemProperty {KEY} Port 8443"

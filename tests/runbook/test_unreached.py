@@ -4,7 +4,7 @@ import pytest
 
 import failsim
 from tests.runbook.test_rule import EDIT, START, STOP, cluster, shown
-from tests.shells.stored import run_without_cases
+from tests.scripts.stored import run_without_cases
 
 pytestmark = pytest.mark.ci
 

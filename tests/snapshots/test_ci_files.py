@@ -1,6 +1,6 @@
 """The CI configuration files on the how-to pages are valid against each service's schema.
 
-`tests/plugin/test_foreign.py` and `tests/gate/test_repository.py` run their commands in an external project.
+`tests/pytest_plugin/test_foreign.py` and `tests/gate/test_repository.py` run their commands in an external project.
 """
 
 from __future__ import annotations

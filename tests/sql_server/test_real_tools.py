@@ -4,7 +4,7 @@ import pytest
 
 import failsim
 from failsim.cli.exit_codes import exit_code_for_runs
-from tests.shells.test_dbatools import RESTART, cluster, controlled, run, written
+from tests.scripts.test_dbatools import RESTART, cluster, controlled, run, written
 
 QUERY = (
     r"EXEC xp_instance_regwrite 'HKEY_LOCAL_MACHINE', 'Software\Microsoft\MSSQLServer\MSSQLServer', "

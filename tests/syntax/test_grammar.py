@@ -15,7 +15,7 @@ import pytest
 from failsim.syntax.errors import ParseError
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.parser import parse_script
-from tests.procedure.procedures import PROCEDURES
+from tests.runbook.procedures import PROCEDURES
 from tests.syntax.grammar import seen
 
 HERE = Path(__file__).parent
@@ -74,9 +74,9 @@ def test_independent_grammar_finds_the_same_commands() -> None:
     tree_sitter = pytest.importorskip("tree_sitter", reason="needs the extra test")
     grammar = pytest.importorskip("tree_sitter_pwsh", reason="needs the extra test")
     parser = tree_sitter.Parser(tree_sitter.Language(grammar.language()))
-    texts = [row["text"] for row in rows("../shells/powershell.jsonl")]
+    texts = [row["text"] for row in rows("../scripts/powershell.jsonl")]
     texts += [each.text for each in PROCEDURES if each.file.endswith(".ps1")]
-    texts += [file.read_text("utf-8-sig") for file in sorted((HERE.parent / "procedure/field").glob("*.ps1"))]
+    texts += [file.read_text("utf-8-sig") for file in sorted((HERE.parent / "runbook/field").glob("*.ps1"))]
     compared = 0
     for text in texts:
         root = parser.parse(text.encode()).root_node

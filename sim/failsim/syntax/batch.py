@@ -2,7 +2,7 @@
 
 A multi-line command is parsed at once, so a variable that a loop sets is visible in the loop as `!x!` but not as `%x%`.
 
-Sources:  learn.microsoft.com windows-commands cmd, if and for. Measured in `tests/shells/batch.jsonl`. A whole-file
+Sources:  learn.microsoft.com windows-commands cmd, if and for. Measured in `tests/scripts/batch.jsonl`. A whole-file
           grammar (tree-sitter-batch) parses `set A=5&echo x` as one command, and cannot know what `%x%` expands to.
 """
 

@@ -1,7 +1,7 @@
 """A replacement for the standard library's `winreg` that works on the nodes of a `failsim.Simulation`.
 
 Sources:  the Python documentation of `winreg`, and the behavior of the real module under Wine.
-Tested:   tests/harness/test_winreg_against_windows.py compares the two, call by call.
+Tested:   tests/winreg/test_winreg_against_windows.py compares the two, call by call.
 """
 
 from failsim.winreg.constants import *  # noqa: F403

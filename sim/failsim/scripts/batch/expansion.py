@@ -3,7 +3,7 @@
 `%x%` is expanded when a line is read, before parsing. Loop variables and `!x!` are expanded when the command runs.
 
 Sources:  learn.microsoft.com windows-commands set, call, for and setlocal; fact 186. Measured in
-          `tests/shells/batch.jsonl`.
+          `tests/scripts/batch.jsonl`.
 """
 
 from __future__ import annotations

@@ -1,0 +1,179 @@
+"""Costly patterns, long lines and deep expressions give an answer, an inconclusive result or a one-line error."""
+
+import json
+import sys
+
+import pytest
+
+import failsim
+from failsim.cli.exit_codes import exit_code_for_runs
+from failsim.explore.runs import executors
+from failsim.scripts.tickets.document import limits
+from failsim.syntax import safe_patterns
+from failsim.syntax.yaml_document import ScenarioError
+from tests.scripts.stored import run_without_cases
+
+KEY = "SOFTWARE\\Contoso\\S"
+CLUSTER = {
+    "scenario": "Limits",
+    "cluster": {"nodes": ["NODE1", "NODE2"], "groups": {"Print": {"resources": {"Spooler": {"checkpoints": [KEY]}}}}},
+    "registry": {"all": {f"HKLM\\{KEY}": {"Port": 80}}},
+}
+EDIT = f"Set-ItemProperty HKLM:\\{KEY} Port 1"
+REG = f"reg add HKLM\\{KEY} /v Port /t REG_DWORD /d 1 /f"
+TICKET = f"Hi team,\n\n1. On NODE1, run: {REG}\n\n"
+
+
+def run(file: str, text: str, runner=failsim.run):
+    return runner(failsim.runbook(file, failsim.loads(json.dumps(CLUSTER)), text=text))
+
+
+def reasons(verdict) -> str:
+    assert exit_code_for_runs([verdict]) == 3
+    return str([*verdict.passed_over, *verdict.unresolved])
+
+
+@pytest.fixture
+def few_steps(monkeypatch):
+    monkeypatch.setattr(safe_patterns, "MAX_STEPS", 500)
+
+
+@pytest.mark.usefixtures("few_steps")
+@pytest.mark.parametrize(
+    "script",
+    [
+        "if ($t -match $p) { EDIT }",
+        "if (@($t) -notmatch $p) { EDIT }",
+        "if ($t -replace $p) { EDIT }",
+        "if ($t -split $p) { EDIT }",
+        "if ([regex]::IsMatch($t, $p)) { EDIT }",
+        "if ([regex]::Matches($t, $p).Count) { EDIT }",
+        "if ($t | Select-String $p) { EDIT }",
+        "if ($t | Where-Object Length -gt 0 | Where-Object { $_ -match $p }) { EDIT }",
+        "if ([pscustomobject]@{ A = $t } | Where-Object A -match $p) { EDIT }",
+        "try { $x = $t -match $p } catch { $x = $false }\nif ($x) { EDIT }",
+        "$null = 'a' -match 'a'\n$null = $t -match $p\nif ($Matches[0] -eq 'a') { EDIT }",
+        "switch -Regex ($t) { $p { EDIT } }",
+        "switch -Regex ($t) { $p { 1 } default { EDIT } }",
+        "function F { param([ValidatePattern('^(a+)+$')] $A) EDIT }\nF $t",
+    ],
+)
+def test_a_change_that_depends_on_a_backtracking_pattern_is_inconclusive(script):
+    verdict = run("a.ps1", "$t = 'a' * 60 + '!'; $p = '^(a+)+$'\n" + script.replace("EDIT", EDIT), run_without_cases)
+    assert "steps to match" in reasons(verdict)
+
+
+@pytest.mark.usefixtures("few_steps")
+@pytest.mark.parametrize("then", ["&&", "||"])
+def test_findstr_has_the_same_limit(then):
+    verdict = run("a.cmd", f'echo {"a" * 60}| findstr /r "{"a*" * 12}b" {then} {REG}')
+    assert verdict.uncertainty.cases.count == 2  # the match is unknown
+
+
+def test_a_wildcard_with_many_stars_has_an_answer():
+    verdict = run("a.ps1", f"if (('a' * 60) -notlike ('*a' * 20 + '*b')) {{ {EDIT} }}")
+    assert (exit_code_for_runs([verdict]), len(verdict.writes)) == (0, 1)
+
+
+def test_a_replacement_cannot_grow_without_limit():
+    assert "limit on data size" in reasons(run("a.ps1", f"$x = ('a' * 2000) -replace 'a', '$_'\n{EDIT}"))
+
+
+@pytest.mark.parametrize(
+    ("line", "why"),
+    [
+        ("A" * (limits.MAX_LINE_LENGTH + 1), "the line has more than 32,767"),
+        (f"```\n{' ' * limits.MAX_LINE_LENGTH}{REG}\n```", "the line has more than 32,767"),
+        ("and so on " * 401, "more than 4,000 characters"),
+        ("QUJD" * 251, "a word of more than 1,000"),
+        (f"| 2 | {'QUJD' * 251} |", "a word of more than 1,000"),
+        (f'Say "a{" " * 101}b".', "more than 100 spaces in a row"),
+    ],
+    ids=["line", "code", "paragraph", "word", "cell", "blanks"],
+)
+def test_a_long_line_in_a_ticket_is_reported_and_the_rest_is_analyzed(line, why):
+    verdict = run("a.txt", TICKET + line)
+    assert why in reasons(verdict)
+    assert len(verdict.writes) == 1
+
+
+@pytest.mark.parametrize("length", [2_000, 40_000])
+def test_a_long_line_can_be_marked_as_harmless(length):
+    assert exit_code_for_runs([run("a.txt", f"{TICKET}# failsim: harmless\n{'A' * length}")]) == 0
+
+
+def test_a_long_line_in_a_pasted_session_is_reported():
+    assert "the line has more than" in reasons(run("a.txt", f"C:\\> {REG}\n{'A' * 40_000}"))
+
+
+def test_padding_and_long_commands_are_within_the_limits():
+    verdict = run("a.txt", f"{TICKET}reg add HKLM\\{KEY} /v Blob /d {'A' * 5_000} /f\n\nThanks,{' ' * 5_000}Bea")
+    assert (exit_code_for_runs([verdict]), len(verdict.writes)) == (0, 2)
+
+
+@pytest.mark.parametrize(
+    "condition",
+    [
+        "('a'" + " + 'a'" * 600 + ").Length -eq 601",
+        "$false" + " -or $false" * 600 + " -or $true",
+        "700" + " - 1" * 600 + " -eq 100",
+        "'a'" + ".Trim()" * 180,
+        "(" * 35 + "1" + ")" * 35,
+        "$(if ($false) { 0 }" + " elseif ($false) { 0 }" * 100 + " else { 1 })",
+    ],
+    ids=["plus", "or", "minus", "members", "brackets", "elseif"],
+)
+def test_a_long_expression_has_an_answer_both_run_and_surveyed(condition):
+    verdict = run("a.ps1", f"if (Get-Process x) {{ {condition} }}\nif ({condition}) {{ {EDIT} }}")
+    assert (exit_code_for_runs([verdict]), len(verdict.writes)) == (0, 1)
+
+
+@pytest.mark.parametrize(
+    "parts",
+    [
+        ("", "'a'", ".Trim()"),
+        ("", "$a", "[0]"),
+        ("", "${a}", "?.b"),
+        ("$a = ", "1", ""),
+        ("$a ?? ", "1", ""),
+        ("$a ? 1 : ", "1", ""),
+        ("& { ", "1", " }"),
+        ('echo "$(', "1", ')"'),
+    ],
+    ids="".join,
+)
+def test_deep_nesting_is_a_one_line_error(parts):
+    before, middle, after = parts
+    with pytest.raises(ScenarioError, match="nested too deeply"):
+        run("a.ps1", before * 500 + middle + after * 500)
+
+
+@pytest.mark.parametrize(
+    "functions",
+    [
+        "".join(f"function F{at} {{ F{at + 1} }}\n" for at in range(220)),
+        "function F0 { function G { F0 }; reg add x }\n",
+    ],
+    ids=["chain", "nested"],
+)
+def test_a_survey_of_deep_calls_is_inconclusive(functions):
+    assert "whether this line runs" in reasons(run("a.ps1", functions + "if (Get-Process x) { F0 }", run_without_cases))
+
+
+@pytest.mark.parametrize(("platform", "workers"), [("win32", 61), ("linux", 64)])
+def test_a_pool_has_no_more_workers_than_windows_allows(platform, workers, monkeypatch):
+    class Pool:
+        def __init__(self, size, **_):
+            self.size, self.started = size, 0
+
+        def submit(self, _):
+            self.started += 1
+
+        def shutdown(self):
+            pass
+
+    monkeypatch.setattr("concurrent.futures.ProcessPoolExecutor", Pool)
+    monkeypatch.setattr("multiprocessing.get_context", str)
+    monkeypatch.setattr(sys, "platform", platform)
+    with executors.process_pool(64) as pool:
+        assert (pool.size, pool.started) == (workers, workers)
