@@ -14,8 +14,8 @@ from playwright.sync_api import Browser, sync_playwright
 
 from failsim.playground.level import load_levels
 from tests.library import ROOT
-from tests.playground.test_engine import CHECK, PLAY, SCRIPT
 from tests.report.page.conftest import launched
+from tests.support.playground_engine import CHECK, PLAY, SCRIPT
 
 
 def measure(browser: Browser, file: Path) -> None:

@@ -11,8 +11,8 @@ import click.core
 import pytest
 
 from failsim.cli import main
-from tests.cli.test_command_line import EDIT
-from tests.gate.test_many_files import CLUSTER, GOOD, LOST, create
+from tests.support.cli_command_line import EDIT
+from tests.support.gate_many_files import CLUSTER, GOOD, LOST, create
 
 
 class _WindowsOs:

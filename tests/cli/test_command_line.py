@@ -25,25 +25,7 @@ from failsim.report.console.scenario_result import show_scenario
 from tests import sizes
 from tests.library import NAMES, ROOT, scenario
 from tests.report.verdicts import verdict_of
-
-EDIT = str(ROOT / "scenarios" / "offline-edit.yaml")
-TIDY = str(ROOT / "scenarios" / "tidy-change.txt")
-
-
-def called(capsys: pytest.CaptureFixture[str], *arguments: str) -> tuple[int, str, str]:
-    """Status, standard output and standard error of a call, in process."""
-    with pytest.raises(SystemExit) as end:
-        main(list(arguments), prog_name="failsim")
-    out, err = capsys.readouterr()
-    return int(end.value.code or 0), out, err
-
-
-def process(*arguments: str, cwd: Path = ROOT, **environment: str) -> subprocess.CompletedProcess[bytes]:
-    """A call as a process of its own."""
-    variables = {**os.environ, "PYTHONPATH": str(ROOT / "sim"), **environment}
-    return subprocess.run(
-        [sys.executable, "-m", "failsim", *arguments], capture_output=True, env=variables, cwd=cwd, check=False
-    )
+from tests.support.cli_command_line import EDIT, TIDY, called, process
 
 
 def test_help_shows_examples_and_no_arguments_show_help(capsys: pytest.CaptureFixture[str]) -> None:

@@ -9,8 +9,8 @@ import pytest
 import failsim
 from failsim.cli.examples import SECTIONS
 from failsim.cluster.profile import Window
-from tests.cli.test_command_line import called
 from tests.library import FILES, NAMES, ROOT, RUNBOOKS, scenario
+from tests.support.cli_command_line import called
 
 Capture = pytest.CaptureFixture[str]
 

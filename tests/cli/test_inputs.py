@@ -5,43 +5,14 @@ import re
 from pathlib import Path
 
 import pytest
-from click.testing import CliRunner
 
 import failsim
-from failsim.cli import main
 from failsim.commands.cluster_names import collect_cluster_names
 from failsim.scripts.detect import ProcedureForm, detect
 from failsim.scripts.environment import ScriptEnvironment
+from tests.support.cli_inputs import ADD, CLUSTER, KEY, SET, START, STOP, folder, runbook  # noqa: F401 - the fixture
 
-CLUSTER = r"""
-scenario: A print cluster
-cluster:
-  profile: wsfc
-  nodes: [NODE1, NODE2]
-  groups:
-    Print Group:
-      resources:
-        Spooler: {checkpoints: ['SOFTWARE\Contoso\Spooler']}
-registry:
-  all:
-    HKLM\SOFTWARE\Contoso\Spooler: {Port: 80}
-"""
-KEY = r"HKLM\SOFTWARE\Contoso\Spooler"
-SET = r"Set-ItemProperty HKLM:\SOFTWARE\Contoso\Spooler Port {}"
-ADD = rf"reg add {KEY} /v Port /t REG_DWORD /d {{}} /f"
 FUNCTION = f"function Set-Port([int]$Port) {{\n  {SET.format('$Port')}\n}}\n"
-STOP, START = "Stop-ClusterResource Spooler", "Start-ClusterResource Spooler"
-
-
-@pytest.fixture(autouse=True)
-def folder(tmp_path, monkeypatch):
-    monkeypatch.chdir(tmp_path)
-    Path("cluster.yaml").write_text(CLUSTER, "utf-8")
-
-
-def runbook(file, text, *options):
-    Path(file).write_text(text, "utf-8")
-    return CliRunner().invoke(main, ["runbook", file, "--cluster", "cluster.yaml", *options])
 
 
 def port(document):

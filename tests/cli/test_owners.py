@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 import failsim
-from tests.cli.test_inputs import ADD, CLUSTER, KEY, SET, folder, runbook  # noqa: F401 - the fixture
+from tests.support.cli_inputs import ADD, CLUSTER, KEY, SET, folder, runbook  # noqa: F401 - the fixture
 
 EDIT = SET.format(8080)
 ON_THE_OWNER = f"Invoke-Command (Get-ClusterGroup 'Print Group').OwnerNode.Name {{ {EDIT} }}"

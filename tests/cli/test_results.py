@@ -5,15 +5,12 @@ import shutil
 from pathlib import Path
 
 import pytest
-from click.testing import CliRunner
 
-from failsim.cli import main
-from tests.cli.test_inputs import CLUSTER, KEY, SET, START, STOP, folder, runbook  # noqa: F401 - the fixture
 from tests.library import ROOT
+from tests.support.cli_inputs import CLUSTER, KEY, SET, START, STOP, folder, runbook  # noqa: F401 - the fixture
+from tests.support.cli_results import EDIT, PATH, call
 
 DATA = Path(__file__).parent / "data"
-EDIT = SET.format(8080)
-PATH = r"HKLM:\SOFTWARE\Contoso\Spooler"
 LOSING = f"{STOP}\n{EDIT}\n{START}\n"
 WORDS = {0: "PASS: ", 1: "FAIL: ", 3: "INCONCLUSIVE: "}
 
@@ -21,10 +18,6 @@ WORDS = {0: "PASS: ", 1: "FAIL: ", 3: "INCONCLUSIVE: "}
 @pytest.fixture(autouse=True)
 def columns(monkeypatch):
     monkeypatch.setenv("COLUMNS", "100")
-
-
-def call(*arguments, charset="utf-8"):
-    return CliRunner(charset=charset).invoke(main, list(map(str, arguments)))
 
 
 def sql(*options):

@@ -9,7 +9,7 @@ from click.testing import CliRunner
 
 from failsim.cli import main
 from tests.pytest_plugin.conftest import QUIET
-from tests.scripts.tickets.test_tickets import CLUSTER, EDIT
+from tests.support.tickets import CLUSTER, EDIT
 
 
 def call(line):

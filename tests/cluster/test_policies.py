@@ -7,8 +7,8 @@ import pytest
 import failsim
 from failsim.history import events
 from failsim.simulated.run import run
-from tests.library import scenario
 from tests.cluster.policies import STORIES, describe_history
+from tests.library import scenario
 
 
 @pytest.mark.parametrize("name", STORIES)

@@ -13,9 +13,9 @@ from failsim.commands.catalog import CHANGES, HARMLESS, MEANINGS, RUNS_CODE, loa
 from failsim.commands.reasons import DECLARE_KEY, MARK_HARMLESS, REWRITE_EDIT, SHOW_CODE, choose_last_remedy
 from failsim.commands.side_effects import can_change_state, suggest_harmless_remedy
 from failsim.scripts.powershell.library.table import CMDLETS
-from tests.commands.test_side_effects import harmless
 from tests.maintenance.catalog import count_reading, list_missing
-from tests.scripts.test_sql_remedies import EDIT, remedies, run
+from tests.support.commands_side_effects import harmless
+from tests.support.scripts_sql_remedies import EDIT, remedies, run
 
 
 def test_each_cmdlet_has_one_valid_entry():

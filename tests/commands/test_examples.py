@@ -15,16 +15,11 @@ from failsim.history import events
 from failsim.scripts.lowering import shell_for_line
 from tests import sizes
 from tests.commands.examples import BASE, ROWS, Row
+from tests.support.commands_examples import step
 
 
 def scenario(*lines: str) -> str:
     return f"{BASE}steps:\n{''.join(map(step, lines))}"
-
-
-def step(line: str) -> str:
-    node, _, rest = line[1:].partition(" ") if line.startswith("@") else ("", "", line)
-    quoted = rest.replace("'", "''")
-    return f"  - do: '{quoted}'\n" + (f"    on: {node}\n" if node else "")
 
 
 def typed(*lines: str, profile: str = "nt4") -> list[tuple[events.Command, events.Completed | None]]:

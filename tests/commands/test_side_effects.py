@@ -1,7 +1,5 @@
 """A command is harmless only if the allow-list says so for its arguments. `?` stands for an unknown argument."""
 
-import shlex
-
 import pytest
 
 from failsim.commands import harmless_cmdlets
@@ -9,6 +7,7 @@ from failsim.commands.side_effects import can_change_state, is_harmless
 from failsim.scripts.powershell.library.table import CMDLETS
 from failsim.scripts.protocol import Note, Skipped
 from tests.scripts.alone import Alone
+from tests.support.commands_side_effects import harmless
 
 HARMLESS = """
 ping ? -n 3
@@ -90,11 +89,6 @@ Write-RegistryValue -Name X
 Get-CorpSetting
 Move-ClusterSharedVolume Data
 """
-
-
-def harmless(line, **options):
-    name, *arguments = (None if word == "?" else word.replace("\\n", "\n") for word in shlex.split(line))
-    return is_harmless(name, arguments, **options)
 
 
 def test_allowed_commands_are_harmless():

@@ -11,8 +11,8 @@ import pytest
 import failsim
 from failsim.compat import read_table
 from failsim.report.console.terminal import console
-from tests.compat.test_sim_alias import python
 from tests.library import ROOT
+from tests.support.compat_sim_alias import python
 
 MODULES, NAMES = read_table()
 

@@ -12,7 +12,7 @@ from failsim.runbook.options import ProcedureOptions
 from failsim.runbook.procedure import Procedure
 from failsim.runbook.workers import SearchWorkers
 from failsim.scenario.model import Fault, FaultKind
-from tests.explore.test_restarts import CLUSTER, EDIT
+from tests.support.explore_restarts import CLUSTER, EDIT
 
 
 @pytest.fixture(scope="module")

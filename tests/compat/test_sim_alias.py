@@ -1,8 +1,5 @@
 """`import sim` is `import failsim`, but only where nobody else has that name: a project's own `sim` always wins."""
 
-import os
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
@@ -10,6 +7,7 @@ import pytest
 from tests.library import ROOT
 from tests.pytest_plugin.conftest import QUIET
 from tests.sizes import late
+from tests.support.compat_sim_alias import python
 
 OWN = "import sim\n\ndef test_it_is_ours():\n    assert sim.OURS == 'the project'\n"
 
@@ -18,20 +16,6 @@ FORMS = {
     "folder": {"sim/words.py": "OURS = 'the project'\n"},
     "module": {"sim.py": "OURS = 'the project'\n"},
 }
-
-
-def python(folder, *arguments, path=""):
-    """A call of this Python in a folder that has never heard of this repository."""
-    kept = {name: value for name, value in os.environ.items() if not name.startswith(("PYTEST", "PYTHON", "COV"))}
-    done = subprocess.run(
-        [sys.executable, *arguments],
-        cwd=folder,
-        env={**kept, "PYTHONPATH": str(path)} if path else kept,
-        capture_output=True,
-        encoding="utf-8",
-        check=False,
-    )
-    return done.returncode, done.stdout, done.stderr
 
 
 @pytest.mark.parametrize("where", ["beside the tests", "on the path"])

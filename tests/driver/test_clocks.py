@@ -10,8 +10,8 @@ from failsim.history.events import AnyEvent
 from failsim.history.jsonl import from_lines, to_lines
 from failsim.scenario.model import Scenario
 from failsim.simulated.run import run
-from tests.library import scenario
 from tests.cluster.policies import describe_history
+from tests.library import scenario
 
 FAILED = 1069
 

@@ -17,8 +17,8 @@ from failsim.judge.verdict import Verdict
 from failsim.runbook.dependencies import with_dependencies
 from failsim.runbook.options import ProcedureOptions
 from failsim.scenario.model import Scenario
-from tests.compat.test_sim_alias import python
 from tests.library import ROOT
+from tests.support.compat_sim_alias import python
 
 KEY = r"HKLM\SOFTWARE\Contoso"
 CLUSTER = r"""scenario: One checkpointed key

@@ -12,8 +12,8 @@ import pytest
 import failsim
 from failsim.history import events
 from failsim.history.jsonl import to_lines
-from tests.cli.test_command_line import called
 from failsim.simulated.run import run as run_as
+from tests.support.cli_command_line import called
 
 CLUSTER = r"""scenario: The spooler is offline today
 cluster:

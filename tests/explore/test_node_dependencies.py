@@ -5,27 +5,11 @@ import pytest
 import failsim
 from failsim.driver.core.tracing import record_trace
 from failsim.explore.runs.rerun import run_scenario
-from failsim.runbook.fix import _Version, find_correction
+from failsim.runbook.fix import _Version
 from failsim.runbook.procedure import describe_fix
 from failsim.runbook.repair.equivalence import TracedRun, find_difference, trace_effects
+from tests.support.explore_node_dependencies import ADD, CLUSTER, HOST, KEY, PORT, SET, TRACE, fix
 
-CLUSTER = r"""
-cluster:
-  profile: wsfc
-  nodes: [ALDER, BIRCH]
-  groups:
-    Quotes Role:
-      resources:
-        Quotes: {type: Generic Service, checkpoints: ['SOFTWARE\Lark\Quotes']}
-registry:
-  all:
-    HKLM\SOFTWARE\Lark\Quotes: {Port: 80}
-    HKLM\SOFTWARE\Lark\Trace: {Level: 1, File: a}
-    HKLM\SOFTWARE\Lark\Host: {Id: 7}
-"""
-TRACE, QUOTES, HOST = (rf"HKLM:\SOFTWARE\Lark\{name}" for name in ("Trace", "Quotes", "Host"))
-SET, PORT = f"Set-ItemProperty {TRACE} File", f"Set-ItemProperty {QUOTES} Port 1"
-ADD, KEY = r"reg add HKLM\SOFTWARE\Lark\Trace /v File /f /d", r"HKLM\SOFTWARE\Lark\Quotes"
 EVERY, OWNER = "whole procedure on every node", "on the node that owns the role"
 RESTART = "Restart-Service Spooler"
 DOT_NET = r"[Microsoft.Win32.Registry]::LocalMachine.OpenSubKey('SOFTWARE\Lark\{}', $true).SetValue('Level', 3)"
@@ -33,11 +17,6 @@ GROUP = "cluster: {nodes: [SQL01, SQL02], sql_server: {version: 2019, availabili
 LOGS = (
     r"EXEC xp_instance_regwrite 'HKEY_LOCAL_MACHINE', 'Software\Microsoft\MSSQLServer\MSSQLServer', 'N', REG_DWORD, 9"
 )
-
-
-def fix(file, text, description=CLUSTER, **options):
-    cluster = failsim.loads(description)
-    return find_correction(text, lambda other: failsim.runbook(file, cluster, text=other, **options))
 
 
 @pytest.mark.sampled(5)

@@ -14,14 +14,8 @@ from failsim.explore.disturbances import RESTART, with_disturbance
 from failsim.runbook.options import ProcedureOptions
 from failsim.runbook.procedure import Procedure
 from failsim.scenario.model import Fault, FaultKind
+from tests.support.explore_restarts import CLUSTER, EDIT
 
-CLUSTER = r"""cluster:
-  profile: wsfc
-  nodes: [NODES]
-  groups: {G: {preferred_owners: [A, B], resources: {R: {checkpoints: ['SOFTWARE\R']}}}}
-registry: {all: {'HKLM\SOFTWARE\R': {Port: 80}}}
-"""
-EDIT = "Set-ItemProperty HKLM:\\SOFTWARE\\R Port 81\n"
 OFFLINE_EDIT = f"Stop-ClusterResource R\n{EDIT}Start-ClusterResource R\n"
 
 LOSES_IF_C_STAYS_DOWN = f"""Start-Sleep 30

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from functools import cache
 from pathlib import Path
 
 import pytest
@@ -11,32 +10,16 @@ from msgspec.structs import replace
 import failsim
 from failsim import check_procedure
 from failsim.cli import main
-from failsim.compat.runbook_steps import disturbed_scenarios
-from failsim.explore.check import Check, StopSearch, check
+from failsim.explore.check import StopSearch, check
 from failsim.explore.risk import DISTURBANCE, accept_stops, measure_windows
 from failsim.explore.stops import require_undoing
 from failsim.gate.config import find_targets
 from failsim.judge.loss_window import WindowKind
 from failsim.runbook.procedure import Procedure, ProcedureOptions
 from failsim.runbook.result import ProcedureResult
+from tests.support.explore_risk import CLUSTER, EDIT, LOOKUP, SECOND, disturbed
 
-SECOND = 1_000_000
-CLUSTER = failsim.loads(r"""scenario: Two nodes
-cluster:
-  profile: wsfc
-  nodes: [A, B]
-  groups: {G: {preferred_owners: [A], resources: {R: {checkpoints: ['SOFTWARE\R']}}}}
-registry: {all: {'HKLM\SOFTWARE\R': {Port: 80}}}
-steps: [{do: Get-Cluster}]
-""")
-EDIT = "Set-ItemProperty HKLM:\\SOFTWARE\\R Port 81\n"
-LOOKUP = "$owner = (Get-ClusterGroup G).OwnerNode.Name\n"
 REMOTE = f"Invoke-Command -ComputerName $owner {{\n{EDIT}}}\n"
-
-
-@cache
-def disturbed(script: str, what: str) -> Check:
-    return check(dict(disturbed_scenarios(failsim.runbook("a.ps1", CLUSTER, text=script)))[what])
 
 
 def tolerating(script: str) -> ProcedureResult:

@@ -21,18 +21,12 @@ from failsim.explore.checker.slicing_disturbances import find_idle_groups
 from failsim.scenario.model import Scenario
 from failsim.scripts.powershell.library import failover
 from tests.sizes import late
-
-Document = dict[str, Any]
+from tests.support.explore_slicing_mechanisms import Document, merged
 
 WRITE = r"reg add HKLM\SOFTWARE\Contoso\R /v V /t REG_DWORD /d 1 /f"
 CRASH_A = {"fault": "crash", "node": "A"}
 CRASH_B = {"fault": "crash", "node": "B"}
 TAKEOVER = {"at": "1s", **CRASH_A}
-
-
-def merged(one: Document, other: Document) -> Document:
-    both = {key: merged(one[key], each) for key, each in other.items() if isinstance(one.get(key), dict)}
-    return one | other | both
 
 
 def scenario(*steps: Document, cluster: Document | None = None, **more: Any) -> Document:

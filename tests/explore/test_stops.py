@@ -16,7 +16,7 @@ from failsim.rules import CLUSTERS
 from failsim.runbook.accept import accept
 from failsim.runbook.procedure import Procedure, ProcedureOptions
 from failsim.runbook.result import ProcedureResult
-from tests.explore.test_risk import CLUSTER, EDIT, LOOKUP, SECOND, disturbed
+from tests.support.explore_risk import CLUSTER, EDIT, LOOKUP, SECOND, disturbed
 
 MOVE = "somebody moves G"
 STOP, START = "Stop-ClusterResource R\n", "Start-ClusterResource R\n"

@@ -28,7 +28,7 @@ from tests.explore.both_disturbances import (
     make_cluster,
     summarize,
 )
-from tests.explore.test_slicing_mechanisms import merged
+from tests.support.explore_slicing_mechanisms import merged
 
 
 def restart(node: str) -> Fault:

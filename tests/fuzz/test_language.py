@@ -13,7 +13,7 @@ import failsim
 from failsim.commands.parse import ClusterNames, CommandError, FileReaders, parse_command
 from tests import sizes
 from tests.commands.examples import BASE, ROWS
-from tests.commands.test_examples import step
+from tests.support.commands_examples import step
 
 WORDS = [
     *sorted({word for row in ROWS for word in row.line.split(" ")}),

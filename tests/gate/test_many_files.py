@@ -12,15 +12,8 @@ from failsim.explore.runs import executors
 from failsim.gate import check, run
 from failsim.gate.check import _loads
 from failsim.gate.files import select
+from tests.support.gate_many_files import CLUSTER, GOOD, LOST, create
 
-CLUSTER = r"""
-cluster:
-  nodes: [NODE1, NODE2]
-  groups: {Print: {resources: {Spooler: {checkpoints: ['SOFTWARE\Contoso']}}}}
-registry: {all: {HKLM\SOFTWARE\Contoso: {Port: 80}}}
-"""
-GOOD = "Set-ItemProperty HKLM:\\SOFTWARE\\Contoso Port 81\n"
-LOST = f"Stop-ClusterResource Spooler\n{GOOD}Start-ClusterResource Spooler\n"
 UNKNOWN, BROKEN = "Reset-Everything\n", "if (\n"
 HELPER = f"function Set-Port {{ {GOOD} }}\n"
 
@@ -29,12 +22,6 @@ HELPER = f"function Set-Port {{ {GOOD} }}\n"
 def project(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     create({"cluster.yaml": CLUSTER, "failsim.toml": "cluster = 'cluster.yaml'\n"})
-
-
-def create(files):
-    for name, text in files.items():
-        Path(name).parent.mkdir(parents=True, exist_ok=True)
-        Path(name).write_text(text, "utf-8")
 
 
 def configure(text):

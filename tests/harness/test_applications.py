@@ -8,56 +8,8 @@ import pytest
 from rich.console import Console
 
 import failsim
-from failsim import winreg
 from failsim.report.console.terminal import show_run
-
-SUBKEY = r"SOFTWARE\Contoso\Orders"
-KEY = rf"HKLM\{SUBKEY}"
-CLUSTER = {
-    "cluster": {
-        "release": 2022,
-        "nodes": ["NODE1", "NODE2"],
-        "quorum": {"model": "NodeAndFileShareMajority", "witness": r"\\FILES\Witness"},
-        "groups": {"Orders": {"resources": {"Orders": {"checkpoints": [SUBKEY]}}}},
-    },
-    "registry": {"all": {KEY: {"Port": 80, "Jobs": 0}}},
-}
-MOVE = "Move-ClusterGroup Orders -Node NODE2"
-
-
-def read(name):
-    with winreg.OpenKey(winreg.HKEY_LOCAL_MACHINE, SUBKEY) as key:
-        return winreg.QueryValueEx(key, name)[0]
-
-
-def write(name, number):
-    with winreg.OpenKey(winreg.HKEY_LOCAL_MACHINE, SUBKEY, 0, winreg.KEY_SET_VALUE) as key:
-        winreg.SetValueEx(key, name, 0, winreg.REG_DWORD, number)
-
-
-def service(stop_time=None, fails_at=None):
-    def application(process):
-        port = read("Port")
-        try:
-            while True:
-                yield process.sleep("10s")
-                write("Jobs", read("Jobs") + 1)
-                assert read("Jobs") != fails_at, "too many jobs"
-        except failsim.Stopping:
-            if stop_time:
-                yield process.sleep(stop_time)
-            write("Port", port)
-
-    return application
-
-
-def simulate(application, seed=None):
-    return failsim.Simulation(CLUSTER, seed, applications={"Orders": application})
-
-
-def edit(sim, name, number):
-    with sim.on(sim.role("Orders").owner, label="edit"):
-        write(name, number)
+from tests.support.harness_applications import CLUSTER, KEY, MOVE, SUBKEY, edit, service, simulate, write
 
 
 def assert_export_is_the_same(sim):

@@ -12,9 +12,9 @@ import pytest
 from failsim import ClusterError, audit, import_cluster, run, runbook
 from failsim.inventory import read_cluster
 from failsim.registry import EMPTY, KeyPath, Value, write_reg
-from tests.cli.test_command_line import called
 from tests.inventory.collected import Planted, found
 from tests.sizes import sized
+from tests.support.cli_command_line import called
 
 KEY = KeyPath.parse("SOFTWARE\\Contoso\\App")
 

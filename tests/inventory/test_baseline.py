@@ -12,23 +12,10 @@ import pytest
 from failsim.inventory.audit import audited
 from failsim.inventory.baseline import apply_baseline, make_baseline
 from failsim.inventory.reader import read_cluster
-from failsim.registry import EMPTY, KeyPath, Value, write_reg
-from tests.cli.test_command_line import called
+from tests.support.cli_command_line import called
+from tests.support.inventory_baseline import KEY, collect
 
-KEY = KeyPath.parse("SOFTWARE\\Contoso\\App")
 Capture = pytest.CaptureFixture[str]
-
-
-def collect(folder: Path, one: str, two: str, *, owner: str = "NODE1", state: int = 2, held: bool = True) -> str:
-    """Write a cluster whose two nodes have this data in one value."""
-    for node, data in (("NODE1", one), ("NODE2", two)):
-        (folder / "c" / node).mkdir(parents=True, exist_ok=True)
-        (folder / "c" / node / "1.reg").write_bytes(write_reg(EMPTY.with_value((), "Dsn", Value.sz(data)), KEY))
-    resource = {"Name": "App", "OwnerGroup": "G", "State": state, "RegistryCheckpoints": [KEY.hklm] * held}
-    nodes = [{"Name": "NODE1"}, {"Name": "NODE2"}]
-    about = {"nodes": nodes, "groups": {"Name": "G", "OwnerNode": {"Name": owner}}, "resources": resource}
-    (folder / "c" / "cluster.json").write_text(json.dumps(about))
-    return str(folder / "c")
 
 
 def nightly(folder: Path, capsys: Capture, *more: str) -> tuple[int, str]:

@@ -19,12 +19,9 @@ from tests.inventory import made_up_cluster
 from tests.inventory.collected import found
 from tests.inventory.lived import SERVICES, VENDOR, Lived
 from tests.inventory.standins import Collector, CollectorError
+from tests.support.inventory_collector import collected
 
 SECRETS = {"Password", "Connection", "Client secret"}
-
-
-def collected(lived: Lived, folder: Path, **given: object) -> Collector:
-    return Collector(lived.run, lived.history, folder, **given)
 
 
 @pytest.mark.parametrize("seed", range(sizes.COLLECTED))

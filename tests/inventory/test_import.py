@@ -10,8 +10,8 @@ import pytest
 from failsim import import_cluster, load, run
 from failsim.inventory import read_cluster
 from failsim.registry import EMPTY, KeyPath, Value, write_reg
-from tests.cli.test_command_line import called
 from tests.inventory.collected import Planted
+from tests.support.cli_command_line import called
 
 
 @pytest.mark.parametrize("seed", range(12))

@@ -2,12 +2,9 @@
 
 from __future__ import annotations
 
-import csv
-import io
 import json
 import random
 from pathlib import Path
-from xml.sax.saxutils import escape
 
 import pytest
 
@@ -17,8 +14,9 @@ from failsim.history import events
 from failsim.inventory import Cluster, read_cluster
 from failsim.registry import EMPTY, KeyPath, Value, write_hive, write_reg
 from tests import sizes
-from tests.cli.test_command_line import called
 from tests.inventory.collected import Planted
+from tests.support.cli_command_line import called
+from tests.support.inventory_loose_files import FORMS, as_json, as_table
 
 KEY = KeyPath.parse("SOFTWARE\\Contoso\\Print Service")
 NODES = [{"Name": "NODE1", "State": "Up", "Id": "1"}, {"Name": "NODE2", "State": "Paused", "Id": "2"}]
@@ -29,57 +27,6 @@ RESOURCES = [
 ]
 CHECKPOINTS = [{"Resource": "Spooler für Büros", "Name": str(KEY), "Type": "", "Key": ""}]
 PRINTED = {"nodes": NODES, "groups": GROUPS, "resources": RESOURCES, "checkpoints": CHECKPOINTS}
-Rows = list[dict[str, str]]
-
-
-def as_json(rows: Rows) -> str:
-    """One object stands for a list of one."""
-    return json.dumps(rows if len(rows) > 1 else rows[0], ensure_ascii=False)
-
-
-def as_csv(rows: Rows, separator: str = ",") -> str:
-    text = io.StringIO()
-    writer = csv.DictWriter(text, list(rows[0]), delimiter=separator, quoting=csv.QUOTE_ALL)
-    writer.writeheader()
-    writer.writerows(rows)
-    return ("#TYPE Selected\r\n" if separator == ";" else "") + text.getvalue()
-
-
-def as_table(rows: Rows) -> str:
-    """Texts to the left, states to the right, one blank between columns."""
-    names = list(rows[0])
-    widths = [max(len(name), *(len(row[name]) for row in rows)) for name in names]
-
-    def line(cells: list[str]) -> str:
-        sides = zip(names, cells, widths, strict=True)
-        return " ".join(cell.rjust(width) if name == "State" else cell.ljust(width) for name, cell, width in sides)
-
-    dashes = ["-" * len(name) for name in names]
-    return "\r\n".join(
-        ["PS C:\\> Get-Cluster...", "", *map(line, [names, dashes, *(list(row.values()) for row in rows)]), ""]
-    )
-
-
-def as_list(rows: Rows) -> str:
-    return "\r\n\r\n".join("\r\n".join(f"{name:<12} : {value}" for name, value in row.items()) for row in rows) + "\r\n"
-
-
-def as_clixml(rows: Rows) -> str:
-    objects = (
-        "<Obj><Props>" + "".join(f'<S N="{name}">{escape(value)}</S>' for name, value in row.items()) + "</Props></Obj>"
-        for row in rows
-    )
-    return f'<Objs Version="1.1.0.1" xmlns="http://schemas.microsoft.com/powershell/2004/04">{"".join(objects)}</Objs>'
-
-
-FORMS = {
-    "json": as_json,
-    "csv": as_csv,
-    "semicolons": lambda rows: as_csv(rows, ";"),
-    "table": as_table,
-    "list": as_list,
-    "clixml": as_clixml,
-}
 
 
 def described(cluster: Cluster) -> object:

@@ -12,8 +12,8 @@ from msgspec.structs import replace
 from failsim import Scenario, ScenarioError, audit, check_procedure, import_cluster, load, loads, run, runbook
 from failsim.registry import EMPTY, KeyPath, Value, write_hive, write_reg
 from failsim.report.page.audit import render_audit_page
-from tests.cli.test_command_line import called
 from tests.inventory.collected import stamp
+from tests.support.cli_command_line import called
 
 KEY = KeyPath.parse(r"SOFTWARE\Contoso\App")
 APP, OTHER = r"HKLM:\SOFTWARE\Contoso\App", r"HKLM:\SOFTWARE\Contoso\Other"

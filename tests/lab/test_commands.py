@@ -2,33 +2,14 @@
 
 from __future__ import annotations
 
-import json
-import os
-import subprocess
-from functools import cache
 from pathlib import Path
-from typing import Any
 
 import pytest
 
 import failsim
-from tests.differential.pwsh import PWSH, SETTINGS, require_pwsh
+from tests.support.lab_commands import HERE, calls, parsed
 
-HERE = Path(__file__).parent
 SCRIPT = Path(failsim.__file__).parent / "data" / "lab.ps1"
-
-
-@cache
-def parsed(script: Path) -> Any:
-    require_pwsh()
-    command = [str(PWSH), "-NoProfile", "-NonInteractive", "-File", str(HERE / "list_commands.ps1"), str(script)]
-    done = subprocess.run(command, capture_output=True, check=True, timeout=60, env=os.environ | SETTINGS)
-    return json.loads(done.stdout)
-
-
-def calls(script: Path) -> set[str]:
-    """Return each distinct call in the format of `verified_commands.txt`."""
-    return {" -".join([call["name"], *sorted(call["parameters"])]) for call in parsed(script)["calls"]}
 
 
 def test_script_is_ascii() -> None:

@@ -2,51 +2,36 @@
 
 from __future__ import annotations
 
-import os
-import random
 import signal
 import subprocess
 import sys
-import threading
 import time
 from pathlib import Path
-from typing import Any
 from unittest.mock import patch
 
 import pytest
 
-import failsim
 from failsim.checkpoint import store
 from failsim.checkpoint.effects import Image
 from failsim.checkpoint.store import Slot
 from failsim.driver.run import RunError
-from failsim.history import events
 from failsim.judge.verdict import Verdict
 from failsim.live import machine as live_machine
 from failsim.live.backend import LiveBackend
 from failsim.live.files import RealFiles
-from failsim.live.run import LiveRun, run, unsupported_reason
+from failsim.live.run import LiveRun, run
 from tests import sizes
 from tests.library import NAMES, scenario
-
-AT_ONCE = 1e6
-"""A speed at which no real time passes between events."""
-
-LIVE = [name for name in NAMES if unsupported_reason(scenario(name)) is None]
-
-
-def summarize(verdict: Verdict) -> dict[str, Any]:
-    """All that a verdict says, but for how the run was made."""
-    document = verdict.to_json()
-    del document["history_sha256"], document["replay"]
-    return document
-
-
-def same(live: LiveRun, name: str) -> bool:
-    """Whether fates, causes, registries, checkpoints and all else that a verdict says are the simulation's."""
-    asked = scenario(name)
-    simulated = Verdict(failsim.run(asked).history, file=asked.file)
-    return summarize(Verdict(live.history, file=asked.file)) == summarize(simulated)
+from tests.support.live_on_files import (
+    AT_ONCE,
+    LIVE,
+    Killer,
+    acknowledged,
+    alive,
+    busy,
+    children_of,
+    same,
+)
 
 
 def test_most_of_the_library_can_run_live() -> None:
@@ -91,67 +76,9 @@ def test_a_broken_interpreter_is_noticed(broken: str, tmp_path: Path) -> None:
 
 # --- SIGKILL --------------------------------------------------------------------------------------------------------
 
-BUSY = """
-scenario: A service that writes all the time, moved to and fro
-cluster:
-  nodes: [NODE1, NODE2]
-  groups:
-    Group: {resources: {Service: {checkpoints: ['SOFTWARE\\Service']}}}
-registry:
-  all: {HKLM\\SOFTWARE\\Service: {Count: 0}}
-steps:
-"""
-
-
-def busy() -> failsim.Scenario:
-    lines = [BUSY]
-    for second in range(1, 60):
-        write = rf"reg add HKLM\SOFTWARE\Service /v Count /t REG_DWORD /d {second} /f"
-        lines.append(f"  - {{at: {second}s, app: Service, do: '{write}'}}\n")
-        if second % 12 == 0:
-            node = "NODE2" if second % 24 else "NODE1"
-            lines.append(f"  - {{at: {second}s500ms, do: 'cluster group Group /moveto:{node}'}}\n")
-    for second in (70, 140, 300):
-        lines += [f"  - {{at: {second}s, fault: boot, node: {node}}}\n" for node in ("NODE1", "NODE2")]
-    lines.append("until: 400s\n")
-    return failsim.loads("".join(lines))
-
-
-class Killer(threading.Thread):
-    """Kills all of a node, or its cluster service alone, at a moment of real time."""
-
-    def __init__(self, backend: LiveBackend, seed: int) -> None:
-        super().__init__(daemon=True)
-        drawn = random.Random(seed)
-        self.backend = backend
-        self.after = drawn.uniform(0.0, 0.8)
-        self.node = drawn.choice(["NODE1", "NODE2"])
-        self.all = drawn.random() < 0.7
-
-    def run(self) -> None:
-        time.sleep(self.after)
-        doomed = self.backend.processes[self.node]
-        for pid in doomed if self.all else doomed[1:2]:
-            try:
-                os.kill(pid, signal.SIGKILL)
-            except ProcessLookupError:
-                return
-
 
 def killed(seed: int, folder: Path) -> LiveRun:
     return run(busy(), folder, speed=400, watch=lambda backend: Killer(backend, seed).start())
-
-
-def acknowledged(live: LiveRun) -> None:
-    """Every restore brings back the newest image that was acknowledged, and at the end the disk holds the last one."""
-    newest = 1
-    for event in live.history:
-        if isinstance(event, events.Saved):
-            assert event.version > newest
-            newest = event.version
-        if isinstance(event, events.Restored):
-            assert event.version == newest
-    assert newest > 1
 
 
 @pytest.mark.parametrize("batch", sizes.thinned(range(4), quick=4, ci=2))
@@ -175,31 +102,6 @@ def test_no_acknowledged_save_is_lost_to_a_kill(batch: int, tmp_path: Path) -> N
 
 
 # --- processes ------------------------------------------------------------------------------------------------------
-
-
-def children_of(pid: int) -> set[int]:
-    """The processes below a process, at any depth."""
-    parents = {}
-    for folder in Path("/proc").glob("[0-9]*"):
-        try:
-            stat = (folder / "stat").read_text(encoding="utf-8", errors="replace")
-        except OSError:
-            continue
-        parents[int(folder.name)] = int(stat.rpartition(")")[2].split()[1])
-    found: set[int] = set()
-    grown = {pid}
-    while grown:
-        grown = {child for child, parent in parents.items() if parent in grown} - found
-        found |= grown
-    return found
-
-
-def alive(pid: int) -> bool:
-    try:
-        state = Path(f"/proc/{pid}/stat").read_text(encoding="utf-8").rpartition(")")[2].split()[0]
-    except OSError:
-        return False
-    return state != "Z"
 
 
 @pytest.mark.parametrize("how", sizes.late([signal.SIGINT, signal.SIGKILL, signal.SIGTERM]))

@@ -49,10 +49,12 @@ SIMULATOR_FLOORS = {"cluster": 88, "driver": 79, "design": 77, "harness": 85}
 
 SIMULATOR_TESTS = {
     "design": "components conclusion regressions suggestions",
-    "harness": "children clocks contract loading machine misuse pywin32 winreg",
-    "stories": (
-        "changes_while_waiting clauses current_releases fault_aftermath interrupted_work library quarantine "
-        "recovery resource_settings setup stale_and_unreachable_nodes stalls"
+    "harness": "children clocks contract loading machine misuse pywin32",
+    "winreg": "winreg",
+    "cluster": "current_releases quarantine recovery resource_settings",
+    "driver": (
+        "changes_while_waiting clauses fault_aftermath interrupted_work library "
+        "setup stale_and_unreachable_nodes stalls"
     ),
 }
 """By folder, the test files that cover the most of those packages for their time."""

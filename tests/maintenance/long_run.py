@@ -43,8 +43,8 @@ def printed(title: str, module: str) -> Check:
 
 
 _UNIT_FOLDERS = (
-    "tests/benchmarks tests/checkpoint tests/cli tests/commands tests/compat tests/history tests/judge tests/pytest_plugin "
-    "tests/registry tests/scenario tests/scripts tests/snapshots tests/sql_server tests/cluster "
+    "tests/benchmarks tests/checkpoint tests/cli tests/commands tests/compat tests/history tests/judge "
+    "tests/pytest_plugin tests/registry tests/scenario tests/scripts tests/snapshots tests/sql_server tests/cluster "
     "tests/syntax tests/driver scenarios"
 )
 

@@ -14,14 +14,10 @@ import pytest
 from failsim.playground.protocol import answer
 from failsim.playground.server import Server
 from tests.playground.conftest import Opener, bundled_page, opening, required, serving
+from tests.support.playground_engine import ACTIONS, CHECK, PLAY
 
 if TYPE_CHECKING:
     from playwright.sync_api import Browser
-
-ACTIONS = [{"do": "offline"}, {"do": "set", "node": "NODE1", "value": 8080}, {"do": "online"}]
-PLAY = {"kind": "play", "level": "free-play", "actions": ACTIONS}
-SCRIPT = "Stop-ClusterResource App\nSet-ItemProperty HKLM:\\SOFTWARE\\Contoso\\App Port 1\nStart-ClusterResource App\n"
-CHECK = {"kind": "check", "cluster": "basic", "script": SCRIPT}
 
 CALL_ALL = """async (requests) => {
     const progress = [];

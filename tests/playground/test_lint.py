@@ -6,7 +6,7 @@ from pathlib import Path
 
 from tests.library import ROOT
 from tests.playground.conftest import bundled_page
-from tests.report.page.test_scripts import linted, linter, script_of  # noqa: F401 - the fixture
+from tests.support.page_scripts import linted, linter, script_of  # noqa: F401 - the fixture
 
 
 def test_the_page_and_the_worker_are_clean(linter: list[str], tmp_path: Path) -> None:  # noqa: F811

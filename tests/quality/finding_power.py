@@ -39,10 +39,10 @@ from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
 from failsim.strategies import schedules
 from tests.laws.membership import objections
-from tests.laws.test_majority import broken_laws
 from tests.quality.candidates import Campaign, priorities, swarm
 from tests.quality.planted import PLANTED, planted
 from tests.quality.searched import ELSEWHERE, SCENARIOS, USUAL, scenario
+from tests.support.laws_majority import broken_laws
 
 RUNS, STARTS = 300, 20
 SCHEDULES, EXAMPLES = 100, 100

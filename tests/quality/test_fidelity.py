@@ -20,9 +20,9 @@ from failsim.cluster.plan import QuorumPlan
 from failsim.cluster.profile import COUNTS, GENERATIONS, TIMERS
 from failsim.report.fidelity import MEANINGS, Clause, SourceStrength, load_ledger, markdown, show_ledger
 from tests import sizes
-from tests.cli.test_command_line import called, process
 from tests.library import ROOT
 from tests.quality.citations import facts, resolves
+from tests.support.cli_command_line import called, process
 
 LEDGER = load_ledger()
 CLAUSES = tuple(LEDGER.clauses())

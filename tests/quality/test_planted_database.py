@@ -23,10 +23,10 @@ from failsim.driver.core.world import World
 from failsim.driver.handlers import database_disk, global_updates, joining
 from failsim.history.ledger import HistoryError
 from failsim.simulated.run import run, start_run
-from tests.laws import test_database as laws
-from tests.reference.test_reference import differences
-from tests.reference.timeline import with_updates
 from tests.cluster.databases import STORIES, describe_history, fates
+from tests.laws import test_database as laws
+from tests.reference.timeline import with_updates
+from tests.support.reference import differences
 
 Break = Callable[[pytest.MonkeyPatch], None]
 

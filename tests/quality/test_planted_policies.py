@@ -22,9 +22,9 @@ from failsim.driver.core.world import World
 from failsim.driver.handlers import node_registries, polls, processes
 from failsim.simulated.run import run
 from tests import sizes
-from tests.library import NAMES
-from tests.quality.test_sabotage import red
 from tests.cluster.policies import STORIES, describe_history
+from tests.library import NAMES
+from tests.support.quality_sabotage import red
 
 Break = Callable[[pytest.MonkeyPatch], None]
 

@@ -23,10 +23,10 @@ from failsim.cluster.votes import QuorumConfiguration, VoteAssignment, adjust_vo
 from failsim.driver.handlers import global_updates, images
 from failsim.driver.handlers import membership as carried
 from tests import sizes
+from tests.cluster import test_generations
 from tests.laws import test_reservation, test_votes
 from tests.library import NAMES, scenario, variants
-from tests.quality.test_sabotage import red
-from tests.cluster import test_generations
+from tests.support.quality_sabotage import red
 
 Break = Callable[[pytest.MonkeyPatch], None]
 

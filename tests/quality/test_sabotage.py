@@ -11,12 +11,12 @@ from typing import Any
 
 import pytest
 
-import failsim
 from failsim.checkpoint import effects, engine
 from failsim.checkpoint.effects import Checkpoint, Op, Trigger
 from failsim.checkpoint.policy import Policy
 from failsim.registry import EMPTY, KeyTree, Registry
-from tests.library import NAMES, scenario
+from tests.library import NAMES
+from tests.support.quality_sabotage import red
 
 Break = Callable[[pytest.MonkeyPatch], None]
 
@@ -97,14 +97,6 @@ def broken(rule: str) -> Iterator[None]:
     with pytest.MonkeyPatch.context() as patch:
         RULES[rule][0](patch)
         yield
-
-
-def red(name: str) -> bool:
-    """Whether the scenario fails: by its expectations, or by an invariant of the world."""
-    try:
-        return not failsim.run(scenario(name)).passed
-    except AssertionError:
-        return True
 
 
 def failing(rule: str) -> list[str]:

@@ -20,7 +20,7 @@ from failsim.report.formats.sarif import DESCRIPTIONS
 from failsim.report.runbook.file_report import FileReport, Suppressed
 from failsim.report.runbook.findings import ASSUMED, FIRST_LINE, NOT_DECIDED, NOT_RUN, WARNING, LineFinding
 from failsim.rules import RULES
-from tests.report.test_formats import junit_schema
+from tests.support.report_formats import junit_schema
 
 
 def report(file: str = "a.ps1", **fields) -> FileReport:

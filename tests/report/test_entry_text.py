@@ -6,16 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.cli.test_command_line import called
-
-CLUSTER = """\
-scenario: print
-cluster:
-  nodes: [N1, N2]
-  groups: {Print: {resources: {Spooler: {checkpoints: ['SOFTWARE\\Contoso\\Spooler']}}}}
-registry: {all: {'HKLM\\SOFTWARE\\Contoso\\Spooler': {Port: 1}}}
-"""
-KEY = r"HKLM\SOFTWARE\Contoso\Spooler"
+from tests.support.cli_command_line import called
+from tests.support.report_entry_text import CLUSTER, KEY
 
 
 @pytest.mark.parametrize(

@@ -29,8 +29,7 @@ from tests.library import NAMES, ROOT, scenario
 from tests.report import hostile
 from tests.report.verdicts import verdict_of
 from tests.sizes import late
-
-HERE = Path(__file__).parent
+from tests.support.report_formats import HERE, junit_schema
 
 
 def failing() -> Verdict:
@@ -84,10 +83,6 @@ def test_hostile_name_is_escaped() -> None:
 
 
 # --- JUnit --------------------------------------------------------------------------------------------------------
-
-
-def junit_schema() -> etree.XMLSchema:
-    return etree.XMLSchema(etree.parse(HERE / "schemas" / "jenkins-junit-10.xsd"))
 
 
 def test_junit_output_is_valid_for_jenkins() -> None:

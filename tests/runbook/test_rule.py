@@ -2,7 +2,6 @@
 
 import io
 import re
-from functools import cache
 
 import pytest
 from click.testing import CliRunner
@@ -12,37 +11,9 @@ from failsim.api import run_and_blame
 from failsim.cli import main
 from failsim.report.console.terminal import console
 from failsim.runbook import owners, search
+from tests.support.runbook_rule import EDIT, START, STOP, UNDO, check, cluster, shown
 
-CLUSTER = r"""
-cluster:
-  release: 2019
-  nodes: [A, B]
-  groups:
-    G: {owner: A, resources: {App: {checkpoints: ['SOFTWARE\App']}}}
-    H: {owner: A, resources: {Other: {checkpoints: ['SOFTWARE\Other']}}}
-registry:
-  all:
-    HKLM\SOFTWARE\App: {Port: 80}
-    HKLM\SOFTWARE\Other: {Port: 81}
-"""
-STOP, START = "Stop-ClusterResource App", "Start-ClusterResource App"
-EDIT, UNDO = (rf"Set-ItemProperty HKLM:\SOFTWARE\App Port {port}" for port in (8080, 80))
 BUSY = "Get-Process Backup"
-
-
-@cache
-def cluster():
-    return failsim.loads(CLUSTER)
-
-
-def check(*lines, **options):
-    return failsim.check_procedure("a.ps1", cluster(), text="\n".join(lines), **options)
-
-
-def shown(result):
-    out = io.StringIO()
-    result.show(console(out, width=400))
-    return " ".join(out.getvalue().split())
 
 
 @pytest.mark.parametrize("every", [False, True])

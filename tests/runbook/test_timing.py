@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from typing import Any
 from unittest.mock import Mock
 
 import pytest
@@ -10,30 +9,9 @@ import pytest
 import failsim
 from failsim.driver.execution import scripts
 from failsim.history.questions import QuestionKind
-from failsim.runbook.result import ProcedureResult
+from tests.support.runbook_timing import CLUSTER, CLUSTER_TEXT, EDIT, check
 
-CLUSTER_TEXT = r"""
-scenario: Two nodes
-cluster:
-  profile: wsfc
-  nodes: [A, B]
-  groups:
-    Role:
-      resources:
-        App: {type: Generic Service, checkpoints: ['SOFTWARE\App'], parameters: {ServiceName: AppSvc}}
-registry:
-  all:
-    HKLM\SOFTWARE\App: {Port: 80}
-    HKLM\SOFTWARE\Other: {Level: 1}
-"""
-CLUSTER = failsim.loads(CLUSTER_TEXT)
-
-EDIT = r"Set-ItemProperty HKLM:\SOFTWARE\App Port 8080"
 EVERYWHERE = r"Invoke-Command A, B { Set-ItemProperty HKLM:\SOFTWARE\Other Level 2 }"
-
-
-def check(*lines: str, **options: Any) -> ProcedureResult:
-    return failsim.check_procedure("change.ps1", CLUSTER, text="\n".join(lines), **options)
 
 
 @pytest.mark.parametrize("pause", ["", "Start-Sleep 60"])

@@ -3,7 +3,7 @@
 import pytest
 
 import failsim
-from tests.runbook.test_rule import EDIT, START, STOP, cluster, shown
+from tests.support.runbook_rule import EDIT, START, STOP, cluster, shown
 
 pytestmark = pytest.mark.ci
 

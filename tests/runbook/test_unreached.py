@@ -3,8 +3,8 @@
 import pytest
 
 import failsim
-from tests.runbook.test_rule import EDIT, START, STOP, cluster, shown
 from tests.scripts.stored import run_without_cases
+from tests.support.runbook_rule import EDIT, START, STOP, cluster, shown
 
 pytestmark = pytest.mark.ci
 

@@ -10,8 +10,8 @@ from msgspec.structs import replace
 import failsim
 from failsim.registry import EMPTY
 from tests import sizes
-from tests.compat.test_sim_alias import python
 from tests.library import ROOT
+from tests.support.compat_sim_alias import python
 
 SHARED = Path(os.environ.get("FAILSIM_SHARED", ROOT.parent / "shared"))
 KEY = r"HKLM:\SOFTWARE\Contoso\Orders"

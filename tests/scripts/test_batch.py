@@ -15,6 +15,7 @@ from failsim.scripts.batch.interpreter import BatchInterpreter
 from failsim.scripts.environment import ScriptEnvironment
 from failsim.scripts.protocol import ScriptEnd
 from tests.sizes import SIZE
+from tests.support.scripts_batch import CLUSTER, KEY
 
 CASES = [json.loads(line) for line in Path(__file__).with_name("batch.jsonl").read_text("utf-8").splitlines()]
 UNKNOWN_OUTPUT = {
@@ -24,15 +25,6 @@ UNKNOWN_OUTPUT = {
     "batch-0094": ["[HKEY_LOCAL_MACHINE\\SOFTWARE\\Contoso\\T]"],
 }
 """These messages depend on a variable or file of the server, or on the exit code of a line that is not analyzed."""
-KEY = "HKLM\\SOFTWARE\\Contoso\\T"
-CLUSTER = {
-    "scenario": "a batch file",
-    "cluster": {
-        "nodes": ["NODE1", "NODE2"],
-        "groups": {"Print": {"resources": {"Spooler": {"checkpoints": ["SOFTWARE\\Contoso\\T"]}}}},
-    },
-    "registry": {"all": {KEY: {"Port": 80, "Name": "hello world"}}},
-}
 
 
 @pytest.fixture(scope="module")

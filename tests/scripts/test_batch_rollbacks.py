@@ -8,8 +8,8 @@ from failsim.scripts.batch.interpreter import BatchInterpreter
 from failsim.scripts.batch.unknowns import UNKNOWN
 from failsim.scripts.environment import ScriptEnvironment
 from failsim.scripts.protocol import ScriptEnd
-from tests.scripts import test_dbatools
-from tests.sql_server.test_real_tools import QUERY
+from tests.support import scripts_dbatools
+from tests.support.sql_server_real_tools import QUERY
 
 CLUSTER = failsim.loads(r"""
 cluster:
@@ -167,9 +167,9 @@ def test_a_failed_read_in_a_condition_or_expression_leaves_exit_code_0(script):
 
 def test_a_failure_of_sqlcmd_reaches_the_handler():
     text = rf'sqlcmd -b -S VS\PAY -Q "{QUERY}"'
-    assert test_dbatools.run(text, "a.cmd").passed is True
-    undo = rf'reg add "\\B\{test_dbatools.KEY.replace(":", "")}" /v NumErrorLogs /t REG_DWORD /d 6 /f'
-    assert test_dbatools.run(f"{text} || {undo}", "a.cmd").passed is False
+    assert scripts_dbatools.run(text, "a.cmd").passed is True
+    undo = rf'reg add "\\B\{scripts_dbatools.KEY.replace(":", "")}" /v NumErrorLogs /t REG_DWORD /d 6 /f'
+    assert scripts_dbatools.run(f"{text} || {undo}", "a.cmd").passed is False
 
 
 def test_a_failure_in_powershell_keeps_its_earlier_effects():

@@ -1,46 +1,12 @@
 """dbatools commands, and the services of SQL Server."""
 
-from functools import cache
-
 import pytest
 
 import failsim
 from failsim.cli.exit_codes import exit_code_for_runs
-from failsim.history.events import ProcessEnded, ProcessStarted, Write
+from tests.support.scripts_dbatools import KEY, RESTART, controlled, run, written
 
-KEY = r"HKLM:\SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.PAY\MSSQLServer"
-EDIT = f"Set-ItemProperty '{KEY}' LoginMode 2"
 THUMBPRINT = "AB12" * 10
-
-
-@cache
-def cluster(instance: str):
-    key = KEY.replace("HKLM:", "HKLM").replace("PAY", instance)
-    return failsim.loads(
-        f"cluster: {{nodes: [A, B], sql_server: {{version: 2019, instance: {instance}, network_name: VS}}}}\n"
-        f"registry: {{all: {{'{key}\\Parameters': {{SQLArg0: -dmaster, SQLArg1: -elog, SQLArg2: -lmastlog}}}}}}"
-    )
-
-
-def run(text: str, file: str = "a.ps1", instance: str = "PAY"):
-    return failsim.run(failsim.runbook(file, cluster(instance), text=text.replace("EDIT", EDIT)))
-
-
-def written(verdict) -> str:
-    events = (each for each in verdict.history if isinstance(each, Write) and each.value)
-    return " ".join(
-        f"{each.node}:{each.value}={'(deleted)' if each.data is None else each.data.plain()}" for each in events
-    )
-
-
-def controlled(verdict) -> str:
-    """The services that the script stops (-) and starts (+). The cluster's own actions have a cause."""
-    signs = {ProcessEnded: "-", ProcessStarted: "+"}
-    return " ".join(
-        f"{signs[type(each)]}{'agent' if 'Agent' in each.resource else 'engine'}@{each.node}"
-        for each in verdict.history
-        if isinstance(each, ProcessEnded | ProcessStarted) and not each.because
-    )
 
 
 PORT = "A:Enabled=1 A:ListenOnAllIPs=1 A:TcpDynamicPorts= A:TcpPort="
@@ -143,9 +109,6 @@ def test_a_connection_by_a_nodes_name_fails(rest):
     verdict = run(rf"Set-DbaErrorLogConfig A\PAY -LogCount 12{rest}")
     assert (written(verdict), exit_code_for_runs([verdict])) == ("", 1)
     assert "accepts connections only through its network name" in verdict.failures[0]
-
-
-RESTART = "-agent@A -engine@A +engine@A +agent@A"
 
 
 @pytest.mark.parametrize(

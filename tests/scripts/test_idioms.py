@@ -7,7 +7,7 @@ import pytest
 
 import failsim
 from failsim.cli.exit_codes import exit_code_for_runs
-from tests.scripts.tickets.test_tickets import CLUSTER
+from tests.support.tickets import CLUSTER
 
 SHORT = {
     "EDIT": "PUT 80",

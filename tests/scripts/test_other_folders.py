@@ -4,8 +4,8 @@ import json
 
 import pytest
 
-import failsim
-from tests.scripts.test_powershell_cases import CLUSTER, KEY
+from tests.support.scripts_other_folders import check
+from tests.support.scripts_powershell_cases import KEY
 
 EDIT = f"function Edit {{ Set-ItemProperty HKLM:\\{KEY} Port 2 }}"
 LOSE = "\nStop-ClusterResource Spooler; Edit; Start-ClusterResource Spooler"
@@ -14,13 +14,6 @@ $all += @(dir "$PSScriptRoot/Private" -Filter *.ps1 -File -Recurse)
 foreach ($file in $all) { try { . $file.FullName } catch { throw } }
 Export-ModuleMember -Function $all.BaseName"""
 MODULE = {"mod/Tools/Tools.psm1": LOADER, "mod/Tools/Public/Edit.ps1": EDIT}
-
-
-def check(folder, text, files, name="change.ps1", git=".git"):
-    for path, content in {f"jobs/{name}": text, f"{git}/HEAD": "", **files}.items():
-        (folder / path).parent.mkdir(parents=True, exist_ok=True)
-        (folder / path).write_text(content)
-    return failsim.run(failsim.runbook(folder / "jobs" / name, CLUSTER))
 
 
 @pytest.mark.parametrize(

@@ -7,15 +7,8 @@ import pytest
 import failsim
 from failsim.cli.exit_codes import exit_code_for_runs
 from tests.scripts.stored import run_without_cases
+from tests.support.scripts_skipped import CLUSTER, EDIT, KEY
 
-KEY = "SOFTWARE\\Contoso\\S"
-GROUPS = {"Print": {"preferred_owners": ["NODE1"], "resources": {"Spooler": {"checkpoints": [KEY]}}}}
-CLUSTER = {
-    "scenario": "Doubt",
-    "cluster": {"nodes": ["NODE1", "NODE2"], "groups": GROUPS},
-    "registry": {"all": {f"HKLM\\{KEY}": {"Port": 80}}},
-}
-EDIT = f"Set-ItemProperty HKLM:\\{KEY} Port 1"
 REG = f"reg add HKLM\\{KEY} /v Port /t REG_DWORD /d 1 /f"
 
 

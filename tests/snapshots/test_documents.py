@@ -15,7 +15,7 @@ import sys
 from collections.abc import Iterator
 from contextlib import chdir
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any
 
 import pytest
 from click.testing import CliRunner, Result
@@ -27,29 +27,13 @@ from failsim.compat.renderers import render_cause_table
 from failsim.scenario.loader import loads
 from failsim.scenario.model import FaultKind
 from tests.library import ROOT
+from tests.support.snapshots_documents import blocks
 
 DOCS = ROOT / "sim" / "docs"
 PAGES = [ROOT / "README.md", *sorted(DOCS.rglob("*.md"))]
 
 SLOW = {"hypothesis", "first-test", "review-design"}
 """Pages whose commands take many seconds."""
-
-BLOCK = re.compile(
-    r"(?:[Ss]ave this as\s+`(?P<name>[^`]+)`[^`]*)?^```(?P<language>\w+)\n(?P<text>.*?)^```", re.DOTALL | re.MULTILINE
-)
-
-
-class Block(NamedTuple):
-    """A block of a page; `name`: the file in which a reader has saved it."""
-
-    language: str
-    text: str
-    name: str | None
-
-
-def blocks(page: Path) -> Iterator[Block]:
-    for found in BLOCK.finditer(page.read_text(encoding="utf-8")):
-        yield Block(found["language"], found["text"], found["name"])
 
 
 def of_language(language: str) -> list[Any]:

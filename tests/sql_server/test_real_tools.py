@@ -4,12 +4,9 @@ import pytest
 
 import failsim
 from failsim.cli.exit_codes import exit_code_for_runs
-from tests.scripts.test_dbatools import RESTART, cluster, controlled, run, written
+from tests.support.scripts_dbatools import RESTART, cluster, controlled, run, written
+from tests.support.sql_server_real_tools import QUERY
 
-QUERY = (
-    r"EXEC xp_instance_regwrite 'HKEY_LOCAL_MACHINE', 'Software\Microsoft\MSSQLServer\MSSQLServer', "
-    "'NumErrorLogs', REG_DWORD, 30"
-)
 LOGS = "A:NumErrorLogs=30"
 SERVER = r"$s = Get-SqlInstance -ServerInstance VS\PAY"
 

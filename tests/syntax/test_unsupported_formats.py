@@ -6,7 +6,7 @@ import zipfile
 import pytest
 
 import failsim
-from tests.scripts.tickets.test_tickets import CLUSTER, EDIT, found
+from tests.support.tickets import CLUSTER, EDIT, found
 
 COMPOUND = b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1" + bytes(504)
 TASK = "- name: seats\n  win_regedit:\n    path: HKLM:\\SOFTWARE\\Kestrel\\License\n"

@@ -4,9 +4,9 @@ import pytest
 from click.testing import CliRunner
 
 from failsim.cli import main
-from tests.inventory.test_baseline import collect
 from tests.library import ROOT
 from tests.report.page.axe import assert_accessible
+from tests.support.inventory_baseline import collect
 
 EDIT, RACE = (str(ROOT / "scenarios" / f"{name}.yaml") for name in ("offline-edit", "race-with-failover"))
 SCRIPT = r"""cluster res Spooler /offline

@@ -15,7 +15,7 @@ from failsim.report.page.escaping import escape_invisible
 from tests.library import ROOT, scenario
 from tests.report.page.axe import assert_accessible
 from tests.report.page.conftest import LAYOUTS, Opened
-from tests.report.page.test_escaping import hostile
+from tests.support.page_escaping import hostile
 
 EDIT = (ROOT / "scenarios" / "offline-edit.yaml").read_text(encoding="utf-8")
 

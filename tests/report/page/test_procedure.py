@@ -11,9 +11,9 @@ import failsim
 from failsim.cli import main
 from failsim.report.page.procedure import render_procedure_page
 from tests.library import ROOT
-from tests.runbook.procedures import PROCEDURES
 from tests.report.page.axe import assert_accessible
-from tests.scripts.tickets.test_tickets import CLUSTER, EDIT
+from tests.runbook.procedures import PROCEDURES
+from tests.support.tickets import CLUSTER, EDIT
 
 LOST = next(each for each in PROCEDURES if each.file == "ticket.txt")
 

@@ -8,7 +8,7 @@ import failsim
 from failsim.cli.exit_codes import exit_code_for_runs
 from failsim.history.events import PassedOver
 from failsim.scripts.tickets.pasted.misspelled_commands import find_lookalike
-from tests.scripts.tickets.test_tickets import CLUSTER, EDIT, found
+from tests.support.tickets import CLUSTER, EDIT, found
 
 STOP, START = 'Stop-ClusterResource "License Server"', 'Start-ClusterResource "License Server"'
 SET = r"Set-ItemProperty -Path 'HKLM:\SOFTWARE\Kestrel\License' -Name Seats -Value 90"

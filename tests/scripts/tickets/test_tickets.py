@@ -7,36 +7,11 @@ from pathlib import Path
 import pytest
 
 import failsim
-from failsim.cli.exit_codes import exit_code_for_runs
 from tests.library import ROOT
+from tests.support.tickets import EDIT, found
 
-CLUSTER = r"""scenario: A license server
-cluster:
-  profile: wsfc
-  nodes: [LIC1, LIC2]
-  groups:
-    License Role:
-      preferred_owners: [LIC1, LIC2]
-      resources:
-        License Server: {checkpoints: ['SOFTWARE\Kestrel\License'], properties: {ServiceName: KestrelLic}}
-registry:
-  all:
-    HKLM\SOFTWARE\Kestrel\License: {Seats: 50}
-"""
-EDIT = r"reg add HKLM\SOFTWARE\Kestrel\License /v Seats /t REG_DWORD /d 80 /f"
 _FILE = Path(__file__).with_name("tickets.txt").read_text(encoding="utf-8")
 TICKETS = [tuple(each.split("\n", 1)) for each in _FILE.split("\n%% ")[1:]]
-
-
-def found(text: str) -> str:
-    """What failsim says of a text, as the file has it; `refused: ` and why, where it takes it not."""
-    try:
-        verdict = failsim.run(failsim.runbook("ticket.txt", failsim.loads(CLUSTER), text=text))
-    except failsim.ScenarioError as error:
-        return f"refused: {error}"
-    if any(str(write.fate) != "kept" for write in verdict.writes):
-        return "lost"
-    return "kept" if exit_code_for_runs([verdict]) == 0 else "open"
 
 
 @pytest.mark.parametrize(("head", "text"), TICKETS, ids=[head for head, _ in TICKETS])

@@ -7,7 +7,7 @@ from failsim.commands.cluster_names import collect_cluster_names
 from failsim.registry import EMPTY
 from failsim.scripts.tickets.items import Instruction, is_powershell
 from failsim.scripts.tickets.reader import find_commentary, parse_ticket
-from tests.scripts.tickets.test_tickets import CLUSTER, EDIT
+from tests.support.tickets import CLUSTER, EDIT
 
 NAMES = collect_cluster_names(failsim.loads(CLUSTER).cluster)
 

@@ -12,16 +12,9 @@ from failsim.judge.fixes.suggested_cluster_commands import CommandWriter
 from failsim.registry import Value
 from failsim.registry.values import Type
 from tests import sizes
+from tests.support.quoting_read_back import CLUSTER
 from tests.syntax.quoting import cases
 
-CLUSTER = r"""
-scenario: Quoting
-cluster:
-  profile: wsfc
-  nodes: [N1, N2]
-  groups: {G: {resources: {R: {checkpoints: ['SOFTWARE\Contoso']}}}}
-registry: {all: {'HKLM\SOFTWARE\Contoso': {Site: Bonn}}}
-"""
 LOOP = "setlocal enabledelayedexpansion\nfor %%i in (1) do (\n{}\n)"
 READERS = {
     "PowerShell script": ("a.ps1", "{}", CommandWriter("wsfc")),

@@ -9,9 +9,9 @@ import pytest
 
 import failsim
 from failsim.registry import EMPTY, Value, write_reg
-from tests.cli.test_command_line import called
+from tests.support.cli_command_line import called
+from tests.support.quoting_read_back import CLUSTER
 from tests.syntax.quoting import cases
-from tests.syntax.quoting.test_read_back import CLUSTER
 
 ADD = r'reg add "\\N1\HKLM\SOFTWARE\Contoso" /v Site /t REG_SZ /d'
 OFFLINE, ONLINE = 'cluster resource "R" /offline /wait', 'cluster resource "R" /online /wait'

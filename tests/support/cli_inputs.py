@@ -1,0 +1,37 @@
+"""Builders and data that `tests/cli/test_inputs.py` shares with other tests."""
+
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+
+from failsim.cli import main
+
+CLUSTER = r"""
+scenario: A print cluster
+cluster:
+  profile: wsfc
+  nodes: [NODE1, NODE2]
+  groups:
+    Print Group:
+      resources:
+        Spooler: {checkpoints: ['SOFTWARE\Contoso\Spooler']}
+registry:
+  all:
+    HKLM\SOFTWARE\Contoso\Spooler: {Port: 80}
+"""
+KEY = r"HKLM\SOFTWARE\Contoso\Spooler"
+SET = r"Set-ItemProperty HKLM:\SOFTWARE\Contoso\Spooler Port {}"
+ADD = rf"reg add {KEY} /v Port /t REG_DWORD /d {{}} /f"
+STOP, START = "Stop-ClusterResource Spooler", "Start-ClusterResource Spooler"
+
+
+@pytest.fixture(autouse=True)
+def folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    Path("cluster.yaml").write_text(CLUSTER, "utf-8")
+
+
+def runbook(file, text, *options):
+    Path(file).write_text(text, "utf-8")
+    return CliRunner().invoke(main, ["runbook", file, "--cluster", "cluster.yaml", *options])

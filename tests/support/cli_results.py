@@ -1,0 +1,13 @@
+"""Builders and data that `tests/cli/test_results.py` shares with other tests."""
+
+from click.testing import CliRunner
+
+from failsim.cli import main
+from tests.support.cli_inputs import SET
+
+EDIT = SET.format(8080)
+PATH = r"HKLM:\SOFTWARE\Contoso\Spooler"
+
+
+def call(*arguments, charset="utf-8"):
+    return CliRunner(charset=charset).invoke(main, list(map(str, arguments)))

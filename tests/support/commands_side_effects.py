@@ -1,0 +1,10 @@
+"""Builders and data that `tests/commands/test_side_effects.py` shares with other tests."""
+
+import shlex
+
+from failsim.commands.side_effects import is_harmless
+
+
+def harmless(line, **options):
+    name, *arguments = (None if word == "?" else word.replace("\\n", "\n") for word in shlex.split(line))
+    return is_harmless(name, arguments, **options)

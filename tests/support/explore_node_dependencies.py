@@ -1,0 +1,27 @@
+"""Builders and data that `tests/explore/test_node_dependencies.py` shares with other tests."""
+
+import failsim
+from failsim.runbook.fix import find_correction
+
+CLUSTER = r"""
+cluster:
+  profile: wsfc
+  nodes: [ALDER, BIRCH]
+  groups:
+    Quotes Role:
+      resources:
+        Quotes: {type: Generic Service, checkpoints: ['SOFTWARE\Lark\Quotes']}
+registry:
+  all:
+    HKLM\SOFTWARE\Lark\Quotes: {Port: 80}
+    HKLM\SOFTWARE\Lark\Trace: {Level: 1, File: a}
+    HKLM\SOFTWARE\Lark\Host: {Id: 7}
+"""
+TRACE, QUOTES, HOST = (rf"HKLM:\SOFTWARE\Lark\{name}" for name in ("Trace", "Quotes", "Host"))
+SET, PORT = f"Set-ItemProperty {TRACE} File", f"Set-ItemProperty {QUOTES} Port 1"
+ADD, KEY = r"reg add HKLM\SOFTWARE\Lark\Trace /v File /f /d", r"HKLM\SOFTWARE\Lark\Quotes"
+
+
+def fix(file, text, description=CLUSTER, **options):
+    cluster = failsim.loads(description)
+    return find_correction(text, lambda other: failsim.runbook(file, cluster, text=other, **options))

@@ -1,0 +1,12 @@
+"""Builders and data that `tests/explore/test_slicing_mechanisms.py` shares with other tests."""
+
+from __future__ import annotations
+
+from typing import Any
+
+Document = dict[str, Any]
+
+
+def merged(one: Document, other: Document) -> Document:
+    both = {key: merged(one[key], each) for key, each in other.items() if isinstance(one.get(key), dict)}
+    return one | other | both

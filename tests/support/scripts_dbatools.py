@@ -1,0 +1,42 @@
+"""Builders and data that `tests/scripts/test_dbatools.py` shares with other tests."""
+
+from functools import cache
+
+import failsim
+from failsim.history.events import ProcessEnded, ProcessStarted, Write
+
+KEY = r"HKLM:\SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.PAY\MSSQLServer"
+EDIT = f"Set-ItemProperty '{KEY}' LoginMode 2"
+
+
+@cache
+def cluster(instance: str):
+    key = KEY.replace("HKLM:", "HKLM").replace("PAY", instance)
+    return failsim.loads(
+        f"cluster: {{nodes: [A, B], sql_server: {{version: 2019, instance: {instance}, network_name: VS}}}}\n"
+        f"registry: {{all: {{'{key}\\Parameters': {{SQLArg0: -dmaster, SQLArg1: -elog, SQLArg2: -lmastlog}}}}}}"
+    )
+
+
+def run(text: str, file: str = "a.ps1", instance: str = "PAY"):
+    return failsim.run(failsim.runbook(file, cluster(instance), text=text.replace("EDIT", EDIT)))
+
+
+def written(verdict) -> str:
+    events = (each for each in verdict.history if isinstance(each, Write) and each.value)
+    return " ".join(
+        f"{each.node}:{each.value}={'(deleted)' if each.data is None else each.data.plain()}" for each in events
+    )
+
+
+def controlled(verdict) -> str:
+    """The services that the script stops (-) and starts (+). The cluster's own actions have a cause."""
+    signs = {ProcessEnded: "-", ProcessStarted: "+"}
+    return " ".join(
+        f"{signs[type(each)]}{'agent' if 'Agent' in each.resource else 'engine'}@{each.node}"
+        for each in verdict.history
+        if isinstance(each, ProcessEnded | ProcessStarted) and not each.because
+    )
+
+
+RESTART = "-agent@A -engine@A +engine@A +agent@A"

@@ -1,0 +1,11 @@
+"""Builders and data that `tests/scripts/test_other_folders.py` shares with other tests."""
+
+import failsim
+from tests.support.scripts_powershell_cases import CLUSTER
+
+
+def check(folder, text, files, name="change.ps1", git=".git"):
+    for path, content in {f"jobs/{name}": text, f"{git}/HEAD": "", **files}.items():
+        (folder / path).parent.mkdir(parents=True, exist_ok=True)
+        (folder / path).write_text(content)
+    return failsim.run(failsim.runbook(folder / "jobs" / name, CLUSTER))

@@ -1,0 +1,30 @@
+"""Builders and data that `tests/scripts/test_sql_remedies.py` shares with other tests."""
+
+from __future__ import annotations
+
+from functools import cache
+
+from msgspec.structs import replace
+
+import failsim
+
+KEY = r"SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.PAY\MSSQLServer"
+EDIT = rf'reg add "HKLM\{KEY}" /v AuditLevel /t REG_DWORD /d 3 /f'
+
+
+@cache
+def cluster():
+    instance = "{version: 2019, instance: PAY, network_name: PAYVS, checkpoints_on: sql-server}"
+    return failsim.loads(f"cluster:\n  nodes: [OAK1, OAK2]\n  sql_server: {instance}\n")
+
+
+def run(name, text, *, with_cases=True):
+    scenario = failsim.runbook(name, cluster(), text=text)
+    return failsim.run(scenario if with_cases else replace(scenario, case=None))
+
+
+def remedies(name, text, *, with_cases=True):
+    verdict = run(name, text, with_cases=with_cases)
+    assert verdict.passed is None
+    assert verdict.unresolved
+    return [entry.remedy for entry in verdict.unresolved]

@@ -1,0 +1,25 @@
+"""Builders and data that `tests/snapshots/test_documents.py` shares with other tests."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from pathlib import Path
+from typing import NamedTuple
+
+BLOCK = re.compile(
+    r"(?:[Ss]ave this as\s+`(?P<name>[^`]+)`[^`]*)?^```(?P<language>\w+)\n(?P<text>.*?)^```", re.DOTALL | re.MULTILINE
+)
+
+
+class Block(NamedTuple):
+    """A block of a page; `name`: the file in which a reader has saved it."""
+
+    language: str
+    text: str
+    name: str | None
+
+
+def blocks(page: Path) -> Iterator[Block]:
+    for found in BLOCK.finditer(page.read_text(encoding="utf-8")):
+        yield Block(found["language"], found["text"], found["name"])
