@@ -122,8 +122,6 @@ cluster:
     Print Group:
       resources:
         Spooler: {checkpoints: ['SOFTWARE\Contoso\Spooler']}
-registry:
-  all: {HKLM\SOFTWARE\Contoso\Spooler: {Port: 0}}
 steps:
   - do: cluster resource "Spooler" /offline
   - do: reg add HKLM\SOFTWARE\Contoso\Spooler /v Port /t REG_DWORD /d 1 /f

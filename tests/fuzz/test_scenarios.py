@@ -63,7 +63,7 @@ def test_a_mutated_scenario_is_run_or_refused_in_one_line(batch: int, tmp_path: 
         status = int(end.value.code or 0)
         statuses.add(status)
         assert status in (0, 1, 2, 3), data  # 3: a damaged script is inconclusive
-        errors = [line for line in err.getvalue().splitlines() if ": warning: " not in line]
+        errors = [line for line in err.getvalue().splitlines() if ": warning: " not in line and "Assumed:" not in line]
         assert bool(errors) == (status == 2), (errors, data)
         assert all(line.startswith(str(path)) for line in errors), (errors, data)
     assert 2 in statuses

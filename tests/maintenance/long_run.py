@@ -149,6 +149,12 @@ PARTS = {
     ),
     "fuzz-procedures": Part(15, [tests("Malformed scripts and tickets", "tests/fuzz/test_procedures.py")]),
     "planted-losses": Part(6, [tests("Scripts with planted losses", "tests/differential/test_planted.py")]),
+    "idle-lines": Part(
+        10, [tests("Idle lines and comments change no result", "tests/differential/test_idle_lines.py")]
+    ),
+    "rollback-fixes": Part(
+        2, [tests("Corrected rollbacks in PowerShell", "tests/differential/test_rollback_fixes.py")]
+    ),
     "powershell": Part(
         15,
         [
