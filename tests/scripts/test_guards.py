@@ -14,7 +14,9 @@ def answers(file: str, text: str) -> dict[int, str]:
     verdict = run_without_cases(failsim.runbook(file, failsim.loads(CLUSTER), text=text))
     written = {int(write.label.split()[1]) for write in verdict.writes}
     # A later guard may read the value back, so the edit itself may be asked about.
-    passed = {each.line for each in verdict.passed_over if not each.why.startswith("whether this command fails")}
+    # A write whose guard is false is doubted for the same reason, because no failure is tried here.
+    about_failures = ("whether this command fails", "this line may run if an earlier change fails")
+    passed = {each.line for each in verdict.passed_over if not each.why.startswith(about_failures)}
     return {line: "?" if line in passed else "yes" for line in written | passed}
 
 

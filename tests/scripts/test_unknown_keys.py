@@ -149,7 +149,9 @@ def test_a_misspelled_subkey_is_not_assumed_to_exist() -> None:
 )
 def test_a_script_sees_the_effect_of_its_own_changes(edit: str, test: str) -> None:
     cleanup = r"Remove-Item APP\Cache -Recurse -ErrorAction Ignore"
-    assert result(f"{edit}\nif ({test}) {{ {STOP}Set-ItemProperty APP B 1{START} }}\n{cleanup}") is True
+    script = f"{edit}\nif ({test}) {{ {STOP}Set-ItemProperty APP B 1{START} }}\n{cleanup}"
+    # If the script continued after a failed edit, it would reach the offline write.
+    assert result(f"$ErrorActionPreference = 'Stop'\n{script}") is True
 
 
 def test_a_later_deletion_does_not_settle_whether_a_key_exists() -> None:

@@ -124,7 +124,7 @@ QUERY = (
         (f"Invoke-Sqlcmd -ServerInstance PAYVS\\PAY -Query {QUERY} -ErrorAction Stop", False),
         (f"(Connect-DbaInstance PAYVS\\PAY).ConnectionContext.ExecuteNonQuery({QUERY})", False),
         (f"Invoke-DbaQuery -SqlInstance PAYVS\\PAY -Query {QUERY} -EnableException", False),
-        (f"Invoke-DbaQuery -SqlInstance PAYVS\\PAY -Query {QUERY}", True),
+        (f"Invoke-DbaQuery -SqlInstance PAYVS\\PAY -Query {QUERY}", None),  # only warns: the handler is unchecked
     ],
 )
 def test_a_handler_sees_the_failure_of_a_query(command, passed):
