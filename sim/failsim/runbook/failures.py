@@ -14,7 +14,7 @@ from failsim.history.questions import Question
 from failsim.judge.expectations import NEVER_COMPLETED
 from failsim.runbook.case import SKIPPED, CheckedCase, to_action
 
-_ENDLESS = (NEVER_COMPLETED, "did not finish within", "appears to loop forever")
+_ENDLESS = (NEVER_COMPLETED, "did not finish within", "appears to loop forever", "the rest of the wait")
 
 
 class Tally:
