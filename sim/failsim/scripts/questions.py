@@ -129,6 +129,12 @@ def ask_failure(location: Location, text: str, *, is_trial: bool = False) -> boo
     return None if answer is None and not is_trial else answer == FAILS
 
 
+def has_assumed_failure() -> bool:
+    """Whether the running case makes some command fail."""
+    current = _CURRENT.get()
+    return current is not None and FAILS in (current.inquiry.case or {}).values()
+
+
 def ask_access_failure(location: Location, text: str, node: str | None) -> bool:
     """Return whether a command fails to reach a node or file. Once it has worked, it does in each round of a loop."""
     identity = f"reaches/{location}/{node}/{text}"

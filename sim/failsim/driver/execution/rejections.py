@@ -80,6 +80,11 @@ def track_handled(ledger: Ledger) -> None:
     ledger.rejections = tuple(replace(entry, handled=entry.handled or entry.is_latest) for entry in ledger.rejections)
 
 
+def track_assumed_failure(ledger: Ledger) -> None:
+    """Leave it to the case in which this command works to show whether the script makes up for earlier rejections."""
+    ledger.rejections = tuple(replace(entry, reached=True) for entry in ledger.rejections)
+
+
 def track_script_end(world: World) -> None:
     """Excuse the handled rejections whose intended state has been reached, and report the doubtful ones."""
     ledger = world.recorder.ledger

@@ -184,7 +184,10 @@ def _next_request(world: World, index: int, answer: Answer | None) -> ShellReque
     track_isolation(inquiry, asked, is_disturbed=ledger.is_disturbed)
     track_polling(world, script, asked)
     for question in inquiry.asked:
-        ledger.has_other_answer |= world.ask(question) not in (None, question.answers[0])
+        is_other_answer = world.ask(question) not in (None, question.answers[0])
+        ledger.has_other_answer |= is_other_answer
+        if question.is_trial and is_other_answer:
+            rejections.track_assumed_failure(ledger)
         if question.is_trial and (world.case is None or world.case.stands_for_all):
             script.open_change = script.open_change or question.location.main_line
     for entry in inquiry.assumed:

@@ -44,6 +44,7 @@ from failsim.scripts.protocol import (
     ShellRequest,
     Skipped,
 )
+from failsim.scripts.questions import has_assumed_failure
 from failsim.scripts.tickets.ambiguity import check_ambiguity
 from failsim.scripts.tickets.document.attachments import extract_reg_files
 from failsim.scripts.tickets.document.layout import RESTARTS, get_ticket_layout
@@ -245,7 +246,8 @@ class TicketRunner:
                 return queue
             answer = None
 
-        if not self.understood:
+        # A change that is made to fail sends no request. The case in which it works decides this.
+        if not self.understood and not has_assumed_failure():
             return (_unresolved(self.ticket.line, self.ticket.first, _NO_CHANGE, _WRITE_COMMAND),)
         return (ScriptEnd(self.status, accounted=self.accounted, failed=self.failed),)
 
