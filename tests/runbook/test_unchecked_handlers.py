@@ -70,3 +70,14 @@ def test_a_pass_that_rests_on_the_limit_of_a_wait_says_so():
     result = check(f"{STOP}|{START} -Wait 0|{wait}|{UNDO}|Start-Sleep 30")
     assert result.passed is True
     assert "failsim follows a wait for at most 90 min" in shown(result)
+
+
+@pytest.mark.parametrize(("code", "passed"), [(1460, False), (5038, False), (183, True)])
+@pytest.mark.parametrize(
+    ("file", "guard"), [("a.cmd", "if %errorlevel%=={} {}"), ("a.ps1", "if ($LASTEXITCODE -eq {}) {{ {} }}")]
+)
+def test_the_error_code_of_a_failed_start_is_unknown(file, guard, code, passed):
+    edit = r"reg add HKLM\SOFTWARE\App /v Port /t REG_DWORD /f /d"
+    restart = "cluster.exe res App /off /wait", "cluster.exe res App /on /wait"
+    text = "\n".join((f"{edit} 8080", "timeout 30", *restart, guard.format(code, f"{edit} 80")))
+    assert failsim.check_procedure(file, cluster(), text=text).passed is passed

@@ -49,6 +49,7 @@ from failsim.scripts.batch.state import (
     BatchTask,
     ChainTask,
     CommandTask,
+    FailedStartStatus,
     FailedStatus,
     ForCountTask,
     ForEachTask,
@@ -299,6 +300,10 @@ class BatchInterpreter(BatchState):
             is_running = answer.error == Win32.SERVICE_ALREADY_RUNNING.title
             status_type = AlreadyRunningStatus if is_running else FailedStatus
             self.status = status_type(self.status)
+            if self.status == Win32.RESOURCE_FAILED:  # the real code depends on why the resource does not start
+                status = FailedStartStatus(self.status)
+                status.mark = rollbacks.forget_error_code(self)
+                self.status = status
             rollbacks.excuse_undo(self)
             if self.errors == NUL:
                 questions.report_handled()

@@ -24,11 +24,17 @@ def decide_change(shell: BatchState, command: Command, text: str, line: int) -> 
     if status := FAILURE_CODES.get(command.shell, 1):
         shell.status = status
     else:
-        shell.forget_status()
-        mark = shell.status_text()
-        for code in map(str, STATE_CODES):
-            conditions.learn(shell, mark, IfCondition("equ", mark, code), False)
+        forget_error_code(shell)
     return True
+
+
+def forget_error_code(shell: BatchState) -> str:
+    """Make the exit code an unknown Win32 error, and return its placeholder."""
+    shell.forget_status()
+    mark = shell.status_text()
+    for code in map(str, STATE_CODES):
+        conditions.learn(shell, mark, IfCondition("equ", mark, code), False)
+    return mark
 
 
 def excuse_undo(shell: BatchState) -> None:

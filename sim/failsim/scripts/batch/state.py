@@ -197,6 +197,10 @@ class FailedStatus(int):
     """The exit code of a simulated command that failed."""
 
 
+class FailedStartStatus(UnknownStatus):
+    """The exit code of a start that failed: an error code, but it is unknown which."""
+
+
 class AlreadyRunningStatus(FailedStatus):
     """The exit code of a start that fails only because the service is running."""
 
@@ -336,7 +340,7 @@ class BatchState:
         """Record that the current statement depends on the error level."""
         if (self.status or isinstance(self.status, UnknownStatus)) and not _ECHO.match(self.source_line(self.line)):
             questions.report_handler()
-            if isinstance(self.status, FailedStatus):
+            if isinstance(self.status, FailedStatus | FailedStartStatus):
                 questions.report_handled()
 
     def status_text(self) -> str:

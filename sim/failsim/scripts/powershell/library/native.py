@@ -28,6 +28,7 @@ from failsim.commands.parse import PROGRAMS, normalize_program_name, parse_progr
 from failsim.commands.reasons import effect_reason, needs_edit_reason, rejected_reason
 from failsim.commands.unsupported import explain_unsupported
 from failsim.history.account import ON_EACH_NODE, Entry, Status
+from failsim.registry import Win32
 from failsim.registry.placeholders import unknown_text, unknown_value
 from failsim.scripts.file_commands import forget_downloaded
 from failsim.scripts.powershell.library import external, jobs, output
@@ -302,7 +303,7 @@ def _returned_then(shell: PSState, stage: PipelineStage, tool: requests.Shell) -
     """Take the exit code and the output from the simulator's reply."""
     answer = shell.reply
     shell.status = answer.status
-    if answer == external.ASSUMED_FAILURE:
+    if answer == external.ASSUMED_FAILURE or answer.status == Win32.RESOURCE_FAILED:
         codes = tuple(code for code in external.list_exit_codes(shell) if code not in side_effects.STATE_CODES)
         shell.status = side_effects.FAILURE_CODES.get(tool, 1) or external.unknown_exit_code(stage, codes)
     if answer.output == requests.CANCELLED:
