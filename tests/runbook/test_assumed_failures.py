@@ -90,3 +90,9 @@ def test_a_missing_write_is_a_warning_only_if_the_script_reports_it(key, report)
     assert reported.passed is True
     assert [warning.id for warning in reported.warnings] == ["incomplete-on-error"]
     assert check(f"foreach ($node in 'A', 'B') {{ {attempt} catch {{ }} }}").passed is None
+
+
+@pytest.mark.parametrize(("port", "passed"), [(8080, True), (1, False)])
+def test_a_fallback_for_a_rejected_write_is_judged_where_it_works(port, passed):
+    create = rf"New-ItemProperty HKLM:\SOFTWARE\Ledger -Name Port -Value {port} -PropertyType DWord -EA Stop"
+    assert check(f"try {{ {create} }} catch {{ {EDIT} }}").passed is passed

@@ -9,7 +9,7 @@ If the script reports the failure, and the only result is that the failed write 
 
 from collections.abc import Callable, Mapping, Set
 
-from failsim.history.account import MAYBE_REJECTED, may_write_registry
+from failsim.history.account import MAYBE_REJECTED, UNCLEAR_SENTENCE, may_write_registry
 from failsim.history.questions import Question
 from failsim.judge.expectations import NEVER_COMPLETED
 from failsim.runbook.case import SKIPPED, CheckedCase, to_action
@@ -90,7 +90,7 @@ def _list_steps(case: CheckedCase) -> set[object]:
                 steps.add((monitor.locations[number], monitor.callers.get(number), command.text))
                 # It is no new step if a failure leaves it unresolved, like an import after a failed export.
                 steps.add((monitor.locations[number], command.text))
-    unknown = (entry for entry in case.unresolved if entry.code not in (*SKIPPED, MAYBE_REJECTED))
+    unknown = (entry for entry in case.unresolved if entry.code not in (*SKIPPED, MAYBE_REJECTED, UNCLEAR_SENTENCE))
     return steps | {(entry.location, entry.text) for entry in unknown}
 
 

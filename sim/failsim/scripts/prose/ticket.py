@@ -314,6 +314,8 @@ class TicketRunner:
             return (Pause(POLL_INTERVAL),)
 
         self.at, self.looked = self.at + 1, 0
+        if has_assumed_failure():  # the ticket describes the run in which its steps work
+            return ()
         why = f"this does not match the simulated cluster: {mismatch}"
         return (Skipped(claim.line, claim.text, why, remedy=claim.remedy),) if mismatch else ()
 
