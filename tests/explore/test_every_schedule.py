@@ -13,6 +13,7 @@ from failsim.cli import main
 from failsim.compat.runbook_steps import disturbed_scenarios
 from failsim.explore.check import Check, check
 from failsim.explore.lossmap import loss_map
+from failsim.explore.runs.rerun import run_scenario
 from failsim.explore.sweep import sweep
 from failsim.history.account import Entry, Location, Status
 from failsim.judge.monitor import Monitor
@@ -51,7 +52,8 @@ def shown(result: Check) -> str:
 
 def test_a_write_of_another_schedule_is_judged_also_from_yaml_and_tokens() -> None:
     scenario = if_slow(EDIT)
-    assert not failsim.run(scenario).writes
+    assert not run_scenario(scenario).verdict().writes
+    assert failsim.run(scenario).passed  # a failed stop reaches the write too, but then the role is online
     for each in (scenario, failsim.loads(scenario.text)):
         result = check(each)
         assert list(result.failing) == ["writes: line 4: expected kept or superseded, found lost (offline-edit)"]

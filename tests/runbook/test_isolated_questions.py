@@ -121,5 +121,5 @@ def test_a_long_search_shows_progress(tmp_path, monkeypatch):
     (tmp_path / "a.ps1").write_text(optional(0), encoding="utf-8")
     (tmp_path / "c.yaml").write_text(CLUSTER, encoding="utf-8")
     result = CliRunner().invoke(main, ["runbook", str(tmp_path / "a.ps1"), "--cluster", str(tmp_path / "c.yaml")])
-    assert "1 case checked, at least 1 to go" in result.stderr
+    assert "1 case checked, at least 2 to go\n2 cases checked, at least 1 to go" in result.stderr
     assert "to go" not in result.stdout
