@@ -2441,7 +2441,7 @@ chapters:
         pins:
           - tests/registry/test_registry.py::test_create_is_limited_to_32_levels_per_call_and_512_total
       - id: data-limit
-        statement: 'A value can contain up to 1 MB of data in the standard (older) hive format. Unlike Windows, failsim applies this limit to newer formats too.'
+        statement: 'A value can contain up to 1 MB of data in the standard (older) hive format. Under the wsfc profile, SOFTWARE and SYSTEM have no such limit.'
         source: ['fact 95', 'page learn.microsoft.com/windows/win32/sysinfo/registry-element-size-limits']
         strength: documented
         code: [failsim.registry.registry.check_value]

@@ -38,7 +38,7 @@ class RegistryService:
         """Load the registry from `setup`, or from disk if None. Return a one-line error or None."""
         tree = self.file.read() if setup is None else setup
         try:
-            self.registry = self._start_wine(tree) if self.backend == "wine" else Registry(tree)
+            self.registry = self._start_wine(tree) if self.backend == "wine" else Registry(tree, large_values=True)
         except WineError as error:
             return str(error)
         self.flushed = self.registry.root

@@ -68,12 +68,15 @@ class Watch(Frozen, cache_hash=True):
 
 
 class Registry:
-    """The registry of one machine. Keys are `KeyPath`s relative to HKEY_LOCAL_MACHINE, already `physical`."""
+    """The registry of one machine. Keys are `KeyPath`s relative to HKEY_LOCAL_MACHINE, already `physical`.
 
-    __slots__ = ("_handles", "_last", "_signals", "_watches", "root")
+    `large_values`: SOFTWARE and SYSTEM have the newer hive format, without the limit of 1 MB (fact 95).
+    """
 
-    def __init__(self, root: KeyTree = EMPTY) -> None:
-        self.root = root
+    __slots__ = ("_handles", "_last", "_signals", "_watches", "large_values", "root")
+
+    def __init__(self, root: KeyTree = EMPTY, *, large_values: bool = False) -> None:
+        self.root, self.large_values = root, large_values
         self._handles: dict[int, KeyPath | None] = {}  # None: the key is gone
         self._watches: dict[int, Watch] = {}
         self._signals: list[int] = []
@@ -81,7 +84,7 @@ class Registry:
 
     def copy(self) -> Registry:
         """Return an independent copy. Handles and watches keep their numbers."""
-        other = Registry(self.root)
+        other = Registry(self.root, large_values=self.large_values)
         other._handles, other._watches = dict(self._handles), dict(self._watches)
         other._signals, other._last = list(self._signals), self._last
         return other
@@ -154,7 +157,7 @@ class Registry:
         FILE_NOT_FOUND if the key is absent, INVALID_PARAMETER for a name or data over the limit.
         """
         before = self.query_key(key).value(name)
-        check_value(key, name, value)
+        check_value(key, name, value, large_values=self.large_values)
         if before == value:
             return
         self.root = self.root.with_value(key, name, value)
@@ -328,9 +331,10 @@ class Registry:
                 self._watches[number] = replace(watch, gone=True)
 
 
-def check_value(key: KeyPath, name: str, value: Value) -> None:
+def check_value(key: KeyPath, name: str, value: Value, *, large_values: bool = False) -> None:
     """Raise INVALID_PARAMETER for a value's name or data over the limit (fact 95)."""
-    if _units(name) > VALUE_NAME_LIMIT or len(value.data) > DATA_LIMIT:
+    is_unlimited = large_values and key.names and key.names[0].upper() in ("SOFTWARE", "SYSTEM")
+    if _units(name) > VALUE_NAME_LIMIT or (len(value.data) > DATA_LIMIT and not is_unlimited):
         raise Win32Error(Win32.INVALID_PARAMETER, key.hklm)
 
 

@@ -22,7 +22,7 @@ class SimulatedMachine:
     def __init__(self, name: str, setup: KeyTree = EMPTY) -> None:
         self.name = name
         self.setup = setup
-        self.registry = Registry(setup)
+        self.registry = Registry(setup, large_values=True)  # the driver applies the release's limit
         self.flushed = setup
         self.dirty = False
         self.opened: dict[KeyPath, int] = {}
@@ -82,7 +82,7 @@ class SimulatedMachine:
         self.watches.clear()
 
     def _reload(self, root: KeyTree) -> None:
-        self.registry = Registry(root)
+        self.registry = Registry(root, large_values=True)
         self.dirty = False
         self.opened.clear()
         self.watches.clear()

@@ -201,7 +201,7 @@ def resolve_outcome(world: World, node: str, act: Do | App, command: Command) ->
         refused = refused or _check_node_and_process(world, act.node, act, None)
     refused = refused or _check_reachable(world, here, request)
     if refused is None and outcome.error is None and outcome.edits and outcome.restored is None:
-        refused = _check_limits(Registry(root), outcome.edits)
+        refused = _check_limits(Registry(root, large_values=world.plan.since("2008 R2")), outcome.edits)
     if refused is None and outcome.restored is not None:
         restored_key, _ = outcome.restored
         refused = _check_open_handles(world, node, restored_key)
@@ -290,7 +290,7 @@ def _check_limits(registry: Registry, edits: tuple[Edit, ...]) -> Win32 | None:
             elif edit.name is None and not edit.key.names:
                 return Win32.ACCESS_DENIED  # HKEY_LOCAL_MACHINE itself (assumed, as in Registry.delete_tree)
             if edit.name is not None and edit.value is not None:
-                check_value(edit.key, edit.name, edit.value)
+                check_value(edit.key, edit.name, edit.value, large_values=registry.large_values)
         except Win32Error as error:
             return error.code
     return None
