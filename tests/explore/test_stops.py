@@ -62,6 +62,7 @@ def test_it_does_not_matter_how_the_script_ends(name: str, script: str) -> None:
 def test_a_person_repeats_a_rejected_command() -> None:
     lines = "cluster res R /offline /wait\ncluster node A /pause\ncluster res R /online\ncluster node A /resume"
     assert (left(lines, "a.cmd"), left(lines, "a.txt")) == ({(Condition.OFFLINE, "R")}, set())
+    assert list_left(failsim.runbook("a.cmd", CLUSTER, text=lines, pace="30s"), None)  # still a script
 
 
 def test_a_dependent_resource_is_offline_until_something_starts_it() -> None:

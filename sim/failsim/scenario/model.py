@@ -70,6 +70,7 @@ class Script(Frozen):
     `shell`: `powershell` or `cmd`. `name`: its display name. `pace`: the delay after each command typed by hand.
     `files`: the files that it names, by lowercase name. `code_page`: for ANSI files. `inputs`: supplied by the user.
     `resource`: the application whose child process it is. `has_read`: the paths of the current values that it knows.
+    `is_typed`: it is a list of commands, so a person repeats a rejected one. A scenario file cannot state this.
     """
 
     shell: str
@@ -83,6 +84,7 @@ class Script(Frozen):
     owner_of: str | None = None
     resource: str | None = None
     has_read: tuple[str, ...] = ()
+    is_typed: bool = False
 
 
 class Fault(Frozen):

@@ -122,7 +122,7 @@ def load_procedure(
             detected = detect(text, file, environment, line_by_line=False)
             if detected.form is ProcedureForm.COMMANDS or _SINGLE_QUOTED_SERVICE.match(text):
                 raise
-    return load_script(typed_lines_to_script(detected), shell=detected.form, pace=typed_pace)
+    return load_script(typed_lines_to_script(detected), shell=detected.form, pace=typed_pace, is_typed=interpret)
 
 
 def _detect_script(text: str, file: str, environment: ScriptEnvironment) -> DetectedProcedure:
@@ -190,6 +190,7 @@ class ScriptProcedure:
         pace: Span | None,
         inputs: Inputs = NO_INPUTS,
         each_node: bool = False,
+        is_typed: bool = False,
     ) -> None:
         """`file`: the name for errors; referenced files are looked up in its folder. Raises ScenarioError."""
         self.cluster = cluster
@@ -215,7 +216,9 @@ class ScriptProcedure:
             raise ScenarioError(file, len(lines_before), len(lines_before[-1]) + 1, problem.problem) from None
 
         name = PureWindowsPath(file).name
-        self._script = Script(str(shell), text, node, name, pace or 0, files, cluster.code_page, inputs)
+        self._script = Script(
+            str(shell), text, node, name, pace or 0, files, cluster.code_page, inputs, is_typed=is_typed
+        )
 
     def scenario(self, *, failing: str | None = None) -> Scenario:
         """Build the scenario. `failing`: the node that loses power afterward."""
