@@ -54,7 +54,8 @@ def test_the_rule_is_the_same_in_a_batch_file(handler, passed):
 def test_a_cast_of_an_unknown_value_can_lead_to_a_rollback(cast, passed):
     text = f"""$t = Read-Host; {EDIT}
         Stop-ClusterResource Ledger
-        try {{ {cast} }} catch {{ {EDIT.replace("8080", "80")} }}
+        try {{ {cast} }} catch {{ $failed = $true }}
+        if ($failed) {{ {EDIT.replace("8080", "80")} }}
         Start-ClusterResource Ledger"""
     assert check(text).passed is passed
 

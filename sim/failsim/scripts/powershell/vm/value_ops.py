@@ -256,8 +256,8 @@ def _cast(shell: PSState, frame: CallFrame, op: ops.CastOp) -> None:
 
 
 def _decide_cast(shell: PSState, type_name: str) -> None:
-    """Let the conversion of an unknown value fail, if a handler would then change something. Raises Unwind."""
-    if not type_name.lower().removeprefix("system.").startswith(_ACCEPTS_ANYTHING) and outcomes.reaches_rollback(shell):
+    """Let the conversion of an unknown value fail, if a handler would catch that. Raises Unwind."""
+    if not type_name.lower().removeprefix("system.").startswith(_ACCEPTS_ANYTHING) and outcomes.has_handler(shell):
         outcomes.decide_simulated_method(shell, f"[{type_name}]")
 
 
