@@ -300,7 +300,7 @@ class BatchInterpreter(BatchState):
             is_running = answer.error == Win32.SERVICE_ALREADY_RUNNING.title
             status_type = AlreadyRunningStatus if is_running else FailedStatus
             self.status = status_type(self.status)
-            if self.status == Win32.RESOURCE_FAILED:  # the real code depends on why the resource does not start
+            if self.status == Win32.RESOURCE_FAILED.value:  # the real code depends on why the resource does not start
                 status = FailedStartStatus(self.status)
                 status.mark = rollbacks.forget_error_code(self)
                 self.status = status
