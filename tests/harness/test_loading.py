@@ -77,6 +77,7 @@ def test_a_service_class_gets_the_simulated_pywin32(counter, monkeypatch, capsys
     assert (capsys.readouterr().out, sys.modules["win32serviceutil"]) == ("serving\n", real)
 
 
+@pytest.mark.filterwarnings("ignore:.*event_loop_policy:DeprecationWarning")  # since Python 3.14
 def test_only_the_users_code_sees_windows(program):
     text = """
     import asyncio, os, pathlib, platform, sys, tempfile, win32com.client

@@ -21,6 +21,10 @@ from failsim.harness.pywin32.win32serviceutil import ServiceFramework, host_serv
 _TARGETS = "pass the path of a script, the name of a module on sys.path, or 'module:callable'"
 
 
+class _TargetError(Exception):
+    """The target module cannot be run, as opposed to an import that fails inside it."""
+
+
 def run_main(process: ProgramProcess) -> None:
     isolate(process)
     target = process.program.target
@@ -41,13 +45,15 @@ def run_main(process: ProgramProcess) -> None:
             _call(process, module, function)
             return
         if module:
-            _, spec, code = vars(runpy)["_get_module_details"](module, lambda why: process.refuse(f"{why}; {_TARGETS}"))
+            _, spec, code = vars(runpy)["_get_module_details"](module, _TargetError)
             main.__spec__, main.__package__, sys.argv[0] = spec, spec.parent, spec.origin
         else:
             code = compile(script.read_bytes(), script, "exec")
         main.__file__ = sys.argv[0]
         exec(code, vars(main))
         host_service(process, vars(main))
+    except _TargetError as error:
+        process.refuse(f"{error}; {_TARGETS}")
     except ModuleNotFoundError as error:
         frames = traceback.walk_tb(error.__traceback__)
         *_, where = target, *(f"{frame.f_code.co_filename}:{line}" for frame, line in frames if is_programs(frame))
