@@ -179,7 +179,7 @@ def conclude_command(world: World, running: RunningOperation, asked: IssuedComma
         error = Win32.RESOURCE_FAILED
     elif error is None and _has_failed_move(world, asked):
         error = Win32.HOST_NODE_NOT_AVAILABLE  # fact 192; the error code is assumed
-    elif error is None and _has_lost_node(world, asked):
+    elif error is None and _has_lost_node(world, running, asked):
         error = Win32.RPC_S_SERVER_UNAVAILABLE
 
     output = _format_final_output(world, asked) if error is None else format_error_output(asked.shell, error)
@@ -215,9 +215,11 @@ def format_error_output(shell: Shell, error: Win32) -> str:
     return error.text
 
 
-def _has_lost_node(world: World, asked: IssuedCommand) -> bool:
-    """Whether the node that runs the command has lost power. A command for a node may itself have shut it down."""
-    return not isinstance(asked.request, OnNode) and not world.has_power(asked.node)
+def _has_lost_node(world: World, running: RunningOperation, asked: IssuedCommand) -> bool:
+    """Whether the node that the step names has lost power. A command for a node may itself have shut it down."""
+    act = world.steps[getattr(running.operation, "index", -1)].act
+    is_named = getattr(act, "node", None) == asked.node
+    return is_named and not isinstance(asked.request, OnNode) and not world.has_power(asked.node)
 
 
 def _has_started(world: World, asked: IssuedCommand) -> bool:
