@@ -82,7 +82,7 @@ class Tally:
 
 
 def _list_steps(case: CheckedCase) -> set[object]:
-    """What a case does: its changes with their callers, the values that it writes, and its unresolved commands."""
+    """Return a case's changes with their callers, the values that it writes, and its unresolved commands."""
     steps: set[object] = {action for action in case.actions if action.change and action.change[1] is not None}
     for monitor in (verdict.monitor for verdict in case.verdicts):
         for number, command in monitor.commands.items():

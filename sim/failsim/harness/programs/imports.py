@@ -1,4 +1,4 @@
-"""What a program imports: its own copies of the user's modules, the simulated pywin32, and stand-ins.
+"""The imports of a program: its own copies of the user's modules, the simulated pywin32, and stand-ins.
 
 The user's modules are the target's package and all that are not installed. Installed libraries are shared with the
 test, so their state outlives a crash, and one that is first imported by a program keeps the stand-ins that it imports.

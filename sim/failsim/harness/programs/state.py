@@ -1,4 +1,4 @@
-"""What each process has for itself: arguments, environment, working directory, standard streams and logging.
+"""The private state of a process: arguments, environment, working directory, standard streams and logging.
 
 Streams:      the input is empty, also for `pdb`. A tool's output is its result; an application's is printed.
 Environment:  Windows' usual variables, then the test's, then the program's. Names ignore case. On other systems,
