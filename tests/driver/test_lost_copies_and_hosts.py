@@ -73,3 +73,18 @@ def test_share_fails_with_its_node_or_is_said_to_be_outside(server: str, is_outs
     sim.advance("2min")
     assert sim.role("Orders").online == is_outside
     assert any(note.key == "quorum.witness" for note in loads(sim.to_yaml()).notes) == is_outside
+
+
+@pytest.mark.parametrize("boots", [False, True])
+@pytest.mark.parametrize(("lost", "fate"), [("ABC", "lost"), ("AB", "kept")])
+def test_checkpoint_that_a_step_adds_also_needs_a_surviving_disk(lost: str, fate: str, boots: bool) -> None:
+    sim = simulate()
+    sim.do(r"reg add HKLM\SOFTWARE\Billing /f", on="A")
+    sim.do(r"Add-ClusterCheckpoint -ResourceName Orders -RegistryCheckpoint SOFTWARE\Billing")
+    sim.do(r"reg add HKLM\SOFTWARE\Billing /v Port /d 1 /f", on="A")
+    sim.advance("10s")
+    for node in lost:
+        sim.fault("disk-loss", node=node)
+    for node in lost if boots else ():
+        sim.fault("boot", node=node)
+    assert list(sim.result().writes)[-1].fate == fate

@@ -12,6 +12,7 @@ from failsim.checkpoint.effects import Checkpoint
 from failsim.cluster import quorum_log
 from failsim.cluster.components.interfaces import list_lost_links
 from failsim.cluster.conditions import NodeStarted
+from failsim.cluster.database import listed_checkpoints
 from failsim.cluster.network import WITNESS, NetworkLink
 from failsim.cluster.node import Boot, StartService
 from failsim.cluster.plan import StoragePlan
@@ -293,6 +294,9 @@ def _lose_disk(world: World, node: str, because: tuple[int, ...]) -> None:
     joining.keep_witness_copy(world, node, because)
     world.database.copies[node] = world.database.setup
     if world.cluster.counts_votes:  # the node's copies of the checkpoints were on that disk too
+        for name in world.plan.resources:  # a checkpoint that a step has added leaves no image
+            for checkpoint in listed_checkpoints(world.plan, world.database.root, name):
+                world.database.outdated_images[node, checkpoint] = None
         begin = world.recorder.begin
         images = Ledger(begin).newest
         for initial in begin.checkpoints:

@@ -82,8 +82,10 @@ def list_lost_images(world: World) -> Iterator[dict[str, Any]]:
     for checkpoint in dict.fromkeys(checkpoint for _, checkpoint in outdated):
         resource, key = place = checkpoint.resource, checkpoint.key
         newest, previous = ledger.newest.get(place), ledger.previous.get(place)
-        copies = [outdated.get((node, checkpoint)) for node in world.plan.nodes]
-        if newest and None not in copies and newest.tree not in copies:
+        if newest is None:
+            continue
+        copies = [outdated.get((node, checkpoint), newest.tree) for node in world.plan.nodes]
+        if newest.tree not in copies:
             left = previous.version if previous and previous.tree in copies else None
             yield {"resource": resource, "key": key, "version": newest.version, "left": left}
 
