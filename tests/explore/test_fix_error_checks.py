@@ -93,10 +93,17 @@ def test_a_fix_for_a_loop_over_the_nodes_covers_every_owner():
     found = fix("a.cmd", "\n".join(lines))
     for owner in ("ALDER", "BIRCH"):
         cluster = failsim.loads(CLUSTER.replace("Quotes Role:", f"Quotes Role:\n      owner: {owner}"))
-        run = failsim.run(failsim.runbook("a.cmd", cluster, text=found.text))
-        assert [write.survives for write in run.writes] == [True] * 4
-        # If its second edit on ALDER fails, the script gives up before it reaches BIRCH.
-        assert run.passed is (True if owner == "ALDER" else None)
+        assert failsim.run(failsim.runbook("a.cmd", cluster, text=found.text)).passed
+
+
+@pytest.mark.ci
+def test_a_fix_for_a_loop_is_refused_if_it_fails_with_another_owner():
+    # If the edit on BIRCH fails, the start resets ERRORLEVEL, so the script reports nothing.
+    edit = REG.replace("HKLM", r"\\%%N\HKLM") + " || goto up"
+    text = "\n".join((OFF, "for %%N in (ALDER BIRCH) do (", edit, ")", ":up", ON))
+    found = fix("a.cmd", text)
+    assert found.text == text
+    assert "still fails if BIRCH owns Quotes Role" in found.refusal
 
 
 RENAME = (

@@ -176,6 +176,8 @@ def search_fix(text: str, original: Decision, build: ScenarioBuilder, trials: in
         if rollback is not None and rollback.result is False:
             why = f"the rollback still fails {describe_trigger(rollback)}"
         refusal = f"after the change '{'; '.join(best.summary)}', another case fails: {why}"
+    if best.summary and not refusal and (why := search.find_owner_problem(best.run.text)):
+        return Correction(text, original.verdict, refusal=f"after the change '{'; '.join(best.summary)}', {why}")
 
     # The result states a goal only if the refusal names a change that was rejected as unsafe.
     is_obstructed = best.lost and not manual and refusal.startswith(tuple(search.rejected))
@@ -199,6 +201,7 @@ class _Search:
 
     `cases`: those that show the losses, in which every candidate runs. `other_cases` and `other_owners` (the main case
     with each other owner of a role): those in which a candidate that helps must do no harm.
+    `required_owners`: each other role and owner for which the procedure is written, so that the fix must work there.
     `rejected`: why the changes that would have helped the latest version are unsafe. `remedies`: manual fixes.
     `simulated`: the manual fixes that were tried. `effort`: how many events the trial runs may still have.
     `searches`: builds the cases of each text that was loaded. `seen`: the texts that need no further trial.
@@ -210,6 +213,7 @@ class _Search:
         self.build, self.shell, self.trials = build, _detect_shell(self.scenario, build), trials
         self.searches = {text: original.searched.search}
         self._dry_runs: dict[tuple[str, int], list[str] | None] = {}
+        self.required_owners: list[tuple[str, str]] = []
         self.original = _Version(self.select_cases(text, original), range(text.count("\n") + 1))
         self.seen, self.effort = {text}, EFFORT
         self.rejected: list[str] = []
@@ -233,6 +237,7 @@ class _Search:
             edits_both = {node, losing[0].scenario.cluster.first_owner(role)} <= edited_nodes
             if edits_both and _loses_only_edits_of(node, self._run_case(text, answers).lost):
                 self.cases.append(answers)
+                self.required_owners.append((role, node))
             else:
                 self.other_owners.append(answers)
         return self._run_cases(text)
@@ -262,6 +267,14 @@ class _Search:
             if WAIT_FOR_MOVE in self.remedies:  # the edit's node may be right, so two changes would be too many
                 break
         return None
+
+    def find_owner_problem(self, text: str) -> str:
+        """Why a corrected text does not work in all cases of the `required_owners`; empty if it does."""
+        for role, node in self.required_owners:
+            result = Decision(self.searches[text].search({f"{OWNER}{role}": node}))
+            if result.certain or result.disputed:
+                return f"a case still fails if {node} owns {role} (in the changed text, {result.verdict.reasons[0]})"
+        return ""
 
     def explain_rest(self, best: _Version) -> tuple[str, bool]:
         """Return `refusal` and `manual` of the `Correction`.

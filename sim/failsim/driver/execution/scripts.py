@@ -202,6 +202,8 @@ def _next_request(world: World, index: int, answer: Answer | None) -> ShellReque
         rejections.track_handled(ledger)
     inquiry.asked, inquiry.assumed, inquiry.handled = [], [], False
     if isinstance(asked, protocol.ScriptEnd):
+        if asked.status:  # a batch file that jumps to its end still has the failed command's ERRORLEVEL
+            ledger.messages |= {f"exit code {asked.status}"}
         if asked.failed:
             ledger.stopped = True
             ledger.stopped_by = asked.why or (f"it exits with code {asked.status}" if asked.status else "")
