@@ -29,7 +29,7 @@ _TESTS_STATUS = re.compile(r"\$(?:global:)?LASTEXITCODE|\$\?|\.ExitCode|&&|\|\|"
 
 def start(shell: PSState, stage: PipelineStage, text: str) -> None:
     """Start a program with the pipeline input as its stdin."""
-    line = stage.call.line
+    line = stage.line
     known = {name: value for name, value in shell.process.environment.items() if type(value) is str}
     inputs = replace(shell.surroundings.inputs, arguments=(), call="", environment=known)
 
@@ -59,16 +59,16 @@ def resume(shell: PSState, stage: PipelineStage, machine: BatchInterpreter, begu
         return
 
     request = relocate_request(request, stage.call.location)
-    label = f"line {stage.call.line}"
+    label = f"line {stage.line}"
     if isinstance(request, Execute):
         if isinstance(request.command.request, OnNode) and machine.script is None:
             # The program has shut down the node that it runs on, which ends this script too.
-            skipped.stop_script(shell, stage.call.line, stage.call.text)
+            skipped.stop_script(shell, stage.line, stage.text)
         if request.node not in (None, shell.surroundings.node):
             label += f" on {request.node}"
         request = replace(request, label=label)
     elif isinstance(request, Skipped):
-        request = replace(request, line=stage.call.line)
+        request = replace(request, line=stage.line)
     elif isinstance(request, Print):
         request = replace(request, label=label)
     shell.then(resume, stage, machine, True, ask=request)
@@ -98,13 +98,13 @@ def _finish_program(shell: PSState, stage: PipelineStage, machine: BatchInterpre
 def _ask_outcome(shell: PSState, stage: PipelineStage, code: unknowns.ExitCode) -> None:
     """Ask whether a program fails, if the next lines test that. A later test is an unknown condition like any other."""
     frame = shell.innermost(CallFrame)
-    text = frame.code.whole.source.text
+    text = frame.source.text
     following = _NEXT_LINES.match(text, frame.code.offsets[max(frame.at - 1, 0)])
     # The exit code of `choice` is a key, not a failure. A comment that settles the test needs no question either.
     if code.choices or following is None or not _TESTS_STATUS.search(following[0]) or "failsim: assume" in following[0]:
         return
 
-    fails = questions.ask_failure(stage.call.location, stage.call.text)
+    fails = questions.ask_failure(stage.call.location, stage.text)
     if fails is None:
         return
 

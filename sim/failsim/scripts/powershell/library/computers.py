@@ -27,16 +27,16 @@ CMDLETS = declare(
 
 
 def _shut_down(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
-    line, text, here = stage.call.line, stage.call.text, shell.surroundings.node
-    computers = unroll(stage.given.get("ComputerName", shell.here if item is NOTHING else item))
-    nodes = {name: shell.disks.machine(name, shell.here) if name else None for name in map(to_ps_string, computers)}
+    line, text, here = stage.line, stage.text, shell.surroundings.node
+    computers = unroll(stage.get("ComputerName", shell.here if item is NOTHING else item))
+    nodes = {name: shell.find_node(name) if name else None for name in map(to_ps_string, computers)}
     location = shell.location()  # stopping the script discards it
     if here in nodes.values():
         skipped.stop_script(shell, line, text)
-    timeout = as_number(stage.given.get("Timeout", -1))  # -1 waits without a limit
+    timeout = as_number(stage.get("Timeout", -1))  # -1 waits without a limit
     downtime = boot_time(shell.surroundings.node_boot)
     # A timeout that ends before the node is back counts as no wait at all.
-    waits = bool(stage.given.get("Wait")) and timeout is not None and not 0 <= timeout * SECOND < downtime
+    waits = bool(stage.get("Wait")) and timeout is not None and not 0 <= timeout * SECOND < downtime
 
     # All nodes restart together, so only the last command waits. That one is scheduled first.
     last = True

@@ -17,7 +17,16 @@ from failsim.scripts.powershell.runtime.frames import PipelineStage
 from failsim.scripts.powershell.runtime.operators import regex_search
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.statics import to_dotnet_match
-from failsim.scripts.powershell.runtime.values import CUSTOM, NOTHING, PSObject, PSValue, Unknown, to_ps_string, unroll
+from failsim.scripts.powershell.runtime.values import (
+    CUSTOM,
+    NOTHING,
+    PSObject,
+    PSValue,
+    Unknown,
+    first_unknown,
+    to_ps_string,
+    unroll,
+)
 
 _MATCH_OPTIONS = "SimpleMatch CaseSensitive Quiet NotMatch"
 CMDLETS = declare(
@@ -31,7 +40,7 @@ CMDLETS = declare(
 
 
 def _buffer_text(_: PSState, stage: PipelineStage, item: PSValue) -> None:
-    given = stage.given.get("InputObject", stage.given.get("StringData")) if item is NOTHING else item
+    given = stage.get("InputObject", stage.get("StringData")) if item is NOTHING else item
     if given is not None:
         stage.kept += [element if type(element) is Unknown else to_ps_string(element) for element in unroll(given)]
 
@@ -40,27 +49,27 @@ def _buffer_object(_: PSState, stage: PipelineStage, item: PSValue) -> None:
     if stage.unmodelled:
         stage.kept.append(stage.unmodelled)
     stage.unmodelled = None  # the end phase must run, to write an unknown result
-    stage.kept.append(stage.given.get("InputObject") if item is NOTHING else item)
+    stage.kept.append(stage.get("InputObject") if item is NOTHING else item)
 
 
 def _join_input(shell: PSState, stage: PipelineStage) -> str | None:
     """Return the buffered input as one string. If any of it is unknown, output Unknown and return None."""
-    unknown = next((item for item in stage.kept if type(item) is Unknown), None)
+    unknown = first_unknown(stage.kept)
     if unknown is not None:
-        shell.write([unknown], stage.out)
+        shell.emit(stage, unknown)
         return None
     return "\n".join(stage.kept)
 
 
 def _import_csv(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Run `Import-Csv` on a file in the script's folder."""
-    path = stage.given.get("Path", stage.given.get("LiteralPath", values.nothing_to_null(item)))
+    path = stage.get("Path", stage.get("LiteralPath", values.nothing_to_null(item)))
     for name in unroll(path):
         text = files.read(shell, stage, to_ps_string(name))
         if isinstance(text, str):
             _write_rows(shell, stage, text)
         elif text is not None:
-            shell.write([text], stage.out)
+            shell.emit(stage, text)
 
 
 def _end_csv(shell: PSState, stage: PipelineStage) -> None:
@@ -69,12 +78,12 @@ def _end_csv(shell: PSState, stage: PipelineStage) -> None:
 
 
 def _write_rows(shell: PSState, stage: PipelineStage, text: str) -> None:
-    delimiter = to_ps_string(stage.given.get("Delimiter")) or ","
+    delimiter = stage.get_text("Delimiter") or ","
     lines = [line for line in text.splitlines(keepends=True) if line.strip() and not line.startswith("#TYPE")]
     cells = csv.reader(lines, delimiter=delimiter[0], skipinitialspace=True)
     rows = [[cell.strip(" ") for cell in row] for row in cells]
 
-    names = list(map(to_ps_string, unroll(stage.given.get("Header", []))))
+    names = list(map(to_ps_string, unroll(stage.get("Header", []))))
     if rows and not names:
         names = rows.pop(0)
     shell.write([PSObject(CUSTOM, zip_longest(names, row[: len(names)])) for row in rows], stage.out)
@@ -87,28 +96,28 @@ def _end_json(shell: PSState, stage: PipelineStage) -> None:
         data = json.loads(text)
     except (ValueError, RecursionError):
         raise values.ScriptError("ArgumentException", "Invalid JSON primitive.", "System.ArgumentException") from None
-    shell.write([_from_json(data)], stage.out)
+    shell.emit(stage, _from_json(data))
 
 
 def _end_to_json(shell: PSState, stage: PipelineStage) -> None:
     """Output one object as JSON, or several as an array. Objects nested deeper than `-Depth` become strings."""
     if not stage.kept:
         return
-    unknown = next((item for item in stage.kept if type(item) is Unknown), None)
-    depth = stage.given.get("Depth", 2)
+    unknown = first_unknown(stage.kept)
+    depth = stage.get("Depth", 2)
     if unknown is not None or type(depth) is Unknown:
-        shell.write([unknown or depth], stage.out)
+        shell.emit(stage, unknown or depth)
         return
 
     depth = values.to_integer(depth, int, "System.Int32")
     try:
         items = [_to_json(item, depth) for item in stage.kept]
     except values.UnknownValueError as error:
-        shell.write([error.value], stage.out)
+        shell.emit(stage, error.value)
         return
-    data = items[0] if len(items) == 1 and not stage.given.get("AsArray") else items
-    text = json.dumps(data, separators=(",", ":")) if stage.given.get("Compress") else json.dumps(data, indent=4)
-    shell.write([text], stage.out)
+    data = items[0] if len(items) == 1 and not stage.get("AsArray") else items
+    text = json.dumps(data, separators=(",", ":")) if stage.get("Compress") else json.dumps(data, indent=4)
+    shell.emit(stage, text)
 
 
 def _to_json(value: PSValue, depth: int) -> object:
@@ -144,7 +153,7 @@ def _end_string_data(shell: PSState, stage: PipelineStage) -> None:
             if line and not line.startswith("#"):
                 name, _, value = line.partition("=")
                 table.put(name.strip(), _unescape(value.strip()))
-        shell.write([table], stage.out)
+        shell.emit(stage, table)
 
 
 def _select_string(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
@@ -164,7 +173,7 @@ def _select_string(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
 
     for line in lines:
         if type(line) is Unknown:
-            shell.write([line], stage.out)
+            shell.emit(stage, line)
             continue
         searches = (regex_search(line, pattern, bool(given.get("CaseSensitive"))) for pattern in patterns)
         match = next(filter(None, searches), None)
@@ -174,12 +183,12 @@ def _select_string(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
             matches = values.Array([to_dotnet_match(match)])
             properties = ("Line", to_ps_string(line)), ("Pattern", patterns[0]), ("Matches", matches)
             info = PSObject("Microsoft.PowerShell.Commands.MatchInfo", properties, to_ps_string(line))
-            shell.write([True if given.get("Quiet") else info], stage.out)
+            shell.emit(stage, True if given.get("Quiet") else info)
 
 
 def _end_select_string(shell: PSState, stage: PipelineStage) -> None:
-    if stage.given.get("Quiet") and not stage.kept:
-        shell.write([False], stage.out)
+    if stage.get("Quiet") and not stage.kept:
+        shell.emit(stage, False)
 
 
 def _unescape(text: str) -> str:

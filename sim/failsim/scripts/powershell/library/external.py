@@ -27,7 +27,7 @@ def report_skipped(shell: PSState, text: str, why: str, line: int | None = None,
 
 
 def report_stage(shell: PSState, stage: PipelineStage, why: str) -> None:
-    report_skipped(shell, stage.call.text, why, stage.call.line)
+    report_skipped(shell, stage.text, why, stage.line)
 
 
 def unknown_output(name: str) -> Unknown:
@@ -41,12 +41,12 @@ _NUMBER = re.compile(r"(?<![\w.$])\d{1,5}\b")
 
 def list_exit_codes(shell: PSState) -> list[int]:
     """Return one exit code of each kind that the script's comparisons can tell apart. `robocopy` fails from 8 on."""
-    numbers = {1, 8, *map(int, _NUMBER.findall(shell.run_frame().code.whole.source.text))}
+    numbers = {1, 8, *map(int, _NUMBER.findall(shell.source.text))}
     return sorted({near for number in numbers for near in range(max(number - 1, 0), number + 2)})
 
 
 def unknown_exit_code(stage: PipelineStage, codes: tuple[int, ...]) -> Unknown:
-    why = f"depends on the exit code of {stage.call.text}, which is unknown"
+    why = f"depends on the exit code of {stage.text}, which is unknown"
     return Unknown(why, among=codes, identity=new_identity())
 
 
@@ -63,7 +63,7 @@ def may_change_state(shell: PSState, words: Sequence[PSValue], *, piped: bool) -
     parts = [Word(text or "0", 0, bare=" " not in text) for text in texts]
     try:
         readers = files.make_file_readers(shell)
-        command = parse_program(" ".join(texts), parts, shell.surroundings.names, readers, answered=False)
+        command = parse_program(" ".join(texts), parts, shell.names, readers, answered=False)
     except CommandError as error:
         return any(type(word) is Unknown for word in words) or not is_unrelated_service(error)
     return not side_effects.is_read_only(command)
@@ -86,7 +86,7 @@ _REDIRECTS_ERRORS = re.compile(r"\b(?:reg|net)(?:\.exe)?\s.*\s[2*]>", re.IGNOREC
 
 def stops_on_error_output(shell: PSState, stage: PipelineStage) -> bool:
     """Before 7.2, redirected stderr is a PowerShell error (about_Preference_Variables)."""
-    return _REDIRECTS_ERRORS.search(stage.call.text) is not None and shell.preference() == "stop"
+    return _REDIRECTS_ERRORS.search(stage.text) is not None and shell.preference() == "stop"
 
 
 def handle_failure(shell: PSState, stage: PipelineStage) -> None:
@@ -96,4 +96,4 @@ def handle_failure(shell: PSState, stage: PipelineStage) -> None:
             "in Windows PowerShell, redirected error output stops the script when $ErrorActionPreference is 'Stop'",
             "remove the '2>' redirection",
         )
-        shell.pass_over(stage.call.line, stage.call.text, why)
+        shell.pass_over_stage(stage, why)

@@ -57,6 +57,7 @@ from failsim.scripts.powershell.runtime.values import (
     PSValue,
     ScriptError,
     Unknown,
+    first_unknown,
     not_modelled_error,
     to_ps_string,
     unroll,
@@ -173,7 +174,7 @@ def process_input(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
         items = unroll(given.pop("InputObject")) if item is NOTHING and "InputObject" in given else [item]
 
     is_named = to_ps_string(given.get("Name" if stage.does == "Get-Cluster" else "Cluster")).lower() not in _LOCAL
-    if items == [NOTHING] and not is_named and shell.here not in shell.surroundings.names.nodes:
+    if items == [NOTHING] and not is_named and shell.here not in shell.names.nodes:
         why = Reason(f"{shell.here} is outside the cluster, so the command must name the cluster", NAME_CLUSTER)
         report_stage(shell, stage, why)
 
@@ -226,7 +227,7 @@ def _send_queries(shell: PSState, stage: PipelineStage, given: dict[str, PSValue
             wanted = "*" if wanted is None else wanted
         case "ClusterCheckpoint" | "ClusterResourceDependency" as noun:
             subject = "ResourceName" if noun == "ClusterCheckpoint" else "Resource"
-            known = shell.surroundings.names.resources
+            known = shell.names.resources
             resources: Sequence[str | None] = _expand_patterns(given[subject], known) if subject in given else [None]
             requests = [_build_query(shell, stage, {**given, subject: resource}) for resource in resources]
         case _:
@@ -236,7 +237,7 @@ def _send_queries(shell: PSState, stage: PipelineStage, given: dict[str, PSValue
         raise not_modelled_error("a wildcard in a cluster name")
     patterns = None if wanted is None else [to_ps_string(name) for name in unroll(wanted)]
     lists_roles = stage.does in ("Get-ClusterResource", "Get-ClusterGroup")
-    about = _list_relevant_names(shell.surroundings.names, patterns, owner) if lists_roles else None
+    about = _list_relevant_names(shell.names, patterns, owner) if lists_roles else None
     for request in reversed(requests):
         query = Query(_make_command("", request, given), shell.node, about=about, objects_only=True)
         shell.then(_queried_then, stage, patterns, owner, ask=query)
@@ -267,7 +268,7 @@ def _expand_patterns(patterns: PSValue, known: tuple[str, ...]) -> list[str]:
 def _build_query(shell: PSState, stage: PipelineStage, given: dict[str, PSValue]) -> Request:
     """Return the request for a read-only cmdlet. Raises ScriptError and UnknownValueError."""
     try:
-        return _build_request(stage.does, given, shell.surroundings.names)
+        return _build_request(stage.does, given, shell.names)
     except CommandError as error:
         if error.code is arguments.CommandErrorCode.CORE_OBJECT:
             raise not_modelled_error("a query for a core cluster group or resource") from None
@@ -282,7 +283,7 @@ def _queried_then(shell: PSState, stage: PipelineStage, patterns: list[str] | No
     answer = shell.reply
     if answer.error == OTHER_CLUSTER:
         why = Reason(f"depends on a cluster that may not be the simulated one: {answer.output}", OTHER_CLUSTER_REMEDY)
-        shell.write([Unknown(why)], stage.out)
+        shell.emit(stage, Unknown(why))
         return
     if answer.error:
         shell.complain(_cluster_error("ClusterCommandFailed", answer.output or answer.error), stage.action)
@@ -393,7 +394,7 @@ def change(shell: PSState, stage: PipelineStage, given: dict[str, PSValue], *, w
     others = [(name, value) for name, value in shown if value is not False or name == "Value"]
     text = " ".join([format_command(stage.does, *others), *switched_off])
     try:
-        request = _build_request(stage.does, given, shell.surroundings.names)
+        request = _build_request(stage.does, given, shell.names)
     except CommandError as error:
         report_stage(shell, stage, rejected_reason(error))
         shell.complain(
@@ -407,7 +408,7 @@ def send_command(
     shell: PSState, stage: PipelineStage, command: Command, *, writes: bool = True, location: Location | None = None
 ) -> None:
     """Send a command. `writes`: output the changed object afterwards. `location`: by default, the current one."""
-    asked = Execute(command, format_label(shell, stage.call.line), shell.node, location=location)
+    asked = Execute(command, format_label(shell, stage.line), shell.node, location=location)
     shell.then(_changed_then, stage, command, writes and stage.out is not None, ask=asked)
 
 
@@ -417,7 +418,7 @@ def _changed_then(shell: PSState, stage: PipelineStage, command: Command, writes
     if answer.error and answer.error != "ERROR_IO_PENDING":
         shell.complain(_cluster_error("ClusterCommandFailed", answer.output or answer.error), stage.action, shown=True)
         return
-    names = shell.surroundings.names
+    names = shell.names
     status_query: Request | None = None
     match command.request:  # later commands may refer to objects that the script creates
         case Reconfigure(change=CreateGroup(group=str(name))):
@@ -438,7 +439,7 @@ def _changed_then(shell: PSState, stage: PipelineStage, command: Command, writes
             _queried_then, stage, None, None, ask=Query(replace(command, text="", request=status_query), shell.node)
         )
     elif writes and not isinstance(command.request, SetParameters):
-        shell.write([Unknown(f"depends on the output of {stage.does}, which is not simulated")], stage.out)
+        shell.emit(stage, Unknown(f"depends on the output of {stage.does}, which is not simulated"))
         shell.failure_asked = False  # the next command keeps its own case, in which `--fix` compares two scripts
 
 
@@ -448,7 +449,7 @@ def _changed_then(shell: PSState, stage: PipelineStage, command: Command, writes
 def _control_cluster(shell: PSState, stage: PipelineStage, given: dict[str, PSValue]) -> None:
     """Stop or start the cluster service on every node."""
     verb = NodeVerb.STOP if stage.does == "Stop-Cluster" else NodeVerb.START
-    for node in reversed(shell.surroundings.names.nodes):
+    for node in reversed(shell.names.nodes):
         request = OnNode(verb, node, FOREVER)
         send_command(shell, stage, _make_command(f"{stage.does} ({node})", request, given))
 
@@ -460,7 +461,7 @@ def _add_role(shell: PSState, stage: PipelineStage, given: dict[str, PSValue]) -
     service = to_ps_string(given["ServiceName"])
     group = to_ps_string(given.get("Name") or service)
     keys = given.get("CheckpointKey")
-    names = shell.surroundings.names
+    names = shell.names
     names = replace(names, services={**names.services, service: service}, running={**names.running, service: True})
     shell.surroundings = replace(shell.surroundings, names=names)
 
@@ -473,7 +474,7 @@ def _add_role(shell: PSState, stage: PipelineStage, given: dict[str, PSValue]) -
         steps.append(AddCheckpoints(service, tuple(map(to_ps_string, unroll(keys)))))
     steps.append(OnGroup(GroupVerb.ONLINE, group, wait=FOREVER))
     for request in reversed(steps):
-        send_command(shell, stage, _make_command(stage.call.text, request, given), writes=request is steps[-1])
+        send_command(shell, stage, _make_command(stage.text, request, given), writes=request is steps[-1])
 
 
 _CHANGES = {
@@ -491,7 +492,7 @@ def fetch_property(shell: PSState, frame: CallFrame, of: PSValue, name: str) -> 
     """Query the cluster for a property that the object's snapshot lacks. Return False if no query is sent."""
     if not isinstance(of, PSObject) or not (kind := _get_kind(of)) or of.has(name):
         return False
-    names = shell.surroundings.names
+    names = shell.names
     common = find_name(name, tuple(COMMON))
     if kind == "ClusterResource" and common not in (None, "Description") and to_ps_string(of) in names.resources:
         request: Request = OnResource(ResourceVerb.COMMON, to_ps_string(of), name=common)
@@ -502,7 +503,7 @@ def fetch_property(shell: PSState, frame: CallFrame, of: PSValue, name: str) -> 
     else:
         return False
 
-    frame.values.append(None)
+    frame.push(None)
     ask = Query(Command("", Tool.POWERSHELL, request), shell.node)
     shell.then(_property_then, frame, name, ask=ask)
     return True
@@ -510,10 +511,10 @@ def fetch_property(shell: PSState, frame: CallFrame, of: PSValue, name: str) -> 
 
 def _property_then(shell: PSState, frame: CallFrame, name: str) -> None:
     if not shell.reply.things:
-        frame.values[-1] = Unknown(f"depends on the {name} property of a cluster object that could not be queried")
+        frame.top = Unknown(f"depends on the {name} property of a cluster object that could not be queried")
         return
     result = _to_object(shell.reply.things[0])
-    frame.values[-1] = result.get("Value") if _get_kind(result) == "ClusterParameter" else members.get(result, name)
+    frame.top = result.get("Value") if _get_kind(result) == "ClusterParameter" else members.get(result, name)
 
 
 def is_cluster_property(of: PSValue, name: str) -> bool:
@@ -531,21 +532,21 @@ _BUILTIN_PROPERTIES = frozenset(
 
 def set_property(shell: PSState, of: PSObject, name: str, value: PSValue, text: str) -> None:
     """Change a common property of a node, a group, a resource or the cluster; any other is unresolved."""
-    kind, names = _get_kind(of), shell.surroundings.names
+    kind, names = _get_kind(of), shell.names
     known = find_name(name, cmdlets.SETTABLE.get(kind, ()))
     items = [None] if value is None else unroll(value)
-    unknown = next((item for item in items if type(item) is Unknown), None)
+    unknown = first_unknown(items)
     if known is None or unknown is not None or any(isinstance(item, PSObject) for item in items):
         what = "which is not simulated" if known is None else "whose new value is an object"
         why = f"depends on the {name} property of a {kind}, {what}"
-        shell.pass_over(shell.line(), text, effect_reason(why if unknown is None else unknown.why))
+        shell.pass_over_line(text, effect_reason(why if unknown is None else unknown.why))
         return
 
     words = [Word(to_ps_string(item), 0) for item in items]
     try:
         request = cmdlets.parse_setter(kind, Word(to_ps_string(of), 0), known, words, names)
     except CommandError as error:
-        shell.pass_over(shell.line(), text, rejected_reason(error))
+        shell.pass_over_line(text, rejected_reason(error))
         return
 
     of.put(known, value)

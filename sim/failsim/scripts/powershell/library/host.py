@@ -31,7 +31,7 @@ from failsim.syntax.reason import Reason
 
 
 def _write_output(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
-    shell.write(values.unroll(stage.given.get("InputObject", [])) if item is NOTHING else [item], stage.out)
+    shell.write(values.unroll(stage.get("InputObject", [])) if item is NOTHING else [item], stage.out)
 
 
 def _begin_output(shell: PSState, stage: PipelineStage) -> None:
@@ -73,8 +73,8 @@ def _begin_host(shell: PSState, stage: PipelineStage) -> None:
 
 def _write_host(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     _merge_stream(shell, stage)
-    report_logged(stage.call.text)
-    if ERROR_MESSAGE.search(stage.call.text):
+    report_logged(stage.text)
+    if ERROR_MESSAGE.search(stage.text):
         report_handler()
     if shell.result is not None:
         words = stage.get_list("InputObject") if item is NOTHING else [item]
@@ -92,7 +92,7 @@ def _get_message(value: PSValue) -> str:
 def _write_error(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     given = (stage.given[name] for name in ("Message", "Exception", "ErrorRecord") if name in stage.given)
     text = _get_message(next(given, item))
-    name = _get_message(stage.given.get("ErrorId", text))
+    name = _get_message(stage.get("ErrorId", text))
     shell.complained = True
     report_handler()
     shell.complain(ScriptError(name, text, "Microsoft.PowerShell.Commands.WriteErrorException"), stage.action)
@@ -116,8 +116,8 @@ def _merge_stream(shell: PSState, stage: PipelineStage, _: object = None) -> Non
 def _write_warning(shell: PSState, stage: PipelineStage, _: object) -> None:
     _merge_stream(shell, stage)
     report_handler()
-    report_logged(stage.call.text)
-    given = re.search(r"\s-(?:WarningAction|wa)\W+(\w+)", stage.call.text, re.IGNORECASE)
+    report_logged(stage.text)
+    given = re.search(r"\s-(?:WarningAction|wa)\W+(\w+)", stage.text, re.IGNORECASE)
     action = given[1] if given else to_ps_string(shell.variable("warningpreference"))
     if action.lower() == "stop":
         text = "The command stopped because the warning action is set to Stop."
@@ -127,7 +127,7 @@ def _write_warning(shell: PSState, stage: PipelineStage, _: object) -> None:
 def _sleep(shell: PSState, stage: PipelineStage, _: object) -> None:
     length = 0.0
     for name, unit in (("Seconds", 1_000_000), ("Milliseconds", 1000), ("Duration", 1_000_000)):
-        value = stage.given.get(name)  # $null converts to 0
+        value = stage.get(name)  # $null converts to 0
         length += value.length if isinstance(value, values.TimeSpan) else expect(convert("double", value), float) * unit
     if not 0 <= length <= 2**52:
         raise ScriptError("ParameterArgumentValidationError", "The Start-Sleep duration is out of range.", BINDING)
@@ -135,22 +135,22 @@ def _sleep(shell: PSState, stage: PipelineStage, _: object) -> None:
 
 
 def _get_date(shell: PSState, stage: PipelineStage, _: object) -> None:
-    if (given := stage.given.get("Date")) is None:
+    if (given := stage.get("Date")) is None:
         shell.then(_date_then, stage, ask=TimeQuery())
         return
     if dates.is_time_of_day(given):  # such as '22:00', which means today
         shell.reads_time()
-    shell.write([_apply_format(expect(convert("datetime", given), Date), stage)], stage.out)
+    shell.emit(stage, _apply_format(expect(convert("datetime", given), Date), stage))
 
 
 def _date_then(shell: PSState, stage: PipelineStage) -> None:
     now = Date(shell.reply.now)
-    shell.write([shell.mark_time(now, _apply_format(now, stage))], stage.out)
+    shell.emit(stage, shell.mark_time(now, _apply_format(now, stage)))
 
 
 def _apply_format(date: Date, stage: PipelineStage) -> Date | str | Unknown:
-    form = stage.given.get("Format")
-    if "UFormat" in stage.given and (form := dates.convert_uformat(to_ps_string(stage.given["UFormat"]))) is None:
+    form = stage.get("Format")
+    if "UFormat" in stage.given and (form := dates.convert_uformat(stage.get_text("UFormat"))) is None:
         return Unknown(dates.UNKNOWN_DATE)
     return date if form is None else dates.format_assumed(date, to_ps_string(form))
 
@@ -184,30 +184,30 @@ def _new_span(shell: PSState, stage: PipelineStage, _: object) -> None:
     length = sum(counts.get(unit, 0) * size for unit, size in values.TIME_UNITS.items())
     if not math.isfinite(length):
         raise ScriptError("CannotConvertArgumentNoMessage", "The New-TimeSpan length is not a finite number.", BINDING)
-    shell.write([values.TimeSpan(round(length))], stage.out)
+    shell.emit(stage, values.TimeSpan(round(length)))
 
 
 def _span_then(shell: PSState, stage: PipelineStage) -> None:
     """Compute the time span. A missing start or end defaults to now."""
     now = Date(shell.answer.now if shell.answer is not None else 0)
-    start, end = (convert("datetime", stage.given.get(name) or now) for name in ("Start", "End"))
-    shell.write([operators.subtract(end, start)], stage.out)
+    start, end = (convert("datetime", stage.get(name) or now) for name in ("Start", "End"))
+    shell.emit(stage, operators.subtract(end, start))
 
 
 def _get_random(shell: PSState, stage: PipelineStage, _: object) -> None:
     """Output an Unknown that may be any of the input objects."""
-    shell.write([Unknown("depends on the result of Get-Random", among=tuple(stage.get_list("InputObject")))], stage.out)
+    shell.emit(stage, Unknown("depends on the result of Get-Random", among=tuple(stage.get_list("InputObject"))))
 
 
 def _read_host(shell: PSState, stage: PipelineStage, _: object) -> None:
     """Output an unknown answer."""
-    if stage.given.get("AsSecureString"):
-        shell.write([opaque_types.create("SecureString", [])], stage.out)
+    if stage.get("AsSecureString"):
+        shell.emit(stage, opaque_types.create("SecureString", []))
         return
     fix = "replace the prompt with a parameter, and pass its value after '--'"
     why = Reason("depends on the user's answer to Read-Host, which is unknown", fix)
     shell.mark_loops("waited")
-    shell.write([Unknown(why, single=True)], stage.out)
+    shell.emit(stage, Unknown(why, single=True))
 
 
 CMDLETS = declare(

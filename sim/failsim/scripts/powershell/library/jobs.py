@@ -23,7 +23,7 @@ MAY_FAIL = "*may fail"
 def start_job(shell: PSState, stage: PipelineStage, *, listed: bool = True) -> Array:
     """Run the frames pushed next as a job, and return its output buffer. `listed`: the script gets a job object."""
     number, output = len(shell.jobs) + 1, Array()
-    name = to_ps_string(stage.given.get("Name") or stage.given.get("JobName") or f"Job{number}")
+    name = to_ps_string(stage.get("Name") or stage.get("JobName") or f"Job{number}")
     job = PSObject(JOB, (("Name", name), ("Id", number), ("State", "Completed"), ("*output", output)), name)
     job.put("*listed", listed)
     shell.jobs.append(job)
@@ -61,7 +61,7 @@ def _receive_errors(shell: PSState, stage: PipelineStage, job: PSObject) -> None
     """Report a job's error as an error of `Receive-Job`. Raises Unwind."""
     record = job.get("*error")
     if isinstance(record, PSObject):
-        if not stage.given.get("Keep"):
+        if not stage.get("Keep"):
             job.put("*error", None)
         shell.complain_remote(record, stage.action)
     elif job.get(MAY_FAIL):
@@ -85,16 +85,16 @@ def _selected_jobs(shell: PSState, stage: PipelineStage, item: PSValue) -> list[
 
 def _output_jobs(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Output the job's results for `Receive-Job`, or the job itself for the other cmdlets."""
-    waits = (stage.does == "Wait-Job" or stage.given.get("Wait")) and not {"Any", "Timeout"} & stage.given.keys()
+    waits = (stage.does == "Wait-Job" or stage.get("Wait")) and not {"Any", "Timeout"} & stage.given.keys()
     selected = _selected_jobs(shell, stage, item)
 
     output: list[PSValue] = []
     for job in selected:
         job.put("*awaited", bool(waits or job.get("*awaited")))
-        job.put("*listed", not stage.given.get("AutoRemoveJob"))
+        job.put("*listed", not stage.get("AutoRemoveJob"))
         if stage.does == "Receive-Job":
             output += unroll(job.get("*output"))
-            if not stage.given.get("Keep"):
+            if not stage.get("Keep"):
                 job.put("*output", Array())
             shell.then(_receive_errors, stage, job)
         else:

@@ -31,7 +31,11 @@ from failsim.scripts.powershell.runtime.values import (
     ScriptError,
     TypeLiteral,
     Unknown,
+    first_unknown,
+    has_member,
+    is_object,
     to_ps_string,
+    unsupported_error,
 )
 from failsim.scripts.protocol import Pause, TimeQuery
 from failsim.syntax.reason import depends_on_unsupported, unsupported
@@ -55,7 +59,7 @@ def _is_outside_registry(of: PSValue, method: str) -> bool:
         drive = of.begins  # all that is known of an item from Get-Item, such as `C:` or `Cert:`
         is_file = method == "setaccesscontrol" and values.OUTSIDE_REGISTRY.match(drive) is not None
         return is_file or (drive.lower() == "cert:" and method in ("export", "import", "reset"))
-    return method == "setaccesscontrol" and isinstance(of, PSObject) and of.kind == "System.IO.FileInfo"
+    return method == "setaccesscontrol" and is_object(of, "System.IO.FileInfo")
 
 
 def _forget_contents(frame: CallFrame, collection: Unknown) -> None:
@@ -71,7 +75,7 @@ def skip_unsupported(shell: PSState, name: str, text: str, trouble: ScriptError)
     why, low = trouble.why or trouble.text, name.lower()
     is_pure = low in builtin_methods.PURE and low not in ("where", "foreach")
     if not (is_pure or harmless_methods.BY_METHOD_NAME.fullmatch(name)):
-        shell.pass_over(shell.line(), text, why)
+        shell.pass_over_line(text, why)
     return Unknown(depends_on_unsupported(f"method .{name}()"))
 
 
@@ -97,7 +101,7 @@ def call_method(
 
     kind = to_ps_string(of).lower().removeprefix("system.") if static and isinstance(of, TypeLiteral) else ""
     if (result := _result_without_running(shell, frame, of, name, given, kind, text)) is not _MUST_RUN:
-        frame.values.append(result)
+        frame.push(result)
     elif isinstance(of, ScriptBlock) and low in ("invoke", "invokereturnasis"):
         _invoke_block(shell, frame, low, of, given)
     elif not static and low in ("where", "foreach") and given and isinstance(given[0], ScriptBlock):
@@ -106,7 +110,7 @@ def call_method(
             raise ScriptError("NotFollowed", message)
         # Only a generic List has an element type (`.of`). Its own ForEach() hides the one that PowerShell adds.
         if isinstance(of, values.ArrayList) and of.of and low == "foreach":
-            raise ScriptError("NotFollowed", unsupported("method .ForEach() of a generic List"))
+            raise unsupported_error("method .ForEach() of a generic List")
         _invoke_for_each(shell, frame, low, given[0], [] if of is None else values.unroll(of))
     elif static and isinstance(of, TypeLiteral):
         _call_static(shell, frame, of, name, given, kind, text)
@@ -124,7 +128,7 @@ def _result_without_running(
     """
     low = name.lower()
     # An element of an opaque collection: `$server.Databases.Item('Sales')`
-    if low in ("item", "get_item") and isinstance(of, PSObject) and of.has(members.ELEMENT):
+    if low in ("item", "get_item") and has_member(of, members.ELEMENT):
         return of.get(members.ELEMENT)
 
     # A method that is harmless on this particular object
@@ -149,7 +153,7 @@ def _result_without_running(
         return NOTHING
 
     # An unknown object or argument. A call that can take one still runs, unless the value is a likely mistake.
-    unknown = next((value for value in (of, *given) if type(value) is Unknown), None)
+    unknown = first_unknown((of, *given))
     is_exception = low == "new" and kind.endswith("exception")  # `[Exception]::new($unknown)` only stores it
     if unknown is not None and (unknown.is_mistake or not (is_exception or _accepts_unknown(of, low))):
         return _call_with_unknown(shell, unknown, of, name, given, kind, text)
@@ -202,24 +206,24 @@ def _call_static(
     if kind == "threading.thread" and low == "sleep" and len(given) == 1:
         length = given[0].length if isinstance(given[0], values.TimeSpan) else values.to_int(given[0]) * 1000
         if length < 0:
-            raise ScriptError("NotFollowed", unsupported("Thread.Sleep() with an infinite timeout"))
-        frame.values.append(NOTHING)
+            raise unsupported_error("Thread.Sleep() with an infinite timeout")
+        frame.push(NOTHING)
         shell.send(Pause(length))
     elif kind.endswith("diagnostics.stopwatch") and low == "startnew":
-        frame.values.append(None)
+        frame.push(None)
         shell.then(host.push_time, "watch", ask=TimeQuery())
     elif (method := process.find_method(of, name, given)) is not None:
-        frame.values.append(builtin_methods.apply_method(partial(method, shell), name, given))
+        frame.push(builtin_methods.apply_method(partial(method, shell), name, given))
     elif low == "create" and to_ps_string(of).lower().endswith("scriptblock"):
-        frame.values.append(modules.compile_block(to_ps_string(given[0]) if given else "", shell.line()))
+        frame.push(modules.compile_block(to_ps_string(given[0]) if given else "", shell.line()))
     elif to_ps_string(of).lower().endswith("win32.registry"):
         dotnet_registry.call_registry_static(shell, frame, name, given, text)
     elif to_ps_string(of).lower().endswith("win32.registrykey"):
-        frame.values.append(dotnet_registry.open_base_key(shell, name, given))
+        frame.push(dotnet_registry.open_base_key(shell, name, given))
     elif kind in ("io.file", "io.directory"):
-        frame.values.append(files.call_static(shell, low, given))
+        frame.push(files.call_static(shell, low, given))
     else:
-        frame.values.append(statics.call_static_method(of, name, given))
+        frame.push(statics.call_static_method(of, name, given))
 
 
 def _call_instance(shell: PSState, frame: CallFrame, of: PSValue, name: str, given: list[PSValue], text: str) -> None:
@@ -235,9 +239,9 @@ def _call_instance(shell: PSState, frame: CallFrame, of: PSValue, name: str, giv
         # `$wmi.Services.Contains('MSSQLSERVER')` is true or unknown, but never false: the real collection may have
         # elements that are not simulated.
         element = members.get_by_index(of, to_ps_string(given[0]))
-        frame.values.append(element if type(element) is Unknown else True)
-    elif isinstance(of, PSObject) and of.kind == values.CMDLET:
-        frame.values.append(_call_pscmdlet(shell, low))
+        frame.push(element if type(element) is Unknown else True)
+    elif is_object(of, values.CMDLET):
+        frame.push(_call_pscmdlet(shell, low))
     elif isinstance(of, list) and low not in builtin_methods.LIST_METHODS and PSObject in map(type, of):
         results: list[PSValue] = []
         shell.then(_push_collected, frame, results)
@@ -246,11 +250,11 @@ def _call_instance(shell: PSState, frame: CallFrame, of: PSValue, name: str, giv
     elif isinstance(of, PSObject) and dotnet_registry.needs_registry(of, low):
         dotnet_registry.call_key_method(shell, frame, of, low, given, text)
     elif isinstance(of, PSObject) and of.kind != members.KEY:
-        frame.values.append(_call_unmodelled(shell, of, name, given, text))
+        frame.push(_call_unmodelled(shell, of, name, given, text))
     elif isinstance(of, values.Date) and low == "tostring":
-        frame.values.append(shell.mark_time(of, builtin_methods.call(of, name, given)))
+        frame.push(shell.mark_time(of, builtin_methods.call(of, name, given)))
     else:
-        frame.values.append(builtin_methods.call(of, name, given))
+        frame.push(builtin_methods.call(of, name, given))
 
 
 def _call_pscmdlet(shell: PSState, name: str) -> bool | values.Nothing | Unknown:
@@ -263,7 +267,7 @@ def _call_pscmdlet(shell: PSState, name: str) -> bool | values.Nothing | Unknown
         return NOTHING
     if name.startswith("get"):
         return Unknown(depends_on_unsupported(f"$PSCmdlet.{name}()"))
-    raise ScriptError("NotFollowed", unsupported(f"$PSCmdlet.{name}()", "; use 'throw', Write-Error or Write-Output"))
+    raise unsupported_error(f"$PSCmdlet.{name}()", "; use 'throw', Write-Error or Write-Output")
 
 
 def _call_unmodelled(shell: PSState, of: PSObject, name: str, given: list[PSValue], text: str) -> PSValue:
@@ -328,11 +332,11 @@ def _method_result_then(shell: PSState, frame: CallFrame, depth: int, out: Any) 
 
 
 def _push_array(_: PSState, frame: CallFrame, results: list[PSValue]) -> None:
-    frame.values.append(values.Array(results))
+    frame.push(values.Array(results))
 
 
 def _push_collected(_: PSState, frame: CallFrame, results: list[PSValue]) -> None:
-    frame.values.append(values.collected(results))
+    frame.push(values.collected(results))
 
 
 def _keep_if_then(shell: PSState, item: PSValue, results: list[PSValue], test_output: list[PSValue], text: str) -> None:

@@ -118,7 +118,7 @@ def script(shell: PSState, name: str, line: int, *ends: str, module: str = "") -
             continue
         try:
             source = Compiler(text, inside=line, called=True, file=shell.located.label(path))
-            source.module = module or shell.run_frame().code.whole.source.module
+            source.module = module or shell.source.module
             return ScriptBlock(source.script(parse_script(text)), text)
         except ParseError as problem:
             where = text.count("\n", 0, problem.offset) + 1

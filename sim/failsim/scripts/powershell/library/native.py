@@ -41,7 +41,15 @@ from failsim.scripts.powershell.runtime.binding import bind, cmdlet, expand_argu
 from failsim.scripts.powershell.runtime.frames import PipelineStage
 from failsim.scripts.powershell.runtime.identities import describe, identify
 from failsim.scripts.powershell.runtime.state import PSState
-from failsim.scripts.powershell.runtime.values import NOTHING, PSObject, PSValue, Unknown, to_ps_string, unroll
+from failsim.scripts.powershell.runtime.values import (
+    NOTHING,
+    PSObject,
+    PSValue,
+    Unknown,
+    has_member,
+    to_ps_string,
+    unroll,
+)
 from failsim.scripts.protocol import Execute, Note
 from failsim.syntax.reason import Reason
 
@@ -59,7 +67,7 @@ def begin(shell: PSState, stage: PipelineStage, name: str, piped: bool) -> None:
     unknown_at: dict[int, Unknown] = {}
 
     for kind, typed, value, written in expand_arguments(shell, stage.call):
-        if isinstance(value, PSObject) and value.has(values.OPAQUE) and value.text is None:
+        if has_member(value, values.OPAQUE) and value.text is None:
             value = Unknown(Reason.of("unknown-value.object", what=value.kind))
         for item in unroll(value):
             if type(item) is Unknown:
@@ -103,7 +111,7 @@ def run_with_piped_input(shell: PSState, stage: PipelineStage) -> None:
         if may_change_state(shell, known, piped=piped):
             _import_queries().start(shell, stage)
             return
-        may_ask_for_replicas = unknown is None and not piped and shell.surroundings.names.replica_services
+        may_ask_for_replicas = unknown is None and not piped and shell.names.replica_services
         if may_ask_for_replicas and _import_queries().start_replica_query(shell, stage):
             return
 
@@ -119,8 +127,8 @@ def run_with_piped_input(shell: PSState, stage: PipelineStage) -> None:
         _send_command(shell, stage, command)
     else:
         shell.status = 0
-        report_skipped(shell, stage.call.text, effect_reason(unknown.why), stage.call.line, runs=True)
-        shell.write([unknown.derived()], stage.out)
+        report_skipped(shell, stage.text, effect_reason(unknown.why), stage.line, runs=True)
+        shell.emit(stage, unknown.derived())
 
 
 def _fill_placeholder(word: PSValue) -> str:
@@ -139,7 +147,7 @@ def _parse_command(shell: PSState, stage: PipelineStage, line: str, texts: Seque
     """Parse the command line of a modelled program. Raises CommandError."""
     words = [Word(text, 0, bare=" " not in text) for text in texts]
     readers = files.make_file_readers(shell)
-    return parse_program(line, words, shell.surroundings.names, readers, answered=is_confirmed(shell, stage))
+    return parse_program(line, words, shell.names, readers, answered=is_confirmed(shell, stage))
 
 
 def _parse_unknown_reg_add(shell: PSState, stage: PipelineStage, program: str) -> requests.Command | None:
@@ -197,7 +205,7 @@ def _reject(shell: PSState, stage: PipelineStage, line: str, why: str) -> None:
     """Fail a command without running it, and report it as skipped."""
     shell.status = 1
     shell.fault()
-    report_skipped(shell, line, why, stage.call.line)
+    report_skipped(shell, line, why, stage.line)
 
 
 def _run_unmodelled_cmdlet(shell: PSState, stage: PipelineStage, line: str, words: Sequence[str]) -> None:
@@ -205,16 +213,16 @@ def _run_unmodelled_cmdlet(shell: PSState, stage: PipelineStage, line: str, word
     name, *arguments = words
     shell.disks = forget_downloaded(words, shell.located, shell.disks, shell.here)
 
-    if may_change_state(shell, stage.get_list("Known") or words, piped=bool(stage.given.get("Reads"))):
+    if may_change_state(shell, stage.get_list("Known") or words, piped=bool(stage.get("Reads"))):
         why = Reason.of("not-simulated.program", what=name, program=name)
-        report_skipped(shell, line, Reason(*explain_unsupported(name, why)), stage.call.line, runs=True)
+        report_skipped(shell, line, Reason(*explain_unsupported(name, why)), stage.line, runs=True)
     else:
         shell.prove()
         if shell.fails(stage):
             return
         if side_effects.changes_one_node(name, arguments):
-            shell.send(Note(Entry(Status.ASSUMED, stage.call.location, stage.call.text, ON_EACH_NODE)))
-    shell.write([external.unknown_output(name)], stage.out)
+            shell.send(Note(Entry(Status.ASSUMED, stage.call.location, stage.text, ON_EACH_NODE)))
+    shell.emit(stage, external.unknown_output(name))
 
 
 def _start_process(shell: PSState, stage: PipelineStage, _: object) -> None:
@@ -240,7 +248,7 @@ def _start_process(shell: PSState, stage: PipelineStage, _: object) -> None:
 
 def _started_then(shell: PSState, stage: PipelineStage) -> None:
     properties = (("ExitCode", shell.status), ("HasExited", True), ("Id", 4711))
-    shell.write([PSObject("System.Diagnostics.Process", properties)], stage.out)
+    shell.emit(stage, PSObject("System.Diagnostics.Process", properties))
 
 
 def _skip_dsc_configuration(shell: PSState, stage: PipelineStage, _: object) -> None:
@@ -283,9 +291,7 @@ def _send_command(shell: PSState, stage: PipelineStage, command: requests.Comman
             _reject(shell, stage, command.text, missing)
             return
 
-    shell.then(
-        _returned_then, stage, command.shell, ask=Execute(command, format_label(shell, stage.call.line), shell.node)
-    )
+    shell.then(_returned_then, stage, command.shell, ask=Execute(command, format_label(shell, stage.line), shell.node))
 
 
 def _is_own_backup(shell: PSState, stage: PipelineStage, file: str) -> bool:
@@ -294,9 +300,9 @@ def _is_own_backup(shell: PSState, stage: PipelineStage, file: str) -> bool:
         return False
 
     # Look for `reg export KEY FILE` or `reg save KEY FILE`, with FILE spelled as this command's last argument.
-    argument = re.escape(stage.call.text.partition(" 2>")[0].split()[-1])
+    argument = re.escape(stage.text.partition(" 2>")[0].split()[-1])
     export = rf"(?i)\breg(?:\.exe)?\s+(?:export|save)\s.*\s{argument}(?!\w)"
-    return re.search(export, shell.run_frame().code.whole.source.text) is not None
+    return re.search(export, shell.source.text) is not None
 
 
 def _returned_then(shell: PSState, stage: PipelineStage, tool: requests.Shell) -> None:

@@ -26,15 +26,15 @@ from failsim.scripts.powershell.runtime.values import (
     to_int,
     to_ps_string,
     unroll,
+    unsupported_error,
 )
-from failsim.syntax.reason import unsupported
 
 
 def _begin_for_each(shell: PSState, stage: PipelineStage) -> None:
     """Sort out the arguments, so that `Process` is one script block or a member name, and run the `Begin` block."""
     given = stage.given
     for name in sorted(given.keys() & {"Parallel", "InputObject"}):
-        raise ScriptError("NotFollowed", unsupported(f"ForEach-Object -{name}"))
+        raise unsupported_error(f"ForEach-Object -{name}")
     if isinstance(given.get("Process"), str):
         given["MemberName"] = given.pop("Process")
 
@@ -52,7 +52,7 @@ def _begin_for_each(shell: PSState, stage: PipelineStage) -> None:
     if len(blocks) > 1 and "End" not in given:
         given["End"] = blocks.pop()
     if len(blocks) > 1:
-        raise ScriptError("NotFollowed", unsupported("ForEach-Object with several process blocks"))
+        raise unsupported_error("ForEach-Object with several process blocks")
     given["Process"] = blocks[0] if blocks else given.get("MemberName")
     if isinstance(block := given.get("Begin"), ScriptBlock):
         shell.call_block(block, NOTHING, stage.out)
@@ -62,7 +62,7 @@ def _for_each(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     process = stage.given["Process"]
     if isinstance(process, ScriptBlock):
         shell.call_block(process, values.nothing_to_null(item), stage.out)
-    elif process is not None and item is not NOTHING and item is not None and not stage.given.get("WhatIf"):
+    elif process is not None and item is not NOTHING and item is not None and not stage.what_if:
         _use_member(shell, stage, item, to_ps_string(process))
 
 
@@ -74,7 +74,7 @@ def _use_member(shell: PSState, stage: PipelineStage, item: PSValue, name: str) 
     """Run `ForEach-Object NAME`, which reads a property or calls a method."""
     value = members.get(item, name)
     if any(mark in name for mark in "*?["):
-        raise ScriptError("NotFollowed", unsupported("a wildcard in a member name"))
+        raise unsupported_error("a wildcard in a member name")
     if isinstance(item, PSObject) and not item.has(name):
         only_reads = item.kind == values.CUSTOM or not builtin_methods.may_be_changing_method(name)
         is_property = only_reads and not _is_method(name)
@@ -83,15 +83,15 @@ def _use_member(shell: PSState, stage: PipelineStage, item: PSValue, name: str) 
         is_property = value is not None or isinstance(item, PSObject) or is_entry
 
     is_uncertain = type(value) is values.Unknown and not isinstance(item, PSObject | Hashtable)
-    if is_property and stage.given.get("ArgumentList") is None and not is_uncertain:
+    if is_property and stage.get("ArgumentList") is None and not is_uncertain:
         shell.write(unroll(value), stage.out)
         return
     arguments = stage.get_list("ArgumentList")
-    shell.then(methods.write_method_result, shell.run_frame(), item, name, arguments, stage.call.text, stage.out)
+    shell.then(methods.write_method_result, shell.run_frame(), item, name, arguments, stage.text, stage.out)
 
 
 def _end_for_each(shell: PSState, stage: PipelineStage) -> None:
-    if isinstance(block := stage.given.get("End"), ScriptBlock):
+    if isinstance(block := stage.get("End"), ScriptBlock):
         shell.call_block(block, NOTHING, stage.out)
 
 
@@ -120,7 +120,7 @@ def _begin_where(shell: PSState, stage: PipelineStage) -> None:
         elif matching and low not in COMMON_SWITCHES and (kind == "named" or rest):
             named[matching[0]] = value if kind == "named" else rest.pop(0).value
         elif low not in COMMON_SWITCHES:
-            raise ScriptError("NotFollowed", unsupported(f"Where-Object -{name}"))
+            raise unsupported_error(f"Where-Object -{name}")
 
     # Put the named arguments where they would stand if they were positional.
     operands = [named[name] for name in ("filterscript", "property") if name in named] + operands
@@ -131,7 +131,7 @@ def _begin_where(shell: PSState, stage: PipelineStage) -> None:
         text = "Where-Object requires a script block or a property name."
         raise ScriptError("MissingMandatoryParameter", text, BINDING)
     if len(operands) != (2 if test else 1) or (test and isinstance(operands[0], ScriptBlock)):
-        raise ScriptError("NotFollowed", unsupported("Where-Object", " with these arguments"))
+        raise unsupported_error("Where-Object", " with these arguments")
     stage.given = {"What": operands[0], "Test": test, "Value": operands[1] if test else None}
 
 
@@ -146,7 +146,7 @@ def _where(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
         return
 
     value = members.get(item, to_ps_string(condition))
-    test = to_ps_string(stage.given["Test"])
+    test = stage.get_text("Test")
     try:
         result = operators.binary(test, value, stage.given["Value"]) if test else value
     except values.UnknownValueError as error:
@@ -155,8 +155,8 @@ def _where(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
 
 
 def _where_then(shell: PSState, stage: PipelineStage, item: PSValue, output: list[PSValue]) -> None:
-    if conditions.passes_filter(shell, output, stage.call.text, stage.out):
-        shell.write([item], stage.out)
+    if conditions.passes_filter(shell, output, stage.text, stage.out):
+        shell.emit(stage, item)
 
 
 def _buffer_input(_: PSState, stage: PipelineStage, item: PSValue) -> None:
@@ -334,7 +334,7 @@ def _end_measure(shell: PSState, stage: PipelineStage) -> None:
         result: PSValue = PSObject("Microsoft.PowerShell.Commands.GenericMeasureInfo", measures)
     except values.UnknownValueError as error:
         result = error.value
-    shell.write([result], stage.out)
+    shell.emit(stage, result)
 
 
 def _measure(items: list[PSValue], given: dict[str, PSValue]) -> list[tuple[str, PSValue]]:

@@ -22,7 +22,7 @@ from failsim.scripts.powershell.runtime.binding import expand_arguments
 from failsim.scripts.powershell.runtime.frames import CallFrame, PipelineFrame, PipelineStage
 from failsim.scripts.powershell.runtime.state import UNKNOWN_ERROR, PSState, Unwind
 from failsim.scripts.powershell.runtime.unwinding import ErrorSignal, GuardBlock, RemoteBlock
-from failsim.scripts.powershell.runtime.values import ScriptError, Unknown, comparable_text
+from failsim.scripts.powershell.runtime.values import ScriptError, Unknown, comparable_text, has_member
 from failsim.syntax import lazy_re as re
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.reason import Reason
@@ -98,7 +98,7 @@ def _fails(shell: PSState, text: str, *, is_trial: bool) -> bool:
     fails = questions.ask_failure(shell.location(), text, is_trial=is_trial)
     if fails is None:
         why = Reason("whether this command fails is unknown, and the script handles its error", code=UNKNOWN_VALUE)
-        shell.pass_over(shell.line(), text, why)
+        shell.pass_over_line(text, why)
     if fails:
         shell.mark_loops("doubted")
         shell.has_failed_trial |= is_trial
@@ -153,11 +153,11 @@ def ask(shell: PSState, text: str, *, is_caught: bool, is_trial: bool = False) -
 
 def _is_infallible(stage: PipelineStage) -> bool:
     """Whether a supported cmdlet is known or assumed not to fail."""
-    if _INFALLIBLE.fullmatch(stage.does.lower()) or stage.given.get("WhatIf"):
+    if _INFALLIBLE.fullmatch(stage.does.lower()) or stage.what_if:
         return True
     given = [stage.given[name] for name in ("Path", "FilePath", "LiteralPath") if name in stage.given]
     paths = [path.begins if type(path) is Unknown else comparable_text(path) for path in given]
-    if stage.does in (*_WRITES_FILE, "New-Item") and any(map(_LOG.search, [stage.call.text, *paths])):
+    if stage.does in (*_WRITES_FILE, "New-Item") and any(map(_LOG.search, [stage.text, *paths])):
         return True
     return stage.does.endswith("-Item") and any(map(_IN_PROCESS.match, paths))
 
@@ -182,9 +182,9 @@ def _find_route(shell: PSState, stage: PipelineStage) -> tuple[str, bool, bool]:
 
 def _fail(shell: PSState, stage: PipelineStage, action: str) -> None:
     """Make a command fail without its effect. It counts as executed, because this case intends the failure."""
-    stage.decided = stage.harmless = stage.proved = True
-    shell.evidence[stage.call.source].execute(stage.call.point)
-    shell.complain(_make_error(stage.call.text), action)
+    stage.decided = stage.harmless = True
+    shell.prove_stage(stage)
+    shell.complain(_make_error(stage.text), action)
 
 
 def decide_command(shell: PSState, stage: PipelineStage) -> bool:
@@ -200,7 +200,7 @@ def decide_command(shell: PSState, stage: PipelineStage) -> bool:
             _doubt_caller(shell, succeeded)
         return False
 
-    if not ask(shell, stage.call.text, is_caught=is_caught):
+    if not ask(shell, stage.text, is_caught=is_caught):
         return False
     _fail(shell, stage, "stop" if is_caught else action)
     return True
@@ -209,7 +209,7 @@ def decide_command(shell: PSState, stage: PipelineStage) -> bool:
 def decide_simulated_cmdlet(shell: PSState, stage: PipelineStage) -> bool:
     """Like `decide_command`, for a cmdlet that is about to send its change."""
     action, is_caught, _ = _find_route(shell, stage)
-    if not ask(shell, stage.call.text, is_caught=is_caught, is_trial=True):
+    if not ask(shell, stage.text, is_caught=is_caught, is_trial=True):
         return False
     while getattr(shell.frames[-1], "acting", None) is not stage:
         shell.frames.pop()  # the rest of its work on this input object
@@ -219,7 +219,7 @@ def decide_simulated_cmdlet(shell: PSState, stage: PipelineStage) -> bool:
 
 def decide_connection(shell: PSState, stage: PipelineStage, node: str | None) -> bool:
     """Return whether a cmdlet fails to connect to another node, which may well be up. Raises Unwind."""
-    if node == shell.here or not questions.ask_access_failure(shell.location(), stage.call.text, node):
+    if node == shell.here or not questions.ask_access_failure(shell.location(), stage.text, node):
         return False
     _fail(shell, stage, stage.action)
     return True
@@ -234,7 +234,7 @@ def decide_simulated_method(shell: PSState, text: str) -> bool:
 
 def decide_simulated_program(shell: PSState, stage: PipelineStage) -> bool:
     """Return whether a program fails instead of sending its change, and if so answer its request. Raises Unwind."""
-    text = stage.call.text
+    text = stage.text
     # Error output is a PowerShell error in a remote block, and in Windows PowerShell also if it is redirected.
     is_stopped = external.stops_on_error_output(shell, stage) and has_handler(shell, ends_block=True)
     if (is_stopped or _stops_caller(shell)) and ask(shell, text, is_caught=True, is_trial=True):
@@ -264,7 +264,7 @@ def _has_rollback(shell: PSState, frame: CallFrame) -> bool:
             elif isinstance(node, ast.Try):
                 handlers += [statement for _, handler in node.catches for statement in handler]
 
-    source = frame.code.whole.source
+    source = frame.source
     return bool(source.inventory.within(handlers) & shell.evidence_of(source).suspects)
 
 
@@ -277,10 +277,10 @@ def decide_opening(shell: PSState, stage: PipelineStage) -> None:
 def depends_on_host(stage: PipelineStage) -> bool:
     """Whether a cmdlet may fail whatever it outputs: it needs a file, a module or a connection."""
     if stage.does == "New-Object":
-        kind = comparable_text(stage.given.get("TypeName"))
+        kind = comparable_text(stage.get("TypeName"))
         return "ArgumentList" in stage.given and not _is_infallible_type(kind)
     if stage.does == "Import-Module":
-        module = comparable_text(stage.given.get("Name"))
+        module = comparable_text(stage.get("Name"))
         # A module such as SqlServer may not be installed. FailoverClusters is, and a script file is loaded instead.
         return re.fullmatch(r"(?i)(?!failoverclusters|.*\.ps[dm]?1)[\w. ]+", module) is not None
     return stage.does in harmless_cmdlets.QUIET or stage.does in (*_WRITES_FILE, "Set-Content", "Resolve-Path")
@@ -311,14 +311,14 @@ def decide_method(shell: PSState, of: values.PSValue, name: str, text: str) -> b
     if isinstance(of, values.TypeLiteral):
         is_external = not _is_infallible_type(of.name)
     else:
-        is_external = type(of) is Unknown or (isinstance(of, values.PSObject) and of.has(values.OPAQUE))
+        is_external = type(of) is Unknown or (has_member(of, values.OPAQUE))
 
     is_pure = low in builtin_methods.PURE and low != "translate"  # which asks a domain controller
     is_log = low.startswith(("append", "write")) and _LOG.search(text)
     if not is_external or is_pure or is_log or _INFALLIBLE_METHODS.fullmatch(low):
         return False
     is_caught = has_handler(shell)
-    if is_caught or _is_recorded(shell) or "$?" in shell.run_frame().code.whole.source.text:
+    if is_caught or _is_recorded(shell) or "$?" in shell.source.text:
         return ask(shell, text, is_caught=is_caught)
     _doubt_caller(shell, Unknown(f"depends on whether method .{name}() succeeds, which is unknown"))
     return False

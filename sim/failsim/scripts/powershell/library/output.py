@@ -9,7 +9,14 @@ from failsim.scripts.powershell.runtime import values
 from failsim.scripts.powershell.runtime.binding import Argument, expand_arguments
 from failsim.scripts.powershell.runtime.frames import PipelineStage
 from failsim.scripts.powershell.runtime.state import PSState
-from failsim.scripts.powershell.runtime.values import UNKNOWN_DETAILS, PSObject, PSValue, Unknown, to_ps_string
+from failsim.scripts.powershell.runtime.values import (
+    UNKNOWN_DETAILS,
+    PSObject,
+    PSValue,
+    Unknown,
+    has_member,
+    to_ps_string,
+)
 from failsim.syntax.reason import Reason
 
 _LAYOUT = Reason(
@@ -23,7 +30,7 @@ def format_for_console(item: PSValue) -> str | Unknown:
     is_table = isinstance(item, PSObject) and not item.kind.endswith(("MatchInfo", "ErrorRecord"))
     if is_table or isinstance(item, values.Hashtable):
         return Unknown(_LAYOUT)
-    if isinstance(item, PSObject) and item.has(UNKNOWN_DETAILS):
+    if has_member(item, UNKNOWN_DETAILS):
         item = item.get(UNKNOWN_DETAILS)
     return item if type(item) is Unknown else to_ps_string(item)
 
@@ -48,7 +55,7 @@ def _buffer_input(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
 
 def _out_grid_view(shell: PSState, stage: PipelineStage) -> None:
     if _find_argument(shell, stage, "passthru") or _find_argument(shell, stage, "outputmode"):
-        shell.write([Unknown("depends on the user's selection in Out-GridView, which is unknown")], stage.out)
+        shell.emit(stage, Unknown("depends on the user's selection in Out-GridView, which is unknown"))
 
 
 def _out_string(shell: PSState, stage: PipelineStage) -> None:

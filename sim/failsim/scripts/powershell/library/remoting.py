@@ -26,7 +26,15 @@ from failsim.scripts.powershell.runtime.coverage import SkipCause
 from failsim.scripts.powershell.runtime.parameters import bind_parameters
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.unwinding import RemoteBlock
-from failsim.scripts.powershell.runtime.values import NOTHING, PSObject, PSValue, ScriptBlock, ScriptError, to_ps_string
+from failsim.scripts.powershell.runtime.values import (
+    NOTHING,
+    PSObject,
+    PSValue,
+    ScriptBlock,
+    ScriptError,
+    is_object,
+    to_ps_string,
+)
 from failsim.scripts.protocol import Execute, ParallelCopy, Query, Skipped
 from failsim.scripts.questions import ask_access_failure
 from failsim.syntax import lazy_re as re
@@ -46,14 +54,14 @@ def _list_machines(stage: frames.PipelineStage) -> list[tuple[str, int | None]]:
 
 
 def _to_machine(value: PSValue) -> tuple[str, int | None]:
-    if isinstance(value, PSObject) and value.kind == SESSION:
+    if is_object(value, SESSION):
         return value.get_text("ComputerName"), values.to_int(value.get("Id"))
     return to_ps_string(value), None
 
 
 def resolve_node_name(shell: PSState, name: str) -> str | None:
     """Return the node with this name, with or without its domain, or None if it is not a simulated node."""
-    return shell.disks.machine(name, shell.here)
+    return shell.find_node(name)
 
 
 def new_session(shell: PSState, stage: frames.PipelineStage, item: PSValue) -> None:
@@ -69,7 +77,7 @@ def new_session(shell: PSState, stage: frames.PipelineStage, item: PSValue) -> N
             ("Id", number),
             ("ComputerName", name),
             ("State", "Opened"),
-            ("Name", stage.given.get("Name", name)),
+            ("Name", stage.get("Name", name)),
         )
         opened.append(PSObject(SESSION, properties, name))
     shell.write(opened, stage.out)
@@ -79,7 +87,7 @@ def _remove_session(shell: PSState, stage: frames.PipelineStage, item: PSValue) 
     """Run `Remove-PSSession`. If the session is unknown, treat all sessions as closed."""
     arguments = [value for kind, _, value, _ in expand_arguments(shell, stage.call) if kind == "value"]
     given = [session for value in (item, *arguments) for session in values.unroll(value) if session is not None]
-    named = [session.get("Id") for session in given if isinstance(session, PSObject) and session.kind == SESSION]
+    named = [session.get("Id") for session in given if is_object(session, SESSION)]
     for number, process in shell.processes.items():
         process.closed = process.closed or (number in named if named else bool(given))
 
@@ -94,7 +102,7 @@ _DEFAULT_ENDPOINT = re.compile(r"(?:microsoft\.powershell|powershell\.\d[\d.]*)?
 
 def _is_other_endpoint(shell: PSState, stage: frames.PipelineStage) -> bool:
     """Return whether -ConfigurationName selects a 32-bit or custom endpoint, and report it as unresolved."""
-    name = to_ps_string(stage.given.get("ConfigurationName"))
+    name = stage.get_text("ConfigurationName")
     if _DEFAULT_ENDPOINT.fullmatch(name):
         return False
     why = UNSUPPORTED_32_BIT if name.endswith("32") else unsupported(f"the session configuration {name}")
@@ -104,9 +112,9 @@ def _is_other_endpoint(shell: PSState, stage: frames.PipelineStage) -> bool:
 
 def invoke_command(shell: PSState, stage: frames.PipelineStage, item: PSValue) -> None:
     """Run the block on each computer in turn, marked as parallel if it really is. Raises ScriptError."""
-    block = stage.given.get("ScriptBlock")
+    block = stage.get("ScriptBlock")
     if "FilePath" in stage.given:
-        block = modules.script(shell, to_ps_string(stage.given["FilePath"]), stage.call.line, ".ps1")
+        block = modules.script(shell, stage.get_text("FilePath"), stage.line, ".ps1")
     machines = [(name, number) for name, number in _list_machines(stage) if name.strip()]
     is_remote = "ComputerName" in stage.given or "Session" in stage.given
     if not isinstance(block, ScriptBlock) or (is_remote and not machines):
@@ -127,9 +135,9 @@ def invoke_command(shell: PSState, stage: frames.PipelineStage, item: PSValue) -
         report_stage(shell, stage, needs_edit_reason(problem, "pass the input with -ArgumentList"))
         return
 
-    if stage.given.get("AsJob"):
+    if stage.get("AsJob"):
         stage.out, stage.action = jobs.start_job(shell, stage), "job"
-    if len(machines) > 1 and to_ps_string(stage.given.get("ThrottleLimit")) != "1":
+    if len(machines) > 1 and stage.get_text("ThrottleLimit") != "1":
         shell.root.variables.setdefault(_PARALLEL_CALLS, 0)
         shell.then(frames.end_parallel, [])
 
@@ -144,8 +152,8 @@ def invoke_command(shell: PSState, stage: frames.PipelineStage, item: PSValue) -
 def _invoke_elsewhere(shell: PSState, stage: frames.PipelineStage, block: ScriptBlock, name: str) -> None:
     """Handle a computer name that leads to no simulated node. Raises Unwind."""
     why = shell.surroundings.astray(name)
-    changes = bool(skipped.EffectAnalysis(shell, shell.run_frame().scope).of(block.code.whole).changes)
-    if not changes and shell.surroundings.names.machine(name) is None:
+    changes = bool(skipped.EffectAnalysis(shell, shell.scope).of(block.code.whole).changes)
+    if not changes and shell.names.machine(name) is None:
         shell.then(_query_other_server, stage, block, name)
         return
 
@@ -178,12 +186,12 @@ def _query_other_server(shell: PSState, stage: frames.PipelineStage, block: Scri
     shell.prove()
     pipeline_coverage.record_unrun_blocks(shell, stage, (block.code,), shell.surroundings.astray(name))
     if not shell.fails(stage):
-        shell.write([unknown_output(f"Invoke-Command on {name}")], stage.out)
+        shell.emit(stage, unknown_output(f"Invoke-Command on {name}"))
 
 
 def enter_session(shell: PSState, stage: frames.PipelineStage, item: PSValue) -> None:
     """Handle `Enter-PSSession` in a script, where the following lines still run locally."""
-    if skipped.find_next_change(shell, stage.call.line) is not None:
+    if skipped.find_next_change(shell, stage.line) is not None:
         piped = "NODE" if item is NOTHING else to_ps_string(item)
         there = next((name for name, _ in _list_machines(stage)), piped)
         fix = f"put them in 'Invoke-Command {there} {{ ... }}'"
@@ -195,11 +203,11 @@ def test_connection(shell: PSState, stage: frames.PipelineStage, item: PSValue) 
     """Run `Test-Connection`, `Test-NetConnection` or `Test-WSMan`. Only cluster nodes give a known result."""
     named = stage.get_list("ComputerName") or ([] if item is NOTHING else [item]) or ["."]
     for name in map(to_ps_string, reversed(named)):
-        if to_ps_string(stage.given.get("Port")) not in _OPEN_PORTS:
+        if stage.get_text("Port") not in _OPEN_PORTS:
             note_lookup("port test", name)
         node = shell.disks.probed(name, shell.here)
         if node is None:
-            shell.write([values.Unknown(f"depends on whether {name} is reachable, which is unknown")], stage.out)
+            shell.emit(stage, values.Unknown(f"depends on whether {name} is reachable, which is unknown"))
         else:
             shell.then(_tested_then, stage, node, ask=_reach(node))
 
@@ -211,12 +219,12 @@ _OPEN_PORTS = ("", "135", "445", "5985")
 def _tested_then(shell: PSState, stage: frames.PipelineStage, node: str) -> None:
     is_reachable = shell.answer is None or not shell.answer.error
     if is_reachable and node != shell.here:
-        is_reachable = not ask_access_failure(shell.location(), stage.call.text, node)
-    if is_reachable and to_ps_string(stage.given.get("Port")) not in _OPEN_PORTS:
-        why = f"depends on whether port {to_ps_string(stage.given['Port'])} is open on {node}, which is unknown"
-        shell.write([values.Unknown(why)], stage.out)
-    elif stage.given.get("Quiet") or to_ps_string(stage.given.get("InformationLevel")).lower().startswith("q"):
-        shell.write([is_reachable], stage.out)
+        is_reachable = not ask_access_failure(shell.location(), stage.text, node)
+    if is_reachable and stage.get_text("Port") not in _OPEN_PORTS:
+        why = f"depends on whether port {stage.get_text('Port')} is open on {node}, which is unknown"
+        shell.emit(stage, values.Unknown(why))
+    elif stage.get("Quiet") or stage.get_text("InformationLevel").lower().startswith("q"):
+        shell.emit(stage, is_reachable)
     elif is_reachable or stage.does == "Test-NetConnection":
         properties = (
             ("ComputerName", node),
@@ -224,7 +232,7 @@ def _tested_then(shell: PSState, stage: frames.PipelineStage, node: str) -> None
             ("PingSucceeded", is_reachable),
             ("TcpTestSucceeded", is_reachable),
         )
-        shell.write([PSObject("PingStatus", (*properties, ("StatusCode", 0)), node)], stage.out)
+        shell.emit(stage, PSObject("PingStatus", (*properties, ("StatusCode", 0)), node))
     else:
         text = f"Testing connection to computer '{node}' failed."
         error = ScriptError("TestConnectionException", text, "System.Net.NetworkInformation.PingException")
@@ -239,7 +247,7 @@ def _reach(node: str) -> Query:
 def make_remote_scope(shell: PSState) -> frames.Scope:
     """Return the scope for a remote block, with copies of the script's variables as `$using:NAME`."""
     scope = frames.Scope(None)
-    outer: frames.Scope | None = shell.run_frame().scope
+    outer: frames.Scope | None = shell.scope
     while outer is not None:
         for name, value in outer.variables.items():
             scope.variables.setdefault(f"using:{name}", frames.deep_copy(value, {}))

@@ -79,7 +79,7 @@ def report_result(shell: PSState, stage: PipelineStage, hands_on: PSValue = None
         kind = "Management.Automation.ItemNotFoundException" if name == "PathNotFound" else "IO.IOException"
         shell.complain(ScriptError(name, text, f"System.{kind}"), stage.action, shown=True)
     elif hands_on is not None:
-        shell.write([hands_on], stage.out)
+        shell.emit(stage, hands_on)
 
 
 def report_missing_target(shell: PSState, stage: PipelineStage, error: str = "") -> None:
@@ -89,4 +89,4 @@ def report_missing_target(shell: PSState, stage: PipelineStage, error: str = "")
 
 
 def is_what_if(stage: PipelineStage) -> bool:
-    return bool(stage.given.get("WhatIf"))
+    return stage.what_if

@@ -41,11 +41,11 @@ def _import(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
 
     Assumed: loading an installed module changes nothing.
     """
-    names = values.unroll(stage.given.get("Name") if item is NOTHING else item)
+    names = values.unroll(stage.get("Name") if item is NOTHING else item)
     for name in map(to_ps_string, reversed(names)):
         module = "" if name.lower().endswith(".ps1") else name
         for path in reversed(modules.list_files(shell, name)):
-            block = modules.script(shell, path, stage.call.line, ".psm1", ".ps1", module=module)
+            block = modules.script(shell, path, stage.line, ".psm1", ".ps1", module=module)
             if block is not None:
                 shell.call(block.code, shell.root, None)
             elif modules.is_module_path(path):
@@ -56,28 +56,28 @@ def _import(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
 
 
 def _evaluate(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
-    given = stage.given.get("Command") if item is NOTHING else item
+    given = stage.get("Command") if item is NOTHING else item
     if isinstance(given, Unknown):
         report_stage(shell, stage, "the string passed to Invoke-Expression is unknown")
         return
     text = to_ps_string(given)
     try:
-        block = modules.compile_block(text, stage.call.line)
+        block = modules.compile_block(text, stage.line)
     except ScriptError as error:
         why = f"syntax error in the string passed to Invoke-Expression: {error.text}"
-        report_skipped(shell, text, why, stage.call.line)
+        report_skipped(shell, text, why, stage.line)
         return
     shell.call_block(block, NOTHING, stage.out)
 
 
 def _start_job(shell: PSState, stage: PipelineStage, _: PSValue) -> None:
     """Run a job in its own PowerShell process."""
-    if stage.given.get("RunAs32"):
+    if stage.get("RunAs32"):
         report_stage(shell, stage, UNSUPPORTED_32_BIT)
         return
-    block = stage.given.get("ScriptBlock")
+    block = stage.get("ScriptBlock")
     if "FilePath" in stage.given:
-        block = modules.script(shell, to_ps_string(stage.given["FilePath"]), stage.call.line, ".ps1")
+        block = modules.script(shell, stage.get_text("FilePath"), stage.line, ".ps1")
     if not isinstance(block, ScriptBlock) or {"InitializationScript", "InputObject"} & stage.given.keys():
         report_stage(shell, stage, unsupported(stage.does, " with these arguments"))
         return
@@ -92,12 +92,12 @@ def _start_job(shell: PSState, stage: PipelineStage, _: PSValue) -> None:
 
 def _measure(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Run the block and discard its output. The duration is unknown."""
-    block = stage.given.get("Expression")
+    block = stage.get("Expression")
     if not isinstance(block, ScriptBlock):
         report_stage(shell, stage, unsupported(stage.does, " with these arguments"))
         return
     length = Unknown("depends on the duration that Measure-Command reports, which is unknown")
-    shell.then(PSState.write, list[PSValue]([length]), stage.out)
+    shell.emit_later(stage, length)
     shell.call_block(block, item, None)
 
 

@@ -35,7 +35,16 @@ from failsim.scripts.powershell.runtime import operators, values
 from failsim.scripts.powershell.runtime.binding import BINDING, cmdlet
 from failsim.scripts.powershell.runtime.frames import CallFrame, PipelineStage
 from failsim.scripts.powershell.runtime.state import PSState, Then
-from failsim.scripts.powershell.runtime.values import NOTHING, PSObject, PSValue, ScriptError, Unknown, to_ps_string
+from failsim.scripts.powershell.runtime.values import (
+    NOTHING,
+    PSObject,
+    PSValue,
+    ScriptError,
+    Unknown,
+    has_member,
+    is_object,
+    to_ps_string,
+)
 from failsim.scripts.protocol import Execute, Inspect, Pause
 from failsim.sql_server.instance import INSTANCE_NAMES, SqlInstance
 from failsim.sql_server.services import find_display_name, matches_only_instances
@@ -80,8 +89,8 @@ def _select_services(shell: PSState, stage: PipelineStage, item: PSValue) -> lis
 
 
 def _resolve_service(shell: PSState, given: PSValue, *, display: bool) -> _Selected:
-    names = shell.surroundings.names
-    name = given.get_text("Name") if isinstance(given, PSObject) and given.has("Name") else to_ps_string(given)
+    names = shell.names
+    name = given.get_text("Name") if has_member(given, "Name") else to_ps_string(given)
     machine = given.get_text("MachineName") if isinstance(given, PSObject) else ""
     matches = operators.wildcard(name).fullmatch
     is_pattern = has_wildcards(name)
@@ -97,7 +106,7 @@ def _resolve_service(shell: PSState, given: PSValue, *, display: bool) -> _Selec
 
 def _can_model(shell: PSState, stage: PipelineStage, selected: _Selected) -> bool:
     """Return whether a change to these services can be modelled. If not, or if more may match, it is unresolved."""
-    line, text = stage.call.line, stage.call.text
+    line, text = stage.line, stage.text
     if selected.doubt:
         why = as_variant(selected.doubt, "effect")
         if not get_kind(why):
@@ -105,7 +114,7 @@ def _can_model(shell: PSState, stage: PipelineStage, selected: _Selected) -> boo
         shell.pass_over(line, text, why)
     elif not selected.services:
         stage.harmless = True
-    elif shell.disks.machine(selected.machine or ".", shell.here) != shell.here:
+    elif shell.find_node(selected.machine or ".") != shell.here:
         problem = unsupported(stage.does, " for a service on another computer")
         shell.pass_over(line, text, needs_edit_reason(problem, f"use 'Invoke-Command {selected.machine} {{ ... }}'"))
         return False
@@ -115,16 +124,16 @@ def _can_model(shell: PSState, stage: PipelineStage, selected: _Selected) -> boo
 def _control_service(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Run `Start-Service`, `Stop-Service` or `Restart-Service`."""
     for selected in reversed(_select_services(shell, stage, item)):
-        if stage.given.get("PassThru"):
+        if stage.get("PassThru"):
             _write_services(shell, stage, selected, selected.machine or ".")
         if not _can_model(shell, stage, selected):
             continue
 
         for service in reversed(selected.services):
-            if stage.given.get("NoWait") and service.lower() in CLUSTER_SERVICE:
-                shell.pass_over(stage.call.line, stage.call.text, unsupported("-NoWait", " for the cluster service"))
+            if stage.get("NoWait") and service.lower() in CLUSTER_SERVICE:
+                shell.pass_over_stage(stage, unsupported("-NoWait", " for the cluster service"))
             given: dict[str, PSValue] = {"Name": service}
-            if stage.given.get("Force") and find_dependent_resources(service, shell.surroundings.names):
+            if stage.get("Force") and find_dependent_resources(service, shell.names):
                 given["Force"] = True
             failover.change(shell, stage, given, writes=False)
 
@@ -135,18 +144,18 @@ _VERBS = {"running": "start", "stopped": "stop"}
 
 def _set_service(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Run `Set-Service` as the equivalent `sc config` and `net` commands."""
-    start, status = (to_ps_string(stage.given.get(name)).lower() for name in ("StartupType", "Status"))
+    start, status = (stage.get_text(name).lower() for name in ("StartupType", "Status"))
     for selected in reversed(_select_services(shell, stage, item)):
-        elsewhere = shell.disks.machine(selected.machine or ".", shell.here) != shell.here
+        elsewhere = shell.find_node(selected.machine or ".") != shell.here
         if has_wildcards(selected.name) or elsewhere or (status and status not in _VERBS):
             why = "Set-Service is supported only for one named local service, with -Status Running or Stopped"
-            shell.pass_over(stage.call.line, stage.call.text, why)
+            shell.pass_over_stage(stage, why)
             continue
-        if find_truncated_service(selected.name, shell.surroundings.names) and not _can_model(shell, stage, selected):
+        if find_truncated_service(selected.name, shell.names) and not _can_model(shell, stage, selected):
             continue
 
         if status and _can_model(shell, stage, selected):
-            has_dependents = status == "stopped" and find_dependent_resources(selected.name, shell.surroundings.names)
+            has_dependents = status == "stopped" and find_dependent_resources(selected.name, shell.names)
             program = "sc.exe" if has_dependents else "net"  # like sc, Set-Service does not stop dependent services
             shell.then(native.run, stage, [program, _VERBS[status], selected.name])
         if start:
@@ -155,15 +164,15 @@ def _set_service(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
 
 
 def _get_service(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
-    for machine in reversed(values.unroll(stage.given.get("ComputerName") or "")):
+    for machine in reversed(values.unroll(stage.get("ComputerName") or "")):
         for selected in reversed(_select_services(shell, stage, item)):
             _write_services(shell, stage, selected, to_ps_string(machine) or selected.machine or ".")
 
 
 def _write_services(shell: PSState, stage: PipelineStage, selected: _Selected, machine: str) -> None:
     """Output the services' state on a computer. Only clustered services are known."""
-    node = shell.disks.machine(machine, shell.here)
-    if node not in shell.surroundings.names.nodes:
+    node = shell.find_node(machine)
+    if node not in shell.names.nodes:
         node = None  # the services of a computer outside the cluster are not known
 
     # One Unknown stands for the services that are not simulated. A single one may be installed or not.
@@ -175,7 +184,7 @@ def _write_services(shell: PSState, stage: PipelineStage, selected: _Selected, m
             doubt = selected.doubt if get_remedy(selected.doubt) else Reason(selected.doubt, code=UNKNOWN_VALUE)
             why = prefix_reason(f"depends on the service {selected.name}, whose state is unknown:", doubt)
         candidates = (None, _make_service_object(selected.name, Unknown(why), "." if node == shell.here else machine))
-        shell.then(PSState.write, [Unknown(why, among=() if is_pattern else candidates)], stage.out)
+        shell.emit_later(stage, Unknown(why, among=() if is_pattern else candidates))
 
     if node is not None and not outcomes.decide_connection(shell, stage, node):
         for service in reversed(selected.services):
@@ -187,11 +196,11 @@ _OnState = Then[PipelineStage, str, str]
 
 def _query_state(shell: PSState, then: _OnState, stage: PipelineStage, name: str, node: str) -> None:
     """Ask for the state of a resource, a replica's own service, or the Cluster service on `node`."""
-    resource = shell.surroundings.names.services.get(name)
-    asked_node = None if shell.here in shell.surroundings.names.nodes else node
+    resource = shell.names.services.get(name)
+    asked_node = None if shell.here in shell.names.nodes else node
     if resource is None:
         send_query(shell, OnNode(NodeVerb.STATUS, node), then, stage, name, node, node=asked_node)
-    elif resource in shell.surroundings.names.replica_services:
+    elif resource in shell.names.replica_services:
         shell.then(then, stage, name, node, ask=Inspect())
     else:
         send_query(shell, OnResource(ResourceVerb.STATUS, resource), then, stage, name, node, node=asked_node)
@@ -200,7 +209,7 @@ def _query_state(shell: PSState, then: _OnState, stage: PipelineStage, name: str
 def write_wmi_services(shell: PSState, stage: PipelineStage, wanted: NameFilter, computer: str) -> bool:
     """Output `Win32_Service` objects. Returns False, without output, unless only clustered services can match."""
     selected = _resolve_service(shell, wanted.pattern, display=wanted.display)
-    names, node = shell.surroundings.names, shell.disks.machine(computer, shell.here)
+    names, node = shell.names, shell.find_node(computer)
     if node not in names.nodes or node in shell.disks.down or not selected.services:
         return False
     if has_wildcards(wanted.pattern) and not _is_complete(shell, selected):
@@ -216,7 +225,7 @@ def write_wmi_services(shell: PSState, stage: PipelineStage, wanted: NameFilter,
 
 def _is_complete(shell: PSState, selected: _Selected) -> bool:
     """Return whether a pattern matches only SQL Server instances, and the registry lists none that is not clustered."""
-    names, listed = shell.surroundings.names, (shell.surroundings.registry or EMPTY).at(INSTANCE_NAMES)
+    names, listed = shell.names, (shell.surroundings.registry or EMPTY).at(INSTANCE_NAMES)
     if listed is None or selected.doubt or not has_wildcards(selected.name):
         return False
     instances = [SqlInstance(name=name) for name, _ in listed.values]
@@ -249,15 +258,15 @@ def _make_service_object(name: str, status: PSValue, machine: str) -> PSObject:
 
 def has_method(of: PSValue, method: str) -> bool:
     """Return whether `call_method` supports this method, named in lower case."""
-    return isinstance(of, PSObject) and of.kind == _SERVICE and method in ("start", "stop", "refresh", "waitforstatus")
+    return is_object(of, _SERVICE) and method in ("start", "stop", "refresh", "waitforstatus")
 
 
 def call_method(shell: PSState, frame: CallFrame, of: PSObject, method: str, given: list[PSValue], text: str) -> None:
     """Call a method of a service object. A service that is started or stopped directly changes its state at once."""
-    frame.values.append(NOTHING)
+    frame.push(NOTHING)
     selected, line = _resolve_service(shell, of, display=False), shell.line()
-    node = shell.disks.machine(selected.machine or ".", shell.here)
-    resource = shell.surroundings.names.services.get(selected.services[0]) if selected.services else None
+    node = shell.find_node(selected.machine or ".")
+    resource = shell.names.services.get(selected.services[0]) if selected.services else None
     if selected.doubt or (selected.services and (node is None or resource is None)):
         why = unsupported("this method", f" for the service {show(selected.name)}")
         shell.pass_over(line, text, prefix_reason(f"{why}:", selected.doubt, "") if selected.doubt else why)
@@ -266,7 +275,7 @@ def call_method(shell: PSState, frame: CallFrame, of: PSObject, method: str, giv
         timeout = values.expect(values.convert("timespan", given[1]), values.TimeSpan).length if given[1:] else None
         shell.then(_refreshed_then, of, _Wait(resource, node, awaited, timeout, text), 0, ask=Inspect())
     elif resource is not None:
-        request = build_service_request(ServiceVerb(method), Word(selected.name, 0), shell.surroundings.names)
+        request = build_service_request(ServiceVerb(method), Word(selected.name, 0), shell.names)
         shell.then(_controlled_then, ask=Execute(Command(text, Tool.NET, request), format_label(shell, line), node))
 
 
@@ -284,13 +293,13 @@ def _refreshed_then(shell: PSState, of: PSObject, wait: _Wait, elapsed: int) -> 
     """Update a service object, and poll until it has the awaited status."""
     assert shell.reply.view is not None
     of.put("Status", _make_status(runs=wait.node in shell.reply.view.running.get(wait.resource, ())))
-    if wait.status in ("", to_ps_string(of.get("Status")).lower()):
+    if wait.status in ("", of.get_text("Status").lower()):
         return
 
     if wait.status not in ("running", "stopped") or elapsed > _LONGEST_WAIT:
         why = f"the service is not {wait.status} yet, and the rest of the wait is not simulated"
         fix = "wait for Running or Stopped, with a timeout of at most 10 minutes"
-        shell.pass_over(shell.line(), wait.text, needs_edit_reason(why, fix))
+        shell.pass_over_line(wait.text, needs_edit_reason(why, fix))
     elif wait.timeout is not None and elapsed >= wait.timeout:
         why = f"The wait timed out before the service was {wait.status}."
         raise ScriptError("TimeoutException", why, "System.ServiceProcess.TimeoutException")
@@ -325,7 +334,7 @@ def _is_running(shell: PSState, service: str, node: str) -> bool:
 
 def _service_then(shell: PSState, stage: PipelineStage, name: str, node: str) -> None:
     status = _make_status(runs=_is_running(shell, name, node))
-    shell.write([_make_service_object(name, status, "." if node == shell.here else node)], stage.out)
+    shell.emit(stage, _make_service_object(name, status, "." if node == shell.here else node))
 
 
 def _wmi_service_then(shell: PSState, stage: PipelineStage, name: str, node: str) -> None:
@@ -337,7 +346,7 @@ def _wmi_service_then(shell: PSState, stage: PipelineStage, name: str, node: str
     if shown := find_display_name(name.lower()):
         service.put("DisplayName", shown)
     service.put(values.OPAQUE, "")
-    shell.write([service], stage.out)
+    shell.emit(stage, service)
 
 
 TAKE: dict[str, Take] = {

@@ -14,7 +14,15 @@ from failsim.scripts.powershell.runtime import members, operators, values
 from failsim.scripts.powershell.runtime.binding import BINDING, cmdlet
 from failsim.scripts.powershell.runtime.frames import Continuation, PipelineStage
 from failsim.scripts.powershell.runtime.state import PSState
-from failsim.scripts.powershell.runtime.values import Array, Hashtable, PSObject, PSValue, ScriptError, to_ps_string
+from failsim.scripts.powershell.runtime.values import (
+    Array,
+    Hashtable,
+    PSObject,
+    PSValue,
+    ScriptError,
+    is_object,
+    to_ps_string,
+)
 
 
 class _Row(NamedTuple):
@@ -62,7 +70,7 @@ def _sort_rows(stage: PipelineStage, rows: list[_Row]) -> list[PSValue]:
         return 0
 
     rows.sort(key=functools.cmp_to_key(compare))
-    if stage.given.get("Unique"):
+    if stage.get("Unique"):
         rows[1:] = [row for previous, row in pairwise(rows) if compare(previous, row) != 0]
     return [row.item for row in rows]
 
@@ -74,7 +82,7 @@ def _descends(wanted: PSValue, stage: PipelineStage) -> bool:
             initial = to_ps_string(key).lower()[:1]
             if initial in ("a", "d"):
                 return values.truth(value) == (initial == "d")
-    return bool(stage.given.get("Descending"))
+    return bool(stage.get("Descending"))
 
 
 def _order(one: PSValue, other: PSValue) -> int:
@@ -93,11 +101,11 @@ def _group_rows(stage: PipelineStage, rows: list[_Row]) -> list[PSValue]:
 
     table, result = Hashtable(), list[PSValue]()
     for name, key, items in groups.values():
-        table.put(name if stage.given.get("AsString") or isinstance(key[0], PSObject) else key[0], items)
-        group = Array() if stage.given.get("NoElement") else items
+        table.put(name if stage.get("AsString") or isinstance(key[0], PSObject) else key[0], items)
+        group = Array() if stage.get("NoElement") else items
         properties = ("Count", len(items)), ("Name", name), ("Group", group), ("Values", Array(key))
         result.append(PSObject("Microsoft.PowerShell.Commands.GroupInfo", properties))
-    return [table] if stage.given.get("AsHashTable") else result
+    return [table] if stage.get("AsHashTable") else result
 
 
 def _compare(shell: PSState, stage: PipelineStage) -> None:
@@ -115,8 +123,7 @@ def _compare(shell: PSState, stage: PipelineStage) -> None:
 
     def make_key(item: PSValue) -> list[str]:
         return [
-            "" if isinstance(value, PSObject) and value.kind == values.CUSTOM else to_ps_string(value).lower()
-            for _, value in list_compared(item)
+            "" if is_object(value, values.CUSTOM) else to_ps_string(value).lower() for _, value in list_compared(item)
         ]
 
     # Each match moves an object out of `only_left`.

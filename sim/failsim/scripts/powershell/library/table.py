@@ -68,7 +68,7 @@ def _if_allowed(take: Take, shell: PSState, stage: PipelineStage, item: PSValue)
         return
     shell.prove()
     why = Reason(*explain_unsupported(stage.does, unsupported(f"{stage.does}", " with these arguments")))
-    shell.pass_over(stage.call.line, stage.call.text.partition("\n")[0].rstrip(), why)
+    shell.pass_over(stage.line, stage.text.partition("\n")[0].rstrip(), why)
     _look_up(shell, stage, item)
 
 
@@ -76,7 +76,7 @@ def _look_up(shell: PSState, stage: PipelineStage, _: object) -> None:
     """Output one Unknown in place of any number of results."""
     if not stage.kept:
         stage.kept = [True]
-        shell.write([external.unknown_output(stage.does)], stage.out)
+        shell.emit(stage, external.unknown_output(stage.does))
 
 
 def _select(shell: PSState, stage: PipelineStage, item: PSValue) -> None:

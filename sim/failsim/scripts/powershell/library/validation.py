@@ -11,7 +11,7 @@ from failsim.scripts.powershell.runtime.compiler import Parameter
 from failsim.scripts.powershell.runtime.frames import CallFrame
 from failsim.scripts.powershell.runtime.parameters import binding_error
 from failsim.scripts.powershell.runtime.state import PSState
-from failsim.scripts.powershell.runtime.values import PSValue, Unknown
+from failsim.scripts.powershell.runtime.values import PSValue, Unknown, first_unknown
 from failsim.syntax import lazy_re as re
 
 _CHECKS = {
@@ -58,7 +58,7 @@ def validate(shell: PSState, parameter: Parameter, value: PSValue, line: int) ->
 
 
 def _validated_then(_: PSState, name: str, results: list[PSValue], is_pattern: bool) -> None:
-    unknown = next((result for result in results if type(result) is Unknown), None)
+    unknown = first_unknown(results)
     if unknown is not None and is_pattern:  # the value is known, so the pattern is unsupported or exceeds a limit
         raise values.UnknownValueError(unknown)
     if unknown is None and not (results and values.truth(results[-1])):
@@ -68,4 +68,4 @@ def _validated_then(_: PSState, name: str, results: list[PSValue], is_pattern: b
 
 def assign_validated(shell: PSState, frame: CallFrame, name: str, kind: str | None) -> None:
     """Assign the value on the stack, which has passed its variable's validation."""
-    frame.values[-1] = shell.assign(name, frame.values[-1], kind, frame.scope)
+    frame.top = shell.assign(name, frame.top, kind, frame.scope)

@@ -13,24 +13,32 @@ from failsim.scripts.powershell.runtime import operators, statics, values
 from failsim.scripts.powershell.runtime.binding import cmdlet, expand_arguments
 from failsim.scripts.powershell.runtime.frames import PipelineStage, Scope
 from failsim.scripts.powershell.runtime.state import PSState
-from failsim.scripts.powershell.runtime.values import Hashtable, PSObject, PSValue, ScriptError, Unknown, to_ps_string
+from failsim.scripts.powershell.runtime.values import (
+    Hashtable,
+    PSObject,
+    PSValue,
+    ScriptError,
+    Unknown,
+    to_ps_string,
+    unsupported_error,
+)
 from failsim.sql_server.instance import INSTANCE_NAMES
-from failsim.syntax.reason import depends_on_unsupported, unsupported
+from failsim.syntax.reason import depends_on_unsupported
 from failsim.windows.windows_defaults import is_program
 
 
 def _new_object(shell: PSState, stage: PipelineStage, _: object) -> None:
     if "ComObject" in stage.given:
-        name = to_ps_string(stage.given["ComObject"])
-        shell.write([Unknown(f"depends on the COM object {name}, which is not simulated")], stage.out)
+        name = stage.get_text("ComObject")
+        shell.emit(stage, Unknown(f"depends on the COM object {name}, which is not simulated"))
         return
 
-    kind = to_ps_string(stage.given.get("TypeName", "PSObject"))
+    kind = stage.get_text("TypeName", "PSObject")
     arguments = stage.get_list("ArgumentList")
     instance: PSValue = None if "Property" in stage.given else smo.create(shell, kind, arguments)
     instance = instance or statics.new_object(kind, arguments)
 
-    properties = stage.given.get("Property")
+    properties = stage.get("Property")
     if stage.unmodelled or type(properties) is Unknown or (properties and type(instance) is Unknown):
         instance = Unknown("depends on New-Object arguments that are unknown or not supported")
     elif isinstance(properties, Hashtable) and isinstance(instance, PSObject):
@@ -38,18 +46,18 @@ def _new_object(shell: PSState, stage: PipelineStage, _: object) -> None:
             if to_ps_string(key).lower() != "pstypename" and not instance.has(values.OPAQUE):
                 instance.put(to_ps_string(key), value)
     elif properties is not None:
-        raise ScriptError("NotFollowed", unsupported("New-Object -Property", " for this type"))
-    shell.write([instance], stage.out)
+        raise unsupported_error("New-Object -Property", " for this type")
+    shell.emit(stage, instance)
 
 
 def _add_member(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
-    target = stage.given.get("InputObject") if item is values.NOTHING else item
-    name = stage.given.get("NotePropertyName", stage.given.get("Name"))
-    value = stage.given.get("NotePropertyValue", stage.given.get("Value"))
+    target = stage.get("InputObject") if item is values.NOTHING else item
+    name = stage.get("NotePropertyName", stage.get("Name"))
+    value = stage.get("NotePropertyValue", stage.get("Value"))
 
     # The first positional argument binds to -MemberType here, even if it is a hashtable or a property name.
-    kind = stage.given.get("MemberType")
-    table = kind if isinstance(kind, Hashtable) else stage.given.get("NotePropertyMembers")
+    kind = stage.get("MemberType")
+    table = kind if isinstance(kind, Hashtable) else stage.get("NotePropertyMembers")
     if isinstance(kind, str) and kind.lower() != "noteproperty":
         if "Value" in stage.given:
             value = Unknown(depends_on_unsupported(f"Add-Member -MemberType {kind}"))
@@ -61,10 +69,10 @@ def _add_member(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
         or stage.unmodelled
         or not isinstance(target, PSObject | Unknown)
     ):
-        raise ScriptError("NotFollowed", unsupported("Add-Member", " with these arguments"))
+        raise unsupported_error("Add-Member", " with these arguments")
 
     if isinstance(target, PSObject):
-        if name is not None and target.has(to_ps_string(name)) and not stage.given.get("Force"):
+        if name is not None and target.has(to_ps_string(name)) and not stage.get("Force"):
             error = ScriptError("MemberAlreadyExists", f"A member '{to_ps_string(name)}' already exists.")
             shell.complain(error, stage.action)
         elif name is not None:
@@ -72,8 +80,8 @@ def _add_member(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
         if isinstance(table, Hashtable):
             for key, value in table.pairs():
                 target.put(to_ps_string(key), value)
-    if stage.given.get("PassThru"):
-        shell.write([target], stage.out)
+    if stage.get("PassThru"):
+        shell.emit(stage, target)
 
 
 def _list_names(stage: PipelineStage) -> list[str]:
@@ -86,7 +94,7 @@ def _list_names(stage: PipelineStage) -> list[str]:
         raise ScriptError("NotFollowed", prefix_reason("the name of the variable", error.value.why)) from None
     has_wildcards = stage.does not in _REMOVING and any(mark in name for name in names for mark in "*?[")
     if "allscope" in options or "private" in options or has_wildcards or "Name" not in given:
-        raise ScriptError("NotFollowed", unsupported(stage.does, " with these arguments"))
+        raise unsupported_error(stage.does, " with these arguments")
     return [] if given.get("WhatIf") else names
 
 
@@ -96,28 +104,28 @@ def _set_variable(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     for name in _list_names(stage):
         scope = _select_scope(shell, stage)
         unchanged = scope.variables.get(name) if stage.does == "Set-Variable" else None
-        value = stage.given.get("Value", values.collected(stage.kept) if stage.kept else unchanged)
+        value = stage.get("Value", values.collected(stage.kept) if stage.kept else unchanged)
         _assign(shell, stage, scope, name, value)
-        if stage.given.get("PassThru"):
-            shell.write([PSObject("PSVariable", (("Name", name), ("Value", value)))], stage.out)
+        if stage.get("PassThru"):
+            shell.emit(stage, PSObject("PSVariable", (("Name", name), ("Value", value))))
 
 
 def _assign(shell: PSState, stage: PipelineStage, scope: Scope, name: str, value: PSValue) -> None:
-    if stage.does == "New-Variable" and name in scope.variables and not stage.given.get("Force"):
+    if stage.does == "New-Variable" and name in scope.variables and not stage.get("Force"):
         error = ScriptError("VariableAlreadyExists", f"A variable with name '{name}' already exists.")
         shell.complain(error, stage.action)
         return
-    if stage.given.get("Force"):
+    if stage.get("Force"):
         scope.constant -= {name}
-    is_global = to_ps_string(stage.given.get("Scope")).lower() == "global"
+    is_global = stage.get_text("Scope").lower() == "global"
     shell.assign(f"global:{name}" if is_global else name, value, scope=scope)
-    if any(word in to_ps_string(stage.given.get("Option")).lower() for word in ("readonly", "constant")):
+    if any(word in stage.get_text("Option").lower() for word in ("readonly", "constant")):
         scope.constant |= {name}
 
 
 def _select_scope(shell: PSState, stage: PipelineStage) -> Scope:
     """Return the scope that `-Scope` selects; 1 is the caller's."""
-    scope, named = shell.run_frame().scope, to_ps_string(stage.given.get("Scope")).lower()
+    scope, named = shell.scope, stage.get_text("Scope").lower()
     for _ in range(int(named[:3]) if named.isdecimal() else 0):
         scope = scope.outer or scope
     return scope.root if named in ("script", "global") else scope
@@ -127,13 +135,13 @@ def _set_strict_mode(shell: PSState, stage: PipelineStage, _: object) -> None:
     """Store the version: 0 for `-Off`, and 3 for `Latest` or anything above 2."""
     arguments = (argument.value for argument in expand_arguments(shell, stage.call) if argument.value is not None)
     given = to_ps_string(next(arguments, ""))
-    shell.run_frame().scope.strict = {"": 0, "1": 1, "2": 2}.get(given[:1], 3)
+    shell.scope.strict = {"": 0, "1": 1, "2": 2}.get(given[:1], 3)
 
 
 def _get_variable(shell: PSState, stage: PipelineStage, _: object) -> None:
-    name = to_ps_string(stage.given.get("Name"))
+    name = stage.get_text("Name")
     if "Name" not in stage.given or any(mark in name for mark in "*?["):
-        shell.write([Unknown("depends on the full list of variables, which is unknown")], stage.out)
+        shell.emit(stage, Unknown("depends on the full list of variables, which is unknown"))
         return
     scope = _select_scope(shell, stage)
     value, holder = shell.variable(name, scope), scope.holder(name.lower())
@@ -144,13 +152,13 @@ def _get_variable(shell: PSState, stage: PipelineStage, _: object) -> None:
         shell.complain(error, stage.action)
         return
     variable = PSObject("PSVariable", (("Name", name), ("Value", value)))
-    shell.write([value if stage.given.get("ValueOnly") else variable], stage.out)
+    shell.emit(stage, value if stage.get("ValueOnly") else variable)
 
 
 def _remove_variable(shell: PSState, stage: PipelineStage, _: object) -> None:
     scope, patterns = _select_scope(shell, stage), [operators.wildcard(name) for name in _list_names(stage)]
     for name in [name for name in scope.variables if any(pattern.fullmatch(name) for pattern in patterns)]:
-        if name in scope.constant and not stage.given.get("Force"):
+        if name in scope.constant and not stage.get("Force"):
             continue
         scope.constant -= {name}
         if stage.does == "Remove-Variable":
@@ -163,11 +171,11 @@ def _remove_variable(shell: PSState, stage: PipelineStage, _: object) -> None:
 def _find_installed(shell: PSState, stage: PipelineStage, _: object) -> None:
     """Run `Get-Module` or `Get-Command`. Anything that comes with Windows or the cluster is present."""
     output: list[PSValue] = []
-    for name in map(to_ps_string, values.unroll(stage.given.get("Name", "*"))):
+    for name in map(to_ps_string, values.unroll(stage.get("Name", "*"))):
         low = name.lower()
         if stage.does == "Get-Command":
             kind = "CommandInfo"
-            is_function = shell.run_frame().scope.function(low) is not None
+            is_function = shell.scope.function(low) is not None
             is_present = is_function or ALIASES.get(low, name).lower() in ALL_CMDLETS or is_program(name)
         else:
             kind, is_present = "ModuleInfo", low in _MODULES
@@ -187,7 +195,7 @@ def _comes_with_sql_server(shell: PSState, stage: PipelineStage, name: str) -> b
         return False
     if stage.does == "Get-Command":
         return name == "invoke-sqlcmd"
-    return name == "sqlps" and bool(stage.given.get("ListAvailable"))
+    return name == "sqlps" and bool(stage.get("ListAvailable"))
 
 
 _MODULES = ("failoverclusters", "microsoft.powershell.management", "microsoft.powershell.utility")

@@ -42,17 +42,17 @@ def mark_folder(path: str) -> str:
 
 def _is_core(shell: Any) -> bool:
     """Return whether PowerShell 7 is required here. Remote sessions always use Windows PowerShell."""
-    return shell.node is None and required_version(shell.code.whole.source.text) > 5
+    return shell.node is None and required_version(shell.code.source.text) > 5
 
 
 def _requires(shell: Any, pattern: str) -> bool:
     """Whether a `#requires` line has an option that starts with this pattern, as `#requires -PSEdition Core` does."""
-    return re.search(rf"(?im)^\s*#requires\b.*\s-{pattern}", shell.code.whole.source.text) is not None
+    return re.search(rf"(?im)^\s*#requires\b.*\s-{pattern}", shell.code.source.text) is not None
 
 
 def is_elevated(shell: Any) -> bool:
     """Whether the script makes sure that an administrator runs it: it requires one, or restarts itself as one."""
-    return _requires(shell, "RunAsAdmin") or re.search(r"(?i)verb\W+runas\b", shell.code.whole.source.text) is not None
+    return _requires(shell, "RunAsAdmin") or re.search(r"(?i)verb\W+runas\b", shell.code.source.text) is not None
 
 
 def _choose_by_edition(shell: Any, name: str, desktop: tuple[PSValue, ...], core: tuple[PSValue, ...]) -> PSValue:
@@ -114,13 +114,13 @@ def get_script_path(file: str) -> str:
 
 
 def _get_running_script(shell: Any) -> str:
-    file = shell.run_frame().code.whole.source.file or shell.surroundings.file if shell.frames else ""
+    file = shell.source.file or shell.surroundings.file if shell.frames else ""
     return get_script_path(file if file.lower().endswith((".ps1", ".psm1")) else "change.ps1")
 
 
 def make_my_invocation(shell: Any, scope: Any = None) -> PSObject:
     """`$MyInvocation` of the function, block or script that a scope belongs to; by default, the current scope."""
-    stage = shell.called(scope or shell.run_frame().scope)
+    stage = shell.called(scope or shell.scope)
     path = get_script_path(shell.surroundings.file or "change.ps1")
 
     if stage is None:  # the main script
@@ -128,7 +128,7 @@ def make_my_invocation(shell: Any, scope: Any = None) -> PSObject:
     else:
         typed = stage.call.name if isinstance(stage.call.name, str) else ""
         invoked_as, name = stage.call.operator or typed, ntpath.basename(typed)
-        source = stage.where.whole.source
+        source = stage.where.source
         is_script = source.called and not stage.where.body
         if source.file:
             path = get_script_path(source.file)
@@ -176,7 +176,7 @@ AUTOMATIC: dict[str, Callable[[Any], PSValue]] = {
     "psdefaultparametervalues": lambda shell: shell.process.defaults,
     "psscriptroot": lambda shell: _assume_path(ntpath.dirname(_get_running_script(shell))),
     "pscommandpath": lambda shell: _assume_path(_get_running_script(shell)),
-    "pwd": lambda shell: mark_folder(shell.process.location[-1]),
+    "pwd": lambda shell: mark_folder(shell.current_path),
     "home": lambda _: Assumed("C:\\Users\\Administrator", server_specific_reason("userprofile")),
     "pid": lambda _: Assumed("4242", "depends on the process ID, which is unknown"),
     "psversiontable": _make_version_table,

@@ -27,15 +27,17 @@ from failsim.scripts.powershell.runtime.values import (
     Unknown,
     UnknownValueError,
     get_full_type_name,
+    is_object,
     missing_method_error,
     to_int,
     to_ps_string,
     type_name,
     unroll,
+    unsupported_error,
 )
 from failsim.syntax import lazy_re as re
 from failsim.syntax.powershell.enumerations import EnumMember
-from failsim.syntax.reason import depends_on_unsupported, unsupported
+from failsim.syntax.reason import depends_on_unsupported
 
 _INVOCATION = "System.Management.Automation.MethodInvocationException"
 
@@ -104,7 +106,7 @@ def _dispatch(receiver: PSValue, name: str, given: list[PSValue]) -> PSValue:
 
 def apply_method(method: Callable[..., PSValue], name: str, given: list[PSValue], *of: PSValue) -> PSValue:
     """Call a library method. Raises ScriptError for unsupported arguments instead of guessing."""
-    not_simulated = ScriptError("NotFollowed", unsupported(f"method .{name}()", " with these arguments"))
+    not_simulated = unsupported_error(f"method .{name}()", " with these arguments")
     if any(isinstance(argument, values.ScriptBlock) for argument in given) and name.lower() not in MUTATING:
         raise not_simulated
     try:
@@ -129,7 +131,7 @@ def _is_number(value: object) -> TypeGuard[int | float]:
 
 def _are_same(one: PSValue, other: PSValue) -> bool:
     """Compare as `Object.Equals` does, without conversion: 1 is not '1'. Raises UnknownValueError."""
-    if isinstance(one, PSObject) and one.kind == values.CUSTOM:
+    if is_object(one, values.CUSTOM):
         return one is other
     kinds = {type_name(one), type_name(other)}
     return operators.equal(one, other, True) and len(kinds) == 1

@@ -60,6 +60,11 @@ class Parameter:
         self.piped = "valuefrompipeline" in plain.replace("valuefrompipelinebypropertyname", "")
         self.piped_by_name = "valuefrompipelinebypropertyname" in plain
 
+    @property
+    def key(self) -> str:
+        """The name of its variable in a scope."""
+        return self.name.lower()
+
 
 _PARAMETER = re.compile(r"\[\s*(?:[\w.]+\.)?Parameter(?:Attribute)?\s*\(", re.IGNORECASE)
 
@@ -126,6 +131,10 @@ class Code:
     default_set: str = ""
     attributes: str = ""
     bound: bool = False
+
+    @property
+    def source(self) -> Compiler:
+        return self.whole.source
 
 
 class Compiler:

@@ -18,7 +18,7 @@ from msgspec import Struct
 from failsim.history.account import Location
 from failsim.json_types import Frozen
 from failsim.scripts.powershell.runtime import values
-from failsim.scripts.powershell.runtime.compiler import Code, SkippedBranch
+from failsim.scripts.powershell.runtime.compiler import Code, Compiler, SkippedBranch
 from failsim.scripts.powershell.runtime.unwinding import Block, JumpBlock, LoopBlock, SavedVariable
 from failsim.scripts.powershell.runtime.values import Date, Hashtable, Nothing, PSValue, ScriptBlock, TimeSpan, Unknown
 from failsim.scripts.protocol import ShellRequest
@@ -133,6 +133,26 @@ class PipelineStage:
     scope: Scope | None = None
     where: Code | None = None
 
+    @property
+    def text(self) -> str:
+        return str(self.call.text)
+
+    @property
+    def line(self) -> int:
+        return int(self.call.line)
+
+    @property
+    def what_if(self) -> bool:
+        return bool(self.get("WhatIf"))
+
+    def get(self, name: str, default: PSValue = None) -> PSValue:
+        """Return the argument of a parameter."""
+        return self.given.get(name, default)
+
+    def get_text(self, name: str, default: PSValue = None) -> str:
+        """Return an argument as a string. Raises UnknownValueError."""
+        return values.to_ps_string(self.get(name, default))
+
     def get_list(self, name: str) -> list[PSValue]:
         """Return the elements of an argument; none if it is absent or `$null`."""
         return [] if self.given.get(name) is None else values.unroll(self.given[name])
@@ -183,6 +203,39 @@ class CallFrame:
         self.scope = scope
         self.node = node
         self.process = process
+
+    @property
+    def source(self) -> Compiler:
+        return self.code.source
+
+    @property
+    def offset(self) -> int:
+        """The position of the running instruction in the source text."""
+        return self.code.offsets[self.at - 1]
+
+    @property
+    def out(self) -> Any:
+        """The current output target."""
+        return self.outs[-1]
+
+    @property
+    def top(self) -> Any:
+        """The topmost value of the stack."""
+        return self.values[-1]
+
+    @top.setter
+    def top(self, value: Any) -> None:
+        self.values[-1] = value
+
+    def push(self, value: object) -> None:
+        self.values.append(value)
+
+    def pop(self) -> Any:
+        return self.values.pop()
+
+    def pop_or_null(self) -> PSValue:
+        """Pop a value. The output of an empty pipeline becomes `$null`."""
+        return values.nothing_to_null(self.pop())
 
     def pop_values(self, count: int) -> list[Any]:
         """Remove the top `count` values from the stack, and return them with the topmost last."""

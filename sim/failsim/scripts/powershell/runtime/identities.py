@@ -26,7 +26,7 @@ from typing import TypeVar
 from failsim.registry import upcase
 from failsim.registry.placeholders import unknown_text
 from failsim.scripts import questions
-from failsim.scripts.powershell.runtime.values import Array, Assumed, PSObject, PSValue, Unknown
+from failsim.scripts.powershell.runtime.values import Array, Assumed, PSValue, Unknown, has_member
 from failsim.syntax import lazy_re as re
 
 MAX_EXPRESSION = 80
@@ -59,7 +59,7 @@ def mark_registry_value(value: Unknown, holder: PSValue, name: str) -> Unknown:
     """
     entry, ending = "", f"\\\\{upcase(name)}"
     for candidate in holder.among if type(holder) is Unknown else (holder,):
-        if isinstance(candidate, PSObject) and candidate.has(ENTRY) and not candidate.has(name):
+        if has_member(candidate, ENTRY) and not candidate.has(name):
             entry = f"{candidate.get(ENTRY)}{ending}"
     if type(holder) is Unknown and holder.identity.startswith("exists/") and holder.identity.endswith(ending):
         entry = holder.identity.removeprefix("exists/")

@@ -23,10 +23,12 @@ from failsim.scripts.powershell.runtime.values import (
     TimeSpan,
     Unknown,
     UnknownValueError,
+    has_member,
     to_ps_string,
+    unsupported_error,
 )
 from failsim.syntax.powershell.enumerations import EnumMember
-from failsim.syntax.reason import Reason, depends_on_unsupported, unsupported
+from failsim.syntax.reason import Reason, depends_on_unsupported
 
 KEY = "Microsoft.Win32.RegistryKey"
 VIEW = "*view"
@@ -280,11 +282,11 @@ def put(of: PSValue, name: str, value: PSValue) -> None:
             of.variables[of.name] = value
         case PSObject() if name.lower() == "value" and isinstance(owner := of.get(_OWNER), PSObject):
             if owner.kind != CUSTOM:
-                raise ScriptError("NotFollowed", unsupported("setting a property through PSObject.Properties"))
+                raise unsupported_error("setting a property through PSObject.Properties")
             owner.put(of.get_text("Name"), value)
             of.put(name, value)
         case PSObject() if of.kind == "PSVariable":
-            raise ScriptError("NotFollowed", unsupported("changing a variable through Get-Variable"))
+            raise unsupported_error("changing a variable through Get-Variable")
         case PSObject() if of.has(OPAQUE) and not (name.lower() == QUERY.lower() and of.has(QUERY)):
             """Its state is not modelled."""
         case PSObject() if of.has(name):
@@ -296,7 +298,7 @@ def put(of: PSValue, name: str, value: PSValue) -> None:
             raise ScriptError("Refused", message)
         case Unknown():
             objects = [candidate for candidate in of.among if candidate is not None]
-            is_opaque = objects and all(isinstance(item, PSObject) and item.has(OPAQUE) for item in objects)
+            is_opaque = objects and all(has_member(item, OPAQUE) for item in objects)
             if name.lower() not in _OF_WINDOWS and not is_opaque:
                 raise UnknownValueError(of)
         case _:
@@ -330,7 +332,7 @@ def get_by_index(of: PSValue, index: PSValue) -> PSValue:
         if not -len(of) <= place < len(of):
             return None
         return values.Char(of[place]) if isinstance(of, str) else of[place]
-    if isinstance(of, PSObject) and of.has(ELEMENT):
+    if has_member(of, ELEMENT):
         return of.get(ELEMENT)
     if isinstance(of, PSObject) and (isinstance(index, str) or of.has(OPAQUE)):
         return None if of.kind == CUSTOM else get(of, to_ps_string(index))

@@ -8,7 +8,7 @@ The types are listed in `failsim.commands.harmless_methods`.
 
 from failsim.commands import harmless_methods
 from failsim.scripts.powershell.runtime.members import ELEMENT, QUERY
-from failsim.scripts.powershell.runtime.values import NOTHING, OPAQUE, PSObject, PSValue, Reference, Unknown
+from failsim.scripts.powershell.runtime.values import NOTHING, OPAQUE, PSObject, PSValue, Reference, Unknown, is_object
 from failsim.syntax import lazy_re as re
 from failsim.syntax.reason import Reason, get_argument
 
@@ -106,7 +106,7 @@ def is_harmless_by_name(of: PSValue, method: str) -> bool:
 
 def runs_harmless_query(of: PSValue, method: str) -> bool:
     """Whether this call runs a `SqlCommand` whose current text is known and harmless."""
-    if not (isinstance(of, PSObject) and of.kind == f"System.{_COMMAND}" and method.lower() in _RUNS_QUERY):
+    if not (is_object(of, f"System.{_COMMAND}") and method.lower() in _RUNS_QUERY):
         return False
     from failsim.commands.harmless_sql import is_harmless_sql  # noqa: PLC0415 - it loads the T-SQL parser
 

@@ -34,6 +34,7 @@ from failsim.scripts.powershell.runtime.values import (
     UnknownValueError,
     as_number,
     conversion_error,
+    is_object,
     not_modelled_error,
     to_int,
     to_ps_string,
@@ -359,7 +360,7 @@ def order(left: PSValue, right: PSValue, *, cased: bool = False) -> int:
     if right is None:
         return -_order_null(left)
 
-    if isinstance(left, PSObject) and left.kind == "System.Version":
+    if is_object(left, "System.Version"):
         right = values.version(to_ps_string(right))
         return _three_way(_list_version_parts(left), _list_version_parts(right))
     if isinstance(left, PSObject) and left.text is not None:
@@ -383,7 +384,7 @@ def order(left: PSValue, right: PSValue, *, cased: bool = False) -> int:
         case Date() | TimeSpan() if isinstance(right, str | int):
             return order(left, values.convert(values.type_name(left), right))
 
-    name = "PSObjectCompareTo" if isinstance(left, PSObject) and left.kind == values.CUSTOM else "NotIcomparable"
+    name = "PSObjectCompareTo" if is_object(left, values.CUSTOM) else "NotIcomparable"
     raise ScriptError(name, f'Cannot compare "{to_ps_string(left)}" because it is not IComparable.')
 
 
@@ -429,7 +430,7 @@ def equal(left: PSValue, right: PSValue, cased: bool = False) -> bool:
     if left is None or right is None:
         return left is right
 
-    is_version = isinstance(left, PSObject) and left.kind == "System.Version"
+    is_version = is_object(left, "System.Version")
     if is_version and re.fullmatch(r"\d+(\.\d+){1,3}", to_ps_string(right)):
         return order(left, right) == 0
     if isinstance(left, PSObject) and left.text is not None:

@@ -23,13 +23,13 @@ def find_possible_sets(code: Code, given: Collection[str]) -> list[str]:
     """The sets that contain all these parameters, which are named in lower case. The default set comes first."""
     declared = (code.default_set, *(name for parameter in code.parameters for name, _ in parameter.sets))
     names = list({name.lower(): name for name in declared if name}.values()) or [ALL_SETS]
-    used = [parameter for parameter in code.parameters if parameter.name.lower() in given]
+    used = [parameter for parameter in code.parameters if parameter.key in given]
     return [name for name in names if all(is_in_set(parameter, name) for parameter in used)]
 
 
 def find_missing_mandatory(code: Code, name: str, given: Collection[str]) -> list[Parameter]:
     mandatory = (parameter for parameter in code.parameters if is_mandatory(parameter, name))
-    return [parameter for parameter in mandatory if parameter.name.lower() not in given]
+    return [parameter for parameter in mandatory if parameter.key not in given]
 
 
 def select_parameter_set(code: Code, given: Collection[str], piped: Collection[str] = ()) -> str | None:

@@ -66,7 +66,7 @@ def bind_parameters(scope: Scope, code: Code, loose: list[Argument], named: dict
     bound = []
     given = set(named)
     for parameter in sorted(code.parameters, key=binding_order):
-        name = parameter.name.lower()
+        name = parameter.key
         is_switch = parameter.kind.lower() in _SWITCH_TYPES
         is_positional = not is_switch and (parameter.position is not None or not states_positions)
         free = [index for index, argument in enumerate(loose) if type(argument) is not ExtraArgument]

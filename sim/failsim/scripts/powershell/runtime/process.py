@@ -47,7 +47,7 @@ _PROPERTIES: dict[str, Callable[[PSState], PSValue]] = {
     "is64bitprocess": lambda _: True,
     "is64bitoperatingsystem": lambda _: True,
     "userinteractive": lambda shell: host_fact(shell, "[Environment]::UserInteractive"),
-    "currentdirectory": lambda shell: mark_folder(shell.process.location[-1]),
+    "currentdirectory": lambda shell: mark_folder(shell.current_path),
     "systemdirectory": lambda _: "C:\\Windows\\system32",
     "exitcode": lambda _: 0,
 }

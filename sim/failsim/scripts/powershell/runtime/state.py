@@ -29,6 +29,7 @@ from dataclasses import KW_ONLY, InitVar, dataclass, field
 from itertools import takewhile
 from typing import Any, Literal, TypeVarTuple
 
+from failsim.commands.arguments import ClusterNames
 from failsim.commands.lookups import note_lookup
 from failsim.commands.reasons import exit_reason, needs_edit_reason, stopped_reason
 from failsim.history.account import Location
@@ -150,7 +151,7 @@ class PSState:
         self.frames = [CallFrame(code, self.root, self.result, None, process)]
         self.disks = FileSystem(self.surroundings.names.nodes)
         self.root.variables["args"] = values.Array()
-        self.evidence_of(code.whole.source).enter(code.body)
+        self.evidence_of(code.source).enter(code.body)
 
     # --- evidence
 
@@ -186,7 +187,7 @@ class PSState:
         self._record_skip(frame, to, SkipCause(why, known=False))
 
     def _record_skip(self, frame: CallFrame, to: int, cause: SkipCause) -> None:
-        self.evidence[frame.code.whole.source.identity].record(frame.points_before(to), cause)
+        self.evidence[frame.source.identity].record(frame.points_before(to), cause)
 
     def abandon(self, frame: Any, cause: SkipCause) -> None:
         """Record that the rest of a frame does not run."""
@@ -205,7 +206,7 @@ class PSState:
 
             named_blocks = () if stage.where is None else stage.where.named.values()
             for code in (*stage.waiting, *named_blocks):
-                evidence = self.evidence_of(code.whole.source)
+                evidence = self.evidence_of(code.source)
                 evidence.record(code.whole.points & ~evidence.covered, cause)
 
     def abandon_all(self, why: str) -> None:
@@ -228,15 +229,19 @@ class PSState:
         """Record that the current command was modelled."""
         stage = self.acting()
         if stage is not None:
-            stage.proved = True
-            self.evidence[stage.call.source].execute(stage.call.point)
+            self.prove_stage(stage)
+
+    def prove_stage(self, stage: PipelineStage) -> None:
+        """Record that this command was modelled."""
+        stage.proved = True
+        self.evidence[stage.call.source].execute(stage.call.point)
 
     def location(self) -> Location:
         stage = self.acting()
         if stage is not None:
             return values.expect(stage.call.location, Location)
         frame = next((frame for frame in reversed(self.frames) if type(frame) is CallFrame and frame.at), None)
-        return Location(1) if frame is None else frame.code.whole.source.location(frame.code.offsets[frame.at - 1])
+        return Location(1) if frame is None else frame.source.location(frame.offset)
 
     # --- the loop
 
@@ -262,7 +267,7 @@ class PSState:
         """Return the source text of the current command or method call, or an empty string."""
         frame = self.innermost(CallFrame, PipelineFrame)
         if type(frame) is PipelineFrame:
-            return " | ".join(stage.call.text for stage in frame.stages if stage.call is not None)
+            return " | ".join(stage.text for stage in frame.stages if stage.call is not None)
         step = frame.code.steps[frame.at - 1] if type(frame) is CallFrame else None
         return step.text if type(step) is MethodOp else ""
 
@@ -337,15 +342,39 @@ class PSState:
         """Return the node on which commands currently run."""
         return self.node or self.surroundings.node
 
+    def find_node(self, name: str) -> str | None:
+        """Return the node that a computer name refers to, as seen from the current node."""
+        return self.disks.machine(name, self.here)
+
+    @property
+    def names(self) -> ClusterNames:
+        """The names of the cluster's nodes, roles, resources and services."""
+        return self.surroundings.names
+
+    @property
+    def scope(self) -> Scope:
+        """The scope in which commands currently run."""
+        return self.run_frame().scope
+
+    @property
+    def source(self) -> Compiler:
+        """The text whose commands currently run."""
+        return self.run_frame().source
+
+    @property
+    def current_path(self) -> str:
+        """The result of `Get-Location`."""
+        return self.process.location[-1]
+
     @property
     def located(self) -> ScriptEnvironment:
         """The environment at the current location."""
-        return self.surroundings.moved_to(self.process.location[-1])
+        return self.surroundings.moved_to(self.current_path)
 
     @property
     def strict(self) -> int:
         """The `Set-StrictMode` version in effect, or 0."""
-        scope = self.run_frame().scope
+        scope = self.scope
         while scope.strict is None and scope.outer is not None:
             scope = scope.outer
         return scope.strict or 0
@@ -353,7 +382,7 @@ class PSState:
     @property
     def global_what_if(self) -> PSValue:
         """`$global:WhatIfPreference`, which a module sees in place of its caller's variable."""
-        return self.run_frame().scope.root.global_what_if
+        return self.scope.root.global_what_if
 
     # --- output
 
@@ -367,6 +396,14 @@ class PSState:
             out.extend(items)
         else:
             self.frames.append(FeedFrame(items, out))
+
+    def emit(self, stage: PipelineStage, item: PSValue) -> None:
+        """Write one object as the output of a command."""
+        self.write([item], stage.out)
+
+    def emit_later(self, stage: PipelineStage, item: PSValue) -> None:
+        """Like `emit`, but after the frames that are pushed next."""
+        self.then(PSState.write, [item], stage.out)
 
     def fails(self, stage: PipelineStage) -> bool:
         """Return whether a command with an unknown outcome fails in this case, and report its error. Raises Unwind."""
@@ -385,7 +422,7 @@ class PSState:
             if stage.does != "program" and self.fails(stage):
                 return []
             identity = negate(negate(new_identity())) if stage.does == "Test-Path" else ""  # a Boolean
-            first = first.named(identity, f"({stage.call.text})")
+            first = first.named(identity, f"({stage.text})")
             first.begins = first.begins or _find_drive(stage)
         return [first, *rest]
 
@@ -434,7 +471,7 @@ class PSState:
         if self.preference(action) in ("silentlycontinue", "ignore", "0"):
             return
 
-        merging = [stage for stage in self._stages() if stage.call and stage.call.text.endswith(("2>&1", "*>&1"))]
+        merging = [stage for stage in self._stages() if stage.call and stage.text.endswith(("2>&1", "*>&1"))]
         if merging:
             self.write([record], merging[-1].out)
         if self.find_remote() is not None:  # the caller's error action applies too
@@ -476,7 +513,7 @@ class PSState:
             self.fault(True)  # the job has started
             self.fail_job(record)
         elif action == "job":
-            self.pass_over(self.line(), self._current_text(), f"the job fails: {record.text}")
+            self.pass_over_line(self._current_text(), f"the job fails: {record.text}")
         elif self.preference(action) in ("stop", "1"):
             self.throw(record)
         elif self.preference(action) != "ignore":
@@ -488,12 +525,20 @@ class PSState:
             self.reported = (*self.reported, (line, text))
             self.send(Skipped(line, text, why, location))
 
+    def pass_over_line(self, text: str, why: str) -> None:
+        """`pass_over` for the running line."""
+        self.pass_over(self.line(), text, why)
+
+    def pass_over_stage(self, stage: PipelineStage, why: str) -> None:
+        """`pass_over` for a command."""
+        self.pass_over(stage.line, stage.text, why)
+
     def report_missing_using(self, unknown: Unknown) -> None:
         """Report a decision that depends on a variable whose `$using:` prefix was forgotten."""
         prefix, _, name = unknown.about.partition(":")
         if prefix == "using":
             why = needs_edit_reason(f"${name} is not set in the remote session on {self.here}", f"write $using:{name}")
-            self.pass_over(self.line(), f"${name}", why)
+            self.pass_over_line(f"${name}", why)
 
     def fault(self, succeeded: bool | Unknown = False) -> None:
         """Mark the current pipeline as failed, or its success as Unknown."""
@@ -623,9 +668,9 @@ class PSState:
 
     def _starts_called_script(self, frame: CallFrame) -> bool:
         """Whether this frame is the first one of a script that another one has called."""
-        source = frame.code.whole.source
+        source = frame.source
         outer = next((caller for caller in reversed(self.frames[:-1]) if type(caller) is CallFrame), None)
-        return source.called and (outer is None or outer.code.whole.source is not source)
+        return source.called and (outer is None or outer.code.source is not source)
 
     def _leave_blocks(self, frame: CallFrame, signal: Signal, cause: SkipCause) -> bool:
         """Close a frame's open blocks until one handles the signal. Return whether one did."""
@@ -636,7 +681,7 @@ class PSState:
                 frame.jump(block)  # the loop stays open: its own last instruction closes it
                 if isinstance(signal, ContinueSignal):
                     frame.at = block.again
-                self.write(collected, frame.outs[-1])
+                self.write(collected, frame.out)
                 return True
             frame.close_block()
             if not isinstance(block, GuardBlock):
@@ -646,7 +691,7 @@ class PSState:
                     report_handler()
                 self._record_skip(frame, block.target, cause)
                 frame.jump(block)
-                frame.values.append(signal)  # for `catch` to take, or for the end of `finally` to resume
+                frame.push(signal)  # for `catch` to take, or for the end of `finally` to resume
                 return True
             if block.kind == "statement" and isinstance(signal, ErrorSignal) and self._continues_after(signal):
                 self._record_skip(frame, block.target, cause)
@@ -734,7 +779,7 @@ class PSState:
 
     def assign(self, name: str, value: PSValue, kind: str | None = None, scope: Scope | None = None) -> PSValue:
         """Execute `$name = value`. Return the value converted to the variable's type. Raises ScriptError."""
-        scope = scope or self.run_frame().scope
+        scope = scope or self.scope
         prefix, colon, plain = name.lower().partition(":")
         value = identify(value, name)
         if colon:
@@ -745,7 +790,7 @@ class PSState:
                 scope.functions[plain] = value.code
                 return value
             if prefix == "hklm" or prefix in self.process.drives:
-                self.pass_over(self.line(), f"${{{name}}} = ...", unsupported("an assignment to a registry path"))
+                self.pass_over_line(f"${{{name}}} = ...", unsupported("an assignment to a registry path"))
                 return value
             if prefix in ("script", "global"):
                 scope = scope.root
@@ -780,7 +825,7 @@ class PSState:
         if len(self.frames) > MAX_CALL_DEPTH:
             text = "The script failed due to call depth overflow."
             raise ScriptError("CallDepthOverflow", text, "System.Management.Automation.ScriptCallDepthException")
-        self.evidence_of(code.whole.source).enter(code.body)
+        self.evidence_of(code.source).enter(code.body)
         self.prove()
         for stage in self._stages():
             if stage.waiting:
@@ -791,17 +836,16 @@ class PSState:
 
     def _record_start(self, stage: PipelineStage, code: Code) -> None:
         """Record the start of code that a command may have been waiting for."""
-        started = code.whole.source, code.body
-        stage.waiting = tuple(waiting for waiting in stage.waiting if (waiting.whole.source, waiting.body) != started)
+        started = code.source, code.body
+        stage.waiting = tuple(waiting for waiting in stage.waiting if (waiting.source, waiting.body) != started)
         if stage.where is not None and not stage.waiting:
-            stage.proved = True
-            self.evidence[stage.call.source].execute(stage.call.point)
+            self.prove_stage(stage)
 
     def call_block(
         self, block: ScriptBlock, item: PSValue, out: Any, arguments: list[PSValue] | None = None, *, own: bool = False
     ) -> None:
         """Run a script block with `$_` set, in the current scope or in its own."""
-        outer = self.run_frame().scope
+        outer = self.scope
         if own or block.code.parameters or block.code.named:  # parameters and named blocks need a scope too
             scope = Scope(outer)
             if item is not NOTHING:
@@ -822,7 +866,7 @@ class PSState:
 
 def _find_drive(stage: PipelineStage) -> str:
     """Return the drive of the files or certificates that a command lists, so that they are not taken for keys."""
-    path = stage.given.get("Path", stage.given.get("LiteralPath")) if stage.does.endswith("Item") else None
+    path = stage.get("Path", stage.get("LiteralPath")) if stage.does.endswith("Item") else None
     if stage.does == "Get-Acl":  # its arguments are not bound
         path = next((value for _, _, value, _ in stage.call.arguments if value is not None), None)
     text = path.begins if type(path) is Unknown else path

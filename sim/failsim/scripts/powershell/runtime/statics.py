@@ -20,6 +20,7 @@ from failsim.scripts.powershell.runtime.values import (
     TimeSpan,
     TypeLiteral,
     convert,
+    is_object,
     to_int,
     to_ps_string,
 )
@@ -42,7 +43,7 @@ STOPWATCH = "System.Diagnostics.Stopwatch"
 
 def get_clock_dependency(of: PSValue, name: str) -> str:
     """Return which clock reading a DateTime or Stopwatch property needs, or an empty string for none."""
-    if isinstance(of, PSObject) and of.kind == STOPWATCH and not of.has(values.OPAQUE):
+    if is_object(of, STOPWATCH) and not of.has(values.OPAQUE):
         return name.lower() if name.lower() in ("elapsed", "elapsedmilliseconds") else ""
     if not isinstance(of, TypeLiteral):
         return ""

@@ -20,7 +20,7 @@ from failsim.scripts.protocol import Withheld
 from failsim.syntax import lazy_re as re
 from failsim.syntax.powershell import enumerations
 from failsim.syntax.powershell.enumerations import EnumMember
-from failsim.syntax.reason import Reason, depends_on_unsupported
+from failsim.syntax.reason import Reason, depends_on_unsupported, unsupported
 
 
 class Instance:
@@ -396,6 +396,11 @@ def mark_assumed(made: PSValue, assumed: Assumed) -> PSValue:
     return Assumed(made, assumed.why, assumed.marks)
 
 
+def first_unknown(items: Iterable[object]) -> Unknown | None:
+    """Return the first Unknown among these values."""
+    return next((item for item in items if type(item) is Unknown), None)
+
+
 def find_assumed(items: Iterable[PSValue]) -> Assumed | None:
     """Return the first placeholder among these values. An object may have one as its text."""
     for item in items:
@@ -416,6 +421,11 @@ class UnknownValueError(Exception):
 def not_modelled_error(what: str) -> UnknownValueError:
     """Return the exception for something that PowerShell can compute and this interpreter cannot."""
     return UnknownValueError(Unknown(depends_on_unsupported(f"{what}")))
+
+
+def unsupported_error(what: str, rest: str = "") -> ScriptError:
+    """Return the error that skips a command or method call, and reports it as not supported."""
+    return ScriptError("NotFollowed", unsupported(what, rest))
 
 
 def parse_date(text: str) -> Date:
@@ -462,6 +472,16 @@ def normalize_hash_key(key: object) -> object:
 
 def is_list(value: object) -> TypeGuard[list[PSValue]]:
     return isinstance(value, list)
+
+
+def is_object(value: object, kind: str) -> TypeGuard[PSObject]:
+    """Whether the value is an object of exactly this .NET type."""
+    return isinstance(value, PSObject) and value.kind == kind
+
+
+def has_member(value: object, name: str) -> TypeGuard[PSObject]:
+    """Whether the value is an object with this property."""
+    return isinstance(value, PSObject) and value.has(name)
 
 
 def unroll(value: PSValue) -> list[PSValue]:
@@ -603,7 +623,7 @@ def format_ps_object(value: PSObject) -> str:
 
 def format_nested_value(value: PSValue) -> str:
     """Return the string form of a value that is nested in an object or array."""
-    if isinstance(value, PSObject) and value.kind == CUSTOM:
+    if is_object(value, CUSTOM):
         return ""
     return get_full_type_name(value) if isinstance(value, list) else to_ps_string(value)
 
@@ -975,7 +995,7 @@ def version(text: str) -> PSObject:
 
 
 def is_unknown_exception(value: PSValue) -> bool:
-    return isinstance(value, PSObject) and value.has(UNKNOWN_DETAILS) and value.kind.endswith("Exception")
+    return has_member(value, UNKNOWN_DETAILS) and value.kind.endswith("Exception")
 
 
 def is_instance(value: PSValue, name: str) -> bool:

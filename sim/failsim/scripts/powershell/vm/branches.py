@@ -61,7 +61,7 @@ def is_inert(shell: PSState, frame: CallFrame, branch: SkippedBranch) -> bool:
 
 
 def _has_used_output(shell: PSState, frame: CallFrame, branch: SkippedBranch) -> bool:
-    return frame.outs[-1] is not None and EffectAnalysis(shell, frame.scope).of(branch).hands
+    return frame.out is not None and EffectAnalysis(shell, frame.scope).of(branch).hands
 
 
 def skip(shell: PSState, frame: CallFrame, unknown: Unknown, branch: SkippedBranch, after: int) -> None:
@@ -71,7 +71,7 @@ def skip(shell: PSState, frame: CallFrame, unknown: Unknown, branch: SkippedBran
     has_output = _has_used_output(shell, frame, branch)
     conditions.forget(frame.scope, get_traits(shell).of([*branch.nodes, *branch.loop]).assigns, unknown.why)
     if has_output:
-        shell.write([Unknown(unknown.why)], frame.outs[-1])
+        shell.write([Unknown(unknown.why)], frame.out)
 
 
 def decide_clause(shell: PSState, frame: CallFrame, op: CaseOp, item: PSValue, test: PSValue) -> bool | None:
@@ -177,7 +177,7 @@ def end_round(shell: PSState, frame: CallFrame) -> bool:
     # The round only waited for something unknown. Go on to the last round, unless the rounds differ in what they do.
     node = body.loop[0]
     if isinstance(node, ast.ForEach):
-        position: Iteration = frame.values[-1]
+        position: Iteration = frame.top
         # Only a loop over numbers, such as `1..30`, whose rounds make no different changes, skips to its last item.
         changes = get_traits(shell).is_relevant(node.variable) and EffectAnalysis(shell, frame.scope).of(body).changes
         if changes or not all(type(item) is int for item in position.items):

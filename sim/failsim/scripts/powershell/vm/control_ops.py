@@ -39,14 +39,7 @@ from failsim.scripts.powershell.runtime.unwinding import (
     ReturnSignal,
     is_guard,
 )
-from failsim.scripts.powershell.runtime.values import (
-    Array,
-    PSObject,
-    ScriptError,
-    Unknown,
-    nothing_to_null,
-    to_ps_string,
-)
+from failsim.scripts.powershell.runtime.values import Array, PSObject, ScriptError, Unknown, to_ps_string
 from failsim.scripts.powershell.vm import branches, timed, value_ops
 from failsim.scripts.powershell.vm.value_ops import truth_or_unknown
 from failsim.scripts.protocol import Skipped
@@ -71,7 +64,7 @@ def _if(shell: PSState, frame: CallFrame, op: ops.IfOp) -> None:
 def _while(shell: PSState, frame: CallFrame, op: ops.WhileOp) -> None:
     """Test a loop condition. If the loop could change something, mark its entry on the first iteration."""
     loop = frame.loop
-    holds: bool | Unknown | None = truth_or_unknown(shell, frame.values.pop())
+    holds: bool | Unknown | None = truth_or_unknown(shell, frame.pop())
     if type(holds) is Unknown:
         holds = branches.decide_round(shell, frame, holds, op.body)
     if holds is False:
@@ -89,7 +82,7 @@ def _report_empty_loop(shell: PSState, body: SkippedBranch) -> None:
 
 def _test_condition(shell: PSState, frame: CallFrame, after: int, branch: SkippedBranch) -> bool | None:
     """Pop and test a condition. If it stays unknown, skip to `after` and return None."""
-    holds = truth_or_unknown(shell, frame.values.pop())
+    holds = truth_or_unknown(shell, frame.pop())
     if type(holds) is not Unknown:
         return timed.decide(shell, frame, branch, after, holds=holds)
     if is_create_if_missing(shell, frame, holds, branch):
@@ -99,7 +92,7 @@ def _test_condition(shell: PSState, frame: CallFrame, after: int, branch: Skippe
 
 def _run_section(shell: PSState, frame: CallFrame, op: ops.SectionOp) -> None:
     """Run `begin`, `process` or `end` of a script or block that has no input from a pipe."""
-    shell.call(op.code, frame.scope, frame.outs[-1])
+    shell.call(op.code, frame.scope, frame.out)
 
 
 def _miss_unsupported(shell: PSState, _: CallFrame, op: ops.UnsupportedOp) -> None:
@@ -108,7 +101,7 @@ def _miss_unsupported(shell: PSState, _: CallFrame, op: ops.UnsupportedOp) -> No
 
 def _repeat(shell: PSState, frame: CallFrame, op: ops.RepeatOp) -> None:
     """Test whether a `do` loop repeats."""
-    holds = truth_or_unknown(shell, frame.values.pop())
+    holds = truth_or_unknown(shell, frame.pop())
     if type(holds) is not Unknown:
         repeats = holds is not op.until
     else:
@@ -159,21 +152,21 @@ def _require_parameter(shell: PSState, frame: CallFrame, op: ops.RequireParamete
 
 
 def _set_default(_: PSState, frame: CallFrame, op: ops.DefaultOp) -> None:
-    value = frame.values.pop()
+    value = frame.pop()
     stays_null = value is None and op.parameter.kind.lower() not in ("string", "int", "bool", "switch")
     frame.scope.variables[op.parameter.name.lower()] = None if stays_null else convert_argument(op.parameter, value)
 
 
 def _write(shell: PSState, frame: CallFrame, _op: ops.WriteOp) -> None:
     shell.succeeded = True
-    shell.write(values.pipeline_items(members.mark_listed(frame.values.pop())), frame.outs[-1])
+    shell.write(values.pipeline_items(members.mark_listed(frame.pop())), frame.out)
 
 
 def _end_collect(_: PSState, frame: CallFrame, op: ops.EndCollectOp) -> None:
     items = frame.outs.pop()
     result = values.collected(items)
     is_counted = type(result) is not Unknown or result.single
-    frame.values.append(Array(items) if op.as_array and is_counted else result)
+    frame.push(Array(items) if op.as_array and is_counted else result)
 
 
 def _open(shell: PSState, frame: CallFrame, op: ops.OpenOp) -> None:
@@ -206,12 +199,12 @@ def _check_enumeration(shell: PSState, frame: CallFrame, op: ops.CheckEnumeratio
     is_mutable = isinstance(collection, values.ArrayList) or (op.entries and isinstance(collection, values.Hashtable))
     if is_mutable and op.name.lower() in EffectAnalysis(shell, frame.scope).of(op.body).sets:
         why = f"the loop modifies ${op.name} while enumerating it, which PowerShell does not allow"
-        shell.pass_over(shell.line(), f"${op.name}", needs_edit_reason(why, "loop over a copy made with @(...)"))
+        shell.pass_over_line(f"${op.name}", needs_edit_reason(why, "loop over a copy made with @(...)"))
 
 
 def _iterate(shell: PSState, frame: CallFrame, op: ops.IterateOp) -> None:
     """Start a `foreach` or `switch`: replace the collection on the stack with an Iteration."""
-    collection = frame.values.pop()
+    collection = frame.pop()
     if type(collection) is not Unknown:
         items: list[values.PSValue] = [] if collection is None and not op.null_is_item else values.unroll(collection)
         members.mark_listed(collection)
@@ -223,12 +216,12 @@ def _iterate(shell: PSState, frame: CallFrame, op: ops.IterateOp) -> None:
 
     if not items:
         _report_empty_loop(shell, op.body)
-    frame.values.append(Iteration(items))
+    frame.push(Iteration(items))
 
 
 def _take_next(shell: PSState, frame: CallFrame, op: ops.NextOp) -> None:
     """Assign the next item to the loop variable, or leave the loop."""
-    iteration: Iteration = frame.values[-1]
+    iteration: Iteration = frame.top
     if iteration.taken >= len(iteration.items):
         if len(iteration.items) > 1 and type(iteration.items[-1]) is Unknown:
             branches.forget_counters(shell, frame, frame.loop.body.loop)
@@ -251,8 +244,8 @@ def _take_next(shell: PSState, frame: CallFrame, op: ops.NextOp) -> None:
 
 def _test_case(shell: PSState, frame: CallFrame, op: ops.CaseOp) -> None:
     """Test a `switch` clause. `op.flags` is None if the test is a script block, whose result is on the stack."""
-    test = nothing_to_null(frame.values.pop())
-    iteration: Iteration = frame.values[-1]
+    test = frame.pop_or_null()
+    iteration: Iteration = frame.top
     item = iteration.items[iteration.taken - 1]
     if op.flags is not None:
         item, test = _hide_assumed(item), _hide_assumed(test)
@@ -286,7 +279,7 @@ def _matches(frame: CallFrame, op: ops.CaseOp, item: values.PSValue, test: value
 
 
 def _default_case(shell: PSState, frame: CallFrame, op: ops.DefaultCaseOp) -> None:
-    if frame.values[-1].matched:
+    if frame.top.matched:
         shell.skip(frame, op.end, "another case of the switch matches")
 
 
@@ -300,20 +293,20 @@ def _build_invocation(_: PSState, frame: CallFrame, op: ops.CommandOp) -> None:
     """Build an Invocation, with each argument as (kind, name, value, source text)."""
     arguments: list[tuple[object, ...]] = []
     for argument in reversed(op.arguments):  # the last value is on top of the stack
-        value = nothing_to_null(frame.values.pop()) if argument.kind in ("value", "named") else None
+        value = frame.pop_or_null() if argument.kind in ("value", "named") else None
         arguments.insert(0, (argument.kind, argument.name, value, argument.literal))
 
-    source, offset = frame.code.whole.source, frame.code.offsets[frame.at - 1]
-    call = Invocation(frame.values.pop(), op.operator, arguments, op.text, frame.code.lines[frame.at - 1])
+    source, offset = frame.source, frame.offset
+    call = Invocation(frame.pop(), op.operator, arguments, op.text, frame.code.lines[frame.at - 1])
     call.location, call.source = source.location(offset), source.identity
     call.point = source.inventory.point(COMMAND, offset)
-    frame.values.append(call)
+    frame.push(call)
 
 
 def _run_pipeline(shell: PSState, frame: CallFrame, op: ops.RunOp) -> None:
     calls = frame.pop_values(op.count)
-    first = values.pipeline_items(members.mark_listed(frame.values.pop())) if op.has_input else None
-    stages = [PipelineStage(call, frame.outs[-1]) for call in calls]
+    first = values.pipeline_items(members.mark_listed(frame.pop())) if op.has_input else None
+    stages = [PipelineStage(call, frame.out) for call in calls]
     for stage, following in pairwise(stages):
         stage.out = following
     shell.frames.append(PipelineFrame(stages, first, frame.code.lines[frame.at - 1]))
@@ -322,7 +315,7 @@ def _run_pipeline(shell: PSState, frame: CallFrame, op: ops.RunOp) -> None:
 def _exit(shell: PSState, frame: CallFrame, _op: ops.ExitOp) -> None:
     status, shell.succeeded = 0, True
     try:
-        status = values.to_int(nothing_to_null(frame.values.pop()))
+        status = values.to_int(frame.pop_or_null())
     except ScriptError:
         pass  # a value that is not a number gives exit code 0
     except values.UnknownValueError as error:
@@ -331,7 +324,7 @@ def _exit(shell: PSState, frame: CallFrame, _op: ops.ExitOp) -> None:
 
 
 def _throw(shell: PSState, frame: CallFrame, op: ops.ThrowOp) -> None:
-    value = nothing_to_null(frame.values.pop())
+    value = frame.pop_or_null()
     if type(value) is Unknown:
         value = "(unknown message)"
     shell.complained = True
@@ -371,7 +364,7 @@ def _handles(shell: PSState, statement: str, kinds: tuple[str, ...], record: PSO
     for kind in kinds:
         if not kind.lower().endswith(_MODELLED_ERRORS):
             why = f"failsim cannot determine whether [{kind}] matches this error: {record.text}"
-            shell.pass_over(shell.line(), f"{statement} [{kind}]", why)
+            shell.pass_over_line(f"{statement} [{kind}]", why)
     return False
 
 
@@ -388,12 +381,12 @@ def _take_error(shell: PSState, record: PSObject, *, reports: bool) -> None:
 
 
 def _catch(shell: PSState, frame: CallFrame, op: ops.CatchOp) -> None:
-    record = frame.values[-1].record
+    record = frame.top.record
     if not _handles(shell, "catch", op.type_names, record):
         shell.skip(frame, op.otherwise, "its catch block handles a different error type")
         return
     shell.succeeded = False
-    frame.values.pop()
+    frame.pop()
     _take_error(shell, record, reports=not op.is_silent)
     frame.save_variable("_")
     frame.scope.variables["_"] = record
@@ -414,14 +407,14 @@ def _is_untyped(handler: tuple[tuple[str, ...], object]) -> bool:
 
 def _trap(shell: PSState, frame: CallFrame, op: ops.TrapOp) -> None:
     """Dispatch an error to a `trap`. A typed trap takes precedence over an untyped one."""
-    signal: ErrorSignal = frame.values.pop()
+    signal: ErrorSignal = frame.pop()
     ordered = sorted(op.handlers, key=_is_untyped)
     handler = next((code for kinds, code in ordered if _handles(shell, "trap", kinds, signal.record)), None)
     others = op.traps.points & ~(0 if handler is None else handler.whole.points)
     shell.evidence_of(op.traps.source).skip(others, "its trap handles a different error type")
 
     if handler is None:
-        frame.values.append(signal)
+        frame.push(signal)
         shell.frames.insert(shell.frames.index(frame) + 1, Continuation(_rethrow, (frame,)))
         return
     shell.succeeded = False
@@ -429,23 +422,23 @@ def _trap(shell: PSState, frame: CallFrame, op: ops.TrapOp) -> None:
 
     scope = Scope(frame.scope)
     scope.variables["_"] = signal.record
-    shell.call(handler, scope, frame.outs[-1]).values.append(signal.record)  # the trap may overwrite `$_`
+    shell.call(handler, scope, frame.out).values.append(signal.record)  # the trap may overwrite `$_`
 
 
 def _rethrow(shell: PSState, frame: CallFrame) -> None:
-    shell.leave(frame.values.pop())
+    shell.leave(frame.pop())
 
 
 def _end_trap(shell: PSState, frame: CallFrame, _op: ops.EndTrapOp) -> None:
     """End a trap: show the error, unless errors stop the script."""
     if shell.preference() in ("stop", "1"):
         why = unsupported("continuing after a trap", " when $ErrorActionPreference is 'Stop'")
-        shell.pass_over(shell.line(), "trap", why)
+        shell.pass_over_line("trap", why)
     shell.report_error(frame.values[0])
 
 
 def _resume_unwind(shell: PSState, frame: CallFrame, _op: ops.ResumeUnwindOp) -> None:
-    if (signal := frame.values.pop()) is not None:
+    if (signal := frame.pop()) is not None:
         shell.leave(signal)
 
 

@@ -21,10 +21,10 @@ from failsim.syntax.powershell.enumerations import KNOWN_ENUMS
 def begin(shell: PSState, stage: PipelineStage, code: Code, piped: bool) -> None:
     """Bind the arguments and run the `begin` block. Raises ScriptError."""
     stage.does, stage.where, stage.waiting = "function", code, (code,)
-    outer = shell.run_frame().scope
+    outer = shell.scope
     dot_sourced = stage.call.operator == "."
     scope = stage.scope = outer if dot_sourced else Scope(outer)
-    if not dot_sourced and code.whole.source.module not in ("", shell.run_frame().code.whole.source.module):
+    if not dot_sourced and code.source.module not in ("", shell.source.module):
         # A module sees global variables, but not those of its caller.
         scope.variables["whatifpreference"] = shell.global_what_if or False
 
@@ -50,7 +50,7 @@ def begin(shell: PSState, stage: PipelineStage, code: Code, piped: bool) -> None
     if code.defaults is not None:
         shell.call(code.defaults, scope, stage.out)
     for parameter in bound:
-        validate(shell, parameter, scope.variables[parameter.name.lower()], stage.call.line)
+        validate(shell, parameter, scope.variables[parameter.key], stage.line)
 
 
 def _is_called_like_a_method(call: Invocation) -> bool:
@@ -74,16 +74,12 @@ def bind(
         scope.variables["verbosepreference"] = "Continue"
 
     # `$PSBoundParameters` lists the named arguments in the order of the call, then the positional ones.
-    own = {parameter.name.lower(): (parameter.name, scope.variables[parameter.name.lower()]) for parameter in bound}
+    own = {parameter.key: (parameter.name, scope.variables[parameter.key]) for parameter in bound}
     in_order = [own.get(name, (name, common.get(name))) for name in [*named, *own] if name in own or name in common]
     scope.variables["psboundparameters"] = values.Hashtable(in_order, generic=True)
 
-    given = [parameter.name.lower() for parameter in bound]
-    filled = [
-        parameter.name.lower()
-        for parameter in code.parameters
-        if piped and (parameter.piped or parameter.piped_by_name)
-    ]
+    given = [parameter.key for parameter in bound]
+    filled = [parameter.key for parameter in code.parameters if piped and (parameter.piped or parameter.piped_by_name)]
     selected = parameter_sets.select_parameter_set(code, given, filled)
     if selected is None:
         raise binding_error("the arguments do not match exactly one parameter set")
@@ -128,9 +124,9 @@ def _split_arguments(shell: PSState, stage: PipelineStage, code: Code) -> tuple[
             positional.append(_get_value(argument))
         elif parameter := _find_parameter(code, argument.name):
             value = _take_value(code, parameter, rest) if argument.kind == "parameter" else _get_value(argument)
-            if parameter.name.lower() in named:
+            if parameter.key in named:
                 raise binding_error(f"parameter -{parameter.name} is specified more than once")
-            named[parameter.name.lower()] = value
+            named[parameter.key] = value
         elif code.bound:
             common = _resolve_common_parameter(code, argument.name)
             if argument.kind == "parameter":
@@ -184,8 +180,8 @@ def _take_extra_arguments(argument: binding.Argument, rest: list[binding.Argumen
 
 def _find_parameter(code: Code, name: str) -> Parameter | None:
     low = name.lower()
-    exact = [parameter for parameter in code.parameters if low in (parameter.name.lower(), *parameter.aliases)]
-    matching = exact or [parameter for parameter in code.parameters if parameter.name.lower().startswith(low)]
+    exact = [parameter for parameter in code.parameters if low in (parameter.key, *parameter.aliases)]
+    matching = exact or [parameter for parameter in code.parameters if parameter.key.startswith(low)]
     if len(matching) > 1:
         raise binding_error(f"parameter -{name} is ambiguous; it matches -{matching[0].name} and -{matching[1].name}")
     return matching[0] if matching else None
@@ -203,12 +199,12 @@ def process_input(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
                 names = [name for name in (parameter.name, *parameter.aliases) if item.has(name)]
                 offered = [item.get(names[0])] if names else offered
             if offered:
-                stage.given.setdefault(parameter.name.lower(), scope.variables.get(parameter.name.lower()))
-                scope.variables[parameter.name.lower()] = parameters.convert_argument(parameter, offered[0])
+                stage.given.setdefault(parameter.key, scope.variables.get(parameter.key))
+                scope.variables[parameter.key] = parameters.convert_argument(parameter, offered[0])
                 bound.append(parameter)
         if isinstance(table := scope.variables.get("psboundparameters"), values.Hashtable):
             for parameter in bound:
-                table.put(parameter.name, scope.variables[parameter.name.lower()])
+                table.put(parameter.name, scope.variables[parameter.key])
 
     if "process" in code.named:
         scope.variables["input"] = Array(() if item is NOTHING else [item], INPUT)
@@ -219,7 +215,7 @@ def process_input(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     elif stage.kept:
         stage.kept[0].append(item)
     for parameter in bound:
-        validate(shell, parameter, scope.variables[parameter.name.lower()], stage.call.line)
+        validate(shell, parameter, scope.variables[parameter.key], stage.line)
 
 
 def run_end_block(shell: PSState, stage: PipelineStage) -> None:

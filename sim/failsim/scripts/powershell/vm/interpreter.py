@@ -158,7 +158,7 @@ class PowerShellVM(PSState):
         self.prove()
         location = request.location or self.location()
         if isinstance(request, Execute):
-            callers = (frame for frame in self._call_frames() if not frame.code.whole.source.called)
+            callers = (frame for frame in self._call_frames() if not frame.source.called)
             if location.file and (caller := next(callers, None)) is not None:
                 location = location.within(Location(self._line_of(caller)))  # not the line that loaded the file
             self.failure_asked = False
@@ -207,7 +207,7 @@ class PowerShellVM(PSState):
 
             step = frame.code.steps[frame.at]
             if begins := frame.code.begins[frame.at]:
-                self.evidence[frame.code.whole.source.identity].execute(begins)
+                self.evidence[frame.source.identity].execute(begins)
             if self.timed_depth:
                 timed.follow(self, frame, step, begins=bool(begins))
             frame.at += 1
@@ -258,7 +258,7 @@ class PowerShellVM(PSState):
         while len(self.frames) > top:
             self.abandon(self.frames.pop(), SkipCause(why, known=False))
         self.write([Unknown(depends_on_unsupported(text))], out)
-        self.pass_over(self.line(), text, why)
+        self.pass_over_line(text, why)
         return True
 
     def _failed_smo_assignment(self) -> str | None:
@@ -270,7 +270,7 @@ class PowerShellVM(PSState):
             if at >= frame.at and frame.code.begins[at]:
                 break
             if type(frame.code.steps[at]) is SetMemberOp:
-                return side_effects.source_text(frame.code.whole.source, Node(frame.code.offsets[at]))
+                return side_effects.source_text(frame.source, Node(frame.code.offsets[at]))
         return None
 
     def _aborted_commands(self) -> list[str]:
@@ -287,7 +287,7 @@ class PowerShellVM(PSState):
         """Skip a command or jump that depends on an unknown value."""
         why = effect_reason(unknown.why)
         top = len(self.frames) - 1
-        self.pass_over(self.line(), self._current_text() or self._get_assignment_text() or f"line {self.line()}", why)
+        self.pass_over_line(self._current_text() or self._get_assignment_text() or f"line {self.line()}", why)
         if type(self.frames[top]) is PipelineFrame:  # also if the line has been reported before
             self.abandon(self.frames.pop(top), SkipCause(why, known=False))
 

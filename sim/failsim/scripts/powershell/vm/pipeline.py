@@ -40,25 +40,25 @@ def begin(shell: PSState, stage: PipelineStage, piped: bool) -> None:
         functions.begin(shell, stage, name.code, piped)
         return
     typed = to_ps_string(name)
-    function = shell.run_frame().scope.function(typed.lower())
+    function = shell.scope.function(typed.lower())
     if function is not None:
         functions.begin(shell, stage, function, piped)
         return
     if DRIVE.fullmatch(typed):
         # `C:` is a built-in function that runs Set-Location. On the current drive, the folder stays the same.
-        here = shell.process.location[-1]
+        here = shell.current_path
         goal = here if type(here) is str and here.lower().startswith(typed.lower()) else typed
         typed, stage.call.arguments = "Set-Location", [Argument("value", value=goal)]
 
     known = ALIASES.get(typed.lower(), typed).lower().rpartition("\\")[2]
     cmdlet = table.CMDLETS.get(known) or wmi.find_cmdlet(shell, stage, known)
     # The script defines a function with this name, but it is not in scope yet.
-    if typed.lower() in shell.run_frame().code.whole.source.functions:
+    if typed.lower() in shell.source.functions:
         text = f"The term '{typed}' is not recognized: the function's definition has not run yet."
         kind = "CommandNotFoundException"
         raise values.ScriptError(kind, text, f"System.Management.Automation.{kind}")
     if cmdlet is None:
-        script = modules.script(shell, typed, stage.call.line, ".ps1")
+        script = modules.script(shell, typed, stage.line, ".ps1")
         if script is not None:
             functions.begin(shell, stage, script.code, piped)
             return
@@ -72,7 +72,7 @@ def begin(shell: PSState, stage: PipelineStage, piped: bool) -> None:
         stage.call.arguments = [(kind, key, anonymize(value), text) for kind, key, value, text in stage.call.arguments]
     if cmdlet.name not in table.OWN_BINDING:
         stage.given, stage.unmodelled, stage.value_text = bind(shell, stage.call, cmdlet)
-    action = to_ps_string(stage.given.get("ErrorAction")).lower()
+    action = stage.get_text("ErrorAction").lower()
     stage.action = action and _resolve_action(action)
     if cmdlet.name == "Out-File":
         outcomes.decide_opening(shell, stage)
@@ -102,7 +102,7 @@ def _set_variables(shell: PSState, stage: PipelineStage) -> None:
         called = to_ps_string(stage.call.name).lower()
         cmdlet = table.CMDLETS.get(ALIASES.get(called, called).lower())
         if cmdlet is None:
-            is_modelled = shell.run_frame().scope.function(called) is not None
+            is_modelled = shell.scope.function(called) is not None
         else:
             is_modelled = cmdlet.name not in (*table.UNSIMULATED_READS, "Receive-Job")
 
@@ -152,7 +152,7 @@ def process_input(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
         except values.UnknownValueError as error:
             del shell.frames[frame_count:]  # cancel the steps that it has scheduled
             unknown = error.value
-    if isinstance(target := stage.given.get("Destination"), str):  # a copy or move from an unknown source
+    if isinstance(target := stage.get("Destination"), str):  # a copy or move from an unknown source
         shell.disks = forget_supplied(target, shell.located, shell.disks, shell.here)
     skipped.skip_command(shell, stage, unknown, item)
 
@@ -162,7 +162,7 @@ def _feed_elements(shell: PSState, stage: PipelineStage, unknown: Unknown) -> bo
 
     Their number matters to code that does more than read, and to a cmdlet that may change a key or a setting.
     """
-    block = stage.given.get("Process") if stage.does == "ForEach-Object" else None
+    block = stage.get("Process") if stage.does == "ForEach-Object" else None
     code = block.code if isinstance(block, ScriptBlock) else stage.where
     changes = stage.does in _ACCEPTS_UNKNOWN and side_effects.can_cmdlet_change_state(stage.does)
     if code is None and (not changes or values.OUTSIDE_REGISTRY.match(unknown.begins)):
@@ -251,7 +251,7 @@ def _dispatch_input(shell: PSState, stage: PipelineStage, item: PSValue) -> None
         functions.process_input(shell, stage, item)
     elif stage.does == "program":
         native.process_input(shell, stage, item)
-    elif not (stage.given.get("WhatIf") and stage.does in _NO_OP_WITH_WHAT_IF):
+    elif not (stage.what_if and stage.does in _NO_OP_WITH_WHAT_IF):
         table.TAKE[stage.does](shell, stage, item)
 
 

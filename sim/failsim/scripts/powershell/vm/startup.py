@@ -38,12 +38,12 @@ def launch(shell: PSState) -> None:
         except ParseError as problem:
             raise ParseError(f"{CALL} is not valid PowerShell: {problem.problem}", 0) from None
 
-        source = code.whole.source
+        source = code.source
         last_line = source.line(len(source.text.rstrip()))
         call = Compiler(inputs.call, last_line, file=CALL).script(tree)
-        if not source.functions.keys() & call.whole.source.inventory.uses and not _may_load_functions(source):
+        if not source.functions.keys() & call.source.inventory.uses and not _may_load_functions(source):
             raise ParseError(_explain_missing_function(source), 0)
-        shell.evidence_of(call.whole.source).enter(call.body)  # so that it is missed if the script ends before
+        shell.evidence_of(call.source).enter(call.body)  # so that it is missed if the script ends before
         shell.frames.insert(0, Continuation(_call, (call,)))
 
     if code.parameters or inputs.arguments:
@@ -70,13 +70,13 @@ def _bind(shell: PSState, code: Code, words: Sequence[str]) -> None:
         why = Reason(error.text, "pass the parameters of one parameter set after '--'", NO_ARGUMENTS)
         shell.send(Skipped(1, "param(...)", why, Location(1)))
         return
-    shell.root.missing |= {parameter.name.lower() for parameter in missing}
+    shell.root.missing |= {parameter.key for parameter in missing}
     shell.then(_validate, tuple(declared.name for declared in bound))
 
 
 def _parse_arguments(code: Code, words: Sequence[str]) -> Iterator[Argument]:
     """Parse command-line words as the PowerShell prompt does: `-Port 8080 -Nodes A,B -Force:$false`."""
-    strings = [parameter.name.lower() for parameter in code.parameters if parameter.kind.lower() == "string"]
+    strings = [parameter.key for parameter in code.parameters if parameter.kind.lower() == "string"]
     pending = ""  # the name in the previous word, if it still lacks a value
 
     for word in words:
@@ -110,11 +110,11 @@ def _validate(shell: PSState, names: tuple[str, ...]) -> None:
     """Apply the script's `[Validate...]` attributes to its arguments. Raises ScriptError."""
     for parameter in shell.code.parameters:
         if parameter.name in names:
-            validate(shell, parameter, shell.root.variables[parameter.name.lower()], 1)
+            validate(shell, parameter, shell.root.variables[parameter.key], 1)
 
 
 def _call(shell: PSState, code: Code) -> None:
     """Run the `--call` text after the script. Raises ScriptError if it names none of the script's functions."""
     shell.call(code, shell.root, shell.result)
-    if not any(shell.root.function(name) for name in code.whole.source.inventory.uses):
-        raise binding_error(_explain_missing_function(shell.code.whole.source))
+    if not any(shell.root.function(name) for name in code.source.inventory.uses):
+        raise binding_error(_explain_missing_function(shell.code.source))

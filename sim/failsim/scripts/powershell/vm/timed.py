@@ -55,7 +55,7 @@ def follow(shell: PSState, frame: CallFrame, step: ops.Op, *, begins: bool) -> N
         return
 
     shell.timed_depth = depth  # if a call or a capture has ended, the statement around it is now the timed one
-    if type(step) is ops.WriteOp and frame.outs[-1] is not None:
+    if type(step) is ops.WriteOp and frame.out is not None:
         shell.timed_depth -= 1  # the statement that collects this output is timed too
     elif type(step) in (ops.SetMemberOp, ops.SetIndexOp):
         # A timed value is stored in an object, so each variable of this scope that holds the object is timed.
@@ -68,8 +68,8 @@ def follow(shell: PSState, frame: CallFrame, step: ops.Op, *, begins: bool) -> N
 def _is_message(frame: CallFrame) -> bool:
     """Whether the command that is about to run gets only text, and has no output that is used."""
     # The top of the stack is the Invocation of the pipeline's last command.
-    given = [value for _, _, value, _ in frame.values[-1].arguments if value is not None]
-    return frame.outs[-1] is None and bool(given) and all(isinstance(argument, str) for argument in given)
+    given = [value for _, _, value, _ in frame.top.arguments if value is not None]
+    return frame.out is None and bool(given) and all(isinstance(argument, str) for argument in given)
 
 
 def assign(shell: PSState, frame: CallFrame, name: str, value: PSValue) -> None:

@@ -44,6 +44,9 @@ from failsim.scripts.powershell.runtime.values import (
     TypeLiteral,
     Unknown,
     UnknownValueError,
+    first_unknown,
+    has_member,
+    is_object,
     nothing_to_null,
     to_ps_string,
 )
@@ -67,7 +70,7 @@ def _get_variable(shell: PSState, frame: CallFrame, op: ops.GetOp | ops.GetOwnOp
     if (low == "?" and value is False) or (low.endswith("lastexitcode") and type(value) is int and value):
         report_handled()  # the script looks at the failure of its last command
         report_handler()
-    if low == "_" and isinstance(value, PSObject) and value.has(values.UNKNOWN_DETAILS):
+    if low == "_" and has_member(value, values.UNKNOWN_DETAILS):
         report_logged(value.text or "")  # a handler keeps the error, as for a table of results
 
     # Version 1 of strict mode tolerates an unset variable inside a string.
@@ -78,7 +81,7 @@ def _get_variable(shell: PSState, frame: CallFrame, op: ops.GetOp | ops.GetOwnOp
 
     if low == "input" and type(value) is Array and value.of == values.INPUT and (holder := frame.scope.holder(low)):
         value, holder.variables[low] = Array(value), Unknown("depends on $input, which can be read only once")
-    frame.values.append(value)
+    frame.push(value)
 
 
 def _is_unset(frame: CallFrame, name: str) -> bool:
@@ -95,32 +98,32 @@ def _get_own_variable(shell: PSState, frame: CallFrame, op: ops.GetOwnOp) -> Non
     """Read a variable for `$n += 1`. A function ignores its caller's value; a block in it does not (recorded)."""
     scope_owner = next(outer for outer in shell.frames if type(outer) is CallFrame and outer.scope is frame.scope)
     if scope_owner is frame and frame.scope.outer is not None and not is_builtin_variable(op.name.lower()):
-        frame.values.append(frame.scope.variables.get(op.name.lower()))
+        frame.push(frame.scope.variables.get(op.name.lower()))
     else:
         _get_variable(shell, frame, op)
 
 
 def _make_reference(_: PSState, frame: CallFrame, op: ops.ReferenceOp) -> None:
     low = op.name.lower().rpartition(":")[2]
-    frame.values.append(values.Reference((frame.scope.holder(low) or frame.scope).variables, low))
+    frame.push(values.Reference((frame.scope.holder(low) or frame.scope).variables, low))
 
 
 def _set_variable(shell: PSState, frame: CallFrame, op: ops.SetOp) -> None:
     scope = frame.scope.root if op.name.lower().startswith(("script:", "global:")) else frame.scope
     shell.failure_asked = shell.failure_asked and not get_traits(shell).is_relevant(op.name)
-    if op.type_name and type(frame.values[-1]) is Unknown:
+    if op.type_name and type(frame.top) is Unknown:
         _decide_cast(shell, op.type_name)
-    timed.assign(shell, frame, op.name, frame.values[-1])
+    timed.assign(shell, frame, op.name, frame.top)
 
     attributes = scope.validators.get(strip_scope_prefix(op.name))
     if attributes is None:
-        frame.values[-1] = shell.assign(op.name, frame.values[-1], op.type_name)
+        frame.top = shell.assign(op.name, frame.top, op.type_name)
         return
 
     name = strip_scope_prefix(op.name)
     declared = Parameter(name, op.type_name or scope.kinds.get(name, ""), attributes)
     shell.then(validation.assign_validated, frame, op.name, op.type_name)
-    validation.validate(shell, declared, convert_argument(declared, frame.values[-1]), shell.line())
+    validation.validate(shell, declared, convert_argument(declared, frame.top), shell.line())
 
 
 def _store_attribute(_: PSState, frame: CallFrame, op: ops.AttributeOp) -> None:
@@ -129,8 +132,8 @@ def _store_attribute(_: PSState, frame: CallFrame, op: ops.AttributeOp) -> None:
 
 
 def _set_member(shell: PSState, frame: CallFrame, _op: ops.SetMemberOp) -> None:
-    key, of = frame.values.pop(), frame.values.pop()
-    value = identities.identify(nothing_to_null(frame.values[-1]))
+    key, of = frame.pop(), frame.pop()
+    value = identities.identify(nothing_to_null(frame.top))
     _may_change_object(shell, of)
     if isinstance(of, Hashtable) and isinstance(key, int | Unknown):
         of.put(key, value)
@@ -139,7 +142,7 @@ def _set_member(shell: PSState, frame: CallFrame, _op: ops.SetMemberOp) -> None:
     if isinstance(of, TypeLiteral):
         if not harmless_methods.has_local_settings(of.name):
             why = unsupported(f"setting the static property {name} of [{of.name}]")
-            shell.pass_over(shell.line(), side_effects.assignment_text(frame), why)
+            shell.pass_over_line(side_effects.assignment_text(frame), why)
     elif failover.is_cluster_property(of, name):
         shown: PSValue = "..." if type(value) is Unknown else value
         shown = shown if isinstance(shown, str | int | None) else values.format_nested_value(shown)
@@ -161,23 +164,23 @@ def _may_change_object(shell: PSState, of: PSValue) -> None:
 
 
 def _set_index(shell: PSState, frame: CallFrame, _op: ops.SetIndexOp) -> None:
-    index, of = frame.values.pop(), frame.values.pop()
-    frame.values[-1] = identities.identify(frame.values[-1])
+    index, of = frame.pop(), frame.pop()
+    frame.top = identities.identify(frame.top)
     _may_change_object(shell, of)
-    value = frame.values[-1] if isinstance(of, Hashtable) else nothing_to_null(frame.values[-1])
+    value = frame.top if isinstance(of, Hashtable) else nothing_to_null(frame.top)
     members.set_by_index(nothing_to_null(of), nothing_to_null(index), value)
 
 
 def _unpack(_: PSState, frame: CallFrame, op: ops.UnpackOp) -> None:
     """Push the value for one target of `$a, $b = ...`. The last target takes all remaining items."""
-    value = frame.values[-1]
+    value = frame.top
     if type(value) is Unknown and not value.single:
-        frame.values.append(Unknown(value.why))
+        frame.push(Unknown(value.why))
         return
 
     items = value if isinstance(value, list) else [value]
     rest = items[op.position :] or [None]
-    frame.values.append(values.collected(rest) if op.last else rest[0])
+    frame.push(values.collected(rest) if op.last else rest[0])
 
 
 def _join_text(shell: PSState, frame: CallFrame, op: ops.TextOp) -> None:
@@ -185,13 +188,13 @@ def _join_text(shell: PSState, frame: CallFrame, op: ops.TextOp) -> None:
     joint = to_ps_string(shell.variable("OFS", frame.scope))
     text = "".join([to_ps_string(nothing_to_null(part), joint) for part in parts])
     operators.check_length(len(text))
-    frame.values.append(text)
+    frame.push(text)
 
 
 def _make_array(_: PSState, frame: CallFrame, op: ops.ArrayOp) -> None:
     items = list(map(identities.identify, frame.pop_values(op.count)))
     gaps = tuple(at for at, item in enumerate(items) if item is NOTHING)
-    frame.values.append(Array(map(nothing_to_null, items), gaps=gaps))
+    frame.push(Array(map(nothing_to_null, items), gaps=gaps))
 
 
 def _make_table(_: PSState, frame: CallFrame, op: ops.TableOp) -> None:
@@ -203,16 +206,16 @@ def _make_table(_: PSState, frame: CallFrame, op: ops.TableOp) -> None:
             text = f"Duplicate keys '{to_ps_string(key)}' are not allowed in hash literals."
             raise ScriptError("DuplicateKeyInHashLiteral", text)
         table.put(key, identities.identify(value))
-    frame.values.append(table)
+    frame.push(table)
 
 
 def _make_block(shell: PSState, frame: CallFrame, op: ops.BlockOp) -> None:
-    shell.evidence_of(op.code.whole.source).create(op.code.body, op.code.whole.points)
-    frame.values.append(values.ScriptBlock(op.code, op.text))
+    shell.evidence_of(op.code.source).create(op.code.body, op.code.whole.points)
+    frame.push(values.ScriptBlock(op.code, op.text))
 
 
 def _apply_unary(_: PSState, frame: CallFrame, op: ops.UnaryOp) -> None:
-    frame.values[-1] = operators.unary(op.operator, nothing_to_null(frame.values[-1]))
+    frame.top = operators.unary(op.operator, nothing_to_null(frame.top))
 
 
 def match_and_capture(frame: CallFrame, text: PSValue, pattern: PSValue, cased: bool) -> bool:
@@ -228,7 +231,7 @@ def match_and_capture(frame: CallFrame, text: PSValue, pattern: PSValue, cased: 
 
 
 def _apply_binary(shell: PSState, frame: CallFrame, op: ops.BinaryOp) -> None:
-    right, left = frame.values.pop(), frame.values.pop()
+    right, left = frame.pop(), frame.pop()
     if isinstance(left, values.Date) and dates.is_time_of_day(right):
         shell.reads_time()
 
@@ -240,19 +243,19 @@ def _apply_binary(shell: PSState, frame: CallFrame, op: ops.BinaryOp) -> None:
 
     if op.operator.removeprefix("i").removeprefix("c") in ("match", "notmatch") and not isinstance(left, list):
         matches = match_and_capture(frame, left, right, op.operator.startswith("c"))
-        frame.values.append(matches is not op.operator.endswith("notmatch"))
+        frame.push(matches is not op.operator.endswith("notmatch"))
     else:
-        frame.values.append(operators.binary(op.operator, left, right))
+        frame.push(operators.binary(op.operator, left, right))
 
 
 def _cast(shell: PSState, frame: CallFrame, op: ops.CastOp) -> None:
-    value = frame.values.pop()
+    value = frame.pop()
     if dates.is_time_of_day(value) and op.type_name.lower().endswith("datetime"):
         shell.reads_time()
     if op.type_name.lower() == "void":
-        frame.values.append(NOTHING)
+        frame.push(NOTHING)
     else:
-        frame.values.append(smo.cast(shell, op.type_name, value) or convert_lenient(op.type_name, value))
+        frame.push(smo.cast(shell, op.type_name, value) or convert_lenient(op.type_name, value))
 
 
 def _decide_cast(shell: PSState, type_name: str) -> None:
@@ -279,10 +282,10 @@ def truth_or_unknown(shell: PSState, value: PSValue) -> bool | Unknown:
 
 def _short_circuit(shell: PSState, frame: CallFrame, op: ops.ShortCircuitOp) -> None:
     """Short-circuit `-and` or `-or`. The left operand stays on the stack if it does not decide the result."""
-    left = frame.values[-1] = truth_or_unknown(shell, frame.values[-1])
+    left = frame.top = truth_or_unknown(shell, frame.top)
     # A duration (see `timed`) must not decide whether a right operand that could change something runs.
     if shell.timed_depth and type(left) is bool and op.right.points & shell.evidence_of(op.right.source).suspects:
-        left = frame.values[-1] = Unknown(UNKNOWN_DURATION)
+        left = frame.top = Unknown(UNKNOWN_DURATION)
     if type(left) is Unknown:
         if conditions.is_inert(shell, op.right.nodes):
             return
@@ -291,16 +294,16 @@ def _short_circuit(shell: PSState, frame: CallFrame, op: ops.ShortCircuitOp) -> 
         right_text = quote_expression(op.right.source.text, op.right.nodes[0])
         text = test[: test.rfind(right_text)].rsplit("-", 1)[0]
         holds = conditions.ask(shell, left, text, default=not op.is_or)
-        frame.values[-1] = left if holds is None else holds
+        frame.top = left if holds is None else holds
 
-    if frame.values[-1] is op.is_or:  # true decides -or, and false decides -and
+    if frame.top is op.is_or:  # true decides -or, and false decides -and
         shell.skip(frame, op.end, f"the left side of -and or -or on {shell.location()} already decides the condition")
-    elif type(frame.values[-1]) is Unknown:
-        shell.miss(frame, op.end, condition_reason(frame.values[-1].why))
+    elif type(frame.top) is Unknown:
+        shell.miss(frame, op.end, condition_reason(frame.top.why))
 
 
 def _apply_logical(shell: PSState, frame: CallFrame, op: ops.LogicalOp) -> None:
-    right, left = truth_or_unknown(shell, frame.values.pop()), frame.values.pop()
+    right, left = truth_or_unknown(shell, frame.pop()), frame.pop()
     if type(left) is Unknown and type(right) is Unknown:
         left, right = identities.identify(left), identities.identify(right)
         identity = identities.combine(left.identity, right.identity, is_or=op.is_or)
@@ -311,24 +314,24 @@ def _apply_logical(shell: PSState, frame: CallFrame, op: ops.LogicalOp) -> None:
     result = left if type(left) is Unknown and right is not op.is_or else right
     if type(result) is Unknown and result.identity:  # it is a Boolean, not the operand itself
         result = result.named(identities.negate(identities.negate(result.identity)), "")
-    frame.values.append(result)
+    frame.push(result)
 
 
 def _choose(shell: PSState, frame: CallFrame, op: ops.ChooseOp) -> None:
     """Evaluate the condition of `CONDITION ? YES : NO`."""
-    holds = truth_or_unknown(shell, frame.values.pop())
+    holds = truth_or_unknown(shell, frame.pop())
     if type(holds) is Unknown and (answer := conditions.ask(shell, holds, op.branches.quote_test())) is not None:
         holds = answer
     if type(holds) is Unknown:
         shell.miss(frame, op.end, condition_reason(holds.why))
-        frame.values.append(holds.derived())
+        frame.push(holds.derived())
         frame.at = op.end
     elif not holds:
         shell.skip(frame, op.otherwise, Reason.of("branch-not-taken", where=shell.location(), outcome="false"))
 
 
 def _jump_unless_null(shell: PSState, frame: CallFrame, op: ops.JumpUnlessNullOp) -> None:
-    value = nothing_to_null(frame.values[-1])
+    value = nothing_to_null(frame.top)
     if type(value) is Unknown:
         test = Unknown(value.why, identity=identities.equals(value, None))
         is_null = conditions.ask(shell, test, f"$null -eq {op.fallback.quote_test()}", default=False)
@@ -336,13 +339,13 @@ def _jump_unless_null(shell: PSState, frame: CallFrame, op: ops.JumpUnlessNullOp
             return
         if is_null is None:
             shell.miss(frame, op.to, condition_reason(value.why))
-            frame.values[-1] = value.derived()
+            frame.top = value.derived()
     if value is not None:
         shell.skip(frame, op.to, "the value before '??' is not null")
 
 
 def _get_member(shell: PSState, frame: CallFrame, op: ops.MemberOp) -> None:
-    key, of = frame.values.pop(), nothing_to_null(frame.values.pop())
+    key, of = frame.pop(), frame.pop_or_null()
     name = to_ps_string(key)
 
     # Either `[datetime]::Now` or `$watch.Elapsed`. `push_time` replaces the None once the simulator has answered.
@@ -351,13 +354,13 @@ def _get_member(shell: PSState, frame: CallFrame, op: ops.MemberOp) -> None:
             shell.reads_time()
         elif reading.startswith("elapsed"):
             timed.mark_statement(shell)
-        frame.values.append(None)
+        frame.push(None)
         shell.then(host.push_time, reading, of, ask=TimeQuery())
         return
 
     if op.static and isinstance(of, TypeLiteral):
         is_constant = not process.is_process_type(of)
-        frame.values.append(statics.get_static_property(of, name) if is_constant else process.get(shell, of, name))
+        frame.push(statics.get_static_property(of, name) if is_constant else process.get(shell, of, name))
         return
 
     is_time_part = name.lower() in ("hour", "minute", "timeofday", "date")
@@ -374,9 +377,9 @@ def _get_member(shell: PSState, frame: CallFrame, op: ops.MemberOp) -> None:
     if (of is None or is_missing or is_implicit_count) and shell.strict > 1:
         raise ScriptError("PropertyNotFoundStrict", f"The property '{name}' cannot be found on this object.")
 
-    if type(value) is Unknown and isinstance(of, PSObject) and of.kind == values.CUSTOM:
+    if type(value) is Unknown and is_object(of, values.CUSTOM):
         value = _keep_unknown_property(of, name, value)
-    frame.values.append(value)
+    frame.push(value)
 
 
 def _keep_unknown_property(of: PSObject, name: str, value: Unknown) -> Unknown:
@@ -404,11 +407,11 @@ def _explain_method_error(error: ScriptError, name: str) -> str:
 
 def _call_method(shell: PSState, frame: CallFrame, op: ops.MethodOp) -> None:
     given = list(map(nothing_to_null, frame.pop_values(op.count)))
-    name, of = frame.values.pop(), nothing_to_null(frame.values.pop())
+    name, of = frame.pop(), frame.pop_or_null()
     depth, frame_count = len(frame.values), len(shell.frames)
-    source = frame.code.whole.source
+    source = frame.source
     evidence = shell.evidence_of(source)
-    point = source.inventory.point(METHOD, frame.code.offsets[frame.at - 1])
+    point = source.inventory.point(METHOD, frame.offset)
     shown = values.comparable_text(name)
     low = shown.lower()
 
@@ -447,21 +450,21 @@ def _call_method(shell: PSState, frame: CallFrame, op: ops.MethodOp) -> None:
     for block in given:
         if isinstance(block, values.ScriptBlock) and of in ([], None):
             reason = "the collection is empty, so the script block never runs"
-            shell.evidence_of(block.code.whole.source).miss(block.code.whole.points, reason)
+            shell.evidence_of(block.code.source).miss(block.code.whole.points, reason)
 
 
 def _get_index(shell: PSState, frame: CallFrame, _op: ops.IndexOp) -> None:
-    index, of = nothing_to_null(frame.values.pop()), nothing_to_null(frame.values.pop())
+    index, of = frame.pop_or_null(), frame.pop_or_null()
     if isinstance(of, list) and isinstance(index, int) and not -len(of) <= index < len(of) and shell.strict > 2:
         text = "Set-StrictMode does not allow an index outside the array"
         raise ScriptError("Refused", text, "System.IndexOutOfRangeException")
-    frame.values.append(members.get_by_index(of, index))
+    frame.push(members.get_by_index(of, index))
 
 
 STEPS: dict[type[ops.Op], Callable[..., None]] = {
-    ops.PushOp: lambda _, frame, op: frame.values.append(op.value),
-    ops.PopOp: lambda _shell, frame, _: frame.values.pop(),
-    ops.CopyOp: lambda _shell, frame, _: frame.values.append(frame.values[-1]),
+    ops.PushOp: lambda _, frame, op: frame.push(op.value),
+    ops.PopOp: lambda _shell, frame, _: frame.pop(),
+    ops.CopyOp: lambda _shell, frame, _: frame.push(frame.top),
     ops.GetOp: _get_variable,
     ops.SetOp: _set_variable,
     ops.SetMemberOp: _set_member,
@@ -497,7 +500,7 @@ def run_value_instruction(shell: PSState, frame: CallFrame, step: ops.Op) -> Non
     count = step.count if type(step) is ops.TextOp or type(step) is ops.ArrayOp else OPERAND_COUNTS[type(step)]
     depth = len(frame.values) - count
     operands = frame.values[depth:]
-    unknown = next((value for value in operands if type(value) is Unknown), None)
+    unknown = first_unknown(operands)
     result: PSValue
     if type(step) is ops.BinaryOp and step.operator == "f" and isinstance(operands[1], list):
         unknown = unknown or find_unknown(operands[1])
@@ -511,8 +514,8 @@ def run_value_instruction(shell: PSState, frame: CallFrame, step: ops.Op) -> Non
         try:
             STEPS[type(step)](shell, frame, step)
             if assumed is not None:
-                frame.values[-1] = values.mark_assumed(frame.values[-1], assumed)
-            if frame.values and timed.is_duration(operands, frame.values[-1]):
+                frame.top = values.mark_assumed(frame.top, assumed)
+            if frame.values and timed.is_duration(operands, frame.top):
                 timed.mark_statement(shell)
             return
         except UnknownValueError as error:
@@ -525,7 +528,7 @@ def run_value_instruction(shell: PSState, frame: CallFrame, step: ops.Op) -> Non
     if type(step) is ops.BinaryOp and step.operator.endswith("match") and type(result) is Unknown:
         frame.scope.variables["matches"] = Unknown(result.why)  # it is replaced only if the pattern matches
     del frame.values[depth:]
-    frame.values.append(result)
+    frame.push(result)
 
 
 def _find_stand_in(operands: list[PSValue]) -> values.Assumed | None:
@@ -565,7 +568,7 @@ def _run_for_candidates(
         if len(shell.frames) > frame_count or len(frame.values) <= depth:
             del shell.frames[frame_count:]
             return Unknown(unknown.why)
-        results.append(frame.values[-1])
+        results.append(frame.top)
     return merge_possible_values(shell, results, unknown)
 
 

@@ -59,7 +59,7 @@ def _settle(shell: PSState, stage: PipelineStage) -> None:
             why = Reason(f"the command fails: {why}", DESCRIBE_INPUT)
         evidence.miss(point, why)
         record_unrun_blocks(shell, stage, _list_blocks(shell, stage), why)
-    elif stage.given.get("WhatIf"):
+    elif stage.what_if:
         evidence.skip(point, Reason.of("what-if"))
     else:
         evidence.miss(point, NO_TARGET)
@@ -68,7 +68,7 @@ def _settle(shell: PSState, stage: PipelineStage) -> None:
 def record_unrun_blocks(shell: PSState, stage: PipelineStage, codes: tuple[Code, ...], why: str) -> None:
     """Record that a command does not run these script blocks."""
     for code in codes:
-        shell.evidence_of(code.whole.source).miss(code.whole.points, why)
+        shell.evidence_of(code.source).miss(code.whole.points, why)
     stage.waiting = ()
 
 
@@ -96,7 +96,7 @@ def _finished(shell: PSState, stage: PipelineStage) -> None:
         if is_cmdlet and not side_effects.can_cmdlet_change_state(stage.does):
             evidence.execute(point)
         for code in stage.waiting:
-            owner = shell.evidence_of(code.whole.source)
+            owner = shell.evidence_of(code.source)
             owner.miss(code.whole.points & owner.suspects, Reason.of("block-not-run"))
             if stage.does in _RUNS_EACH_BLOCK and stage.call.location not in shell.passed_over:
                 # This cmdlet should have run the block, so even its harmless statements need evidence.
@@ -107,7 +107,7 @@ def _finished(shell: PSState, stage: PipelineStage) -> None:
         why = "no object is in the state that Where-Object selects"
         evidence.skip(point, why)
         for code in stage.waiting:
-            owner = shell.evidence_of(code.whole.source)
+            owner = shell.evidence_of(code.source)
             owner.skip(code.whole.points, why)
             owner.created &= ~(1 << code.body)
     else:
@@ -122,7 +122,7 @@ def _finish_function(shell: PSState, stage: PipelineStage, process: Code | None)
             evidence.miss(point, "failsim did not run the function")
         return
 
-    owner = shell.evidence_of(process.whole.source)
+    owner = shell.evidence_of(process.source)
     if process.whole.points & owner.suspects:
         _miss_without_input(shell, stage, (process,))
     else:

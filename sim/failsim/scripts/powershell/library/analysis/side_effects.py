@@ -146,7 +146,7 @@ def _may_be_key(shell: PSState, path: PSValue) -> bool:
 def _may_be_clustered(shell: PSState, name: PSValue) -> bool:
     if type(name) is Unknown or any(mark in to_ps_string(name) for mark in "*?[ "):
         return True
-    names, text = shell.surroundings.names, to_ps_string(name)
+    names, text = shell.names, to_ps_string(name)
     matches_name = text.lower().__eq__
     return bool(
         text.lower() in services.CLUSTER_SERVICE
@@ -307,7 +307,7 @@ _STATEMENT = re.compile(r"(?:'[^'\n]*'|\"[^\"\n]*\"|\([^()\n]*\)|\{[^{}\n]*\}|[^
 
 def assignment_text(frame: CallFrame) -> str:
     """Return the text of the assignment that a frame is executing."""
-    return source_text(frame.code.whole.source, Node(frame.code.offsets[frame.at - 1]))
+    return source_text(frame.source, Node(frame.offset))
 
 
 def source_text(source: Compiler, node: Node) -> str:

@@ -31,7 +31,15 @@ from failsim.scripts.powershell.runtime.frames import CallFrame, PipelineStage, 
 from failsim.scripts.powershell.runtime.members import QUERY
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.unwinding import GuardBlock, LoopBlock, RemoteBlock, SavedVariable
-from failsim.scripts.powershell.runtime.values import NOTHING, PSValue, ScriptBlock, Unknown, to_ps_string
+from failsim.scripts.powershell.runtime.values import (
+    NOTHING,
+    PSValue,
+    ScriptBlock,
+    Unknown,
+    first_unknown,
+    has_member,
+    to_ps_string,
+)
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.nodes import Node
 from failsim.syntax.reason import Reason
@@ -218,7 +226,7 @@ class EffectAnalysis:
 
     def _may_set_query(self, node: ast.Member) -> bool:
         name, receiver = ast.constant_name(node.name), self._get_receiver(node)
-        return name == QUERY.lower() or (not name and isinstance(receiver, values.PSObject) and receiver.has(QUERY))
+        return name == QUERY.lower() or (not name and has_member(receiver, QUERY))
 
     def _get_receiver(self, node: ast.Member | ast.MethodCall) -> PSValue:
         """Return the object of a member, if it is a variable whose value is known."""
@@ -296,7 +304,7 @@ def text_or_unknown(value: PSValue) -> str | Unknown:
 
 def find_unknown(value: PSValue) -> Unknown | None:
     """Return the value if it is unknown, or else the first unknown element of a list."""
-    return next((item for item in values.unroll(value) if type(item) is Unknown), None)
+    return first_unknown(values.unroll(value))
 
 
 # --- skipping statements ---
@@ -306,12 +314,12 @@ def skip_branch(shell: PSState, frame: CallFrame, unknown: Unknown, doubt: Skipp
     """Skip these statements and continue at `after`."""
     if after is not None:
         _jump_over(shell, frame, after)
-    _skip_statements(shell, frame, unknown, doubt, frame.outs[-1])
+    _skip_statements(shell, frame, unknown, doubt, frame.out)
 
 
 def _jump_over(shell: PSState, frame: CallFrame, to: int) -> None:
     """Jump over instructions whose effects have been analyzed."""
-    shell.evidence_of(frame.code.whole.source).cover(frame.points_before(to))
+    shell.evidence_of(frame.source).cover(frame.points_before(to))
     frame.at = to
 
 
@@ -397,7 +405,7 @@ def _take_jump(shell: PSState, frame: CallFrame, unknown: Unknown, target: str) 
         return target in ("script", "function") and _has_no_more_changes(shell, frame)
     _forget(shell, frame, effects, unknown)
     if effects.hands:
-        shell.write([unknown], frame.outs[-1])
+        shell.write([unknown], frame.out)
     return True
 
 
@@ -407,7 +415,7 @@ def _has_no_more_changes(shell: PSState, frame: CallFrame) -> bool:
         return False
     if not all(isinstance(block, GuardBlock) for block in frame.open):
         return False
-    return not frame.points_before(len(frame.code.steps)) & shell.evidence_of(frame.code.whole.source).suspects
+    return not frame.points_before(len(frame.code.steps)) & shell.evidence_of(frame.source).suspects
 
 
 def stop_script(shell: PSState, line: int, text: str) -> None:
@@ -431,7 +439,7 @@ def find_next_change(shell: PSState, line: int) -> tuple[int, str] | None:
 
 
 def _find_later_changes(shell: PSState, frame: CallFrame) -> dict[tuple[int, str], Location]:
-    source, offset = frame.code.whole.source, frame.code.offsets[frame.at - 1]
+    source, offset = frame.source, frame.offset
     later = [node for node in frame.code.whole.nodes if node.at > offset]
     return EffectAnalysis(shell, frame.scope).of(SkippedBranch(source, later)).changes
 
@@ -480,19 +488,19 @@ def skip_command(shell: PSState, stage: PipelineStage, unknown: Unknown, item: P
         return
 
     if stage.does == "ForEach-Object" and type(item) is Unknown:
-        process = stage.given.get("Process")
+        process = stage.get("Process")
         if isinstance(process, ScriptBlock):
             stage.waiting = tuple(code for code in stage.waiting if code is not process.code)
             _skip_statements(shell, shell.run_frame(), unknown, process.code.whole, stage.out, process.code)
             return
         if isinstance(name := text_or_unknown(process), Unknown) or builtin_methods.may_be_changing_method(name):
-            shell.pass_over(stage.call.line, stage.call.text, why)
+            shell.pass_over_stage(stage, why)
     elif stage.does == "Start-Process" and _may_change(shell, stage, item, blocks):
-        if not stage.given.get("Wait"):
+        if not stage.get("Wait"):
             jobs.start_job(shell, stage, listed=False)
-        external.report_skipped(shell, stage.call.text, why, stage.call.line, runs=True)
+        external.report_skipped(shell, stage.text, why, stage.line, runs=True)
     elif _may_change(shell, stage, item, blocks) or may_stop_script:
-        shell.pass_over(stage.call.line, stage.call.text, why)
+        shell.pass_over_stage(stage, why)
     else:
         stage.harmless = True
         if shell.fails(stage):
@@ -502,13 +510,13 @@ def skip_command(shell: PSState, stage: PipelineStage, unknown: Unknown, item: P
 
     pipeline_coverage.record_unrun_blocks(shell, stage, stage.waiting, condition_reason(unknown.why))
     if stage.does not in _SILENT:
-        shell.write([unknown], stage.out)
+        shell.emit(stage, unknown)
 
 
 def _may_change(shell: PSState, stage: PipelineStage, item: PSValue, blocks: Sequence[Code]) -> bool:
     """Return whether a cmdlet with an unknown argument could change something."""
     if stage.does in side_effects.RUNS_BLOCKS and blocks:
-        return any(code.whole.points & shell.evidence_of(code.whole.source).suspects for code in blocks)
+        return any(code.whole.points & shell.evidence_of(code.source).suspects for code in blocks)
     given = [(name, element) for name, value in stage.given.items() for element in values.unroll(value)]
     piped = [] if item is NOTHING else [("", item)]
     return side_effects.command_may_change(shell, stage.does, [*piped, *given], piped=False)
@@ -521,5 +529,5 @@ def skip_method(shell: PSState, unknown: Unknown, name: str, given: Sequence[PSV
     for block in blocks:
         _skip_statements(shell, shell.run_frame(), unknown, block.code.whole, None, block.code)
     if not (blocks and name.lower() == "foreach") and name.lower() not in builtin_methods.PURE:
-        shell.pass_over(shell.line(), text, effect_reason(unknown.why))
+        shell.pass_over_line(text, effect_reason(unknown.why))
     return unknown

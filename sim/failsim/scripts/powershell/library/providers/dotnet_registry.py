@@ -28,7 +28,15 @@ from failsim.scripts.powershell.library.requests import make_method_stage, repor
 from failsim.scripts.powershell.runtime import builtin_methods, members, values
 from failsim.scripts.powershell.runtime.frames import CallFrame
 from failsim.scripts.powershell.runtime.state import PSState
-from failsim.scripts.powershell.runtime.values import NOTHING, PSObject, PSValue, ScriptError, Unknown, to_ps_string
+from failsim.scripts.powershell.runtime.values import (
+    NOTHING,
+    PSObject,
+    PSValue,
+    ScriptError,
+    Unknown,
+    is_object,
+    to_ps_string,
+)
 from failsim.scripts.protocol import NOT_FOUND_ERROR
 from failsim.scripts.questions import new_identity
 from failsim.syntax.reason import unsupported
@@ -57,16 +65,16 @@ def call_registry_static(shell: PSState, frame: CallFrame, name: str, given: lis
         raise ScriptError("ArgumentException", text, "System.ArgumentException")
     if not key.lower().startswith("hkey_local_machine"):
         why = f"depends on {key}, which is outside HKLM and is not simulated"
-        frame.values.append(Unknown(why) if name.lower() == "getvalue" else NOTHING)
+        frame.push(Unknown(why) if name.lower() == "getvalue" else NOTHING)
         if name.lower() == "setvalue" and not key.lower().startswith(("hkey_current_user", "hkey_users")):
-            shell.pass_over(shell.line(), text, effect_reason(why))  # these roots are views of the machine's keys
+            shell.pass_over_line(text, effect_reason(why))  # these roots are views of the machine's keys
         return
 
     path = normalize_key(key.partition("\\")[2])
     value_name = to_placeholder(given[1]) if len(given) > 1 else ""
     if name.lower() == "setvalue" and len(given) > 2:
         _write_value(shell, path, value_name, given[2:], text)
-        frame.values.append(NOTHING)
+        frame.push(NOTHING)
         return
     default = given[2] if len(given) > 2 else None
     send_query(shell, query_values(path), _value_of_then, frame, path, value_name, default, selected=value_name)
@@ -100,7 +108,7 @@ def _value_of_then(shell: PSState, frame: CallFrame, key: KeyPath, name: str, de
     elif not things and type(default) is not Unknown:
         default = None  # GetValue returns the default only if the key exists
     contents = {listed.lower(): value for listed, value in things[0].properties["Values"].items()} if things else {}
-    frame.values.append(to_ps_data(contents[name.lower()]) if name.lower() in contents else default)
+    frame.push(to_ps_data(contents[name.lower()]) if name.lower() in contents else default)
 
 
 def open_base_key(shell: PSState, name: str, given: list[PSValue]) -> PSObject:
@@ -143,20 +151,20 @@ def call_key_method(
     subkey = physical(KeyPath((*key.names, *normalize_key(name).names)), view)
 
     if method in _READS:
-        frame.values.append(None)
+        frame.push(None)
         selected = name if method == "getvalue" else None
         send_query(shell, query_values(key, node), _reread_then, frame, of, method, given, selected=selected)
         return
     if method == "opensubkey":
         # The second argument is a Boolean or a RegistryKeyPermissionCheck, whose ReadWriteSubTree is 2.
         writable = len(given) > 1 and to_ps_string(given[1]).lower() in ("true", "1", "2", "readwritesubtree")
-        frame.values.append(None)
+        frame.push(None)
         send_query(shell, query_values(subkey, node), _opened_then, frame, subkey, node, writable)
         return
 
     if not of.get(members.WRITABLE):
         raise ScriptError("KeyNotWritable", "Cannot write to the registry key.", "System.UnauthorizedAccessException")
-    frame.values.append(NOTHING)
+    frame.push(NOTHING)
     if method == "setvalue":
         _write_value(shell, key, name, given[1:], text, node)
         return
@@ -196,11 +204,11 @@ def _opened_then(shell: PSState, frame: CallFrame, key: KeyPath, node: str | Non
     opened = make_key_object(answer.things[0] if is_listed else make_empty_key(key), environment, node)
     opened.put(members.WRITABLE, writable)
     if is_listed:
-        frame.values[-1] = opened
+        frame.top = opened
     elif not answer.things:
-        frame.values[-1] = make_optional(unlisted_key_exists(shell, key, node), opened)
+        frame.top = make_optional(unlisted_key_exists(shell, key, node), opened)
     else:  # the simulated key is only a placeholder
-        frame.values[-1] = unknown = paths.make_unknown_key_content(shell, key, node=node)
+        frame.top = unknown = paths.make_unknown_key_content(shell, key, node=node)
         if writable:
             unknown.among = None, opened  # `resolve_receiver` then lets the script write to it
 
@@ -208,7 +216,7 @@ def _opened_then(shell: PSState, frame: CallFrame, key: KeyPath, node: str | Non
 def resolve_receiver(of: PSValue, method: str) -> PSValue:
     """Return the receiver of a method call. A key that may not exist is assumed to exist."""
     if type(of) is Unknown and method in _KEY_METHODS:
-        return next((case for case in of.among if isinstance(case, PSObject) and case.kind == members.KEY), of)
+        return next((case for case in of.among if is_object(case, members.KEY)), of)
     return of
 
 
@@ -219,7 +227,7 @@ def _reread_then(shell: PSState, frame: CallFrame, of: PSObject, method: str, gi
     if method == "getvaluekind" and given and current.has(members.MORE):
         name = to_ps_string(given[0])
         if not values.expect(current.get(members.KINDS), values.Hashtable).has(name):
-            frame.values[-1] = members.unknown_property(current, name)
+            frame.top = members.unknown_property(current, name)
             return
 
     result = builtin_methods.call(current, method, given)
@@ -227,4 +235,4 @@ def _reread_then(shell: PSState, frame: CallFrame, of: PSObject, method: str, gi
         key = normalize_key(to_ps_string(of).partition("\\")[2])
         entry = get_entry_identity(shell, key, to_placeholder(given[0]), _get_node(of))
         result = result.named(f"{new_identity()}@{entry}", result.expression)  # see `identities.mark_registry_value`
-    frame.values[-1] = result
+    frame.top = result

@@ -54,7 +54,7 @@ def _full_path(shell: PSState, path: PSValue) -> str:
     if paths.ABSOLUTE.match(text):
         return text
 
-    here = shell.process.location[-1]
+    here = shell.current_path
     if type(here) is values.Assumed:
         raise values.UnknownValueError(Unknown(here.why))
     return f"{here}\\{text}" if OTHER_PROVIDER.match(here) else text
@@ -70,7 +70,7 @@ def exists(shell: PSState, path: PSValue) -> bool | Unknown:
         return paths.unknown_drive_item(text) if OTHER_PROVIDER.match(text) else files.exists(shell, text)
 
     drive, name = map(str.lower, script_item.groups())
-    scope = shell.run_frame().scope
+    scope = shell.scope
     if drive == "function":
         return scope.function(name) is not None
     if drive == "variable" and scope.holder(name) is not None:
@@ -115,18 +115,18 @@ def read_item(shell: PSState, stage: PipelineStage, path: PSValue) -> None:
 
     lists_folder = stage.does == "Get-ChildItem" and script_item is None and not _is_file(shell, text)
     if stage.does == "Get-Item" and (item := find_item(shell, text)) is not None:
-        shell.write([item], stage.out)
+        shell.emit(stage, item)
     elif type(is_present) is Unknown:
-        shell.write([is_present], stage.out)
+        shell.emit(stage, is_present)
     elif lists_folder and not _MISTYPED_KEY.match(text):
-        shell.write([Unknown(f"depends on the files in {text}, which are unknown")], stage.out)
+        shell.emit(stage, Unknown(f"depends on the files in {text}, which are unknown"))
     elif not is_present:
         shell.complain(paths.path_not_found_error(text), stage.action)
     elif script_item is not None:
         members = (("Name", script_item["name"]), ("Value", shell.variable(_get_variable_name(script_item))))
-        shell.write([PSObject("System.Collections.DictionaryEntry", members, script_item["name"])], stage.out)
+        shell.emit(stage, PSObject("System.Collections.DictionaryEntry", members, script_item["name"]))
     else:
-        shell.write([PSObject("System.IO.FileInfo", (("Name", text), ("FullName", text)), text)], stage.out)
+        shell.emit(stage, PSObject("System.IO.FileInfo", (("Name", text), ("FullName", text)), text))
 
 
 def change_item(shell: PSState, stage: PipelineStage, path: PSValue) -> None:
@@ -160,17 +160,17 @@ _SET_VARIABLES = ("Set-Item", "New-Item", "Remove-Item", "Clear-Item")
 
 def _write_result(shell: PSState, stage: PipelineStage, result: Unknown) -> None:
     """Output the changed item, if the cmdlet does that."""
-    if stage.does.startswith("New-") or stage.given.get("PassThru"):
-        shell.write([result], stage.out)
+    if stage.does.startswith("New-") or stage.get("PassThru"):
+        shell.emit(stage, result)
 
 
 def _change_file(shell: PSState, stage: PipelineStage, path: str) -> None:
-    if stage.given.get("WhatIf") or shell.fails(stage):
+    if stage.what_if or shell.fails(stage):
         return
 
     before = shell.disks
     if stage.does == "New-Item":
-        if (name := stage.given.get("Name")) is not None:
+        if (name := stage.get("Name")) is not None:
             path = path.rstrip("\\") + "\\" + to_ps_string(name)
         files.mark_unknown(shell, path)
     elif stage.does in ("Copy-Item", "Move-Item", "Rename-Item", "Remove-Item"):
@@ -179,29 +179,29 @@ def _change_file(shell: PSState, stage: PipelineStage, path: str) -> None:
 
     if stage.does == "New-Item" and not has_wildcards(path):
         members = (("Name", path.rpartition("\\")[2]), ("FullName", path))
-        shell.write([PSObject("System.IO.FileInfo", members, path)], stage.out)
+        shell.emit(stage, PSObject("System.IO.FileInfo", members, path))
     else:
         _write_result(shell, stage, Unknown(f"depends on the properties of {path}, which are unknown"))
 
 
 def set_acl(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Run `Set-Acl`. A checkpoint stores the permissions of its keys, which are not simulated."""
-    for path in paths.get_cmdlet_paths(stage, stage.given.get("InputObject", item)):
+    for path in paths.get_cmdlet_paths(stage, stage.get("InputObject", item)):
         text = path.begins if type(path) is Unknown else _full_path(shell, path)
         is_file = values.OUTSIDE_REGISTRY.match(text) or not (type(path) is Unknown or OTHER_PROVIDER.match(text))
-        if is_file or _USER_ROOT.match(text) or stage.given.get("WhatIf"):
+        if is_file or _USER_ROOT.match(text) or stage.what_if:
             stage.harmless = True
         elif paths.resolve_key(shell, path) is not None:
             why = "permissions of a registry key are not simulated, and restoring a checkpoint may replace them"
             remedy = "set them on the owner node while the resource is online, and check them after a test failover"
-            shell.pass_over(stage.call.line, stage.call.text, Reason(why, remedy))
+            shell.pass_over_stage(stage, Reason(why, remedy))
         else:
             _report_unresolved(shell, stage, paths.unknown_drive_item(text))
     _write_result(shell, stage, Unknown("depends on permissions, which are not simulated"))
 
 
 def _report_unresolved(shell: PSState, stage: PipelineStage, unknown: Unknown) -> None:
-    if not stage.given.get("WhatIf"):
+    if not stage.what_if:
         _write_result(shell, stage, unknown)
         why = effect_reason(Reason(unknown.why, MARK_HARMLESS))
-        shell.pass_over(stage.call.line, stage.call.text, why)
+        shell.pass_over_stage(stage, why)

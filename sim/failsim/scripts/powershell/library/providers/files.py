@@ -4,13 +4,12 @@ Sources:  the cmdlets' documentation; about_Redirection.
 """
 
 import ntpath
-from collections.abc import Callable
 from typing import Any
 
 from failsim.commands.arguments import FileReaders
 from failsim.commands.reasons import maybe_missing_reason, not_supplied_reason
 from failsim.scripts.file_commands import copy_files, remove_files
-from failsim.scripts.powershell.library.declared import declare
+from failsim.scripts.powershell.library.declared import Phase, Take, declare
 from failsim.scripts.powershell.library.providers.paths import path_not_found_error
 from failsim.scripts.powershell.runtime import values
 from failsim.scripts.powershell.runtime.binding import cmdlet
@@ -24,6 +23,7 @@ from failsim.scripts.powershell.runtime.values import (
     ScriptError,
     Unknown,
     UnknownValueError,
+    first_unknown,
     to_ps_string,
     unroll,
 )
@@ -107,11 +107,11 @@ def doubt_changes(shell: PSState, stage: PipelineStage, before: FileSystem) -> N
 
 def process_input(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Buffer content from the pipeline or the arguments. An unmodelled parameter makes the file unknown."""
-    given = stage.given.get("Value", stage.given.get("InputObject")) if item is NOTHING else item
+    given = stage.get("Value", stage.get("InputObject")) if item is NOTHING else item
     items = unroll(given) if given is not None else []
     stage.kept += [*items, stage.unmodelled] if stage.unmodelled else items
     stage.unmodelled = None  # the end phase must run, to record that the contents are unknown
-    if stage.given.get("PassThru"):
+    if stage.get("PassThru"):
         shell.write(items, stage.out)
 
 
@@ -131,7 +131,7 @@ def _get_written_paths(stage: PipelineStage) -> list[str]:
 def write_buffered_file(shell: PSState, stage: PipelineStage) -> None:
     """Finish `Out-File`, `Set-Content` or `Add-Content`. One item whose text is unknown makes the file unknown."""
     given = stage.given
-    unknown = next((item for item in stage.kept if type(item) is Unknown), None)
+    unknown = first_unknown(stage.kept)
     objects = [item for item in stage.kept if isinstance(item, PSObject | Hashtable)]
     is_opaque = any(item.has(values.OPAQUE) or item.has(values.UNKNOWN_DETAILS) for item in objects)
     if unknown is None and (is_opaque or (objects and stage.does == "Out-File")):
@@ -217,7 +217,7 @@ def transfer(shell: PSState, stage: PipelineStage, path: str) -> None:
 def _get_session_node(shell: PSState, session: PSValue) -> str:
     """Return the node of a session, or the current node if there is no session."""
     name = to_ps_string(session.get("ComputerName")) if isinstance(session, PSObject) else "."
-    return shell.disks.machine(name, shell.here) or name
+    return shell.find_node(name) or name
 
 
 # --- objects in files -----------------------------------------------------------------------------------------
@@ -229,7 +229,7 @@ def _export(shell: PSState, stage: PipelineStage) -> None:
         if stage.does == "Export-Clixml":
             written = WrittenFile("", objects=tuple(map(_serialize, stage.kept)))
         else:
-            written = WrittenFile(_format_csv(stage.kept, to_ps_string(stage.given.get("Delimiter")) or ","))
+            written = WrittenFile(_format_csv(stage.kept, stage.get_text("Delimiter") or ","))
     except UnknownValueError as error:
         written = WrittenFile("", error.value.why)
     for name in _get_written_paths(stage):
@@ -304,21 +304,21 @@ def _deserialize(data: Any) -> PSValue:
 
 def _import(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Run `Import-Clixml` on a file that was exported on this node."""
-    paths = stage.given.get("Path", stage.given.get("LiteralPath", values.nothing_to_null(item)))
+    paths = stage.get("Path", stage.get("LiteralPath", values.nothing_to_null(item)))
     for path in map(to_ps_string, unroll(paths)):
         file = shell.located.held(path, shell.disks, shell.here)
         if isinstance(file, WrittenFile) and file.objects:
             shell.write([_deserialize(data) for data in file.objects], stage.out)
         elif (text := read(shell, stage, path)) is not None:
             unreadable = Unknown(f"depends on the file {path}, which failsim cannot import")
-            shell.write([text if type(text) is Unknown else unreadable], stage.out)
+            shell.emit(stage, text if type(text) is Unknown else unreadable)
 
 
-TAKE: dict[str, Callable[[PSState, PipelineStage, PSValue], None]] = {
+TAKE: dict[str, Take] = {
     **{known.name: process_input for known in CMDLETS},
     "Import-Clixml": _import,
 }
-FINISH: dict[str, Callable[[PSState, PipelineStage], None]] = {
+FINISH: dict[str, Phase] = {
     **dict.fromkeys(("Out-File", "Set-Content", "Add-Content"), write_buffered_file),
     **dict.fromkeys(("Export-Clixml", "Export-Csv"), _export),
 }

@@ -4,7 +4,6 @@ Sources:  about_Registry_Provider, about_Path_Syntax, about_Locations.
 """
 
 import ntpath
-from collections.abc import Callable
 from functools import reduce
 
 from msgspec.structs import replace
@@ -16,7 +15,7 @@ from failsim.registry.placeholders import NOT_COLLECTED
 from failsim.registry.unlisted import hide_unlisted
 from failsim.scripts import protocol
 from failsim.scripts.environment import OTHER_PROVIDER, ScriptEnvironment
-from failsim.scripts.powershell.library.declared import declare
+from failsim.scripts.powershell.library.declared import Take, declare
 from failsim.scripts.powershell.library.providers import unknown_registry
 from failsim.scripts.powershell.library.providers.unknown_registry import get_existence_identity, to_placeholder
 from failsim.scripts.powershell.library.providers.wildcards import has_wildcards, is_pattern
@@ -25,7 +24,16 @@ from failsim.scripts.powershell.runtime.automatic import mark_folder
 from failsim.scripts.powershell.runtime.binding import cmdlet
 from failsim.scripts.powershell.runtime.frames import PipelineStage
 from failsim.scripts.powershell.runtime.state import Args, PSState, Then
-from failsim.scripts.powershell.runtime.values import PSObject, PSValue, ScriptError, Unknown, to_ps_string, unroll
+from failsim.scripts.powershell.runtime.values import (
+    PSObject,
+    PSValue,
+    ScriptError,
+    Unknown,
+    first_unknown,
+    has_member,
+    to_ps_string,
+    unroll,
+)
 from failsim.scripts.questions import recall_condition, remember_condition
 from failsim.syntax import lazy_re as re
 from failsim.syntax.reason import Reason
@@ -67,7 +75,7 @@ def resolve_key(shell: PSState, path: PSValue) -> KeyPath | None:
         return None if drive_root is None else normalize_key(f"{drive_root}\\{below_drive}")
 
     # Anything but a UNC path is relative to the current location. Comparing with that ends the recursion.
-    location = shell.process.location[-1]
+    location = shell.current_path
     if text.startswith("\\\\") or text == location:
         return None
     here = resolve_key(shell, location)
@@ -162,13 +170,13 @@ def peek_key(shell: PSState, at: Target, then: Then[*Args], *arguments: *Args) -
 
 def get_cmdlet_paths(stage: PipelineStage, item: PSValue) -> list[PSValue]:
     """Return a cmdlet's paths, from its arguments or from the pipeline."""
-    given = stage.given.get("LiteralPath", stage.given.get("Path"))
+    given = stage.get("LiteralPath", stage.get("Path"))
     if given is None and ("LiteralPath" in stage.given or "Path" in stage.given):
         text = "Cannot bind argument to parameter 'Path' because it is null."
         raise ScriptError("NullPath", text, "System.Management.Automation.ParameterBindingValidationException")
     if given is not None:
         return unroll(given)
-    if isinstance(item, PSObject) and item.has("Path") and not item.has("PSPath"):
+    if has_member(item, "Path") and not item.has("PSPath"):
         return unroll(item.get("Path"))  # bound by property name
     return [] if item is values.NOTHING else [item]
 
@@ -177,14 +185,14 @@ def get_cmdlet_paths(stage: PipelineStage, item: PSValue) -> list[PSValue]:
 
 
 def _join_path(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
-    parts = (stage.given.get("ChildPath"), *unroll(stage.given.get("AdditionalChildPath") or []))
+    parts = (stage.get("ChildPath"), *unroll(stage.get("AdditionalChildPath") or []))
     for path in get_cmdlet_paths(stage, item):
-        shell.write([reduce(_join, parts, path)], stage.out)
+        shell.emit(stage, reduce(_join, parts, path))
 
 
 def _join(parent: PSValue, child: PSValue) -> str | Unknown:
     """Join two parts of a path. If one is unknown, so is the result, but it keeps the known prefix."""
-    unknown = next((part for part in (parent, child) if type(part) is Unknown), None)
+    unknown = first_unknown((parent, child))
     joined = to_placeholder(parent).rstrip("\\") + "\\" + to_placeholder(child).lstrip("\\")
     if unknown is None:
         assumed = values.find_assumed((parent, child))
@@ -198,9 +206,9 @@ def _split_path(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
         parent, _, leaf = to_ps_string(path).rstrip("\\").rpartition("\\")
         drive, _, rest = to_ps_string(path).partition("\\")
         parts = {"Qualifier": drive, "NoQualifier": f"\\{rest}", "Leaf": leaf}
-        part = next((part for switch, part in parts.items() if stage.given.get(switch)), parent)
+        part = next((part for switch, part in parts.items() if stage.get(switch)), parent)
         assumed = values.find_assumed([path])
-        shell.write([values.mark_assumed(part, assumed) if assumed else part], stage.out)
+        shell.emit(stage, values.mark_assumed(part, assumed) if assumed else part)
 
 
 LOCATION_CMDLETS = ("Set-Location", "Push-Location", "Pop-Location")
@@ -247,7 +255,7 @@ def path_not_found_error(path: KeyPath | str) -> ScriptError:
 def _update_location(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Apply a location cmdlet. The default stack has no name, and is stored in `process.location`."""
     paths, process = get_cmdlet_paths(stage, item), shell.process
-    stack_name = to_ps_string(stage.given.get("StackName", process.stack)).lower()
+    stack_name = stage.get_text("StackName", process.stack).lower()
     here, saved = process.location[-1], process.stacks.get(stack_name, ())
 
     match stage.does:
@@ -268,12 +276,12 @@ def _update_location(shell: PSState, stage: PipelineStage, item: PSValue) -> Non
                 process.location.append(here)
             process.location[-1] = goal
 
-    if stage.does == "Get-Location" or stage.given.get("PassThru"):
-        shell.write([make_path_info(process.location[-1])], stage.out)
+    if stage.does == "Get-Location" or stage.get("PassThru"):
+        shell.emit(stage, make_path_info(process.location[-1]))
 
 
 def _make_full_path(shell: PSState, path: PSValue) -> str:
-    key, here = resolve_key(shell, path), shell.process.location[-1]
+    key, here = resolve_key(shell, path), shell.current_path
     if type(here) is values.Assumed and not ABSOLUTE.match(to_ps_string(path)):  # the location stays unknown
         return here
     if key is not None:
@@ -294,9 +302,9 @@ def make_path_info(path: str) -> PSObject:
 
 def _update_drives(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     r"""Add or remove a drive, as in `New-PSDrive App -PSProvider Registry -Root HKLM:\SOFTWARE\App`."""
-    for given_name in unroll(stage.given.get("Name", values.nothing_to_null(item))):
-        name, root = to_ps_string(given_name), to_ps_string(stage.given.get("Root"))
-        is_bare_key = ":" not in root and to_ps_string(stage.given.get("PSProvider")).lower().endswith("registry")
+    for given_name in unroll(stage.get("Name", values.nothing_to_null(item))):
+        name, root = to_ps_string(given_name), stage.get_text("Root")
+        is_bare_key = ":" not in root and stage.get_text("PSProvider").lower().endswith("registry")
         path = f"Registry::{root}" if is_bare_key else root
         key = None if stage.does == "Remove-PSDrive" else resolve_key(shell, path)
 
@@ -308,8 +316,8 @@ def _update_drives(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
         shell.process.drives = drives
 
         if stage.does == "New-PSDrive":
-            details = ("Name", given_name), ("Root", stage.given.get("Root"))
-            shell.write([PSObject("PSDriveInfo", details, name)], stage.out)
+            details = ("Name", given_name), ("Root", stage.get("Root"))
+            shell.emit(stage, PSObject("PSDriveInfo", details, name))
 
 
 CMDLETS = declare(
@@ -322,7 +330,7 @@ CMDLETS = declare(
     cmdlet("Pop-Location", "StackName", "PassThru"),
     cmdlet("Get-Location"),
 )
-TAKE: dict[str, Callable[[PSState, PipelineStage, PSValue], None]] = {
+TAKE: dict[str, Take] = {
     "Join-Path": _join_path,
     "Split-Path": _split_path,
     **dict.fromkeys(("New-PSDrive", "Remove-PSDrive"), _update_drives),

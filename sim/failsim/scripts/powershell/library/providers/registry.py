@@ -59,7 +59,6 @@ from failsim.scripts.powershell.library.providers.unknown_registry import get_ex
 from failsim.scripts.powershell.library.providers.wildcards import has_wildcards
 from failsim.scripts.powershell.library.requests import (
     format_command,
-    is_what_if,
     report_missing_target,
     report_result,
     send_change,
@@ -137,8 +136,8 @@ def _selected_value(shell: PSState, stage: PipelineStage) -> str | None:
     member = shell.evidence[stage.call.source].source.selected.get(stage.call.point)
     if stage.does == "Get-Item":
         return member if member == "getvalue" else None  # that method sends its own query
-    name = stage.given.get("Name", member)
-    is_plain = isinstance(name, str) and _VALUE_NAME.fullmatch(name) and not _SAVES_OUTPUT.search(stage.call.text)
+    name = stage.get("Name", member)
+    is_plain = isinstance(name, str) and _VALUE_NAME.fullmatch(name) and not _SAVES_OUTPUT.search(stage.text)
     return str(name) if is_plain else None
 
 
@@ -148,7 +147,7 @@ def _complain_then(shell: PSState, stage: PipelineStage, name: str, text: str, k
 
 def _changed_value(stage: PipelineStage) -> str | None:
     """Return the name of the value that a cmdlet changes, if it needs to know no other value of the key."""
-    name = stage.given.get("Name")
+    name = stage.get("Name")
     if _is_reading(stage) or not stage.does.endswith("-ItemProperty") or not isinstance(name, str | int):
         return None
     text = normalize_value_name(name)
@@ -193,11 +192,11 @@ def _wildcard_then(shell: PSState, stage: PipelineStage, pattern: KeyPath, then:
     matches, incomplete = wildcards.find_matching_keys(shell, pattern)
     if _is_reading(stage):
         if incomplete is not None:
-            shell.then(PSState.write, [make_unknown_key_content(shell, incomplete)], stage.out)
+            shell.emit_later(stage, make_unknown_key_content(shell, incomplete))
     elif incomplete is not None:
         # The change is also made to one key that stands for the unlisted matches.
         matches.append(make_empty_key(_make_unlisted_match(incomplete, pattern)))
-    elif not matches and not is_what_if(stage):
+    elif not matches and not stage.what_if:
         report_missing_target(shell, stage)
 
     for thing in reversed(matches):
@@ -221,12 +220,12 @@ def _resolve_path(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
         else:
             text = to_ps_string(path)
             resolved = paths.unknown_drive_item(text) if OTHER_PROVIDER.match(text) else paths.make_path_info(text)
-            shell.then(PSState.write, [resolved], stage.out)
+            shell.emit_later(stage, resolved)
 
 
 def _resolved_then(shell: PSState, stage: PipelineStage, key: KeyPath, thing: CmdletObject | None) -> None:
     if _require_key(shell, key, thing, stage) is not None:
-        shell.write([paths.make_path_info(f"HKLM:\\{key}")], stage.out)
+        shell.emit(stage, paths.make_path_info(f"HKLM:\\{key}"))
 
 
 def _queried_key(shell: PSState, thing: CmdletObject | None) -> CmdletObject | None:
@@ -254,13 +253,13 @@ def _require_key(shell: PSState, key: KeyPath, thing: CmdletObject | None, stage
         shell.complain(error, stage.action)
     elif stage.does == "Get-Item":
         empty = make_key_object(make_empty_key(key), get_node_environment(shell))
-        shell.write([unknown_registry.make_optional(exists, empty)], stage.out)
+        shell.emit(stage, unknown_registry.make_optional(exists, empty))
     else:  # the output is either nothing, or an object whose values are all unknown
         why = make_unknown_key_content(shell, key).why
         unlisted_values = PSObject(CUSTOM, ((MORE, Reason(as_typed(physical(key)), get_remedy(why))),))
         unlisted_values.put(ENTRY, unknown_registry.get_entry_identity(shell, key))
         among = (None, unlisted_values) if type(exists) is Unknown else ()
-        shell.write([Unknown(why, among=among, about=str(key).lower())], stage.out)
+        shell.emit(stage, Unknown(why, among=among, about=str(key).lower()))
     return None
 
 
@@ -316,7 +315,7 @@ def _changed_then(shell: PSState, stage: PipelineStage, key: KeyPath, missing: t
         shell.complain(ScriptError(*missing), stage.action, shown=True)
         return
     why = f"depends on the output of {stage.does} -PassThru for HKLM:\\{key}, which is not simulated"
-    report_result(shell, stage, Unknown(why) if stage.given.get("PassThru") else None)
+    report_result(shell, stage, Unknown(why) if stage.get("PassThru") else None)
 
 
 def _set_property(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
@@ -356,17 +355,17 @@ def _set_property_then(shell: PSState, stage: PipelineStage, key: KeyPath, thing
         try:
             changes = [(name, value_from_args(stage, before))]
         except ScriptError as error:
-            refused_before = before is not None and stage.does == "New-ItemProperty" and not stage.given.get("Force")
+            refused_before = before is not None and stage.does == "New-ItemProperty" and not stage.get("Force")
             if error.name == "ArgumentException" and not refused_before:
                 raise
             shell.then(_complain_then, stage, error.name, error.text, error.kind)
-            shell.pass_over(stage.call.line, stage.call.text, error.text)
+            shell.pass_over_stage(stage, error.text)
             return
-    if is_what_if(stage):
+    if stage.what_if:
         return
 
-    is_new, force = stage.does == "New-ItemProperty", bool(stage.given.get("Force"))
-    has_output = (is_new or stage.given.get("PassThru")) and stage.out is not None
+    is_new, force = stage.does == "New-ItemProperty", bool(stage.get("Force"))
+    has_output = (is_new or stage.get("PassThru")) and stage.out is not None
     for name, value in reversed(changes):
         request = SetValue(paths.target(key), name, value, creates_key=False, may_exist=not is_new or force)
         shown, data = name or "(default)", to_ps_data(value)
@@ -374,17 +373,17 @@ def _set_property_then(shell: PSState, stage: PipelineStage, key: KeyPath, thing
         options = ("PropertyType" if is_new else "Type", NAMES.get(value.type)), ("Force", force or None)
         text = format_command(stage.does, *arguments, *options)
         result = PSObject(CUSTOM, ((shown, data),)) if has_output else None
-        send_change(shell, text, request, stage.call.line, report_result, stage, result)
+        send_change(shell, text, request, stage.line, report_result, stage, result)
 
 
 def _get_value_names(stage: PipelineStage) -> list[str]:
-    given = stage.given.get("Name")
+    given = stage.get("Name")
     return [] if given is None else list(map(unknown_registry.to_placeholder, unroll(given)))
 
 
 def _edit_values_then(shell: PSState, stage: PipelineStage, key: KeyPath, thing: CmdletObject | None) -> None:
     """Remove, clear, rename, copy or move values by name. A missing value is attempted too, and fails."""
-    if is_what_if(stage):
+    if stage.what_if:
         _require_key(shell, key, thing, stage)
         return
 
@@ -407,14 +406,12 @@ def _edit_values_then(shell: PSState, stage: PipelineStage, key: KeyPath, thing:
             if _skips_removal(shell, stage, missing, key, names[0]):
                 continue
 
-        options = [
-            (name, to_ps_string(stage.given[name])) for name in ("NewName", "Destination") if name in stage.given
-        ]
+        options = [(name, stage.get_text(name)) for name in ("NewName", "Destination") if name in stage.given]
         for name in reversed(names):
             text = format_command(stage.does, ("Path", f"HKLM:\\{key}"), ("Name", name or "(default)"), *options)
             request = _make_value_request(shell, stage, paths.target(key), name)
             if request is not None:
-                send_change(shell, text, request, stage.call.line, _changed_then, stage, key, _pack_error(missing))
+                send_change(shell, text, request, stage.line, _changed_then, stage, key, _pack_error(missing))
 
 
 def _pack_error(error: ScriptError | None) -> tuple[str, ...]:
@@ -429,8 +426,8 @@ def _make_value_request(shell: PSState, stage: PipelineStage, at: Target, name: 
         case "Clear-ItemProperty":
             return ClearValue(at, name)
         case "Rename-ItemProperty":
-            return CopyValue(at, name, at, normalize_value_name(stage.given.get("NewName")), moves=True)
-    destination = resolve_key(shell, stage.given.get("Destination"))
+            return CopyValue(at, name, at, normalize_value_name(stage.get("NewName")), moves=True)
+    destination = resolve_key(shell, stage.get("Destination"))
     moves = stage.does == "Move-ItemProperty"
     return None if destination is None else CopyValue(at, name, paths.target(destination), name, moves=moves)
 
@@ -441,7 +438,7 @@ def _get_property_then(shell: PSState, stage: PipelineStage, key: KeyPath, thing
         return
     names, environment = _get_value_names(stage), get_node_environment(shell)
     if any(map(UNKNOWN_TEXT.search, names)):
-        shell.write([make_unknown_key_content(shell, key)], stage.out)
+        shell.emit(stage, make_unknown_key_content(shell, key))
         return
 
     result = make_properties_object(queried, environment, names)
@@ -460,7 +457,7 @@ def _get_property_then(shell: PSState, stage: PipelineStage, key: KeyPath, thing
         if stage.does == "Get-ItemProperty" or len(names) > 1:  # an object, which is true if the value exists
             identity = get_existence_identity(shell, key, name) if names == missing[:1] else ""
             unknown = Unknown(unknown.why, identity=identity)
-        shell.write([unknown], stage.out)
+        shell.emit(stage, unknown)
         return
 
     for name in missing:
@@ -473,7 +470,7 @@ def _get_property_then(shell: PSState, stage: PipelineStage, key: KeyPath, thing
     if stage.does == "Get-ItemPropertyValue":
         shell.write([result.get(name) for name in names if name not in missing], stage.out)
     elif names or queried.properties["Values"] or environment.has_more(key):
-        shell.write([result], stage.out)
+        shell.emit(stage, result)
 
 
 # --- the cmdlets on keys ------------------------------------------------------------------------------------
@@ -484,14 +481,14 @@ def _get_item_then(shell: PSState, stage: PipelineStage, key: KeyPath, thing: Cm
     if queried is None:
         return
     if _is_reading(stage) and is_placeholder_key(shell, queried):
-        shell.write([make_unknown_key_content(shell, key)], stage.out)
+        shell.emit(stage, make_unknown_key_content(shell, key))
     else:
-        shell.write([make_key_object(queried, get_node_environment(shell))], stage.out)
+        shell.emit(stage, make_key_object(queried, get_node_environment(shell)))
 
 
 def _get_child_item(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
-    recurse = bool(stage.given.get("Recurse"))
-    for path in reversed(get_cmdlet_paths(stage, item) or [shell.process.location[-1]]):
+    recurse = bool(stage.get("Recurse"))
+    for path in reversed(get_cmdlet_paths(stage, item) or [shell.current_path]):
         key = _resolve_modelled_key(shell, stage, path)
         if key is None:
             drives.read_item(shell, stage, path)
@@ -509,7 +506,7 @@ def _children_then(shell: PSState, stage: PipelineStage, key: KeyPath) -> None:
         return
     environment = get_node_environment(shell)
     incomplete = key if environment.has_more(key) else None
-    if stage.given.get("Recurse") and key != PRODUCT_KEY:  # a search of all instances looks for their standard keys
+    if stage.get("Recurse") and key != PRODUCT_KEY:  # a search of all instances looks for their standard keys
         incomplete = environment.find_incomplete(key)
     _write_subkeys(shell, stage, shell.reply.things, len(key), incomplete)
 
@@ -517,7 +514,7 @@ def _children_then(shell: PSState, stage: PipelineStage, key: KeyPath) -> None:
 def _matching_children_then(shell: PSState, stage: PipelineStage, pattern: KeyPath) -> None:
     """List the keys that match a wildcard or, with `-Recurse`, the keys below them."""
     matches, incomplete = wildcards.find_matching_keys(shell, pattern)
-    if not stage.given.get("Recurse"):
+    if not stage.get("Recurse"):
         _write_subkeys(shell, stage, matches, len(pattern) - 1, incomplete)
         return
     if not matches:  # PowerShell then searches for the last name at every depth
@@ -534,22 +531,22 @@ def _write_subkeys(
     shell: PSState, stage: PipelineStage, subkeys: Iterable[CmdletObject], depth: int, incomplete: KeyPath | None
 ) -> None:
     """Output keys or, with `-Name`, their paths below `depth`. `incomplete` may have unlisted subkeys."""
-    wanted = [operators.wildcard(to_ps_string(pattern)) for pattern in unroll(stage.given.get("Include") or "*")]
+    wanted = [operators.wildcard(to_ps_string(pattern)) for pattern in unroll(stage.get("Include") or "*")]
     environment = get_node_environment(shell)
     listed: list[PSValue] = []
     for thing in subkeys:
         names = thing.properties["Path"].split("\\")
         if any(pattern.fullmatch(names[-1]) for pattern in wanted):
-            listed.append("\\".join(names[depth:]) if stage.given.get("Name") else make_key_object(thing, environment))
+            listed.append("\\".join(names[depth:]) if stage.get("Name") else make_key_object(thing, environment))
 
     if incomplete is not None and (others := unknown_registry.list_unlisted_subkeys(shell, incomplete)) is not None:
         keys, incomplete = [make_key_object(subkey, environment) for subkey in others], None
-        listed += [subkey.get("PSChildName") for subkey in keys] if stage.given.get("Name") else keys
+        listed += [subkey.get("PSChildName") for subkey in keys] if stage.get("Name") else keys
     shell.write(listed if incomplete is None else [*listed, make_unknown_key_content(shell, incomplete)], stage.out)
 
 
 def _test_path(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
-    kind = to_ps_string(stage.given.get("PathType", "Any")).lower()
+    kind = stage.get_text("PathType", "Any").lower()
     kinds = [name for number, name in enumerate(_PATH_TYPES) if name.startswith(kind) or kind == str(number)]
     if len(kinds) != 1:
         raise not_modelled_error("the -PathType value passed to Test-Path")
@@ -559,7 +556,7 @@ def _test_path(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
             raise ScriptError("ParameterArgumentValidationErrorNullNotAllowed", text)
         key = _resolve_modelled_key(shell, stage, path)
         if key is None:
-            shell.then(PSState.write, [drives.test_path(shell, path, kinds[0])], stage.out)
+            shell.emit_later(stage, drives.test_path(shell, path, kinds[0]))
         else:
             is_pattern = wildcards.is_pattern(stage, path, key)
             query = wildcards.query(key) if is_pattern else query_values(key)
@@ -583,15 +580,15 @@ def _tested_then(shell: PSState, stage: PipelineStage, key: KeyPath, is_pattern:
         exists = paths.unlisted_key_exists(shell, key)
     elif answer.things and is_placeholder_key(shell, answer.things[0]):
         exists = make_unknown_key_content(shell, key)
-    shell.write([exists], stage.out)
+    shell.emit(stage, exists)
 
 
 def _new_item(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
-    for path in reversed(get_cmdlet_paths(stage, item) or [shell.process.location[-1]]):
+    for path in reversed(get_cmdlet_paths(stage, item) or [shell.current_path]):
         key = _resolve_modelled_key(shell, stage, path)
         if key is None:
             drives.change_item(shell, stage, path)
-        elif stage.given.get("Name") is not None and wildcards.is_pattern(stage, path, key):
+        elif stage.get("Name") is not None and wildcards.is_pattern(stage, path, key):
             # Without -Name, the path names the new key and is not expanded (see the New-Item documentation).
             send_query(shell, wildcards.query(key), _wildcard_then, stage, key, _new_key)
         else:
@@ -604,7 +601,7 @@ def _new_key(shell: PSState, stage: PipelineStage, key: KeyPath, _: CmdletObject
         key = KeyPath((*key.names, *paths.normalize_key(unknown_registry.to_placeholder(given["Name"])).names))
     force = bool(given.get("Force"))
     default = infer_value(given["Value"]) if given.get("Value") is not None else None
-    if is_what_if(stage):
+    if stage.what_if:
         return
 
     opens = force and paths.was_found_missing(shell, key)  # -Force then deletes nothing
@@ -614,7 +611,7 @@ def _new_key(shell: PSState, stage: PipelineStage, key: KeyPath, _: CmdletObject
     if stage.action and not force and default is None:
         send_query(shell, query_values(key), _create_if_missing_then, stage, text, request)
     else:
-        send_change(shell, text, request, stage.call.line, _created_then, stage, key)
+        send_change(shell, text, request, stage.line, _created_then, stage, key)
 
 
 def _create_if_missing_then(shell: PSState, stage: PipelineStage, text: str, request: CreateKey) -> None:
@@ -622,12 +619,11 @@ def _create_if_missing_then(shell: PSState, stage: PipelineStage, text: str, req
     if shell.reply.things:
         stage.harmless = True
         # The command has run, even if its error ends the pipeline
-        stage.proved = True
-        shell.evidence[stage.call.source].execute(stage.call.point)
+        shell.prove_stage(stage)
         error = ScriptError("IOException", "A key in this path already exists.", "System.IO.IOException")
         shell.complain(error, stage.action)
     else:
-        send_change(shell, text, request, stage.call.line, _created_then, stage, request.target.key)
+        send_change(shell, text, request, stage.line, _created_then, stage, request.target.key)
 
 
 def _created_then(shell: PSState, stage: PipelineStage, key: KeyPath) -> None:
@@ -640,7 +636,7 @@ def _created_then(shell: PSState, stage: PipelineStage, key: KeyPath) -> None:
 def _edit_key_then(shell: PSState, stage: PipelineStage, key: KeyPath, thing: CmdletObject | None) -> None:
     """Remove, clear, set, copy, move or rename a key."""
     missing = path_not_found_error(key) if _queried_key(shell, thing) is None else None
-    if is_what_if(stage):
+    if stage.what_if:
         _require_key(shell, key, thing, stage)
         return
     if missing is not None and _skips_removal(shell, stage, missing, key, None):
@@ -669,7 +665,7 @@ def _edit_key_then(shell: PSState, stage: PipelineStage, key: KeyPath, thing: Cm
 
     options = [(name, given[name]) for name in ("Value", "NewName", "Destination", "Recurse") if given.get(name)]
     text = format_command(stage.does, ("Path", f"HKLM:\\{key}"), *options)
-    send_change(shell, text, request, stage.call.line, _changed_then, stage, key, _pack_error(missing))
+    send_change(shell, text, request, stage.line, _changed_then, stage, key, _pack_error(missing))
 
 
 _EDITING_VERBS = ("Remove", "Clear", "Rename", "Copy", "Move")

@@ -199,8 +199,8 @@ def infer_value(value: PSValue) -> Value:
 
 def value_from_args(stage: PipelineStage, before: Value | None) -> Value:
     """Convert `-Value` and `-Type` to registry data. `before` is the existing value, if any. Raises ScriptError."""
-    value, written = stage.given.get("Value"), stage.value_text
-    type_name = stage.given.get("Type", stage.given.get("PropertyType"))
+    value, written = stage.get("Value"), stage.value_text
+    type_name = stage.get("Type", stage.get("PropertyType"))
     if type(type_name) is Unknown:
         identity = repr([to_placeholder(argument) for argument in (type_name, *unroll(value))])
         return placeholders.unknown_value(Type.SZ if before is None else before.type, identity, format_argument(value))

@@ -61,7 +61,7 @@ def _parse_path(path: str) -> tuple[str, list[str]]:
 
 def read_path(shell: PSState, stage: PipelineStage, path: str) -> bool:
     """Run `Get-Item` of a group, or `Get-ChildItem` of its replicas. Return False for anything else."""
-    match = _PATH.fullmatch(path) if shell.surroundings.names.replica_services else None
+    match = _PATH.fullmatch(path) if shell.names.replica_services else None
     if match is None or stage.does != ("Get-ChildItem" if match["replicas"] else "Get-Item"):
         return False
     inspect(shell, _get_then, stage, *_parse_path(path))
@@ -71,7 +71,7 @@ def read_path(shell: PSState, stage: PipelineStage, path: str) -> bool:
 def _list_targets(stage: PipelineStage, item: PSValue) -> list[tuple[str, list[str]]]:
     """Return each server that a command connects to, with the groups that it names. Raises ScriptError."""
     if item is not values.NOTHING or "InputObject" in stage.given:
-        given = stage.given.get("InputObject", item)
+        given = stage.get("InputObject", item)
         groups = common.list_objects(given, _GROUP, "input that is not an availability group")
         return [(group.get_text("SqlInstance"), [group.get_text("Name")]) for group in groups]
     if stage.does == _SWITCH:
@@ -81,8 +81,8 @@ def _list_targets(stage: PipelineStage, item: PSValue) -> list[tuple[str, list[s
 
 
 def _get(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
-    if not shell.surroundings.names.replica_services:
-        shell.write([unknown_output(stage.does)], stage.out)
+    if not shell.names.replica_services:
+        shell.emit(stage, unknown_output(stage.does))
         return
     for server, names in reversed(_list_targets(stage, item)):
         inspect(shell, _get_then, stage, server, names)
@@ -94,7 +94,7 @@ def _get_then(shell: PSState, stage: PipelineStage, server: str, names: list[str
         connection = connect_engine(view, server, shell.here)
         groups = [group for name in names or [""] for group in find_groups(view, connection, name)]
     except ConnectError as error:
-        shell.write([common.unknown_result(stage, error)], stage.out)
+        shell.emit(stage, common.unknown_result(stage, error))
         return
 
     output = [_make_group(view, group) for group in groups]
@@ -106,7 +106,7 @@ def _get_then(shell: PSState, stage: PipelineStage, server: str, names: list[str
 
 
 def _fail_over(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
-    if stage.given.get("WhatIf"):
+    if stage.what_if:
         return
     for server, names in reversed(_list_targets(stage, item)):
         if len(names) != 1:
@@ -118,7 +118,7 @@ def _list_members(stage: PipelineStage, item: PSValue) -> list[tuple[str, str, s
     """Return the server, group and name of each replica or database that a command changes. Raises ScriptError."""
     if item is not values.NOTHING or "InputObject" in stage.given:
         kind = "AvailabilityReplica" if stage.does.startswith("Set-") else "AvailabilityDatabase"
-        given = common.list_objects(stage.given.get("InputObject", item), f"{SMO}.{kind}", f"input that is no {kind}")
+        given = common.list_objects(stage.get("InputObject", item), f"{SMO}.{kind}", f"input that is no {kind}")
         return [
             (each.get_text("SqlInstance"), each.get_text("AvailabilityGroup"), each.get_text("Name")) for each in given
         ]
@@ -140,31 +140,31 @@ def _list_modes(stage: PipelineStage) -> list[str]:
 
 
 def _change_members(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
-    if "SessionTimeout" in stage.given and not stage.given.get("WhatIf"):
+    if "SessionTimeout" in stage.given and not stage.what_if:
         raise not_modelled_error(f"{stage.does} -SessionTimeout")
-    has_effect = _list_modes(stage) if stage.does.startswith("Set-") else shell.surroundings.names.replica_services
-    if has_effect and not stage.given.get("WhatIf"):
+    has_effect = _list_modes(stage) if stage.does.startswith("Set-") else shell.names.replica_services
+    if has_effect and not stage.what_if:
         for target in reversed(_list_members(stage, item)):
             inspect(shell, _change_then, stage, *target)
     else:
         shell.prove()
-        shell.write([unknown_output(stage.does)], stage.out)
+        shell.emit(stage, unknown_output(stage.does))
 
 
 def _build_command(stage: PipelineStage, view: ClusterView, connection: Connection, name: str, member: str) -> Command:
-    verb, text = stage.does.partition("-")[0], stage.call.text
+    verb, text = stage.does.partition("-")[0], stage.text
     if verb == "Set":
         return set_modes(view, connection, name, text, replica=member, modes=_list_modes(stage))
     if verb in ("Suspend", "Resume"):
         return set_data_movement(view, connection, name, text, verb=verb, database=member)
-    is_forced = bool(stage.given.get("AllowDataLoss" if stage.does == _SWITCH else "Force"))
+    is_forced = bool(stage.get("AllowDataLoss" if stage.does == _SWITCH else "Force"))
     return fail_over(view, connection, name, text, is_forced=is_forced)
 
 
 def _change_then(shell: PSState, stage: PipelineStage, server: str, name: str, member: str) -> None:
     view = current_view(shell)
     if stage.does != _SWITCH:
-        shell.then(PSState.write, [unknown_output(stage.does)], stage.out)
+        shell.emit_later(stage, unknown_output(stage.does))
     try:
         connection = connect_engine(view, server, shell.here)
         send_commands(shell, [_build_command(stage, view, connection, name, member)], connection.node, stage)

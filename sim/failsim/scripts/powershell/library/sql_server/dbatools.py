@@ -32,7 +32,7 @@ from failsim.scripts.powershell.runtime import values
 from failsim.scripts.powershell.runtime.binding import BINDING, Cmdlet, cmdlet
 from failsim.scripts.powershell.runtime.frames import PipelineStage
 from failsim.scripts.powershell.runtime.state import PSState
-from failsim.scripts.powershell.runtime.values import NOTHING, PSObject, PSValue, ScriptError, Unknown, to_ps_string
+from failsim.scripts.powershell.runtime.values import NOTHING, PSObject, PSValue, ScriptError, Unknown
 from failsim.scripts.protocol import ClusterView
 from failsim.scripts.sql_routes import ConnectError, Connection, connect_engine, find_computer
 
@@ -134,7 +134,7 @@ def _change(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     if stage.does == "Set-DbaTcpPort" and len(targets) > 1 and edits.specific_addresses(stage.given):
         raise dbatools_common.invalid_argument("-IpAddress cannot be used with several instances")
 
-    if not stage.given.get("WhatIf"):
+    if not stage.what_if:
         for server, configuration in reversed(targets):
             inspect(shell, _change_then, stage, server, configuration)
 
@@ -157,7 +157,7 @@ def _change_then(shell: PSState, stage: PipelineStage, server: str, configuratio
     change, view = _CHANGES[stage.does], current_view(shell)
     if stage.does == _STARTUP and not _can_connect(view, server, shell.here):
         stage.given["Offline"] = True  # also for the instances that follow
-    shell.then(PSState.write, [unknown_output(stage.does)], stage.out)
+    shell.emit_later(stage, unknown_output(stage.does))
     try:
         connection = change.connect(view, server, shell.here)
         if configuration is None:
@@ -177,7 +177,7 @@ def _change_then(shell: PSState, stage: PipelineStage, server: str, configuratio
     if setting_edits and _restarts(stage.does, stage.given, connection, is_changed=is_changed):
         dbatools_services.control(shell, stage, ServiceVerb.RESTART, connection.node, connection.instance)
     for target in reversed(targets):
-        send_edits(shell, target, setting_edits, stage.call.text, stage)
+        send_edits(shell, target, setting_edits, stage.text, stage)
 
 
 def _can_connect(view: ClusterView, server: str, here: str) -> bool:
@@ -206,28 +206,28 @@ _ALIAS_DATA = {"TCPIP": "DBMSSOCN,{}", "NamedPipes": r"DBNMPNTW,\\{}\pipe\sql\qu
 
 
 def _new_alias(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
-    alias = to_ps_string(stage.given.get("Alias"))
+    alias = stage.get_text("Alias")
     if not alias:
         raise ScriptError("MissingMandatoryParameter", f"-Alias of {stage.does}", BINDING)
     server = list_servers(stage, item, "ServerName", local=False)[0]
-    data = dbatools_common.choose(stage.given.get("Protocol", "TCPIP"), "Protocol", _ALIAS_DATA).format(server)
+    data = dbatools_common.choose(stage.get("Protocol", "TCPIP"), "Protocol", _ALIAS_DATA).format(server)
 
     computers = list_servers(stage, NOTHING, "ComputerName", local=True)
-    if stage.given.get("WhatIf"):
+    if stage.what_if:
         return
     for computer in reversed(computers):
         inspect(shell, _new_alias_then, stage, computer.partition("\\")[0], alias, data)
 
 
 def _new_alias_then(shell: PSState, stage: PipelineStage, computer: str, alias: str, data: str) -> None:
-    shell.then(PSState.write, [unknown_output(stage.does)], stage.out)
+    shell.emit_later(stage, unknown_output(stage.does))
     try:
         node = find_computer(current_view(shell), computer, shell.here)
     except ConnectError as error:
         report_failure(shell, stage, error)
         return
     requests = (SetValue(Target(key), alias, Value.sz(data)) for key in _ALIAS_KEYS)
-    send_commands(shell, [Command(stage.call.text, Shell.POWERSHELL, request) for request in requests], node, stage)
+    send_commands(shell, [Command(stage.text, Shell.POWERSHELL, request) for request in requests], node, stage)
 
 
 _OF_ALIAS = "ComputerName Credential [string]ServerName [string]Alias Protocol"

@@ -20,6 +20,8 @@ from failsim.scripts.powershell.runtime.values import (
     PSValue,
     ScriptError,
     Unknown,
+    has_member,
+    is_object,
     not_modelled_error,
     to_ps_string,
     unroll,
@@ -33,12 +35,12 @@ Arguments = Mapping[str, PSValue]
 
 
 def list_names(stage: PipelineStage, parameter: str) -> list[str]:
-    return list(map(to_ps_string, unroll(stage.given.get(parameter) or [])))
+    return list(map(to_ps_string, unroll(stage.get(parameter) or [])))
 
 
 def list_objects(given: PSValue, kind: str, other_input: str) -> list[PSObject]:
     """Return input objects, which must be of this kind. Raises UnknownValueError, which names `other_input`."""
-    objects = [item for item in unroll(given) if isinstance(item, PSObject) and item.kind == kind]
+    objects = [item for item in unroll(given) if is_object(item, kind)]
     if len(objects) < len(unroll(given)):
         raise not_modelled_error(other_input)
     return objects
@@ -48,7 +50,7 @@ def list_servers(stage: PipelineStage, item: PSValue, parameter: str = "SqlInsta
     """Return the names in a parameter or the pipeline. `local`: it defaults to this computer. Raises ScriptError."""
     if item is NOTHING and parameter not in stage.given and not local:
         raise ScriptError("MissingMandatoryParameter", f"-{parameter} of {stage.does}", BINDING)
-    given = stage.given.get(parameter, "." if item is NOTHING else item)
+    given = stage.get(parameter, "." if item is NOTHING else item)
     names = [_server_name(server) for server in unroll(given)]
     if not names or not all(names):
         raise invalid_argument(f"-{parameter} of {stage.does} is empty")
@@ -62,7 +64,7 @@ def list_module_servers(shell: PSState, stage: PipelineStage, item: PSValue) -> 
         raise invalid_argument(f"{stage.does} takes only one of -ServerInstance, -InputObject, -Path and piped input")
     if named != ["Path"] and (named or item is not NOTHING):
         return list_servers(stage, item, "".join(named), local=False)
-    server = find_server(to_ps_string(stage.given.get("Path", shell.process.location[-1])))
+    server = find_server(stage.get_text("Path", shell.current_path))
     if server is None:
         what = f"{stage.does} without -ServerInstance or the full SQLSERVER: path of an instance"
         raise not_modelled_error(what)
@@ -70,7 +72,7 @@ def list_module_servers(shell: PSState, stage: PipelineStage, item: PSValue) -> 
 
 
 def _server_name(value: PSValue) -> str:
-    if isinstance(value, PSObject) and value.has("SqlInstance") and not value.kind.endswith("Replica"):
+    if has_member(value, "SqlInstance") and not value.kind.endswith("Replica"):
         return value.get_text("SqlInstance")
     if isinstance(value, PSObject) and not value.kind.endswith((".Server", ".ClusterNode")):
         raise not_modelled_error("an object of this type as the name of a server")
@@ -106,10 +108,10 @@ def check_number(given: PSValue, parameter: str, least: int, most: int) -> int:
 
 def report_failure(shell: PSState, stage: PipelineStage, error: ConnectError) -> None:
     """Report a change that is not made. dbatools only warns, unless it is given -EnableException."""
-    if error.is_real and stage.given.get("EnableException"):
+    if error.is_real and stage.get("EnableException"):
         throw(shell, error)
     why = effect_reason(error.reason) if error.reason.code == UNKNOWN_VALUE else error.reason
-    shell.pass_over(stage.call.line, stage.call.text, why)
+    shell.pass_over_stage(stage, why)
 
 
 def unknown_result(stage: PipelineStage, error: ConnectError) -> Unknown:

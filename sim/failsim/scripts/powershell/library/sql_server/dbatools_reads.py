@@ -198,10 +198,10 @@ def _get_then(shell: PSState, stage: PipelineStage, server: str) -> None:
         if command.properties is _read_port and settings != _read_port(at_start):
             settings = {}  # the engine reads the port only when it starts
     except ConnectError as error:
-        if error.is_real and stage.given.get("EnableException"):
+        if error.is_real and stage.get("EnableException"):
             dbatools_common.throw(shell, error)
         else:
-            shell.write([dbatools_common.unknown_result(stage, error)], stage.out)
+            shell.emit(stage, dbatools_common.unknown_result(stage, error))
         return
 
     host, *_ = split_server_name(server)
@@ -210,7 +210,7 @@ def _get_then(shell: PSState, stage: PipelineStage, server: str) -> None:
     name = connection.instance.name
     sql_instance = host if connection.instance.is_default else f"{host}\\{name}"
     properties = {"ComputerName": host, "InstanceName": name, "SqlInstance": sql_instance, **settings}
-    shell.write([PSObject(_KIND + stage.does, properties.items())], stage.out)
+    shell.emit(stage, PSObject(_KIND + stage.does, properties.items()))
 
 
 def _get_instance(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
@@ -228,10 +228,10 @@ def _connect_then(shell: PSState, stage: PipelineStage, server: str) -> None:
         if error.is_real:
             # Both calls only schedule a step. The later one runs first, so the line is reported before the throw.
             dbatools_common.throw(shell, error)
-            shell.pass_over(stage.call.line, stage.call.text, error.reason)
+            shell.pass_over_stage(stage, error.reason)
             return
         # Otherwise only the cluster file is incomplete. The object tries again at its first use.
-    shell.write([make_server(shell, server)], stage.out)
+    shell.emit(stage, make_server(shell, server))
 
 
 _CONNECT = cmdlet(

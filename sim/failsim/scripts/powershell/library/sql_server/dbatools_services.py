@@ -59,13 +59,13 @@ def control(
     if controls_agent and verb is not ServiceVerb.STOP:
         requests.append(OnService(instance.agent, ServiceVerb.START))
 
-    label = format_label(shell, stage.call.line)
+    label = format_label(shell, stage.line)
     for request in reversed(requests):
-        shell.send(Execute(Command(stage.call.text, Shell.POWERSHELL, request), label, node))
+        shell.send(Execute(Command(stage.text, Shell.POWERSHELL, request), label, node))
 
 
 def _list_types(stage: PipelineStage) -> list[str]:
-    given = unroll(stage.given["Type"]) if stage.given.get("Type") else _TYPES
+    given = unroll(stage.given["Type"]) if stage.get("Type") else _TYPES
     return [choose(kind, "Type", {name: name for name in _TYPES}) for kind in given]
 
 
@@ -75,7 +75,7 @@ def _list_instance_names(stage: PipelineStage) -> list[str]:
 
 def _select(shell: PSState, stage: PipelineStage, item: PSValue) -> list[PSObject]:
     """Return the clustered services that the arguments select. Raises ConnectError and ScriptError."""
-    view, names = current_view(shell), shell.surroundings.names
+    view, names = current_view(shell), shell.names
     types = set(_list_types(stage))
     has_others = not all(names.running.values()) or any(OTHER_PRODUCTS.match(name.lower()) for name in names.services)
     if has_others and not types.issubset(_MODELLED + _PER_NODE):
@@ -124,7 +124,7 @@ def _get_then(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     try:
         services: list[PSValue] = [*_select(shell, stage, item)]
     except ConnectError as error:
-        shell.write([dbatools_common.unknown_result(stage, error)], stage.out)
+        shell.emit(stage, dbatools_common.unknown_result(stage, error))
         return
     if not {*_list_types(stage)} <= {*_MODELLED} and not (services and is_piped_only_to(stage, _VERBS)):
         problem = "depends on services other than the engine and the Agent, which are unknown"
@@ -134,7 +134,7 @@ def _get_then(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
 
 def _collect(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Collect the input. Like dbatools, act on it at the end of the pipeline."""
-    given = stage.given.get("InputObject", []) if item is NOTHING else [item]
+    given = stage.get("InputObject", []) if item is NOTHING else [item]
     services = dbatools_common.list_objects(given, _KIND, f"input that does not come from {_GET}")
     # None stands for the services that the arguments select.
     stage.kept += services if item is not NOTHING or "InputObject" in stage.given else [None]
@@ -142,13 +142,13 @@ def _collect(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
 
 
 def _finish(shell: PSState, stage: PipelineStage) -> None:
-    if stage.kept and not stage.given.get("WhatIf"):
+    if stage.kept and not stage.what_if:
         pipeline_coverage.require_modelled_effect(shell, stage)
         inspect(shell, _control_then, stage)
 
 
 def _control_then(shell: PSState, stage: PipelineStage) -> None:
-    shell.then(PSState.write, [unknown_output(stage.does)], stage.out)
+    shell.emit_later(stage, unknown_output(stage.does))
     try:
         services = _select(shell, stage, NOTHING) if stage.kept == [None] else stage.kept
     except ConnectError as error:
@@ -161,7 +161,7 @@ def _control_then(shell: PSState, stage: PipelineStage) -> None:
     for service in services:
         node, name, kind = map(service.get_text, ("ComputerName", "InstanceName", "ServiceType"))
         if kind in _list_types(stage) and name.upper() in (_list_instance_names(stage) or [name.upper()]):
-            forced = _MODELLED if kind == "Engine" and stage.given.get("Force") else ()
+            forced = _MODELLED if kind == "Engine" and stage.get("Force") else ()
             chosen[node, name] = (*chosen.get((node, name), ()), kind, *forced)
 
     view = current_view(shell)

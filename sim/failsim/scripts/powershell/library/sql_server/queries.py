@@ -63,8 +63,8 @@ def start(shell: PSState, stage: PipelineStage) -> None:
         _require_texts(unmodelled)  # raises if there is an unmodelled parameter
         interpreters = _prepare(shell, stage, given, is_sqlcmd=is_sqlcmd)
     except NotAnalyzedError as error:
-        report_skipped(shell, stage.call.text, error.args[0], stage.call.line)
-        shell.write([unknown_output(to_ps_string(stage.call.name))], stage.out)
+        report_skipped(shell, stage.text, error.args[0], stage.line)
+        shell.emit(stage, unknown_output(to_ps_string(stage.call.name)))
         return
 
     reports = "error"
@@ -77,7 +77,7 @@ def start(shell: PSState, stage: PipelineStage) -> None:
 def start_replica_query(shell: PSState, stage: PipelineStage) -> bool:
     """Run a harmless query that may list the replicas of an availability group. Return False for any other."""
     is_sqlcmd = command_name(to_ps_string(stage.call.name)) == _SQLCMD.name.lower()
-    if "availability_replica" not in to_ps_string(stage.given["Words"]).lower():
+    if "availability_replica" not in stage.get_text("Words").lower():
         return False
     given, unmodelled, _ = bind(shell, stage.call, _SQLCMD if is_sqlcmd else _DBATOOLS)
     with suppress(NotAnalyzedError):
@@ -160,12 +160,12 @@ def _list_servers(shell: PSState, stage: PipelineStage, given: dict[str, PSValue
     # Invoke-Sqlcmd uses the instance of the current `SQLSERVER:` location, or else the local default instance.
     if given.get("IgnoreProviderContext"):
         return ["."]
-    return [find_server(to_ps_string(shell.process.location[-1])) or "."]
+    return [find_server(to_ps_string(shell.current_path)) or "."]
 
 
 def resume(shell: PSState, stage: PipelineStage, machine: SqlInterpreter, reports: str, begun: bool) -> None:
     """Pass the query's next request on. `reports`: whether a failure is an `error`, an `exception` or a `warning`."""
-    line = stage.call.line
+    line = stage.line
     request = machine.resume(shell.answer if begun else None)
     while isinstance(request, Print):  # messages go to the verbose stream
         request = machine.resume(Answer())
@@ -184,19 +184,19 @@ def resume(shell: PSState, stage: PipelineStage, machine: SqlInterpreter, report
 
 def _fails(shell: PSState, stage: PipelineStage) -> bool:
     """Decide whether a statement that is not simulated has failed, after the simulated ones. Raises Unwind."""
-    if not (method := to_ps_string(stage.given.get("Method"))):
+    if not (method := stage.get_text("Method")):
         return outcomes.decide_command(shell, stage)
-    if outcomes.decide_method(shell, unknown_output(method), method, stage.call.text):
-        outcomes.throw(shell, stage.call.text)
+    if outcomes.decide_method(shell, unknown_output(method), method, stage.text):
+        outcomes.throw(shell, stage.text)
     return False
 
 
 def _finish_query(shell: PSState, stage: PipelineStage, machine: SqlInterpreter, reports: str) -> None:
     if not machine.failure:
         if not (machine.unsure() and _fails(shell, stage)):
-            shell.write([unknown_output(to_ps_string(stage.call.name))], stage.out)
+            shell.emit(stage, unknown_output(to_ps_string(stage.call.name)))
     elif reports == "warning":
-        shell.say(stage.call.text, f"WARNING: {machine.failure}")
+        shell.say(stage.text, f"WARNING: {machine.failure}")
     else:
         error = ScriptError("SqlError", machine.failure, "Microsoft.Data.SqlClient.SqlException")
         shell.complain(error, "stop" if reports == "exception" else stage.action)

@@ -31,7 +31,7 @@ def send_edits(
 
 def send_commands(shell: PSState, commands: Sequence[Command], node: str, stage: PipelineStage | None = None) -> None:
     """Execute commands on a node, in order. Frames form a stack, so push what must follow them first."""
-    line = shell.line() if stage is None else stage.call.line
+    line = shell.line() if stage is None else stage.line
     label = requests.format_label(shell, line)
     stage = stage or requests.make_method_stage(shell)
     for command in reversed(commands):

@@ -136,12 +136,12 @@ def read_property(shell: PSState, frame: CallFrame, of: PSValue, name: str) -> b
     if not is_smo(of):
         return False
     if name.lower() == "parent" and of.get(PARENT) is not None:
-        frame.values.append(of.get(PARENT))
+        frame.push(of.get(PARENT))
     elif kind_of(of) == "Configuration" and not of.has(name):
         # An sp_configure option: its values are unknown, and may be set.
-        frame.values.append(opaque_object(f"{SMO}.ConfigProperty", ""))
+        frame.push(opaque_object(f"{SMO}.ConfigProperty", ""))
     elif not of.get(FETCHED) and (not of.has(name) or objects.find_field(of, name) or name.lower() == "servicestate"):
-        frame.values.append(None)  # `_read_then` replaces it
+        frame.push(None)  # `_read_then` replaces it
         inspect(shell, _read_then, frame, of, name)
     else:
         return False
@@ -152,10 +152,10 @@ def _read_then(shell: PSState, frame: CallFrame, of: PSObject, name: str) -> Non
     try:
         _fetch(shell, current_view(shell), of)
     except ConnectError as error:
-        frame.values[-1] = provider.failed_connection(error)
+        frame.top = provider.failed_connection(error)
         return
     of.put(FETCHED, True)
-    frame.values[-1] = members.get(of, name)
+    frame.top = members.get(of, name)
 
 
 def fetch_input(shell: PSState, stage: PipelineStage, item: PSValue) -> bool:
@@ -232,8 +232,8 @@ def call_method(shell: PSState, frame: CallFrame, of: PSObject, method: str, giv
     _check_session(shell, of)
     if method in _SERVICE_CHANGES:
         remedy = "make this change separately, and check the rest of the script without it"
-        shell.pass_over(shell.line(), text, needs_edit_reason(Reason.of("not-simulated.service-change"), remedy))
-        frame.values.append(values.NOTHING)
+        shell.pass_over_line(text, needs_edit_reason(Reason.of("not-simulated.service-change"), remedy))
+        frame.push(values.NOTHING)
         return
 
     takes_one = method in ("getsmoobject", *_QUERIES) or method.startswith("set_")
@@ -241,14 +241,14 @@ def call_method(shell: PSState, frame: CallFrame, of: PSObject, method: str, giv
         raise refusal(unsupported(f"this method of [{kind_of(of)}]", f" with {len(given)} arguments"))
 
     if method in _QUERIES:
-        frame.values.append(Unknown("depends on the result of a query, which is unknown"))
+        frame.push(Unknown("depends on the result of a query, which is unknown"))
         _run_query(shell, of, method, given[0], text)
         return
     if method.startswith("set_"):
         assign_property(shell, of, method.removeprefix("set_"), given[0], text)
     elif method not in _NO_EFFECT:
         inspect(shell, _call_then, frame, of, method, to_ps_string(given[0]) if takes_one else "", text)
-    frame.values.append(values.NOTHING)
+    frame.push(values.NOTHING)
 
 
 def _run_query(shell: PSState, connection: PSObject, method: str, query: PSValue, text: str) -> None:
@@ -267,7 +267,7 @@ def _call_then(shell: PSState, frame: CallFrame, of: PSObject, method: str, urn:
     try:
         if method == "getsmoobject":
             _fetch(shell, view, of)
-            frame.values[-1] = smo_computer.find_object(of, urn)
+            frame.top = smo_computer.find_object(of, urn)
         elif method == "refresh":
             _refresh(shell, view, of)
         elif method == "alter":

@@ -13,7 +13,7 @@ from failsim.history.account import Entry, Location, Status
 from failsim.json_types import Frozen
 from failsim.scripts.powershell.library.sql_server.wmi_provider import Field
 from failsim.scripts.powershell.runtime.state import PSState
-from failsim.scripts.powershell.runtime.values import Instance, PSObject, PSValue, expect, unroll
+from failsim.scripts.powershell.runtime.values import Instance, PSObject, PSValue, expect, has_member, unroll
 from failsim.syntax.powershell.enumerations import SMO
 
 PARENT = "*smo parent"
@@ -52,7 +52,7 @@ def make_object(kind: str, parent: PSObject | None, text: str | None = None, /, 
 
 
 def is_smo(value: PSValue) -> TypeGuard[PSObject]:
-    return isinstance(value, PSObject) and value.has(PARENT)
+    return has_member(value, PARENT)
 
 
 def kind_of(of: PSObject) -> str:

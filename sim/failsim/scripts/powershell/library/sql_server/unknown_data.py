@@ -27,5 +27,5 @@ def from_data(text: str, title: str) -> PSValue:
 def require_known_options(stage: PipelineStage, switches: str = "") -> None:
     """Raises UnknownValueError if one of the switches of a command is unknown."""
     for name in ("WhatIf", "EnableException", *switches.split()):
-        if type(value := stage.given.get(name)) is Unknown:
+        if type(value := stage.get(name)) is Unknown:
             raise UnknownValueError(value)

@@ -3,7 +3,6 @@
 Sources:  the pages of Get-WmiObject, Get-CimInstance, Invoke-WmiMethod and Invoke-CimMethod for Windows PowerShell 5.1.
 """
 
-from collections.abc import Callable
 from typing import TypeGuard
 
 from failsim.commands.arguments import show
@@ -11,6 +10,7 @@ from failsim.commands.reasons import needs_edit_reason
 from failsim.scripts import questions
 from failsim.scripts.powershell.library import service_filters, services
 from failsim.scripts.powershell.library.analysis import rollbacks
+from failsim.scripts.powershell.library.declared import Take
 from failsim.scripts.powershell.library.sql_server import smo_objects, wmi_classes, wmi_query
 from failsim.scripts.powershell.library.sql_server import wmi_provider as provider
 from failsim.scripts.powershell.library.sql_server.session import current_view, inspect
@@ -27,6 +27,7 @@ from failsim.scripts.powershell.runtime.values import (
     ScriptError,
     Unknown,
     UnknownValueError,
+    has_member,
     not_modelled_error,
     to_ps_string,
     unroll,
@@ -160,7 +161,7 @@ def _matches(shell: PSState, item: PSObject, condition: str) -> bool:
 
 
 def is_wmi(value: PSValue) -> TypeGuard[PSObject]:
-    return isinstance(value, PSObject) and value.has(TARGET)
+    return has_member(value, TARGET)
 
 
 def _make_result(code: int) -> PSObject:
@@ -185,9 +186,9 @@ def call_method(shell: PSState, frame: CallFrame, of: PSObject, name: str, given
     """Call a method for which `has_method` is true. Raises ScriptError and UnknownValueError."""
     if name == "invokemethod" and len(given) == 2:
         _call(shell, of, to_ps_string(given[0]), [] if given[1] is None else unroll(given[1]), text, cim=False)
-        frame.values.append(values.UInt32(0))
+        frame.push(values.UInt32(0))
     else:
-        frame.values.append(_call(shell, of, name, given, text, cim=False))
+        frame.push(_call(shell, of, name, given, text, cim=False))
 
 
 def _invoke(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
@@ -200,7 +201,7 @@ def _invoke(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     elif stage.given.keys() & {"ComputerName", "CimSession", "Namespace"}:
         raise not_modelled_error(f"{stage.does} with both an object and a computer or namespace")
     else:
-        _invoke_each(shell, stage, unroll(stage.given.get("InputObject") if item is values.NOTHING else item))
+        _invoke_each(shell, stage, unroll(stage.get("InputObject") if item is values.NOTHING else item))
 
 
 def _invoke_each(shell: PSState, stage: PipelineStage, items: list[PSValue]) -> None:
@@ -225,7 +226,7 @@ def _invoke_each(shell: PSState, stage: PipelineStage, items: list[PSValue]) -> 
         if not given.get("WhatIf"):
             results: list[PSValue] = []
             shell.then(PSState.write, results, stage.out)
-            results.append(_call(shell, of, name, arguments, stage.call.text, cim="Cim" in stage.does))
+            results.append(_call(shell, of, name, arguments, stage.text, cim="Cim" in stage.does))
 
 
 def _arguments_error(method: Method) -> ScriptError:
@@ -275,4 +276,4 @@ def _call_then(shell: PSState, target: Target, instance: str, method: Method, pa
 ACCEPTS_UNKNOWN = frozenset(known.name for known in _CALLS.values())
 """The commands that are called with unknown arguments. They raise UnknownValueError unless these are only data."""
 BEGIN = dict.fromkeys(QUERIES, _begin_query)
-TAKE: dict[str, Callable[[PSState, PipelineStage, PSValue], None]] = {known.name: _invoke for known in _CALLS.values()}
+TAKE: dict[str, Take] = {known.name: _invoke for known in _CALLS.values()}

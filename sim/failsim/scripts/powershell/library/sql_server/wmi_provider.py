@@ -225,7 +225,7 @@ def control_service(shell: PSState, node: str, service: Service, text: str, *, s
     if not service.resource:
         return
 
-    names = shell.surroundings.names
+    names = shell.names
     verb = requests.ResourceVerb.ONLINE if start else requests.ResourceVerb.OFFLINE
     request: requests.Request = requests.OnResource(verb, service.resource, requests.FOREVER if waits else None)
     if service.resource in names.replica_services:
