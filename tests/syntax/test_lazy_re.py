@@ -12,7 +12,7 @@ import failsim
 from failsim.syntax import lazy_re
 
 INVALID = lazy_re.compile("(")
-REPEATED = lazy_re.compile("(a)+", lazy_re.IGNORECASE)
+REPEATED = lazy_re.compile_nocase("(a)+")
 
 
 def test_it_is_compiled_only_on_first_use():
@@ -48,3 +48,8 @@ def test_every_lazy_pattern_in_the_source_is_valid():
         names = vars(import_module(".".join(path.relative_to(root.parent).with_suffix("").parts)))
         patterns = list_patterns(tuple(value for name, value in names.items() if not name.startswith("__")))
         assert [pattern.groups for pattern in patterns], path
+
+
+def test_a_pattern_that_ignores_case_is_lazy_only_at_module_level():
+    assert type(REPEATED) is type(INVALID)
+    assert lazy_re.compile_nocase("a.", re.DOTALL) == re.compile("a.", re.IGNORECASE | re.DOTALL)

@@ -107,7 +107,7 @@ def _parse_lists(lines: list[str]) -> Iterator[Row]:
     name = ""
     for line in (*lines, ""):
         pair = _LIST_LINE.fullmatch(line.rstrip())
-        if pair is not None:
+        if pair:
             name = pair[1]
             row[name] = (pair[2] or "").strip()
         elif line.startswith("  ") and line.strip() and row:

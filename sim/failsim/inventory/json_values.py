@@ -105,7 +105,7 @@ def parse_time(given: object) -> datetime | None:
         return None
     milliseconds = _DATE.match(given)
     try:
-        if milliseconds is not None:
+        if milliseconds:
             return datetime(1970, 1, 1, tzinfo=UTC) + timedelta(milliseconds=int(milliseconds[1]))
         time = datetime.fromisoformat(given)
         return time.replace(tzinfo=UTC) if time.tzinfo is None else time.astimezone(UTC)

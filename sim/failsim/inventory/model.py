@@ -21,7 +21,7 @@ MANIFEST = "cluster.json"
 
 # The start of `HKLM\SOFTWARE`, `hklm:SOFTWARE`, `Registry::HKEY_LOCAL_MACHINE\SOFTWARE` (also with the provider's
 # module, as in PSPath), or regedit's `Computer\HKEY_LOCAL_MACHINE\SOFTWARE`
-_HKLM = re.compile(r"\A(?:Computer\\|[\w.\\]*Registry::)?(?:HKLM|HKEY_LOCAL_MACHINE)(?:[:\\]|\Z)\\*", re.IGNORECASE)
+_HKLM = re.compile_nocase(r"\A(?:Computer\\|[\w.\\]*Registry::)?(?:HKLM|HKEY_LOCAL_MACHINE)(?:[:\\]|\Z)\\*")
 
 RESTART_PROPERTIES = (
     "RestartAction",

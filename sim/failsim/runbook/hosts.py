@@ -26,15 +26,15 @@ EACH_NODE_FIX = (
 )
 
 # `Restart-Computer`, `shutdown /r /m \\NODE2`
-_RESTART = re.compile(r"Restart-Computer|shutdown\b.*[/-]m\b", re.IGNORECASE)
-_WAIT = re.compile(r"-Wait\b|\bWait\s*=", re.IGNORECASE)
+_RESTART = re.compile_nocase(r"Restart-Computer|shutdown\b.*[/-]m\b")
+_WAIT = re.compile_nocase(r"-Wait\b|\bWait\s*=")
 # `-SqlInstance SQL01`, `:connect SQL01`
-_NAMED_SERVER = re.compile(r"""(?:-(?:Sql|Server)Instance|:connect) +['"]?(?!localhost)\w""", re.IGNORECASE)
+_NAMED_SERVER = re.compile_nocase(r"""(?:-(?:Sql|Server)Instance|:connect) +['"]?(?!localhost)\w""")
 # A comment such as "run this on each node", a mention of Cluster-Aware Updating, or a pause of the local node
-_FOR_EACH_NODE = re.compile(
+_FOR_EACH_NODE = re.compile_nocase(
     r"(?:#|::|\brem\b).*\b(?:on|for) (?:each|every|all)(?: \w+)? (?:node|server|replica)|\b(?:CAU|Cluster-Aware)\b"
     r"|Suspend-ClusterNode(?: +-(?:Drain|Wait|Name))* *(?:\$env:COMPUTERNAME|\r?$)",
-    re.IGNORECASE | re.MULTILINE,
+    re.MULTILINE,
 )
 
 

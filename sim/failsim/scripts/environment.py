@@ -39,7 +39,7 @@ from failsim.windows.filesystem import (
 from failsim.windows.known_keys import HIDDEN_DATA, RUNNING_CASE, KnownRegistry
 from failsim.windows.windows_defaults import SCRIPT_FOLDER, has_file
 
-OTHER_PROVIDER = re.compile(r"(?!filesystem::)(?:[\w.]+\\)?\w{2,}:", re.IGNORECASE)
+OTHER_PROVIDER = re.compile_nocase(r"(?!filesystem::)(?:[\w.]+\\)?\w{2,}:")
 """A path on a PowerShell drive that has no drive letter, such as `Cert:`, or one that names its provider."""
 
 

@@ -48,11 +48,9 @@ _VARIABLE = re.compile(r"%(\w+)%")
 _ALWAYS_SET = ("computername", "errorlevel", *variables.KNOWN, *variables.ASSUMED)
 """Variables that are set on every server."""
 
-_NO_OP = re.compile(
-    rf"@?(?:(?:{'|'.join(map(re.escape, CONSOLE_COMMANDS))})(?![\w-])|\$\w+Preference\s*=)", re.IGNORECASE
-)
+_NO_OP = re.compile_nocase(rf"@?(?:(?:{'|'.join(map(re.escape, CONSOLE_COMMANDS))})(?![\w-])|\$\w+Preference\s*=)")
 
-_REDIRECTS_TO_FILE = re.compile(r">\s*(?!&|nul\b)[^\s>]", re.IGNORECASE)
+_REDIRECTS_TO_FILE = re.compile_nocase(r">\s*(?!&|nul\b)[^\s>]")
 """Output redirected to a file: `> out.txt`, but not `>nul` or `2>&1`."""
 
 

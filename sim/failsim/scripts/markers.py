@@ -25,14 +25,14 @@ from failsim.windows.filesystem import decode_unicode
 
 # `# failsim:`, `REM failsim:`, `-- failsim:` and so on, in the comment syntax of any shell
 _MARKER = r"(?:<?\#|::|//|/\*|<!--|--|@?\brem\b)\s*failsim\s*:\s*"
-_HARMLESS = re.compile(rf"{_MARKER}harmless\b", re.IGNORECASE)
-_RANGE = re.compile(rf"{_MARKER}(?:(?P<begins>begin)|end)[ \t]+harmless\b", re.IGNORECASE)
+_HARMLESS = re.compile_nocase(rf"{_MARKER}harmless\b")
+_RANGE = re.compile_nocase(rf"{_MARKER}(?:(?P<begins>begin)|end)[ \t]+harmless\b")
 # `# failsim: writes HKLM\SOFTWARE\App`. The key ends with the line, or where a block comment closes.
-_WRITES = re.compile(rf"{_MARKER}writes\b(?P<key>.*?)(?:\#>.*|\*/.*|-->.*)?$", re.IGNORECASE | re.MULTILINE)
-_CONTINUES_BLOCK = re.compile(r"\s*(?:\{|(?:else|elseif|catch|finally)\b)", re.IGNORECASE)
-_ASSUME = re.compile(rf"{_MARKER}assume\b[ \t]*(?P<answer>\w*)", re.IGNORECASE)
-_IGNORE = re.compile(rf"{_MARKER}ignore\b\s*(?:\[(?P<ids>[^\]\n]*)\])?(?P<reason>.*)", re.IGNORECASE)
-_PRINTS = re.compile(r"\s*@?(?:echo|rem|::)", re.IGNORECASE)
+_WRITES = re.compile_nocase(rf"{_MARKER}writes\b(?P<key>.*?)(?:\#>.*|\*/.*|-->.*)?$", re.MULTILINE)
+_CONTINUES_BLOCK = re.compile_nocase(r"\s*(?:\{|(?:else|elseif|catch|finally)\b)")
+_ASSUME = re.compile_nocase(rf"{_MARKER}assume\b[ \t]*(?P<answer>\w*)")
+_IGNORE = re.compile_nocase(rf"{_MARKER}ignore\b\s*(?:\[(?P<ids>[^\]\n]*)\])?(?P<reason>.*)")
+_PRINTS = re.compile_nocase(r"\s*@?(?:echo|rem|::)")
 _UNPAIRED = "each 'failsim: begin harmless' needs one 'failsim: end harmless' below it; add the missing comment"
 # A marker starts a line, or follows a blank or one of `;&|)}`.
 _BEFORE_MARKER = r"(?<![^\s;&|)}])"

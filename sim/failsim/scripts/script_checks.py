@@ -44,8 +44,8 @@ from failsim.scripts.rewrites.rewriting import RewritingMachine
 from failsim.syntax import lazy_re as re
 from failsim.syntax.reason import Reason
 
-_STATE_COMMAND = re.compile(
-    r"(?:\w+-(?:Cluster\w*|Service|Computer)|function|filter|net1?|sc|cluster|shutdown)\b", re.IGNORECASE
+_STATE_COMMAND = re.compile_nocase(
+    r"(?:\w+-(?:Cluster\w*|Service|Computer)|function|filter|net1?|sc|cluster|shutdown)\b"
 )
 """Commands that set a state which may already hold, such as `Start-Service`, so skipping them is normal."""
 

@@ -32,7 +32,7 @@ UNKNOWN_INSTANCE, UNKNOWN_COMPUTER, NOT_CONNECTED = "unknown-instance", "unknown
 """Reason codes. The cluster file lacks the instance or the computer; or both exist, but the connection fails."""
 
 # `tcp:HOST\INSTANCE,1433`; each part is optional
-_SERVER = re.compile(r"(?:(?:tcp|np|lpc|admin):)?([^\\,]*)(?:\\([^,]*))?(?:,\s*(\d+))?", re.IGNORECASE)
+_SERVER = re.compile_nocase(r"(?:(?:tcp|np|lpc|admin):)?([^\\,]*)(?:\\([^,]*))?(?:,\s*(\d+))?")
 
 
 class ConnectError(Exception):

@@ -1,12 +1,13 @@
 """The module `re`, except that a pattern defined at module level is compiled on first use.
 
 A command needs few of our hundreds of patterns. Use it as `from failsim.syntax import lazy_re as re`.
+It also adds `compile_nocase`.
 """
 
 import re
 import sys
 from re import *  # noqa: F403
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, cast
 
 
 class _LazyPattern:
@@ -24,9 +25,18 @@ class _LazyPattern:
         return re.compile, (self.pattern, self._flags)
 
 
+def _compile(pattern: str | bytes, flags: int) -> re.Pattern[str]:
+    """In a function, the pattern may come from a script, so an error must be raised at once."""
+    is_constant = sys._getframe(2).f_code.co_name == "<module>"
+    return cast("re.Pattern[str]", _LazyPattern(pattern, flags) if is_constant else re.compile(pattern, flags))
+
+
+def compile_nocase(pattern: str, flags: int = 0) -> re.Pattern[str]:
+    """Compile a pattern that ignores case, as Windows does in commands, names and paths."""
+    return _compile(pattern, flags | re.IGNORECASE)
+
+
 if not TYPE_CHECKING:  # the types are those of `re.compile`
 
     def compile(pattern: str | bytes, flags: int = 0) -> Any:  # noqa: A001
-        """In a function, the pattern may come from a script, so an error must be raised at once."""
-        is_constant = sys._getframe(1).f_code.co_name == "<module>"
-        return _LazyPattern(pattern, flags) if is_constant else re.compile(pattern, flags)
+        return _compile(pattern, flags)

@@ -38,10 +38,10 @@ _WINDOWS_SERVICES = (
     *("afd", "clusdisk", "clussvc", "disk", "http", "kdc", "lanmanserver", "lanmanworkstation", "mpio", "msdsm"),
     *("netbt", "netlogon", "ntds", "sharedaccess", "tcpip", "tcpip6", "termservice"),
 )
-_NOT_A_PRODUCT = re.compile(r"\AWindows|SQL|\.NET|Cryptography", re.IGNORECASE)
+_NOT_A_PRODUCT = re.compile_nocase(r"\AWindows|SQL|\.NET|Cryptography")
 """Keys below `SOFTWARE\\Microsoft` that are no program's checkpoint, whatever the resources are called."""
 # A host name that suggests a listener: `SALES-LSN`, `SQLAG1`, `SALES-L`
-_LISTENER = re.compile(r"lsn|list|lstn|(?:ag|-l)\d*\Z", re.IGNORECASE)
+_LISTENER = re.compile_nocase(r"lsn|list|lstn|(?:ag|-l)\d*\Z")
 _COMMON_WORDS = frozenset(["role", "group", "resource", "service", "svc", "server", "cluster", "software", "the"])
 
 

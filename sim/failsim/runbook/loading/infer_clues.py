@@ -74,13 +74,12 @@ class IssuedRequest(NamedTuple):
     value: str | None = None
 
 
-_HOST = re.compile(r"(?!\d+\Z)[a-z0-9][\w-]{0,62}", re.IGNORECASE)
+_HOST = re.compile_nocase(r"(?!\d+\Z)[a-z0-9][\w-]{0,62}")
 _INSTANCE = r"[a-z_][\w$#]{0,15}"
-_SQL_OBJECT = re.compile(
+_SQL_OBJECT = re.compile_nocase(
     rf"SQL Server(?: Agent| CEIP)?(?: \((?P<in_parentheses>{_INSTANCE})\))?"
     rf"|(?:MSSQL|SQLAgent)\$(?P<after_dollar>{_INSTANCE})"
-    r"|MSSQLSERVER|SQLSERVERAGENT|SQL (?:Network Name|IP Address \d) \((?P<host>[\w-]+)\)",
-    re.IGNORECASE,
+    r"|MSSQLSERVER|SQLSERVERAGENT|SQL (?:Network Name|IP Address \d) \((?P<host>[\w-]+)\)"
 )
 """The names that SQL Server Setup gives to a role, a resource or a service: `SQL Server (PROD)`, `MSSQL$PROD`."""
 _INCOMPLETE = re.compile(
@@ -91,9 +90,9 @@ _INCOMPLETE = re.compile(
 )
 """A name with a variable that is not expanded, or whose value is empty or unknown."""
 
-_SERVER_ARGUMENT = re.compile(r"(?:Sql|Server)Instance=(.+)", re.IGNORECASE)
-_URN = re.compile(r"ManagedComputer\[@Name='([^']+)'", re.IGNORECASE)
-_WMI_NAMESPACE = re.compile(r"ComputerManagement(\d\d)\b", re.IGNORECASE)
+_SERVER_ARGUMENT = re.compile_nocase(r"(?:Sql|Server)Instance=(.+)")
+_URN = re.compile_nocase(r"ManagedComputer\[@Name='([^']+)'")
+_WMI_NAMESPACE = re.compile_nocase(r"ComputerManagement(\d\d)\b")
 
 _OBJECTS = {"group": Kind.GROUP, "resource": Kind.RESOURCE, "service": Kind.SERVICE}
 _HOSTS = {"node": Kind.NODE, "computer": Kind.COMPUTER, "port test": Kind.PORT_TESTED}
@@ -132,9 +131,9 @@ def instance_clues(name: str) -> Iterator[Clue]:
 def object_clues(kind: Kind, name: str) -> Iterator[Clue]:
     """Yield the clues in the name of a group, a resource or a service."""
     sql = _SQL_OBJECT.fullmatch(name)
-    if sql is not None and sql["host"]:
+    if sql and sql["host"]:
         yield Clue(Kind.SQL_HOST, sql["host"])
-    elif sql is not None and (kind is not Kind.GROUP or sql["in_parentheses"]):
+    elif sql and (kind is not Kind.GROUP or sql["in_parentheses"]):
         yield Clue(Kind.INSTANCE, sql["in_parentheses"] or sql["after_dollar"] or DEFAULT_INSTANCE)
         if kind is Kind.GROUP or (kind is Kind.RESOURCE and "ceip" in name.lower()):
             yield Clue(kind, name)

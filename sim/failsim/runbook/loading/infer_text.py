@@ -15,13 +15,12 @@ from failsim.syntax import lazy_re as re
 # --- SQL Server ---
 
 # "SQL Server", `sqlcmd`, `Set-DbaTcpPort`, `xp_regwrite`, or a file named `*.sql`
-_MENTIONS_SQL = re.compile(r"mssql|sql ?server|sqlcmd|\b\w+-(?:Dba|Sql)\w|xp_\w*reg|\bSSMS\b|\.sql\b", re.IGNORECASE)
+_MENTIONS_SQL = re.compile_nocase(r"mssql|sql ?server|sqlcmd|\b\w+-(?:Dba|Sql)\w|xp_\w*reg|\bSSMS\b|\.sql\b")
 
 # "availability group", `Get-DbaAgReplica`, "each replica", "the AG listener"
-_AVAILABILITY_GROUP = re.compile(
+_AVAILABILITY_GROUP = re.compile_nocase(
     r"availability[ _]?(?:group|replica)|-DbaAg(?!ent)|dm_hadr_|\b(?:primary|secondary|each|every|all|both) replicas?\b"
-    r"|\$replicas\b|(?-i:\bAG\b)[ -](?:listener|replica|node)",
-    re.IGNORECASE,
+    r"|\$replicas\b|(?-i:\bAG\b)[ -](?:listener|replica|node)"
 )
 
 # "FCI", `Stop-ClusterGroup 'SQL Server (PROD)'`
@@ -37,18 +36,17 @@ _GROUP_NAME = re.compile(
 _SQL_NAME = re.compile(r"SQL Server(?: Agent)? \(\w+\)|SQL Network Name \([\w-]+\)|(?:MSSQL|SQLAgent)\$\w+")
 
 # `MSSQL15.PROD`, "Protocols for PROD", `ServerInstances['PROD']`, `InstanceName -eq 'PROD'`
-_INSTANCE = re.compile(
+_INSTANCE = re.compile_nocase(
     r"""\b(MSSQL\d+(?:_\d+)?\.\w+) | \bProtocols\ for\ (\w+)
       | (?: ServerInstances?\[(?:@Name=)? | InstanceName\s*(?:=|-eq)\s* ) ['"]+(\w+)['"]
       | Instance\ Names\\SQL\\?['"]?\s*\)\s*\.(?:GetValue\(['"])?(?!PS|Property|GetValue)(\w+)""",
-    re.IGNORECASE | re.VERBOSE,
+    re.VERBOSE,
 )
 
 # A T-SQL script's test that it runs on the intended server: `@@SERVERNAME <> 'SQL01'`
-_SERVER_CHECK = re.compile(
+_SERVER_CHECK = re.compile_nocase(
     r"(?:@@(?P<variable>SERVERNAME|SERVICENAME)|SERVERPROPERTY\s*\(\s*N?'(?P<property>ServerName|InstanceName)'\s*\))"
-    r"(?:\s+AS\s+\w+(?:\(\w+\))?)?[\s)]*(?P<operator><>|!=|=|(?:NOT\s+)?IN\s*\()\s*N?'(?P<name>[\w\\$-]+)'",
-    re.IGNORECASE,
+    r"(?:\s+AS\s+\w+(?:\(\w+\))?)?[\s)]*(?P<operator><>|!=|=|(?:NOT\s+)?IN\s*\()\s*N?'(?P<name>[\w\\$-]+)'"
 )
 
 # "the instance PROD"
@@ -111,12 +109,12 @@ _OBJECT_NAMES = (
 )
 
 # `$_.ResourceType -eq 'Generic Service'`; the groups are the operator and the type
-_TYPE_TEST = re.compile(
-    r"""Type(?:\.\w+(?:\(\))?)?[)"']*\s*(?:-[ic]?(eq|like|match)|=)\s*["']?((?<=["'])[\w *]+|[\w*]+)""", re.IGNORECASE
+_TYPE_TEST = re.compile_nocase(
+    r"""Type(?:\.\w+(?:\(\))?)?[)"']*\s*(?:-[ic]?(eq|like|match)|=)\s*["']?((?<=["'])[\w *]+|[\w*]+)"""
 )
 
 # A block comment, or a comment on its own line, in PowerShell, T-SQL or a batch file
-_COMMENTS = re.compile(r"<#.*?#>|/\*.*?\*/|^[ \t]*(?:#|--|::|@?rem\b)[^\n]*", re.DOTALL | re.MULTILINE | re.IGNORECASE)
+_COMMENTS = re.compile_nocase(r"<#.*?#>|/\*.*?\*/|^[ \t]*(?:#|--|::|@?rem\b)[^\n]*", re.DOTALL | re.MULTILINE)
 
 
 def text_clues(text: str) -> Iterator[Clue]:

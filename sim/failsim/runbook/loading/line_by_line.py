@@ -47,13 +47,13 @@ RUNBOOK_FILE = FileKind(
 
 NO_INPUTS = Inputs()
 
-_MARKED = re.compile(r"\bfailsim:\s*harmless\b", re.IGNORECASE)
-_SUPPLIABLE = re.compile(r"\A(?P<command>[a-z][\w.-]*)(?!\S)|%(?P<percent>\w+)%|\$env:(?P<env>\w+)", re.IGNORECASE)
+_MARKED = re.compile_nocase(r"\bfailsim:\s*harmless\b")
+_SUPPLIABLE = re.compile_nocase(r"\A(?P<command>[a-z][\w.-]*)(?!\S)|%(?P<percent>\w+)%|\$env:(?P<env>\w+)")
 """What an option can settle: the command at the start of a line, `%NAME%` or `$env:NAME`."""
 
-_STOPS = re.compile(r"/off|\bstop\b", re.IGNORECASE)
+_STOPS = re.compile_nocase(r"/off|\bstop\b")
 
-_RUNS_SQL = re.compile(r'(?:\A|[|&;{\\])\s*"?(?:(?:Invoke-)?Sqlcmd|Invoke-DbaQuery)(?:\.exe"?)?(?!\S)', re.IGNORECASE)
+_RUNS_SQL = re.compile_nocase(r'(?:\A|[|&;{\\])\s*"?(?:(?:Invoke-)?Sqlcmd|Invoke-DbaQuery)(?:\.exe"?)?(?!\S)')
 """A client of the running SQL Server engine, whose node is known only during the run."""
 _COMMENT = {"cmd": "rem failsim: harmless\n", "powershell": "# failsim: harmless\n"}
 
@@ -102,7 +102,7 @@ class Runbook:
         is_transcript = any(PROMPT.match(line.value) for line in typed)
         for line in typed:
             prompt = PROMPT.match(line.value)
-            if prompt is not None:
+            if prompt:
                 nodes = self._parse_nodes(line, *prompt.span("node")) if prompt["node"] else self._nodes[-1]
                 prompt_text = prompt[0].partition(">")[0]
                 self._read_line(line.cut(prompt.end()), nodes, powershell="PS" in prompt_text.upper().split())
@@ -167,7 +167,7 @@ class Runbook:
             self._nodes = self._nodes[:-1] or self._nodes
             return
         session = transcript.SESSION.fullmatch(line.value)
-        if session is not None:
+        if session:
             self._add_delay(line, *self._pace)
             self._nodes.append(self._parse_nodes(line, *session.span("nodes")))
             return

@@ -15,8 +15,8 @@ from failsim.scripts.protocol import Execute
 from failsim.syntax import lazy_re as re
 
 # Any sign that a script reacts to errors: `if errorlevel 1`, `||`, `$?`, `catch`, `-ErrorAction`, `-ev`
-_ERROR_CHECK = re.compile(
-    r"errorlevel|\|\||&&|\$\?|LASTEXITCODE|\$Error|\b(?:catch|trap)\b|-(?:Error[AV]\w*|ea|ev)\b", re.IGNORECASE
+_ERROR_CHECK = re.compile_nocase(
+    r"errorlevel|\|\||&&|\$\?|LASTEXITCODE|\$Error|\b(?:catch|trap)\b|-(?:Error[AV]\w*|ea|ev)\b"
 )
 
 FailingRun = Callable[[str, RequestFilter], TracedRun]

@@ -36,7 +36,7 @@ EDITABLE = ("powershell", "cmd", "prose")
 UNSETTLED = "the checkpoint can be removed during the edit only if the cluster file says which resource holds it"
 ON_PASSIVE_NODE = "the change is made on a passive node; make it on the node that owns the role"
 
-_TRY_OR_CATCH = re.compile(r"\b(?:try|catch)\b", re.IGNORECASE)
+_TRY_OR_CATCH = re.compile_nocase(r"\b(?:try|catch)\b")
 _DELETES = (DeleteKey, DeleteValue, DeleteValues)
 
 

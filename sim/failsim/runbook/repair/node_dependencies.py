@@ -30,21 +30,21 @@ WAIT_FOR_MOVE = "wait until the role has finished moving, and then make the edit
 _EVERY_NODE = "every node"
 _OWNER_NODE = "the node that owns the role"
 
-_TARGET = re.compile(
-    r"\\\\([$%!][^\\\s]+)\\|(?:\b(?:Invoke-Command|icm)|-Comp\w*|-Cn|-Session)[\s:]+(?:[\w'-]+,\s*)*\"?(\$[\w:]+)", re.I
+_TARGET = re.compile_nocase(
+    r"\\\\([$%!][^\\\s]+)\\|(?:\b(?:Invoke-Command|icm)|-Comp\w*|-Cn|-Session)[\s:]+(?:[\w'-]+,\s*)*\"?(\$[\w:]+)"
 )
 r"""A computer name in a variable, as in `\\%1\HKLM` (first group) or `-ComputerName $Node` (second group)."""
-_ARGUMENT = re.compile(r"(?<!%)%~?[1-9*]|\$args\b|\bRead-Host\b|\bset\s+/p\b", re.IGNORECASE)
+_ARGUMENT = re.compile_nocase(r"(?<!%)%~?[1-9*]|\$args\b|\bRead-Host\b|\bset\s+/p\b")
 """A value that the user gives, such as `%1`, `$args` or `Read-Host`."""
-_LOOKUP = re.compile(r"\b(?:Get|Import)-\w|\$env:|\bfor\s+/f\b|\]::|%COMPUTERNAME%", re.IGNORECASE)
+_LOOKUP = re.compile_nocase(r"\b(?:Get|Import)-\w|\$env:|\bfor\s+/f\b|\]::|%COMPUTERNAME%")
 """A value that the script looks up, as with `Get-ClusterGroup` or `$env:COMPUTERNAME`."""
-_ALL_NODES = re.compile(
+_ALL_NODES = re.compile_nocase(
     r"(?!.*(?:\[|Owner|-(?:ne|eq(?!\W+Up\b)|not\w+|in|like|match|contains|first|last|skip|index)\b))"
     r".*\bGet-ClusterNode(?: +-Cluster +[^\s)]+)? *(?:[)|\n]|\Z)",
-    re.IGNORECASE | re.DOTALL,
+    re.DOTALL,
 )
 """Code that lists the nodes, and selects among them only by whether they are up."""
-_NODE_DATA = re.compile(
+_NODE_DATA = re.compile_nocase(
     r"\b(?:Get|Test|Resolve)-(?!Cluster|Date|Credential|Content|Path)\w"  # Get-NetIPAddress, but not Get-ClusterNode
     r"|\b(?:Environment|Dns)\]::|\.GetValue|\(g(?:p|pv|wmi)\s"  # [Environment]::MachineName, (gp $key)
     r"|\breg(?:\.exe)?\s+query"
@@ -52,56 +52,52 @@ _NODE_DATA = re.compile(
     r"|(?:Test-Path|\bexist)\W+(?:-\w+\W+)?[a-z]:"  # if exist D:\Logs
     r"|\bGet-Content\b(?!.*(?:PSScriptRoot|\.\\|\\\\))"  # Get-Content C:\id.txt
     r"|\b(?:its|their)\s+own\b|\b(?:node|server)'s\b"  # in a ticket: "the node's address"
-    r"|New-?Guid",
-    re.IGNORECASE,
+    r"|New-?Guid"
 )
 """A query whose answer depends on the computer. A file beside the script or on a share does not."""
 
-_ENVIRONMENT = re.compile(
-    r"\$\{?env:(\w+)|(?<![%^])[%!](?!errorlevel|date|time|windir|systemroot)([a-z]\w+)(?::[^%!]*)?[%!]", re.I
+_ENVIRONMENT = re.compile_nocase(
+    r"\$\{?env:(\w+)|(?<![%^])[%!](?!errorlevel|date|time|windir|systemroot)([a-z]\w+)(?::[^%!]*)?[%!]"
 )
 """A variable that may come from the environment, such as `$env:TEMP` or `%TEMP%`.
 
 The lookbehind skips a loop variable (`%%a`) and an escaped sign, and the lookahead skips names that identify no node.
 """
 
-_OWN_FOLDER = re.compile(r"(?!.*(?:Get-Content|Import-)).*(?:\$(?:PSScriptRoot|MyInvocation|PWD)|%~dp0)", re.I)
+_OWN_FOLDER = re.compile_nocase(r"(?!.*(?:Get-Content|Import-)).*(?:\$(?:PSScriptRoot|MyInvocation|PWD)|%~dp0)")
 """A line that uses the path of the script's folder, such as `$PSScriptRoot`, other than to read a file there."""
 
-_LEAVES_NODE_ALONE = re.compile(
+_LEAVES_NODE_ALONE = re.compile_nocase(
     r"(?:get|test|read|import|resolve|convert\w*|select|send|wait)-|\.(?:read|prompt)|pause|choice|(?:cls|chcp|cd|type|dir)\b"
     r"|timeout|ping|hostname|whoami|(?:set|end)local|pushd|popd|\S+-(?:object|transcript|strictmode|host|variable)\b"
-    r"|(?:add-content|out-file) .*(?:\.log|\.txt|=-append)\b",
-    re.IGNORECASE,
+    r"|(?:add-content|out-file) .*(?:\.log|\.txt|=-append)\b"
 )
 """A command, with its arguments, that only reads, prompts or logs."""
 
-_FILES = re.compile(r"(?!\s*(?:#|::|@?rem\b)).*\b(?:(?:x|robo)?copy|install|mkdir|create\b.*\bfolder)\b", re.IGNORECASE)
+_FILES = re.compile_nocase(r"(?!\s*(?:#|::|@?rem\b)).*\b(?:(?:x|robo)?copy|install|mkdir|create\b.*\bfolder)\b")
 """A line, other than a comment, that puts files on a computer, such as `xcopy` or "Create the folder"."""
 
-_OF_REPLICA = re.compile(r"IpAddress|Certificate|SQLArg|Default(?:Data|Log)|Directory|ErrorLogFile", re.IGNORECASE)
+_OF_REPLICA = re.compile_nocase(r"IpAddress|Certificate|SQLArg|Default(?:Data|Log)|Directory|ErrorLogFile")
 """The name of a SQL Server setting that commonly differs between replicas."""
 
-_ADDRESS = re.compile(
+_ADDRESS = re.compile_nocase(
     r"(?<![\w.])(?!127\.|0\.0\.0\.0|255\.)\d{1,3}(?:\.\d{1,3}){3}(?![\w.])"
-    r"|\b[\da-f]{1,4}(?::[\da-f]{1,4})*::|\b[\da-f]{1,4}(?::[\da-f]{1,4}){5,7}\b|\b[\da-f]{2}(?:-[\da-f]{2}){5}\b",
-    re.IGNORECASE,
+    r"|\b[\da-f]{1,4}(?::[\da-f]{1,4})*::|\b[\da-f]{1,4}(?::[\da-f]{1,4}){5,7}\b|\b[\da-f]{2}(?:-[\da-f]{2}){5}\b"
 )
 """An IPv4, IPv6 or MAC address, other than a loopback address, a wildcard or a mask."""
 
-_SHARED = re.compile(r"Remote|Proxy|Gateway|NameServer|Dns|Ntp|Syslog|Smtp|Upstream|Version", re.IGNORECASE)
+_SHARED = re.compile_nocase(r"Remote|Proxy|Gateway|NameServer|Dns|Ntp|Syslog|Smtp|Upstream|Version")
 """The name of a value in which an address belongs to another computer, or is no address."""
 
-_IDENTITY = re.compile(
+_IDENTITY = re.compile_nocase(
     r"(?:Node|Host|Machine|Computer|Server|Agent|Broker)[ _-]?(?:Gu|Uu)?id\Z|(?:Node|Machine|Computer)[ _-]?Name\Z"
-    r"|\AHostName\Z|(?:Network|Mac)Address",
-    re.IGNORECASE,
+    r"|\AHostName\Z|(?:Network|Mac)Address"
 )
 """The name of a value that identifies its computer."""
 
 # A backup of a key, as a command (`reg export`) and as a ticket's step ("back up the key")
-_BACKUP = re.compile(r"\breg(?:\.exe)?\s+(?:export|save|copy)\b|\bregedit\S*\s+/e\b", re.IGNORECASE)
-_BACKUP_STEP = re.compile(r"\b(?:export|back\s?up)\b.*\b(?:key|registry|values?|HKLM|it)\b|\bregistry backup", re.I)
+_BACKUP = re.compile_nocase(r"\breg(?:\.exe)?\s+(?:export|save|copy)\b|\bregedit\S*\s+/e\b")
+_BACKUP_STEP = re.compile_nocase(r"\b(?:export|back\s?up)\b.*\b(?:key|registry|values?|HKLM|it)\b|\bregistry backup")
 
 
 def find_node_dependency(old: TracedRun, new: TracedRun, shell: str) -> str:

@@ -6,16 +6,16 @@ from failsim.commands.hints import PROMPT
 from failsim.sql_server import tools
 from failsim.syntax import lazy_re as re
 
-_KEY = re.compile(r"(?<=[\s\"])(?:\\\\[^\\\s]+\\)?((?:HKLM|HKEY_LOCAL_MACHINE)\\|%\w+%|!\w+!|\$\w+)", re.IGNORECASE)
+_KEY = re.compile_nocase(r"(?<=[\s\"])(?:\\\\[^\\\s]+\\)?((?:HKLM|HKEY_LOCAL_MACHINE)\\|%\w+%|!\w+!|\$\w+)")
 r"""The start of a registry key argument: `HKLM\`, `\\NODE1\HKLM\`, `%KEY%` or `$key`."""
 
-_REG = re.compile(r"(?<![\w-])reg(?:\.exe)?\s+(?:add|delete)\s", re.IGNORECASE)
-_CONDITION = re.compile(r"\s*@?(?:if|for|foreach)\b", re.IGNORECASE)
-REMOTING_COMMAND = re.compile(r"\b(?:Invoke-Command|icm|New-PSSession)\b", re.IGNORECASE)
+_REG = re.compile_nocase(r"(?<![\w-])reg(?:\.exe)?\s+(?:add|delete)\s")
+_CONDITION = re.compile_nocase(r"\s*@?(?:if|for|foreach)\b")
+REMOTING_COMMAND = re.compile_nocase(r"\b(?:Invoke-Command|icm|New-PSSession)\b")
 
 # "already", "has been set", "have changed"
-_DONE = re.compile(
-    r"\balready\b|\b(?:have|has|had)\s+(?:\w+\s+)?(?:done|set|changed|typed|run|made|entered|put)\b", re.IGNORECASE
+_DONE = re.compile_nocase(
+    r"\balready\b|\b(?:have|has|had)\s+(?:\w+\s+)?(?:done|set|changed|typed|run|made|entered|put)\b"
 )
 
 
@@ -49,7 +49,7 @@ def find_session_lines(lines: Sequence[str], number: int) -> list[int]:
     node = None if prompt is None else prompt["node"]
     if not node:
         return []
-    opens = re.compile(rf"\b(?:Enter-PSSession|etsn)\b.*(?<![\w-]){re.escape(node)}\s*\Z", re.IGNORECASE)
+    opens = re.compile_nocase(rf"\b(?:Enter-PSSession|etsn)\b.*(?<![\w-]){re.escape(node)}\s*\Z")
     session = []
     for at, line in enumerate(lines):
         prompt = PROMPT.match(line)
@@ -79,21 +79,20 @@ def is_command_output(lines: Sequence[str], number: int) -> bool:
 def substitute_node(line: str, nodes: Sequence[str]) -> Iterator[str]:
     """For a line that names one node as its target, yield a variant for each other node."""
     # "NODE1 is the owner" only describes a node.
-    target = re.compile(rf"(?<![\w-]){_one_of(nodes)}(?![\w-])(?!\s+(?:is|has|was|hosts|owns|runs)\b)", re.IGNORECASE)
+    target = re.compile_nocase(rf"(?<![\w-]){_one_of(nodes)}(?![\w-])(?!\s+(?:is|has|was|hosts|owns|runs)\b)")
     named = set(map(str.lower, target.findall(line)))
     if len(named) == 1:
         yield from (target.sub(node, line) for node in nodes if node.lower() not in named)
 
 
 # "the passive " in "the passive node", "a standby " in "a standby server"
-_PASSIVE = re.compile(
+_PASSIVE = re.compile_nocase(
     r"\b(?:(?:the|an?)\s+)?(?:passive|stand-?by|inactive|non-(?:active|own\w+)|secondary|other)\s+"
-    r"(?=(?:cluster\s+)?(?:node|server|machine|host)\b)",
-    re.IGNORECASE,
+    r"(?=(?:cluster\s+)?(?:node|server|machine|host)\b)"
 )
 
 
-ACTIVE_NODE = re.compile(r"\b(?:active|owner|owning)\s+(?:cluster\s+)?(?:node|server|machine|host)\b", re.IGNORECASE)
+ACTIVE_NODE = re.compile_nocase(r"\b(?:active|owner|owning)\s+(?:cluster\s+)?(?:node|server|machine|host)\b")
 """Words that choose a node by its role: "the active node", "the owning cluster node"."""
 
 
@@ -108,13 +107,13 @@ def use_active_node(line: str) -> str | None:
 
 def use_network_name(line: str, nodes: Sequence[str], name: str) -> str | None:
     """Send a line that addresses one node, or the local computer, to a network name; None if it does neither."""
-    any_node = re.compile(rf"(?<![\w$-]){_one_of(nodes)}(?![\w-])", re.IGNORECASE)
+    any_node = re.compile_nocase(rf"(?<![\w$-]){_one_of(nodes)}(?![\w-])")
     if len({node.lower() for node in any_node.findall(line)}) == 1:
         return any_node.sub(lambda _: name, line)
     return tools.redirect_local(line, name)
 
 
-_FILTERED = re.compile(r"(?<=\)\.Name)\s+-[ci]?(?:ne|notin|notlike|notmatch)\s+[$'\"][^\s)]+(?=\s*\))", re.IGNORECASE)
+_FILTERED = re.compile_nocase(r"(?<=\)\.Name)\s+-[ci]?(?:ne|notin|notlike|notmatch)\s+[$'\"][^\s)]+(?=\s*\))")
 """`(Get-ClusterNode).Name -ne $owner`."""
 
 
@@ -122,10 +121,9 @@ def include_all_nodes(line: str, nodes: Sequence[str]) -> str | None:
     """Extend a line's node list, or remove its exclusion, to cover all nodes; return None if neither applies."""
     name = _one_of(nodes)
     # ", except NODE1", "(other than NODE1 and NODE2)"
-    excepted = re.compile(
+    excepted = re.compile_nocase(
         rf",?\s*\(?\b(?:except|excluding|apart\s+from|other\s+than|but\s+not)\s+(?:for\s+|on\s+)?"
-        rf"{name}(?:(?:\s*,\s*|\s+and\s+|\s+or\s+){name})*\)?(?![\w-])",
-        re.IGNORECASE,
+        rf"{name}(?:(?:\s*,\s*|\s+and\s+|\s+or\s+){name})*\)?(?![\w-])"
     )
     for pattern in (excepted, _FILTERED):
         if pattern.search(line):

@@ -22,44 +22,39 @@ from failsim.scripts.tickets.document.outline import STEP_MARKER, OutlineBlock, 
 from failsim.sql_server import tools
 from failsim.syntax import lazy_re as re
 
-_NAVIGATES = re.compile(
+_NAVIGATES = re.compile_nocase(
     r"\b(?:regedit|registry\s+editor|navigate|browse|go\s+to|expand|log\s?(?:on|in)|connect|rdp|ssh"
-    r"|open\s+(?:an?\s+)?(?:elevated\s+)?(?:command|powershell|prompt|cmd))\b(?!.*\b(?:stop|start|offline|online)\b)",
-    re.IGNORECASE,
+    r"|open\s+(?:an?\s+)?(?:elevated\s+)?(?:command|powershell|prompt|cmd))\b(?!.*\b(?:stop|start|offline|online)\b)"
 )
 """A step that prepares for the next one, such as "open regedit", but not "log on to NODE1 and stop the role"."""
 
-_SETS_VARIABLE = re.compile(
-    r"\s*(?:#.*\n\s*)*(?:set\s+\"?)?(\$?\w+)\s*=(?:[^\n]*|\s*@['\"]\n.*)\Z", re.IGNORECASE | re.DOTALL
-)
+_SETS_VARIABLE = re.compile_nocase(r"\s*(?:#.*\n\s*)*(?:set\s+\"?)?(\$?\w+)\s*=(?:[^\n]*|\s*@['\"]\n.*)\Z", re.DOTALL)
 """A statement that sets a variable: `$port = 1`, `set PORT=1`, or a here-string. Comment lines may come first."""
 
 _SETS_MEMBER = re.compile(r"(?:^|[{;])\s*\(?\$\w+[.\[][^=\n]*[^-=\s]\s*\+?=(?!=)", re.MULTILINE)
 """An assignment to a property, such as `$tcp.IsEnabled = $true`."""
 
-_ENTERS_KEY = re.compile(r"(?:\b(?:cd|sl|pushd)|(?:Set|Push)-Location)\s+(?:-\w+\s+)?[\"']?(?:HKLM:|\$)", re.IGNORECASE)
+_ENTERS_KEY = re.compile_nocase(r"(?:\b(?:cd|sl|pushd)|(?:Set|Push)-Location)\s+(?:-\w+\s+)?[\"']?(?:HKLM:|\$)")
 r"""A change of directory that may lead into the registry, such as `cd HKLM:\SOFTWARE` or `Push-Location $key`."""
 
-_LEAVES_KEY = re.compile(r"\s*(?:popd|Pop-Location)\s*\Z", re.IGNORECASE)
+_LEAVES_KEY = re.compile_nocase(r"\s*(?:popd|Pop-Location)\s*\Z")
 
 _CREATED_KEY = re.compile(r"\bnew-item\s+(?:-(?:literal)?path\s+)?[\"']?([^\"'\s|}]+)")
 """The key that `New-Item` creates, in lowercase text."""
 
-_REFERENCE = re.compile(r"(\bsteps?\s+)((?:\d+|[a-h]\b)(?:\s*(?:,|and|or|&|to|-)\s*(?:\d+|[a-h]\b))*)", re.IGNORECASE)
+_REFERENCE = re.compile_nocase(r"(\bsteps?\s+)((?:\d+|[a-h]\b)(?:\s*(?:,|and|or|&|to|-)\s*(?:\d+|[a-h]\b))*)")
 """A reference to steps, such as "step 2", "steps 1 and 3" or "steps a-c"."""
 
-_FUNCTION = re.compile(r"\s*(?:function\s+|:)([\w-]+)", re.IGNORECASE)
+_FUNCTION = re.compile_nocase(r"\s*(?:function\s+|:)([\w-]+)")
 """The first line of a function or a batch routine: `function Set-Port` or `:set_port`."""
 
 _SEPARATOR = re.compile(r"(\s*(?:;|&&?)\s*)(?=(?:[^'\"]|'[^']*'|\"[^\"]*\")*\Z)")
 """A command separator (`;`, `&`, `&&`) outside quotes: the lookahead requires that all later quotes are paired."""
 
-_EDITS = re.compile(
-    r"\breg(?:\.exe)?\s+(?:add|delete|import)\b|\b(?:Set|New|Remove|Clear)-Item(?:Property)?\b", re.IGNORECASE
-)
+_EDITS = re.compile_nocase(r"\breg(?:\.exe)?\s+(?:add|delete|import)\b|\b(?:Set|New|Remove|Clear)-Item(?:Property)?\b")
 """A command that changes the registry, such as `reg add` or `Set-ItemProperty`."""
 
-_ROW_WITH_COMMAND = re.compile(r"[^`]*`(?:reg\b|\w+-\w+)[^`]* [^`]*`[^`]*", re.IGNORECASE)
+_ROW_WITH_COMMAND = re.compile_nocase(r"[^`]*`(?:reg\b|\w+-\w+)[^`]* [^`]*`[^`]*")
 """A table row with one command in it."""
 
 BlockItem = tuple[int, list[str]]
@@ -184,7 +179,7 @@ class ProcedureEditor:
         if not names:
             return []
 
-        call = re.compile(rf"(?<![\w-])(?:{'|'.join(names)})(?![\w-])", re.IGNORECASE)
+        call = re.compile_nocase(rf"(?<![\w-])(?:{'|'.join(names)})(?![\w-])")
         return [
             number
             for number, text in enumerate(self.lines)
@@ -326,7 +321,7 @@ class ProcedureEditor:
     def _format_like(self, line: str, command: str) -> str | None:
         """Format a command like a neighboring line: with its prompt, its list marker, or as a table row."""
         prompt = PROMPT.match(line)
-        if prompt is not None:
+        if prompt:
             return prompt[0] + command
         if self.prose and (_is_row(line) or (outline.has_step_marker(line) and line.count("|") > 1)):
             if not _ROW_WITH_COMMAND.fullmatch(line):

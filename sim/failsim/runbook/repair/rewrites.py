@@ -20,19 +20,19 @@ from failsim.syntax.quoting import quote_powershell
 _EDIT_NAME = re.compile(r"(?:set|new|remove|clear|rename|copy|move)-item(?:property)?|mkdir|md")
 """The name of a cmdlet that changes the registry, in lower case."""
 
-_CMDLET = re.compile(r"(?<![\w$.-])(?:[A-Z][a-z]+-Item\w*|sp|rp|ni)\s", re.IGNORECASE)
+_CMDLET = re.compile_nocase(r"(?<![\w$.-])(?:[A-Z][a-z]+-Item\w*|sp|rp|ni)\s")
 """The start of an item cmdlet in a ticket's sentence, such as `Set-ItemProperty ` or its alias `sp `."""
 
-_VARIABLE = re.compile(r"(?<!`)\$(?!(?:true|false|null)\b)(\w+)", re.IGNORECASE)
+_VARIABLE = re.compile_nocase(r"(?<!`)\$(?!(?:true|false|null)\b)(\w+)")
 """A variable, other than a constant or one whose `$` is escaped. The group is its name."""
 
-_SIMPLE_ARGUMENT = re.compile(r"(?:[^$(]|\$(?!_\b|PSItem\b|args\b|PS[A-Z])\w+(?![\w:.\[]))*", re.IGNORECASE)
+_SIMPLE_ARGUMENT = re.compile_nocase(r"(?:[^$(]|\$(?!_\b|PSItem\b|args\b|PS[A-Z])\w+(?![\w:.\[]))*")
 """An argument whose variables only need `$using:`, such as `$port` or `"$root-old"`.
 
 It has no parentheses, no automatic variable (`$_`, `$PSScriptRoot`), and no scope, member or index (`$env:X`, `$a.b`).
 """
 
-_STATEMENT_START = re.compile(r"(?:\A|[\n;{])[ \t]*((?:\$null\s*=\s*)?)\Z", re.IGNORECASE)
+_STATEMENT_START = re.compile_nocase(r"(?:\A|[\n;{])[ \t]*((?:\$null\s*=\s*)?)\Z")
 """The text before a command that starts a statement, such as `; ` or `{ $null = `."""
 
 _ASSIGNMENT_START = re.compile(r"(?:\A|[\n;{])[ \t]*((?:\$\w+\s*=\s*)?)\Z")
@@ -40,20 +40,20 @@ _ASSIGNMENT_START = re.compile(r"(?:\A|[\n;{])[ \t]*((?:\$\w+\s*=\s*)?)\Z")
 
 # One computer: `$node`, `$nodes[0].Name`, `NODE1` or a quoted name
 _NAMES = r"(?:\$\w+(?:\.\w+|\[\d+\])*|\w[\w.-]*|'[^']*'|\"[^\"]*\")"
-_COMPUTERS = re.compile(
-    rf"\b(?:Invoke-Command|icm)\s+(?:[^{{]*?-(?:Comp\w*|Cn)\s+)?({_NAMES}(?:\s*,\s*{_NAMES})*)(?=\s)", re.I
+_COMPUTERS = re.compile_nocase(
+    rf"\b(?:Invoke-Command|icm)\s+(?:[^{{]*?-(?:Comp\w*|Cn)\s+)?({_NAMES}(?:\s*,\s*{_NAMES})*)(?=\s)"
 )
 """The computer names in a call such as `Invoke-Command -ComputerName A, B {`."""
 
-_REMOTE_REG = re.compile(rf"{REMOTING_COMMAND.pattern}[^{{]*\{{[^}}]*\breg\b", re.IGNORECASE)
+_REMOTE_REG = re.compile_nocase(rf"{REMOTING_COMMAND.pattern}[^{{]*\{{[^}}]*\breg\b")
 """reg.exe in a remote block: `Invoke-Command NODE1 { reg add ... }`."""
 
-_LONE_REG = re.compile(r"\s*@?reg\b(?:[^&|^]|(?<=>)&)*", re.IGNORECASE)
+_LONE_REG = re.compile_nocase(r"\s*@?reg\b(?:[^&|^]|(?<=>)&)*")
 """A batch line that is one `reg` command. The `&` of a redirection such as `2>&1` separates nothing."""
 
 _NAMED_BLOCK = re.compile(r"\s*\$(\w+)\s*=\s*\{")  # `$edit = {`
-_SESSION = re.compile(r"-Session\s+", re.IGNORECASE)
-_WHAT_IF = re.compile(r"-WhatIf:(\$[\w:]+)", re.IGNORECASE)
+_SESSION = re.compile_nocase(r"-Session\s+")
+_WHAT_IF = re.compile_nocase(r"-WhatIf:(\$[\w:]+)")
 _CHAINED = re.compile(r"(?P<edit>(?:[^\"&|]|\"[^\"]*\"|(?<=>)&)*?)\s*(?P<operator>\|\||&&)\s*(?P<rest>.*)")
 """A batch line split at its first unquoted `||` or `&&`, as in `reg add ... || exit /b 1`."""
 
@@ -267,8 +267,8 @@ def _guard_in_script(text: str, line: int) -> str | None:
     start, end = _find_bounds(text, command)
     statement = _STATEMENT_START.search(text, 0, start)
     # The end of the statement, after an optional `| Out-Null` or `> $null`.
-    rest = re.compile(r"(?:\s*\|\s*Out-Null|\s*>\s*\$null)?(?=[ \t]*(?:[\n;}#]|\Z))", re.IGNORECASE).match(text, end)
-    if statement is not None and rest is not None:
+    rest = re.compile_nocase(r"(?:\s*\|\s*Out-Null|\s*>\s*\$null)?(?=[ \t]*(?:[\n;}#]|\Z))").match(text, end)
+    if statement and rest is not None:
         start, end = statement.start(1), rest.end()
         guarded = f"if (-not (Test-Path {path})) {{ {text[start:end]} }}"
     else:  # the script uses the key that the command returns

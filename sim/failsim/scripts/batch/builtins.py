@@ -64,7 +64,7 @@ def _run(shell: BatchState, text: str, node: SimpleCommand) -> ShellRequest | No
     if reason and not _accepts_unknowns(shell, text) and skipped.may_change_or_jump(shell, text):
         return shell.pass_over(node.line, unknowns.format_with_unknowns(text), effect_reason(reason))
     builtin = BUILTIN_NAME.match(text)
-    if builtin is not None:
+    if builtin:
         name, rest = builtin[1].lower(), text[builtin.end() :]
         return BUILTINS[name](shell, rest if name in _KEEP_PLACEHOLDERS else decode_assumed(rest), node.line)
     if DRIVE.fullmatch(decode_assumed(text)):
@@ -82,8 +82,8 @@ def _accepts_unknowns(shell: BatchState, text: str) -> bool:
 # --- output and variables ---
 
 # "ERROR: no such key" or "[setup] Failed", but not "Error log is in ..." or "Errorlevel is 0".
-_ERROR_MESSAGE = re.compile(
-    r"(?:\A|[\]:] )\W*(?:error|fatal|failed|abort(?:ed|ing))\b(?!\s*(?:log|level|count|over|back))", re.IGNORECASE
+_ERROR_MESSAGE = re.compile_nocase(
+    r"(?:\A|[\]:] )\W*(?:error|fatal|failed|abort(?:ed|ing))\b(?!\s*(?:log|level|count|over|back))"
 )
 
 

@@ -34,10 +34,9 @@ _ORDERS = {"equ": (0,), "neq": (-1, 1), "lss": (-1,), "leq": (-1, 0), "gtr": (1,
 """For each operator, the signs of `left - right` for which it holds."""
 _OPERAND = r'(?:%[^%\s]+%|"[^"]*"|[^\s"=])+'
 # `if not exist x.reg`, `if /i "%mode%"=="undo"`, `if %tries% geq 5`
-_IF = re.compile(
+_IF = re.compile_nocase(
     rf"\bif\s+(?:(?:/i|not)\s+)*(?:(?:exist|defined|errorlevel|cmdextversion)\s+|{_OPERAND}"
-    rf"(?:\s*==\s*|\s+(?:{'|'.join(_ORDERS)})\s+)){_OPERAND}",
-    re.IGNORECASE,
+    rf"(?:\s*==\s*|\s+(?:{'|'.join(_ORDERS)})\s+)){_OPERAND}"
 )
 # The variable in `set /a tries+=1`, in a lowercase text
 COUNTS = re.compile(r'set\s+/a\s*"?(\w+)')

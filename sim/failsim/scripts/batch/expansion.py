@@ -19,23 +19,23 @@ MAX_LINE_LENGTH = 8191
 """This also limits the length of a variable."""
 
 # `%*`, `%1`, `%~dp0`
-_ARGUMENT = re.compile(r"%(?:(?P<all>\*)|(?:~(?P<parts>[fdpnxsatz]*))?(?P<digit>\d))", re.IGNORECASE)
+_ARGUMENT = re.compile_nocase(r"%(?:(?P<all>\*)|(?:~(?P<parts>[fdpnxsatz]*))?(?P<digit>\d))")
 # `%name%`, `%name:~0,2%`, `%name:old=new%`
 _VARIABLE = re.compile(r"%(?P<name>[^%:]+)(?::(?P<change>[^%]*))?%")
 # `^x`, `!name!`, `!name:old=new!`, or a lone `!`
 _DELAYED = re.compile(r"\^(?P<escaped>.?)|!(?:(?P<name>[^!:]+)(?::(?P<change>[^!]*))?!)?", re.DOTALL)
 _SUBSTRING = re.compile(r"~\s*(-?\d+)\s*(?:,\s*(-?\d+)\s*)?\Z")
 
-_PRINTS = re.compile(r"[\s@]*(?:echo|rem|title|::)", re.IGNORECASE)
+_PRINTS = re.compile_nocase(r"[\s@]*(?:echo|rem|title|::)")
 # `%%` and `%name%`, whose last `%` must not be read as the start of an argument: `%name%1`
 _NO_ARGUMENT = re.compile(r"%%|%[^%:\d*~\s][^%]*%")
 # `if /i "%~1"=="undo"`
-_TEST = re.compile(r"\bif\s+(?:/i\s+)?(?:not\s+)?\"?%~?[1-9]\"?\s*==\s*(?:\"[^\"%]*\"|[^\s\"%]+)", re.IGNORECASE)
+_TEST = re.compile_nocase(r"\bif\s+(?:/i\s+)?(?:not\s+)?\"?%~?[1-9]\"?\s*==\s*(?:\"[^\"%]*\"|[^\s\"%]+)")
 # `if not "%~1"=="" set "port=%~1"`
-_IF_GIVEN = re.compile(r"""\s*@?if\s+(?:/i\s+)?not\s+"%~?(\d)"\s*==\s*""\s+set\s+"?\w+=%~?\1"?\s*$""", re.IGNORECASE)
+_IF_GIVEN = re.compile_nocase(r"""\s*@?if\s+(?:/i\s+)?not\s+"%~?(\d)"\s*==\s*""\s+set\s+"?\w+=%~?\1"?\s*$""")
 # `set "port=%~1"`
-_STORES_ARGUMENT = re.compile(r"[\s@]*set\s+\"?(\w+)=\"?%~?[1-9]\"?\s*\Z", re.IGNORECASE)
-_USES_ARGUMENT = re.compile(r"%(?:\*|(?:~[a-z]*)?[1-9])", re.IGNORECASE)
+_STORES_ARGUMENT = re.compile_nocase(r"[\s@]*set\s+\"?(\w+)=\"?%~?[1-9]\"?\s*\Z")
+_USES_ARGUMENT = re.compile_nocase(r"%(?:\*|(?:~[a-z]*)?[1-9])")
 
 VariableLookup = Callable[[str], "str | None"]
 
@@ -71,7 +71,7 @@ def expand_percent(
             position = percent + 1
             if not batch:
                 pieces.append("%")
-            elif variable is not None:
+            elif variable:
                 position = variable.end() if variable["change"] is None else variable.start("change")
         else:
             pieces.append(value if variable["change"] is None else apply_modifier(value, variable["change"]))
@@ -93,9 +93,7 @@ def has_default(line: str, lines: tuple[str, ...]) -> bool:
         return False
     name = re.escape(stored[1])
     # `if not defined port` or `if "%port%"==""`. Any `==` test of the variable counts.
-    emptiness_test = re.compile(
-        rf"\bif\s+(?:not\s+defined\s+{name}\b|(?:/i\s+)?\S*%{name}%\S*\s*==\s*\S*)", re.IGNORECASE
-    )
+    emptiness_test = re.compile_nocase(rf"\bif\s+(?:not\s+defined\s+{name}\b|(?:/i\s+)?\S*%{name}%\S*\s*==\s*\S*)")
     return any(emptiness_test.search(other) for other in lines)
 
 
@@ -148,11 +146,11 @@ def mark_folders(text: str) -> str:
 def apply_modifier(value: str, change: str) -> str:
     """Apply a substring (`%x:~2,3%`) or a case-insensitive replacement (`%x:old=new%`)."""
     mark = UNKNOWN.search(value)
-    if mark is not None:
+    if mark:
         return without_identity(mark[0])
 
     substring = _SUBSTRING.match(change)
-    if substring is not None:
+    if substring:
         start = int(substring[1])
         start = max(0, len(value) + start) if start < 0 else start
         length = len(value) if substring[2] is None else int(substring[2])

@@ -96,7 +96,7 @@ MAX_REQUESTS = 5_000
 _INVALID_FILE_NAME = re.compile(r"[*?]|\d:\d\d:|\d/\d\d?/\d|\A/dev/null")
 """A wildcard, %time% or %date% in the name of a file."""
 
-_SUCCEEDS = re.compile(r"echo\b|set\s+[^/=]+=", re.IGNORECASE)
+_SUCCEEDS = re.compile_nocase(r"echo\b|set\s+[^/=]+=")
 """Commands that count as a success for `&&` and `||`, although they may keep the error level."""
 
 

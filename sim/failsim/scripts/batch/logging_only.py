@@ -11,12 +11,12 @@ from failsim.syntax import batch
 from failsim.syntax import lazy_re as re
 
 # `echo done`, `echo.`, `pause`, or an empty command
-_PRINTS = re.compile(r"(?:echo|rem|title|color|cls|pause)(?:[\s.:(]|\Z)|\Z", re.IGNORECASE)
-_MAKES_FOLDER = re.compile(r"(?:md|mkdir)\s(.*)", re.IGNORECASE)
-_SETS = re.compile(r'set\s+"?(\w+)=(.*)', re.IGNORECASE)
-_CALLS = re.compile(r"call\s+(:.*)", re.IGNORECASE)
+_PRINTS = re.compile_nocase(r"(?:echo|rem|title|color|cls|pause)(?:[\s.:(]|\Z)|\Z")
+_MAKES_FOLDER = re.compile_nocase(r"(?:md|mkdir)\s(.*)")
+_SETS = re.compile_nocase(r'set\s+"?(\w+)=(.*)')
+_CALLS = re.compile_nocase(r"call\s+(:.*)")
 # `goto :eof`, `exit /b` or `exit /b 0`, alone on its line
-_RETURNS = re.compile(r"[\s@]*(?:goto\s*:eof|exit\s+/b(?:\s+0)?)\s*\Z", re.IGNORECASE)
+_RETURNS = re.compile_nocase(r"[\s@]*(?:goto\s*:eof|exit\s+/b(?:\s+0)?)\s*\Z")
 _CODE_SUFFIXES = (".reg", ".cmd", ".bat", ".ps1", ".sql")
 
 

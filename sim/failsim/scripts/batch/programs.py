@@ -475,10 +475,10 @@ def _wmic(shell: BatchState, text: str, _: list[Word], line: int) -> ShellReques
     node = re.search(r"/node:\"?([\w.-]+)", text, re.IGNORECASE)
     process = re.search(r"process\s+call\s+create\s+(.*)", text, re.IGNORECASE)
     service = re.search(r"name\s*=\s*[\"']*([^\"')]+).*call\s+(start|stop)service", text, re.IGNORECASE)
-    if process is not None:
+    if process:
         shell.start_job(line)
         return _run_on_nodes(shell, process[1].strip("\"' "), [node[1] if node else shell.node], line, text)
-    if service is not None:
+    if service:
         machine = f"\\\\{node[1]} " if node else ""
         return run_program(shell, f'sc {machine}{service[2]} "{service[1]}"', line)
     return _only_if_harmless(shell, "wmic", text, line, _unsupported(text, unsupported("this wmic operation")))

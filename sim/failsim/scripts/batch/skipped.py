@@ -16,7 +16,7 @@ from failsim.syntax import lazy_re as re
 from failsim.syntax.batch import BLANK, DRIVE, BatchSyntaxError, Node, SimpleCommand, list_commands, parse_command
 
 # `set name=`, `set /p "name=` or `set /a name+=`
-_SETS = re.compile(r'set\b\s*(?:/[ap]\s*)?"?([^=\s"]+?)\s*[-+*/%&^|<>]*=', re.IGNORECASE)
+_SETS = re.compile_nocase(r'set\b\s*(?:/[ap]\s*)?"?([^=\s"]+?)\s*[-+*/%&^|<>]*=')
 # Each variable that `set /a x=1, y+=2` or `set /a x=y=0` assigns
 _CALCULATED = re.compile(r"(\w+)\s*[-+*/%&^|<>]*=")
 
@@ -35,7 +35,7 @@ def skip_branch(shell: BatchState, mark: str, *nodes: Node | None) -> None:
     shell.miss(reason, *nodes)
 
     for line, text in _list_simple_commands(*nodes):
-        if (assignment := _SETS.match(text)) is not None:
+        if assignment := _SETS.match(text):
             # `if "%HOUR:~0,1%"==" " set HOUR=0%HOUR:~1,1%`: HOUR is an assumed value either way.
             is_assumed = unknowns.is_only_assumed(text[assignment.end() :])
             if not (is_assumed and unknowns.is_only_assumed(shell.look(assignment[1]) or "")):
@@ -62,7 +62,7 @@ def _list_simple_commands(*nodes: Node | None) -> list[tuple[int, str]]:
 def may_change_or_jump(shell: BatchState, text: str) -> bool:
     """Whether a command is `goto`, `call` or `exit`, or a program that can change something."""
     builtin = BUILTIN_NAME.match(text)
-    if builtin is not None:
+    if builtin:
         return builtin[1].lower() in ("goto", "call", "exit")
     return _is_change(shell, text)
 

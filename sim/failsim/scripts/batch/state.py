@@ -803,7 +803,7 @@ class BatchState:
 
 
 # A line that only prints. Showing `%errorlevel%` does not handle the error.
-_ECHO = re.compile(r"@?echo\b[^&|]*\Z", re.IGNORECASE)
+_ECHO = re.compile_nocase(r"@?echo\b[^&|]*\Z")
 
 _NAME = re.compile(r"[a-z_][\w.()-]*")
 """A plausible variable name; `5% or 6%` contains none."""

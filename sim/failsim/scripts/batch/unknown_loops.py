@@ -13,9 +13,9 @@ from failsim.syntax import lazy_re as re
 from failsim.syntax.batch import BLANK, CommandBlock, For, If, IfCondition, Node, SimpleCommand, list_commands
 
 # `for %%f in (*.reg)`, up to the `do`
-_LOOP_HEAD = re.compile(r"\bfor\s.*?\)(?=\s*do\b)", re.IGNORECASE)
+_LOOP_HEAD = re.compile_nocase(r"\bfor\s.*?\)(?=\s*do\b)")
 # `set "last=%%f"`, with no backslash in the value
-_ASSIGNMENT = re.compile(r'set\s+"?\w+=[^\\]*\Z', re.IGNORECASE)
+_ASSIGNMENT = re.compile_nocase(r'set\s+"?\w+=[^\\]*\Z')
 
 
 def ask_rounds(

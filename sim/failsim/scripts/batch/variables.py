@@ -29,7 +29,7 @@ ASSUMED = {**{name: (value, server_specific_reason(name)) for name, value in SER
 """Variables whose values vary: a stand-in value, and the reason to report for commands that depend on it."""
 
 # `set "name=x"`, `set /a name+=1`
-_SET = re.compile(r'\bset\s+(?:/[ap]\s+)?"?(?P<names>[^&|<>\r\n]*?)\s*[-+*/%^]?=', re.IGNORECASE)
+_SET = re.compile_nocase(r'\bset\s+(?:/[ap]\s+)?"?(?P<names>[^&|<>\r\n]*?)\s*[-+*/%^]?=')
 # The further assignments of `set /a a=1, b=2`
 _ALSO = re.compile(r",\s*(\w+)\s*[-+*/%^]?=")
 # A part of a name that is expanded: `%%i`, `%1`, `%other%` or `!other!`
@@ -52,4 +52,4 @@ def _sets(lines: tuple[str, ...]) -> re.Pattern[str]:
     # Each expanded part stands for one or more characters. Without any names, `(?!)` matches nothing.
     literal_pieces = (map(re.escape, _ANYTHING.split(name)) for name in sorted(names) if name)
     patterns = (wildcard([first, *(f".{piece}" for piece in others)]) for first, *others in literal_pieces)
-    return re.compile("|".join(patterns) or r"(?!)", re.IGNORECASE)
+    return re.compile_nocase("|".join(patterns) or r"(?!)")

@@ -448,7 +448,7 @@ def _find_main_role(text: str, names: ClusterNames) -> str | None:
     return min(named, key=lambda name: text.find(name.lower()), default=next(iter(names.groups), None))
 
 
-_SESSION_EXIT = re.compile(r"^[\s>*|`\d.)-]*(?:exit|Exit-PSSession)[\s|`.]*$", re.IGNORECASE | re.MULTILINE)
+_SESSION_EXIT = re.compile_nocase(r"^[\s>*|`\d.)-]*(?:exit|Exit-PSSession)[\s|`.]*$", re.MULTILINE)
 """A line that leaves a session, with any list or quote markup: `3. exit`."""
 
 

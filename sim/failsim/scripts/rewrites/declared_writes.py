@@ -16,14 +16,13 @@ from failsim.scripts.protocol import Execute, Inputs, ShellRequest, Skipped
 from failsim.syntax import lazy_re as re
 
 _WORD = re.compile(r"""(?<!\S)["']([^"']+)["']|([^\s,"'()&]+)""")
-_WHAT_IF = re.compile(r"-WhatIf\b(?!:\$?false)", re.IGNORECASE)
+_WHAT_IF = re.compile_nocase(r"-WhatIf\b(?!:\$?false)")
 _STARTERS = ("call", "cmd", "start", "start-process", "saps", "msiexec", "cscript", "wscript", "java", "exec")
 """Commands whose arguments name the program, package or script that does the work."""
 
-_ELSEWHERE = re.compile(
+_ELSEWHERE = re.compile_nocase(
     r"\b(?:psexec(?:64)?|winrs|wmic|schtasks|powershell|pwsh)\b(?![\\/])"
-    r"|\s[-/]+(?:(?:computer|server|node|host|machine)(?:names?)?|cn|(?:cim)?session|remote)(?=[\s:=])",
-    re.IGNORECASE,
+    r"|\s[-/]+(?:(?:computer|server|node|host|machine)(?:names?)?|cn|(?:cim)?session|remote)(?=[\s:=])"
 )
 """A skipped call of one of these programs, or with one of these parameters, may act on another computer, or later."""
 

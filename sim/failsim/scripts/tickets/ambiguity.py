@@ -26,12 +26,11 @@ from failsim.scripts.tickets.node_mentions import OWNER, find_target_nodes, has_
 from failsim.syntax import lazy_re as re
 
 _MACHINE = r"(?:node|server|machine|host|member|box|side|half)"
-_ANOTHER = re.compile(
+_ANOTHER = re.compile_nocase(
     rf"\b(?:passive|stand-?by|non-(?:active|own\w+)|(?:its|the)\s+(?:twin|peer|sibling|secondary|latter)|its\s+partner"
     rf"|(?:(?:an)?other|second(?:ary)?|2nd|idle|spare|inactive|partner|opposite|wrong|DR)\s+(?:cluster\s+)?{_MACHINE}"
     r"|the\s+(?:other|idle|inactive)\s+one"
-    rf"|{_MACHINE}\s+(?:two|2|B)|respectively|(?:except|but|bar)\s+the\s+(?:one|active|own\w+))\b",
-    re.IGNORECASE,
+    rf"|{_MACHINE}\s+(?:two|2|B)|respectively|(?:except|but|bar)\s+the\s+(?:one|active|own\w+))\b"
 )
 """Terms for a passive node: `standby`, `the other server`."""
 
@@ -43,45 +42,41 @@ _NOTHING_ON = (
 )
 """The text before a node that runs nothing: `no action needed on`."""
 
-_ABOVE = re.compile(
+_ABOVE = re.compile_nocase(
     r"\b(?:above|previous|preceding|(?<=\w\s)steps?\s+\d|all\s+(?:of\s+)?(?:th\w+\s+)?(?:steps|commands)"
-    r"|(?:r[au]n|do|did|typed?)\s+(?:it|that)|the\s+(?:edit|change))\b",
-    re.IGNORECASE,
+    r"|(?:r[au]n|do|did|typed?)\s+(?:it|that)|the\s+(?:edit|change))\b"
 )
 """A reference to earlier steps: `the previous command`, `step 3`."""
 
-_TRAILING_COMMENT = re.compile(r"\s(?:#|&\s*(?:rem\b|::)).*", re.IGNORECASE)
+_TRAILING_COMMENT = re.compile_nocase(r"\s(?:#|&\s*(?:rem\b|::)).*")
 """A trailing comment."""
 
 # `beforehand`, `already`, `I forgot`, `step 0`
-_EARLIER = re.compile(
+_EARLIER = re.compile_nocase(
     r"\b(?:before(?:hand|\s+(?:that|this|all|any\w*|step|it|the\s+(?:above|edit|change))|\W*\Z)|earlier|previously|prior"
     r"|ahead\s+of|in\s+advance|up\s+front|already|forg[eo]t\w*|step\s+(?:0|zero)|pre-?(?:req|cond|step|work)\w*"
-    r"|(?<!the\s)first|(?:begin|start)\s+(?:with|by)|preced\w+|yesterday|ago)\b",
-    re.IGNORECASE,
+    r"|(?<!the\s)first|(?:begin|start)\s+(?:with|by)|preced\w+|yesterday|ago)\b"
 )
-_WITHIN = re.compile(
+_WITHIN = re.compile_nocase(
     r"\b(?:between|during|(?:mean)?while|meantime|bracket\w*|wrap\w*|sandwich\w*|surround\w*|either\s+side|middle"
-    r"|insert\w*|appendix|annex|(?:before|after)\s+step)\b",
-    re.IGNORECASE,
+    r"|insert\w*|appendix|annex|(?:before|after)\s+step)\b"
 )
 """Words that may place an edit between a stop and a start."""
 
 _DAYS = ("mon", "tues", "wednes", "thurs", "fri", "satur", "sun")
-_DAY = re.compile(rf"\b({'|'.join(_DAYS)})day\b", re.IGNORECASE)
+_DAY = re.compile_nocase(rf"\b({'|'.join(_DAYS)})day\b")
 _CLOCK = re.compile(r"\b([01]?\d|2[0-3]):([0-5]\d)\b")
 # `T-30`, `T+5`
 _COUNTDOWN = re.compile(r"\bT([-+]?\d{1,3})\b")
 # `3.`, `Step 2b`; but not the start of `10:30` or `2.1`.
-_NUMBER = re.compile(r"\W*(?:(?:step|task|seq)\W*)?(?P<number>\d{1,3})(?P<letter>[a-z]?)\b(?![:.]\d)", re.IGNORECASE)
+_NUMBER = re.compile_nocase(r"\W*(?:(?:step|task|seq)\W*)?(?P<number>\d{1,3})(?P<letter>[a-z]?)\b(?![:.]\d)")
 # Prose for an act: `offline`, `stopping`, `failed over`.
-_INTERRUPTS = re.compile(r"\b(?:offlin|stop|drain|mov(?:e|ing)|fail\w*[\s-]*over|down\b)", re.IGNORECASE)
+_INTERRUPTS = re.compile_nocase(r"\b(?:offlin|stop|drain|mov(?:e|ing)|fail\w*[\s-]*over|down\b)")
 # A list that is not in the order of execution: `newest first`, `in reverse order`, `blocked by`.
-_BACKWARDS = re.compile(
+_BACKWARDS = re.compile_nocase(
     r"\b(?:(?:newest|latest|most\s+recent)\s+(?:\w+\s+)?(?:first|(?:on|at the)\s+top)|bottom[\s-](?:up|to)"
     r"|alphabetically|shuffled|last.but.one|penultimate|predecessors?|blocked\s+by|(?:waits\s+for|depends\s+on)(?=\s*\|)"
-    r"|(?:reverse|wrong|alphabetical|out\s+of|particular|not\s+in)\s+(?:\w+\s+)?order)\b",
-    re.IGNORECASE,
+    r"|(?:reverse|wrong|alphabetical|out\s+of|particular|not\s+in)\s+(?:\w+\s+)?order)\b"
 )
 
 
@@ -174,11 +169,9 @@ class _AmbiguityChecker:
 
         # `DB1 and DB2` and `nothing to do on DB2` are harmless; `not on DB1` contradicts an edit on DB1.
         name = "|".join(map(re.escape, nodes))
-        all_nodes = re.compile(
-            rf"(?:{name})(?:(?:\s*[,/+&]\s*|,?\s+and\s+)(?:{name})){{{len(nodes) - 1}}}", re.IGNORECASE
-        )
-        nothing_elsewhere = re.compile(rf"{_NOTHING_ON}(?!the\b|{re.escape(there)}\b)[\w-]+", re.IGNORECASE)
-        denied = re.compile(rf"(?:{_NOT}|{_NOTHING_ON}){re.escape(there)}\b", re.IGNORECASE)
+        all_nodes = re.compile_nocase(rf"(?:{name})(?:(?:\s*[,/+&]\s*|,?\s+and\s+)(?:{name})){{{len(nodes) - 1}}}")
+        nothing_elsewhere = re.compile_nocase(rf"{_NOTHING_ON}(?!the\b|{re.escape(there)}\b)[\w-]+")
+        denied = re.compile_nocase(rf"(?:{_NOT}|{_NOTHING_ON}){re.escape(there)}\b")
 
         # A line is suspect if it names another node, rules out this one, or says `standby` without naming any.
         for line, prose in self.prose.items():

@@ -35,47 +35,42 @@ from failsim.scripts.tickets.verbs import to_imperative
 from failsim.syntax import lazy_re as re
 
 # A key without its root, such as `SOFTWARE\Contoso`, as checkpoints are written.
-_BELOW = re.compile(r"(?<![\\\w])((?:SOFTWARE|SYSTEM)\\)", re.IGNORECASE)
+_BELOW = re.compile_nocase(r"(?<![\\\w])((?:SOFTWARE|SYSTEM)\\)")
 # Words that show that a sentence forbids something, or describes the past.
-NEVER = re.compile(r"\b(?:do not|don't|never|instead of|rather than|was|used to|has been|no longer)\b", re.IGNORECASE)
+NEVER = re.compile_nocase(r"\b(?:do not|don't|never|instead of|rather than|was|used to|has been|no longer)\b")
 
 # A state beside an action: `Once it is offline, set ...`, `set ... while it is offline`, `stop X, which is on DB1`.
-_IN_STATE = re.compile(
-    r"(?P<state>\W*(?:once|when|after|as soon as|while|with|now that|since)\b[^,]+),\s*(?P<rest>\w.*)",
-    re.IGNORECASE | re.DOTALL,
+_IN_STATE = re.compile_nocase(
+    r"(?P<state>\W*(?:once|when|after|as soon as|while|with|now that|since)\b[^,]+),\s*(?P<rest>\w.*)", re.DOTALL
 )
-_WHILE = re.compile(
-    r"(?P<rest>.*?\w)\s+(?P<state>(?:once|when|as soon as|while|as long as)\b.*)", re.IGNORECASE | re.DOTALL
-)
-_WHICH = re.compile(r"(?P<rest>.*?\w)(?:\s+\(|,\s+)(?P<state>(?:it|which|that|this)\s.*)", re.IGNORECASE | re.DOTALL)
-_WHERE_IT_RUNS = re.compile(
-    r"(?P<node>[\w-]+)(?:,?\s+|\s*\()where\s+(?P<what>[^,.]+?)\s+(?:runs|lives|sits|is\s+(?:running|online|hosted|active))\b\)?",
-    re.IGNORECASE,
+_WHILE = re.compile_nocase(r"(?P<rest>.*?\w)\s+(?P<state>(?:once|when|as soon as|while|as long as)\b.*)", re.DOTALL)
+_WHICH = re.compile_nocase(r"(?P<rest>.*?\w)(?:\s+\(|,\s+)(?P<state>(?:it|which|that|this)\s.*)", re.DOTALL)
+_WHERE_IT_RUNS = re.compile_nocase(
+    r"(?P<node>[\w-]+)(?:,?\s+|\s*\()where\s+(?P<what>[^,.]+?)\s+(?:runs|lives|sits|is\s+(?:running|online|hosted|active))\b\)?"
 )
 """`Log on to DB1, where the role runs`."""
 
-_IN_TURN = re.compile(
+_IN_TURN = re.compile_nocase(
     r"\A\W*(?:after th(?:at|is)|(?:if|once|when) (?:all|everything|that) "
-    r"(?:is|looks|went) (?:well|fine|good|ok|done))\s*(?:,|\Z)",
-    re.IGNORECASE,
+    r"(?:is|looks|went) (?:well|fine|good|ok|done))\s*(?:,|\Z)"
 )
 """A lead-in that only means "next": `After that,`."""
 
-_LEFT_SO = re.compile(r"\A\W*(?:leave|keep)\s", re.IGNORECASE)
+_LEFT_SO = re.compile_nocase(r"\A\W*(?:leave|keep)\s")
 """`Leave the role online and run ...` states a precondition."""
 
 # `Then fail back`, without an object.
-_FAIL_BACK = re.compile(rf"{LEAD_IN}fail[ -]?back(?:\s+again|\s+afterwards)?\W*", re.IGNORECASE)
+_FAIL_BACK = re.compile_nocase(rf"{LEAD_IN}fail[ -]?back(?:\s+again|\s+afterwards)?\W*")
 
 # `Do not stop Spooler yet`
-_NOT_YET = re.compile(
-    r"\W*(?:please\s+)?(?:do\s+not|don['\u2019]t)\s+(?P<action>[^,;:]+?)\s+(?:just\s+)?yet[.!\s]*", re.IGNORECASE
+_NOT_YET = re.compile_nocase(
+    r"\W*(?:please\s+)?(?:do\s+not|don['\u2019]t)\s+(?P<action>[^,;:]+?)\s+(?:just\s+)?yet[.!\s]*"
 )
-_STARTS = re.compile(r"\b(?:start|online|up|resume|back|again)\b", re.IGNORECASE)
+_STARTS = re.compile_nocase(r"\b(?:start|online|up|resume|back|again)\b")
 """A postponed action with one of these words implies that something was stopped or moved before."""
 
 # A lead-in that says nothing else: `Then run:`.
-_TYPE_IT = re.compile(r"\W*(?:(?:only|then|now|next|please|just|finally)\W+)*(?:run|type|execute|enter)\W*", re.I)
+_TYPE_IT = re.compile_nocase(r"\W*(?:(?:only|then|now|next|please|just|finally)\W+)*(?:run|type|execute|enter)\W*")
 
 
 class ClauseHandler:
@@ -253,7 +248,7 @@ class ClauseHandler:
         """Record a precondition such as `once Spooler is offline, ...`, and return the remaining text."""
         location = _WHERE_IT_RUNS.search(text)
         node = "" if location is None else find_name(location["node"], self.names.nodes)
-        if location is not None and node and (claims := self.context.claims(at, f"{location['what']} runs on {node}")):
+        if location and node and (claims := self.context.claims(at, f"{location['what']} runs on {node}")):
             self.context.out += claims
             return f"{text[: location.end('node')]}{text[location.end() :]}"
 

@@ -4,9 +4,9 @@ from failsim.scripts.tickets.lexicon import ABBREVIATED, make_word_set
 from failsim.scripts.tickets.verbs import VERBS
 from failsim.syntax import lazy_re as re
 
-_ABBREVIATED = re.compile(rf"\b({'|'.join(map(re.escape, sorted(ABBREVIATED)))})\.(?=\s|\w)", re.IGNORECASE)
+_ABBREVIATED = re.compile_nocase(rf"\b({'|'.join(map(re.escape, sorted(ABBREVIATED)))})\.(?=\s|\w)")
 _INITIAL = re.compile(r"(?<![\w.])([A-Z])\.(?=\s[A-Z][a-z])")
-_NUMBER_ABBREVIATION = re.compile(r"\b(no|fig)\.(?=\s*(?:\d|[A-Z]{2}))|_{2,}", re.IGNORECASE)
+_NUMBER_ABBREVIATION = re.compile_nocase(r"\b(no|fig)\.(?=\s*(?:\d|[A-Z]{2}))|_{2,}")
 _DOTS = re.compile(r"\s?\.{3,}:?\s+(?=\w)")
 """A dot leader between a field and its value: `Place ..... DB1`."""
 
@@ -17,9 +17,9 @@ def strip_inner_periods(text: str) -> str:
     return _NUMBER_ABBREVIATION.sub(r"\1", _INITIAL.sub(r"\1", _ABBREVIATED.sub(r"\1", text)))
 
 
-_CONDITION = re.compile(r"\W*(?:only\s+)?(?:if|in case|unless|should|provided|in the event)\b", re.IGNORECASE)
-_SEPARATOR = re.compile(r"\s*,\s+(?:and\s+then\s+|and\s+|then\s+)?|\s+(?:and\s+then|and|then)\s+|:\s+", re.IGNORECASE)
-_NEGATION_OR_CONDITION = re.compile(r"\b(?:if|unless|not|never|don't)\b", re.IGNORECASE)
+_CONDITION = re.compile_nocase(r"\W*(?:only\s+)?(?:if|in case|unless|should|provided|in the event)\b")
+_SEPARATOR = re.compile_nocase(r"\s*,\s+(?:and\s+then\s+|and\s+|then\s+)?|\s+(?:and\s+then|and|then)\s+|:\s+")
+_NEGATION_OR_CONDITION = re.compile_nocase(r"\b(?:if|unless|not|never|don't)\b")
 _ALSO_BEGIN = make_word_set("wait right-click repeat do check verify make log rdp sign")
 
 

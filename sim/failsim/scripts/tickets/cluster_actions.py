@@ -50,22 +50,21 @@ _FILLERS = make_word_set("""
     need have role roles group groups resource resources instance clustered cluster node server servers nodes
     kindly done finished completely afterwards after that once more gracefully manually all both one by
 """)
-_ASIDE = re.compile(
+_ASIDE = re.compile_nocase(
     r"\b(?:so that|so nobody|because|in order to)\b.*|\([^)]*\)"
     r"|\s+and\s+(?:check|verify|test|confirm)(?:\s+(?:it|that\s+it\s+(?:works|runs|starts|is\s+up)))?\W*\Z"
     r"|\b(?:in|from|with|using|via)\s+(?:the\s+)?(?:failover\s+)?cluster\s+(?:manager|administrator|console)\b"
     r"|\b(?:in|under)\s+(?:the\s+)?(?:\w+\s+)?(?:pane|list|tree|roles|resources|context menu|menu)\b"
     r"|\A\W*(?:[\w-]+\s+){0,2}(?:test|check|step)\s*:"
-    r"|\A\W*(?:failover\s+)?cluster\s+(?:manager|administrator)\s*[:>,-]+",
-    re.IGNORECASE,
+    r"|\A\W*(?:failover\s+)?cluster\s+(?:manager|administrator)\s*[:>,-]+"
 )
 """Text that does not affect the action: a reason, a parenthesis, `and test it`, `in Failover Cluster Manager`."""
 
 # The end of `pause DB1 and drain its roles`.
-_DRAINS = re.compile(r"\s+(?:and|with)\s+drain(?:ing)?\s+(?:(?:the|its|all)\s+)*roles\b", re.IGNORECASE)
+_DRAINS = re.compile_nocase(r"\s+(?:and|with)\s+drain(?:ing)?\s+(?:(?:the|its|all)\s+)*roles\b")
 # The destination in `fail over to the other node` or `move the role to the passive node`.
-_TO_THE_OTHER = re.compile(r"(?:(?<=over)|(?<=role))\s+to\s+the\s+(?:other|passive|standby)\s+node\b", re.IGNORECASE)
-_BARE_FAILOVER = re.compile(r"\A(\s*fail\s?over)(?=\.?\s*\Z)", re.IGNORECASE)
+_TO_THE_OTHER = re.compile_nocase(r"(?:(?<=over)|(?<=role))\s+to\s+the\s+(?:other|passive|standby)\s+node\b")
+_BARE_FAILOVER = re.compile_nocase(r"\A(\s*fail\s?over)(?=\.?\s*\Z)")
 _TAKE = {"take", "bring", "put", "set", "turn", "switch"}
 _MOVE = {"move", "fail", "failover", "switch", "shift", "relocate", "transfer"}
 _RESTART = {"restart", "reboot", "bounce", "recycle", "cycle"}
@@ -83,7 +82,7 @@ def parse_actions(text: str, names: ClusterNames, about: Sequence[Entity] = ()) 
     # `Move the role from DB1 to DB2` is a plain move that also says where the role is now.
     any_node = "|".join(map(re.escape, names.nodes))
     origin = re.search(rf"\bfrom\s+(?:node\s+)?({any_node})\s+(?=(?:over\s+)?to\b)", text, re.I)
-    if origin is not None:
+    if origin:
         actions = parse_actions(f"{text[: origin.start()]}{text[origin.end() :]}", names, about)
         owner = next(name for name in names.nodes if name.lower() == origin[1].lower())
         roles = [entity for entity in select_entities(tokenize(text, names, about)) if entity.kind == "Group"]
@@ -211,7 +210,7 @@ def _normalize_synonyms(verb: str, rest: str) -> tuple[str, str]:
 def _without_asides(text: str, names: ClusterNames) -> str:
     """Remove asides and parentheses, except those in a name such as `SQL Server (CRM)`."""
     bracketed = [re.escape(name) for name in (*names.groups, *names.resources) if "(" in name]
-    name_or_aside = re.compile("|".join([*bracketed, rf"(?P<aside>{_ASIDE.pattern})"]), re.IGNORECASE)
+    name_or_aside = re.compile_nocase("|".join([*bracketed, rf"(?P<aside>{_ASIDE.pattern})"]))
     return name_or_aside.sub(lambda match: " " if match["aside"] else match[0], text)
 
 
@@ -328,10 +327,9 @@ _CHECKPOINTS = make_word_set("checkpoint checkpoints replication")
 _REGISTERS, _REMOVES = make_word_set("add create register"), make_word_set("remove delete clear")
 
 
-_CLUSTER_ACTION = re.compile(
+_CLUSTER_ACTION = re.compile_nocase(
     r"/off|/on|/move|/fail|/pause|/resume|\b(?:stop|start|shutdown)\b|\.(?:Stop|Start)\("
-    r"|\b(?:Stop|Start|Move|Suspend|Resume|Restart)-(?:Cluster|Service|Computer)",
-    re.IGNORECASE,
+    r"|\b(?:Stop|Start|Move|Suspend|Resume|Restart)-(?:Cluster|Service|Computer)"
 )
 
 
@@ -375,10 +373,10 @@ def parse_wait(text: str) -> tuple[str, str] | None:
 _SECONDS = {"s": 1, "m": 60, "h": 3600}
 _COUNTS = {"a": 1, "an": 1, "one": 1, "two": 2, "three": 3, "four": 4, "five": 5, "ten": 10, "twenty": 20, "thirty": 30}
 # `Then wait for about 30 seconds`, `give it two minutes`
-_WAITS = re.compile(
+_WAITS = re.compile_nocase(
     rf"{LEAD_IN}(?:wait|give\s+it)\s+(?:for\s+)?(?:about\s+)?(\d+|(?:{'|'.join(_COUNTS)})\b)\s*"
     r"(s|m|h)(?:ec(?:ond)?|in(?:ute)?|(?:ou)?r)?s?\b",
-    re.IGNORECASE | re.ASCII,
+    re.ASCII,
 )
 
 

@@ -24,7 +24,7 @@ from failsim.scripts.tickets.items import Instruction, UnclassifiedClause, find_
 from failsim.scripts.tickets.lexicon import CHANGE_VERBS, make_word_set
 from failsim.syntax import lazy_re as re
 
-_SETTING_UP = re.compile(
+_SETTING_UP = re.compile_nocase(
     r"""\b(?:
         (?:do|run|type|execute|enter)(?:\s+(?:this|these|the\s+following)(?:\s+commands?)?(?:\s+t?here)?\b|(?=\s*:))
         | (?:on\s+)?the\s+node\s+(?:that|which)\s+(?:owns|runs|hosts)\s+the\s+\w+ | where\s+the\s+\w+\s+runs(?=:)
@@ -32,22 +32,20 @@ _SETTING_UP = re.compile(
             (?:\s+\(regedit(?:\.exe)?\))?(?:,?\s+(?:and\s+)?(?:go\s+to|navigate\s+to|expand|locate))?
         | save\s+(?:this|it|the\s+(?:following|lines\s+below))\s+(?:on\s+\S+\s+)?as\s+\S+\.reg
     )""",
-    re.IGNORECASE | re.VERBOSE,
+    re.VERBOSE,
 )
 """Phrases that only lead up to an edit."""
 
-_AS_IT_IS = re.compile(
+_AS_IT_IS = re.compile_nocase(
     r"\b(?:leave|keep)(?:\s+[\w()]+){1,5}?\s+(?:running|online)\b"
     r"|\bthe\s+\w+\s+(?:is|are)\s+(?:already\s+on\s+(?:both|all)\s+nodes|on\s+(?:both|all)\s+nodes\s+already)\b"
-    r"|\Aaffected\s+\w+:|\b(?:approved|requested|executed)\s+by(?-i:(?:\s+[A-Z][a-z]*\.?){1,3})\Z",
-    re.IGNORECASE,
+    r"|\Aaffected\s+\w+:|\b(?:approved|requested|executed)\s+by(?-i:(?:\s+[A-Z][a-z]*\.?){1,3})\Z"
 )
 """Phrases that describe things as they are, and ask for no action."""
 
-_ORDER_RULE = re.compile(
+_ORDER_RULE = re.compile_nocase(
     r"\byet\.\s+(?P<rule>the\s+(?:key|value|setting|change)\s+must\s+be\s+(?:changed|edited|made|set))"
-    r"\s+while\s[^.]*\b(?:online|running)\W*\Z",
-    re.IGNORECASE,
+    r"\s+while\s[^.]*\b(?:online|running)\W*\Z"
 )
 """The reason after `do not stop it yet`. It names no new data, and its statement about the cluster is checked."""
 
@@ -65,12 +63,11 @@ _DURATION = re.compile(r"\W*\d+\s*(?:s|sec|seconds?|min|minutes?|h|hours?)\W*")
 _NAME = re.compile(r"\W*[A-Z][a-z]*\.?(?:\s+[A-Z][a-z]+)?")
 
 # A program, script or deployment tool whose effect is unknown: `setup.exe`, `Ansible`; but not `reg.exe`.
-_TOOL = re.compile(
+_TOOL = re.compile_nocase(
     r"(?<![\w.-])(?!(?:regedit|regedt32|cmd|powershell|reg|cluster)\.)[\w-]+\.(?:exe|msi|msp|cmd|bat|ps1|vbs)\b"
-    r"|\b(?:GPO|Ansible|Puppet|SCCM|ConfigMgr|Intune|installer|script)\b",
-    re.IGNORECASE,
+    r"|\b(?:GPO|Ansible|Puppet|SCCM|ConfigMgr|Intune|installer|script)\b"
 )
-_GESTURE = re.compile(r"\b(?:Alt|Ctrl)\s?\+\s?\w|\w\s>\s[^>]+\s>\s\w", re.IGNORECASE)
+_GESTURE = re.compile_nocase(r"\b(?:Alt|Ctrl)\s?\+\s?\w|\w\s>\s[^>]+\s>\s\w")
 """A key combination, or a path through menus."""
 
 # A reference to steps that are not in the ticket: `as described in the wiki`, `as in CHG-123`.
@@ -79,9 +76,9 @@ _ELSEWHERE = re.compile(r"\bas\s+(?:described|documented|shown|explained)\s+in\b
 _ASSIGNMENT = re.compile(
     r"\W*(?:(?i:make sure|ensure)\s+(?:that\s+)?)?(\w+)(?:\s*[:=]|\s+(?:is|must be)\s(?=\d))\s*\S+\s*"
 )
-_READ_ONLY_VERB = re.compile(r"\W*(?:check|test|verify|confirm|note|look|read|compare|export)\b", re.IGNORECASE)
+_READ_ONLY_VERB = re.compile_nocase(r"\W*(?:check|test|verify|confirm|note|look|read|compare|export)\b")
 # `Test with sqlcmd -S DB1`. The group is a program with at least one option.
-_TEST_WITH = re.compile(r"(?:test|check|verify)\s+with\s+(\w+(?:\s+[-/]\w+(?:\s+(?:\"[^\"]*\"|[\w,.:]+))?)+)", re.I)
+_TEST_WITH = re.compile_nocase(r"(?:test|check|verify)\s+with\s+(\w+(?:\s+[-/]\w+(?:\s+(?:\"[^\"]*\"|[\w,.:]+))?)+)")
 _POLITE = make_word_set("please then now next also finally first afterwards")
 _LEAD_IN_VERBS = make_word_set("run execute copy")
 """Verbs of the lexicon that usually lead to a command, or work on files."""

@@ -51,12 +51,11 @@ _EXPECTED_RESULT = re.compile(r"(?<=\S)\s+(?:->|=>|<--|\u2192)\s[^\"']*\Z")
 # Line 1 rules out a comment or an `echo`, and skips any text that does not start a remote command. The other lines
 # are reg.exe (unless its key starts with `\\NODE`) and `regedit /s`; cmdlets, their aliases and .NET; and a step in
 # Configuration Manager as `sql_tools` describes it.
-REGISTRY_EDIT = re.compile(
+REGISTRY_EDIT = re.compile_nocase(
     r"(?!\s*(?:#|::|@?(?:rem|echo)\b))(?:(?!\b(?:Invoke-Command|icm|psexec|winrs|ssh|wmic)\b).)*?(?<![\w-])"
     r"(?:reg(?:\.exe)?\"?\s+(?:add|delete|import|restore|copy)\s++(?![\"']?\\\\)|regedit(?:\.exe)?\s+[-/]s\s"
     r"|(?:Set|New|Remove|Rename|Clear)-Item|(?:sp|rp|ni|ri)\s.*HKLM:|Registry\]::SetValue"
-    r"|\AConfiguration Manager: (?:set|add|remove|change) )",
-    re.IGNORECASE,
+    r"|\AConfiguration Manager: (?:set|add|remove|change) )"
 )
 """A command that edits the local registry, even after a pipe, a condition or `cmd /c`."""
 
@@ -70,22 +69,21 @@ _PLACEHOLDER = re.compile(r"\{\{[^{}]*\}\}|(?<=[\\\s\"=])<[A-Za-z][\w -]*>|\[(?:
 _NAME_AND_DATA = re.compile(r"\W*[A-Z]\w+\s*[:=]\s*\S+\s*")
 """`Port: 8080`, while a key is open in regedit."""
 
-_IN_A_TOOL = re.compile(
+_IN_A_TOOL = re.compile_nocase(
     r"\W*(?:(?:then|next|now|finally|back|still)\W+)?(?:in|at|from|using|with|via|open|launch)\s+(?:the\s+|an?\s+)?"
-    r"(?:(?:failover\s+)?cluster\s+(?:manager|administrator)|(?:elevated\s+)?command\s+prompt)(?:\s+on\s+[\w-]+)?\W*",
-    re.IGNORECASE,
+    r"(?:(?:failover\s+)?cluster\s+(?:manager|administrator)|(?:elevated\s+)?command\s+prompt)(?:\s+on\s+[\w-]+)?\W*"
 )
 """A clause that only names the tool for a step: `In Failover Cluster Manager`."""
 
 # `the Port is 8080`
 _HAS_DATA = re.compile(r"\s[A-Z]\w+\s+is\s+\d")
 
-_NUMBER = re.compile(
-    r" -Value '?(0*[1-9a-f][\da-f]+|[a-f]|\d[\da-f]*h|hex|hexadecimal)'?(?= -Type [DQ]Word\Z|\Z)", re.IGNORECASE
+_NUMBER = re.compile_nocase(
+    r" -Value '?(0*[1-9a-f][\da-f]+|[a-f]|\d[\da-f]*h|hex|hexadecimal)'?(?= -Type [DQ]Word\Z|\Z)"
 )
 """Data in a generated `Set-ItemProperty` whose meaning depends on the base: `10`, `1f`, `50h`; but not `8`."""
 
-_HEXADECIMAL = re.compile(r"(?<!=)\b(?:hex|hexadecimal|base[ -]16)\b", re.IGNORECASE)
+_HEXADECIMAL = re.compile_nocase(r"(?<!=)\b(?:hex|hexadecimal|base[ -]16)\b")
 
 CONTINGENCY_TAG = "[contingency step: skipped]"
 """Suffix for the heading, condition and commands of a contingency plan."""
@@ -204,7 +202,7 @@ class TicketContext:
     def take_edit(self, at: int, command: str) -> None:
         """Record an edit that is described in prose, unless its number may be hexadecimal."""
         number = _NUMBER.search(command)
-        if number is not None and self.not_run is None and _may_be_hexadecimal(number[1], self.page, at):
+        if number and self.not_run is None and _may_be_hexadecimal(number[1], self.page, at):
             self.report_line(at, "the number may be hexadecimal; write 0x before it or (decimal) after it")
         else:
             self.take(at, command, powershell=True)

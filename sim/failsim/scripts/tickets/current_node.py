@@ -10,37 +10,33 @@ from failsim.scripts.tickets.node_mentions import ANY, OTHER, find_target_nodes,
 from failsim.syntax import lazy_re as re
 
 # A line that says nothing but `same as above`, `ditto` or `repeat this`.
-_DITTO = re.compile(
+_DITTO = re.compile_nocase(
     r"\W*(?:(?:and|then)\s+)?(?:(?:the\s+)?same(?:\s+(?:as\s+above|here|again|things?|steps?|commands?|there|change))*|as\s+above|ditto|idem"
-    r"|likewise|see\s+above|repeat(?:\s+(?:this|it|the\s+above|that))?)\W*",
-    re.IGNORECASE,
+    r"|likewise|see\s+above|repeat(?:\s+(?:this|it|the\s+above|that))?)\W*"
 )
 # A word for a repetition anywhere in a sentence: `repeat`, `run it again`; but not `in the same window`.
-_REPEATS = re.compile(
+_REPEATS = re.compile_nocase(
     r"\b(?:repeat|same(?!\s+(?:\w+\s+)?(?:window|prompt|session|console|shell)\b)|likewise|as above|ditto|idem)\b"
-    r"|\b(?:do|run|type|apply|execute|enter|set|make|change|this)\b.*\bagain\b",
-    re.IGNORECASE,
+    r"|\b(?:do|run|type|apply|execute|enter|set|make|change|this)\b.*\bagain\b"
 )
 # `Log on to that node`, `on the same server`
-_THERE_TOO = re.compile(
+_THERE_TOO = re.compile_nocase(
     r"\W*(?:(?:log\s+|sign\s+)?on\s+(?:to\s+)?|(?:connect|rdp|ssh|go)\s+to\s+)"
-    r"(?:that|this|the same)\s+(?:node|server|machine|one)\b",
-    re.IGNORECASE,
+    r"(?:that|this|the same)\s+(?:node|server|machine|one)\b"
 )
-_DIFFERENCE = re.compile(r"\b(?:but|with|except|instead|only|without)\b(?!\s+(?:on|at)\b)", re.IGNORECASE)
+_DIFFERENCE = re.compile_nocase(r"\b(?:but|with|except|instead|only|without)\b(?!\s+(?:on|at)\b)")
 """A repetition with a difference: `the same, but with ...`."""
 
-_ROLE_MOVE = re.compile(r"Move-Cluster|cluster(?:\.exe)?\s.*/move", re.IGNORECASE)
+_ROLE_MOVE = re.compile_nocase(r"Move-Cluster|cluster(?:\.exe)?\s.*/move")
 """A role move, which is never repeated on another node."""
 
-_AGAIN = re.compile(
+_AGAIN = re.compile_nocase(
     r"\W*(?:(?:then|and|now|please)\s+)*"
-    r"(?:(?:the\s+)?same\b(?!\s+(?:as\s+(?:before|above)\s+)?(?:is|was|are|applies))|as above|ditto|likewise)",
-    re.IGNORECASE,
+    r"(?:(?:the\s+)?same\b(?!\s+(?:as\s+(?:before|above)\s+)?(?:is|was|are|applies))|as above|ditto|likewise)"
 )
 """A reference to earlier steps, possibly followed by more text."""
 
-_REMAINING = re.compile(r"\b(?:other|remaining)\b", re.IGNORECASE)
+_REMAINING = re.compile_nocase(r"\b(?:other|remaining)\b")
 
 
 class NodeTracker:
@@ -110,7 +106,7 @@ class NodeTracker:
         """Repeat the last commands, or the named steps, on other nodes."""
         steps = re.search(r"\bsteps?\s+(\d+)(?:\s*(?:-|\u2013|to|and|through)\s*(\d+))?", sentence, re.IGNORECASE)
         repeated = [command for command in select_commands(self.context.out) if not _ROLE_MOVE.match(command.text)]
-        if steps is not None:
+        if steps:
             first, last = int(steps[1]), int(steps[2] or steps[1])
             repeated = [command for command in repeated if first <= self.page.number(command.line) <= last]
         elif repeated:

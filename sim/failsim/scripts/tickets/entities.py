@@ -29,7 +29,7 @@ _KINDS = {
 
 _ALL = {"both", "all", "every", "each"}
 _EVERYTHING = {"everything": "Group", **{f"{word}s": kind for word, kind in _KINDS.items()}}
-_CONTRACTED_NOT = re.compile(r"n['\u2019]t\b", re.IGNORECASE)
+_CONTRACTED_NOT = re.compile_nocase(r"n['\u2019]t\b")
 _WORD_OR_SIGN = re.compile(r"[\w$.-]*\w|[^\w\s]")
 
 
@@ -79,7 +79,7 @@ def find_entities(text: str, names: ClusterNames) -> tuple[Entity, ...]:
 @lru_cache(16)
 def _compile_name_pattern(names: ClusterNames) -> re.Pattern[str]:
     pattern = "|".join(re.escape(name) for name in sorted(_index_names(names), key=len, reverse=True))
-    return re.compile(rf"(?<![\w\\.-])(?:{pattern or '(?!)'})(?![\w\\-])", re.IGNORECASE)
+    return re.compile_nocase(rf"(?<![\w\\.-])(?:{pattern or '(?!)'})(?![\w\\-])")
 
 
 @lru_cache(16)

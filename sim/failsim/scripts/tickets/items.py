@@ -122,13 +122,13 @@ _VERBS = (
     "Add|Clear|Copy|Disable|Enable|Enter|Exit|Export|ForEach|Format|Get|Import|Invoke|Move|New|Out|Remove|Rename|Restart"
     "|Resume|Select|Set|Start|Stop|Suspend|Test|Update|Wait|Where|Write|Connect|Install"
 )
-TSQL_CALL = re.compile(r"exec(?:ute)?\s+(?:@\w+\s*=\s*)?[\w.\[\]]*?\b(?:xp_\w*reg|sp_set_sqlagent)\w+", re.IGNORECASE)
+TSQL_CALL = re.compile_nocase(r"exec(?:ute)?\s+(?:@\w+\s*=\s*)?[\w.\[\]]*?\b(?:xp_\w*reg|sp_set_sqlagent)\w+")
 """A call of a procedure that reads or writes the registry."""
 
 # An optional folder, and then a program with enough of its arguments to tell it from an English word: `net stop x`,
 # `copy C:\a D:\b`; but not `copy C:\a to the share`. `reg add ^` continues on the next line.
 # A program that changes something must also be in `_CHANGING`, or it is not noticed where no rule reads it.
-COMMAND = re.compile(
+COMMAND = re.compile_nocase(
     rf"""(?:[a-z]:\\[^\s"]*\\|%\w+%\\[^\s"]*\\)?(?:
         reg(?:\.exe)?\s+(?:add|delete|import|export|query|save|restore|copy|compare|load|unload)\s
         | cluster(?:\.exe)?\s+(?:/cluster:\S+\s+|\S+\s+)?(?:res(?:ource)?\s+["\w/]|group\s+["\w/]|node\s+["\w/]|/\w)
@@ -147,7 +147,7 @@ COMMAND = re.compile(
         | \$\w+(?::\w+)?\s*=\s*\S | foreach\s*\( | \((?-i:Get)-\w+
         | set\s+"?\w+=\S | if\s+(?:not\s+)?(?:errorlevel|exist|defined)\s | for\s+(?:/\w\s+)?\S*%
     )""",
-    re.IGNORECASE | re.VERBOSE,
+    re.VERBOSE,
 )
 """The start of a command, strict enough that no sentence matches."""
 
@@ -159,7 +159,7 @@ LIKE_A_COMMAND = re.compile(
 # Only the name is matched, because `find_changes` counts names. The lookaheads require arguments, which tell a
 # command from a mention: `reg add HKLM\X` and `Stop-Service Spooler` match, `reg add fails` and `Stop-Service is slow`
 # do not. After a pipe, a cmdlet needs no arguments.
-_CHANGING = re.compile(
+_CHANGING = re.compile_nocase(
     rf"""(?<![a-z0-9-])(?:
         reg(?:\.exe)?"?\s+(?:add|delete|import|restore|copy|load|unload)(?=\s+(?:["'%$^<]|\S*[\\.]\w))
         | regedit(?:\.exe)?(?=\s+[-/]s\s)
@@ -176,7 +176,7 @@ _CHANGING = re.compile(
         | xp_(?:instance_)?reg(?:write|delete|add|remove)\w*(?=\]?\s*(?:N?'|@|\Z))
         | (?:SetValue|DeleteValue|CreateSubKey|DeleteSubKey\w*)(?=\()
     )""",
-    re.IGNORECASE | re.VERBOSE,
+    re.VERBOSE,
 )
 """A command that changes a registry, a service or the cluster. Its name alone does not match."""
 
@@ -195,10 +195,10 @@ _OF_SHELLS = re.compile(
 
 _POWERSHELL = re.compile(rf"(?:{_VERBS})-[A-Z]\w+|\$\w+|\[[\w.]+\]::|^\s*foreach\s*\(|\bHK(?:LM|CU):")
 # The `$` in `MSSQL$CRM`, which PowerShell would take for the start of a variable.
-_DOLLAR_IN_NAME = re.compile(r"(?<=MSSQL)\$|(?<=SQLAgent)\$|(?<=Launcher)\$|(?<=TELEMETRY)\$", re.IGNORECASE)
+_DOLLAR_IN_NAME = re.compile_nocase(r"(?<=MSSQL)\$|(?<=SQLAgent)\$|(?<=Launcher)\$|(?<=TELEMETRY)\$")
 # `command prompt` or `cmd` as a window that is open; but not `cmd /c`.
-_COMMAND_PROMPT = re.compile(r"(?<!PowerShell )\bcommand prompt|(?<![\w.])cmd\b(?!(?:\.exe)? /)", re.IGNORECASE)
-_OF_CMD = re.compile(r"%\w+%|>\s*nul\b|\bset\s+\"?\w+=|\berrorlevel\b", re.IGNORECASE)
+_COMMAND_PROMPT = re.compile_nocase(r"(?<!PowerShell )\bcommand prompt|(?<![\w.])cmd\b(?!(?:\.exe)? /)")
+_OF_CMD = re.compile_nocase(r"%\w+%|>\s*nul\b|\bset\s+\"?\w+=|\berrorlevel\b")
 
 
 def starts_with_command(text: str) -> bool:
@@ -228,6 +228,6 @@ def is_powershell(instruction: Instruction, *, variables: bool) -> bool:
     """Return whether a command runs in PowerShell. `variables`: the ticket uses PowerShell variables."""
     if instruction.powershell is not None:
         return instruction.powershell
-    if _POWERSHELL.search(instruction.text) is not None:
+    if _POWERSHELL.search(instruction.text):
         return True
     return variables and _OF_CMD.search(instruction.text) is None

@@ -35,9 +35,8 @@ _DELETE = "if the command succeeded, delete the output or put // before it"
 _ROLLBACK = "the commands below this line may be a rollback plan, but they were analyzed as part of the change"
 _ADD_HEADING = "start a rollback plan with the heading 'Rollback:'; otherwise put // before this line"
 
-_UNDOES = re.compile(
-    r"\b(?:roll(?:ing)?[- ]?(?:it\s+)?back|back(?:ing)?[- ]?out|fall[- ]?back|undo(?:ing)?|revert(?:ing)?|reversal)\b",
-    re.IGNORECASE,
+_UNDOES = re.compile_nocase(
+    r"\b(?:roll(?:ing)?[- ]?(?:it\s+)?back|back(?:ing)?[- ]?out|fall[- ]?back|undo(?:ing)?|revert(?:ing)?|reversal)\b"
 )
 _MAX_HEADING_WORDS = 5
 """A line of up to this many words may be a heading without any markup."""

@@ -32,102 +32,91 @@ OWNER, OTHER, ANY, OUTSIDE = "<owner>", "<other>", "<any>", "<outside>"
 # What may precede the verb of an instruction: `Could you please`, `Then`, `Step 2:`.
 _ASKED = r"(?:(?:could|can|would|will)\s+(?:you|somebody|someone|anyone)\b[^,.?!]{0,40}?\s)?"
 _LEAD_IN = _ASKED + r"\W*(?:(?:then|now|next|first|finally|please|afterwards|step\s*\d*)\W+)*"
-_INSTRUCTION = re.compile(
+_INSTRUCTION = re.compile_nocase(
     rf"{_LEAD_IN}(?:on|log|connect|rdp|ssh|open|runs?|do|executes?|perform|repeat|types?|enters?|switch|go|apply|make|set|from|use"
     r"|start|import|add|change|edit|modify|correct|replace|rename|delete|remove|remote|merge"
     r"|the same|same|likewise|back|sign|at"
-    r"|(?:in|under|below)\W+(?:the\s+)?(?:registry\s+)?(?:key\W+)?HK(?:LM|EY_\w+))\b",
-    re.IGNORECASE,
+    r"|(?:in|under|below)\W+(?:the\s+)?(?:registry\s+)?(?:key\W+)?HK(?:LM|EY_\w+))\b"
 )
 """The start of an instruction, as opposed to a statement."""
 
-_LOGON = re.compile(
-    r"\W*(?:so\s+)?(?:\w+(?:'\w+)?\s+){0,4}(?:log(?:ged|s|ging)?|connect(?:ed|s|ing)?|sign(?:ed|s|ing)?|rdp|ssh)\s+(?:on|in|to)\b",
-    re.IGNORECASE,
+_LOGON = re.compile_nocase(
+    r"\W*(?:so\s+)?(?:\w+(?:'\w+)?\s+){0,4}(?:log(?:ged|s|ging)?|connect(?:ed|s|ing)?|sign(?:ed|s|ing)?|rdp|ssh)\s+(?:on|in|to)\b"
 )
 """A logon: `I'm still logged on to DB2`."""
 
-_SUBORDINATE_CLAUSE = re.compile(
-    r"\W*(?:(?:when|whenever|once|after|before|as|if|while|with|in|for|since|because|now|to|by|until)\b[^,:]*,\s*)+(?=\w)",
-    re.IGNORECASE,
+_SUBORDINATE_CLAUSE = re.compile_nocase(
+    r"\W*(?:(?:when|whenever|once|after|before|as|if|while|with|in|for|since|because|now|to|by|until)\b[^,:]*,\s*)+(?=\w)"
 )
 """A subordinate clause before the location: `Once it is online, log on to DB2`."""
 
-_CHECKED = re.compile(
+_CHECKED = re.compile_nocase(
     r"\b(?:(?:make sure|ensure)|(?:check|confirm|verify|note)\s+(?:that|whether|the))\s(?![^,:]*\b(?:you|we|to)\b)"
-    r"(?=[^,:]*\b(?:is|are|runs|owns|hosts|has)\b)[^,:]*",
-    re.IGNORECASE,
+    r"(?=[^,:]*\b(?:is|are|runs|owns|hosts|has)\b)[^,:]*"
 )
 """A check, which does not change the current node: `Make sure the role is on DB1`."""
 
-_USUALLY = re.compile(r"\b(?:normally|usually)\s+[\w-]+", re.IGNORECASE)
+_USUALLY = re.compile_nocase(r"\b(?:normally|usually)\s+[\w-]+")
 """In `the active node (normally DB1)`, the name is ignored."""
 
-_MOVES = re.compile(r"\b(?:move\w*|fail\w*\s*over|switch\w* over|drain|evict)\b", re.IGNORECASE)
+_MOVES = re.compile_nocase(r"\b(?:move\w*|fail\w*\s*over|switch\w* over|drain|evict)\b")
 """Verbs for which a node is the destination or object, not the location."""
 
 _MACHINE = r"(?:nodes?|servers?|machines?|hosts?|members?)"
 # `both nodes`, `each of the cluster servers`
-_ALL = re.compile(
-    rf"\b(?:both|all|each|every|the two|the three)\s+(?:of\s+(?:the|them)\s*)?(?:[\w-]+\s+){{0,2}}{_MACHINE}\b",
-    re.IGNORECASE,
+_ALL = re.compile_nocase(
+    rf"\b(?:both|all|each|every|the two|the three)\s+(?:of\s+(?:the|them)\s*)?(?:[\w-]+\s+){{0,2}}{_MACHINE}\b"
 )
 # `the active node`, `the server that hosts the role`, `the node where it is running`
-_OWNER = re.compile(
+_OWNER = re.compile_nocase(
     rf"(?<!non-)\b(?:active|owning|owner|current|primary|live)\s+(?:cluster\s+)?(?:{_MACHINE}|owner|one)\b"
     r"|(?<!non-)\bowner\s?node\b|\b(?:shown|listed|named|displayed|given)\s+(?:there\s+)?(?:as|under|in|at|by)\b.*\bowner"
     rf"|{_MACHINE}\s+(?:(?:that|which)\s+)?(?:currently\s+)?(?:owns|hosts|runs|has|owning|hosting|running)\b"
     rf"|\bowner\s+of\s+(?:the\s+)?(?:[\w-]+\s+){{0,3}}(?:role|group|service|resource|instance)\b"
-    rf"|{_MACHINE}\s+(?:where|on which)\b(?!.*\b(?:not|isn't|doesn't)\b).*\b(?:runs|running|online|active)\b",
-    re.IGNORECASE,
+    rf"|{_MACHINE}\s+(?:where|on which)\b(?!.*\b(?:not|isn't|doesn't)\b).*\b(?:runs|running|online|active)\b"
 )
 # `the passive node`, `the server that does not own the role`
-_OTHER = re.compile(
+_OTHER = re.compile_nocase(
     rf"{_MACHINE}\s+(?:(?:that|which)\s+)?(?:does not|doesn't|is not|isn't)\s+(?:own|host|run|have)"
     rf"|{_MACHINE}\s+(?:where|on which)\b.*\b(?:not|isn't|doesn't)\b.*\b(?:run|running|online|active)\b"
-    rf"|\b(?:passive|other|standby|inactive|non-(?:active|own\w+)|remaining|secondary)\s+(?:\w+\s+)?(?:{_MACHINE}|ones?\b)",
-    re.IGNORECASE,
+    rf"|\b(?:passive|other|standby|inactive|non-(?:active|own\w+)|remaining|secondary)\s+(?:\w+\s+)?(?:{_MACHINE}|ones?\b)"
 )
 
 
 # `except DB1`, `(DB2 is already done)`
-_EXCEPT = re.compile(
+_EXCEPT = re.compile_nocase(
     r"(?:\b(?:except|excluding|besides|but|without|other than|apart from|not)\b"
-    r"|\((?=[^()]*\b(?:not|except|without|passive|standby|down|later|already|done)\b))[^,.;:]*",
-    re.IGNORECASE,
+    r"|\((?=[^()]*\b(?:not|except|without|passive|standby|down|later|already|done)\b))[^,.;:]*"
 )
-_SOME = re.compile(rf"\b(?:a|the|that|this|it)\s+(?:[\w-]+\s+)?{_MACHINE}\b", re.IGNORECASE)
+_SOME = re.compile_nocase(rf"\b(?:a|the|that|this|it)\s+(?:[\w-]+\s+)?{_MACHINE}\b")
 """A machine that cannot be identified: `the billing server`."""
 
-_CALLED = re.compile(
+_CALLED = re.compile_nocase(
     rf"{_LEAD_IN}(?:on|(?:log on|rdp|connect) to)\s+"
-    rf"(?:\d+(?:\.\d+){{3}}|the\s+(?!same|cluster)(?P<name>[\w-]+)\s+{_MACHINE})\s*(?:[,:]|\.?\Z|run\b|type\b)",
-    re.IGNORECASE,
+    rf"(?:\d+(?:\.\d+){{3}}|the\s+(?!same|cluster)(?P<name>[\w-]+)\s+{_MACHINE})\s*(?:[,:]|\.?\Z|run\b|type\b)"
 )
 """`On the DR node`, `on 10.0.0.12`."""
 
 _PARENTHESES = re.compile(r"\([^()]*\)")
-_ASIDE = re.compile(r"\((?![^()]*\b(?:and|or|then|also|too|as well)\b)[^()]*\)", re.IGNORECASE)
+_ASIDE = re.compile_nocase(r"\((?![^()]*\b(?:and|or|then|also|too|as well)\b)[^()]*\)")
 """`Log on to DB2 (DB1 is in production)`."""
 
 # The node that is left: `from DB1, connect to DB2`.
-_FROM = re.compile(r"\bfrom\s+[\w-]+,?\s+(?=(?:(?:rdp|ssh|connect|log on)\s+)?(?:in)?to\b)", re.IGNORECASE)
+_FROM = re.compile_nocase(r"\bfrom\s+[\w-]+,?\s+(?=(?:(?:rdp|ssh|connect|log on)\s+)?(?:in)?to\b)")
 # `any node`, `one of the servers`
-_ANY = re.compile(
-    rf"\b(?:any|either|one|some|whichever|whatever)\b(?:\s+of)?(?:\s+(?:the|these|them))?(?:\s+[\w-]+){{0,2}}?\s+{_MACHINE}\b",
-    re.I,
+_ANY = re.compile_nocase(
+    rf"\b(?:any|either|one|some|whichever|whatever)\b(?:\s+of)?(?:\s+(?:the|these|them))?(?:\s+[\w-]+){{0,2}}?\s+{_MACHINE}\b"
 )
-_WORKSTATION = re.compile(
-    r"\b(?:(?:your|my|his|the)\s+(?:own\s+)?(?:pc|laptop|workstation|desktop)|jump\s+(?:host|server))\b", re.IGNORECASE
+_WORKSTATION = re.compile_nocase(
+    r"\b(?:(?:your|my|his|the)\s+(?:own\s+)?(?:pc|laptop|workstation|desktop)|jump\s+(?:host|server))\b"
 )
 _ORDINALS = ("first", "second", "third", "fourth")
 
 
 _WHERE = "target|affected|where|place|location|execute|run|server|host|machine|node|system|ci|asset"
-_FIELD = re.compile(
+_FIELD = re.compile_nocase(
     rf"\W*(?:{_WHERE})\b[^:,.]{{0,20}}:\s*"
-    r"(?P<where>\w(?:[^:]*\w)?)\W*",
-    re.IGNORECASE,
+    r"(?P<where>\w(?:[^:]*\w)?)\W*"
 )
 """A form field that gives the location: `Affected CI: DB2`."""
 _MAX_FIELD_WORDS = 4

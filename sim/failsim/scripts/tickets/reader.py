@@ -64,19 +64,19 @@ _DATA = ("json", "xml", "yaml", "ini", "output")
 _SPEAKER = re.compile(r"@?([A-Z][a-z]+)(?:,?\s+(?:\w+day,?\s+)?\d{1,2}:\d\d(?::\d\d)?(?::|\s)\s*|:\s+|\s{3,})(?=\S)")
 """A speaker's name: `Bea: fail back to DB1`, `Bea 10:04  done`."""
 
-_TRAILING_NODE = re.compile(
-    r"(?<!\s)\s+(?:\((?:on\s+)?(?=[\w-]+\))|(?:#|&\s*rem)\s+(?:run\s+)?on\s+)([\w-]+)\)?\s*\Z", re.IGNORECASE
+_TRAILING_NODE = re.compile_nocase(
+    r"(?<!\s)\s+(?:\((?:on\s+)?(?=[\w-]+\))|(?:#|&\s*rem)\s+(?:run\s+)?on\s+)([\w-]+)\)?\s*\Z"
 )
 """`reg add ... (DB2)`, `reg add ... # on DB2`."""
 
 # The form of a note on the command above: `(on DB2)`, `on DB2`, `Node: DB2`. A final colon would point below.
-_BARE_PLACE = re.compile(r"(?:\(|on\s|\w+:).*[^:]\Z", re.IGNORECASE)
+_BARE_PLACE = re.compile_nocase(r"(?:\(|on\s|\w+:).*[^:]\Z")
 # `[10:04] bea: `
 _CHAT = re.compile(r"\s*\[\d{1,2}:\d{2}(?::\d{2})?\]\s+[\w.-]+(?:\s\w+)?:\s+")
 # The rest of a command that a mail program has wrapped: `/d 8080 /f`, `-Value 8080`.
-_WRAPPED = re.compile(r"\s*(?:/[a-z]{1,4}\b|-(?-i:[A-Z])[a-z]+\s)", re.IGNORECASE)
+_WRAPPED = re.compile_nocase(r"\s*(?:/[a-z]{1,4}\b|-(?-i:[A-Z])[a-z]+\s)")
 # `Step 3: ` or `| 3 |`. The text before the number, with its indentation, identifies the list.
-_NUMBERED = re.compile(r"([\s|]*(?:step\s+)?)(\d{1,3})(?:[.):]\s|\s*\|)", re.IGNORECASE)
+_NUMBERED = re.compile_nocase(r"([\s|]*(?:step\s+)?)(\d{1,3})(?:[.):]\s|\s*\|)")
 _HALF_A_DAY = 12 * 60
 """A step whose time is earlier by more than this belongs to the next day."""
 
@@ -167,7 +167,7 @@ class _Reader:
             location = NODE_COMMENT.fullmatch(line) if self.context.not_run is None else None
             if location and (node := find_name(location["node"], self.names.nodes)):
                 self.context.where = (node,)
-            elif PROMPT.match(line) is not None:
+            elif PROMPT.match(line):
                 next_unread = self.pasted.prompt(number, line)
             elif has_prompts and (named_prompt := self.pasted.named_prompt(line)) is not None:
                 next_unread = self.pasted.on_named_node(number, named_prompt)
@@ -248,7 +248,7 @@ class _Reader:
             self.context.report_line(at, f"this step has an earlier time than the step above it; {remedy}")
 
         numbered = _NUMBERED.match(self.page.lines[at])
-        if numbered is not None and self.context.not_run is None:
+        if numbered and self.context.not_run is None:
             number, above = int(numbered[2]), self.numbers.setdefault(numbered[1], [])
             if number not in above and number + 1 in above:
                 self.context.report_line(at, f"this step has a lower number than a step above it; {remedy}")
@@ -291,7 +291,7 @@ class _Reader:
         """Record a command and its continuation lines (open braces, mail wrapping). Return the next line."""
         trailing = _TRAILING_NODE.search(text)
         node = find_name("" if trailing is None else trailing[1], self.names.nodes)
-        if trailing is not None and node is not None:
+        if trailing and node is not None:
             self.context.take(at, text[: trailing.start()], (node,))
             return at + 1
         self.context.take(at, text)

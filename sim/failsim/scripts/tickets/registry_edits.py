@@ -18,17 +18,16 @@ from failsim.scripts.tickets.lexicon import make_word_set
 from failsim.scripts.tickets.verbs import VERBS
 from failsim.syntax import lazy_re as re
 
-_ROOT = re.compile(r"(?P<quote>[`\"']?)\b(?:HKEY_LOCAL_MACHINE|HKLM):?\\(?P<behind>.+)", re.IGNORECASE | re.DOTALL)
-_PATH_END = re.compile(
-    r"\s*(?:,|;|:\s|->|=|\s>\s|\u2192|\s\s|\.\s|[.:]?\Z|\s(?:and|set|change|create|delete|to|from|on|is|for|with|then)\s|\s[(|])",
-    re.IGNORECASE,
+_ROOT = re.compile_nocase(r"(?P<quote>[`\"']?)\b(?:HKEY_LOCAL_MACHINE|HKLM):?\\(?P<behind>.+)", re.DOTALL)
+_PATH_END = re.compile_nocase(
+    r"\s*(?:,|;|:\s|->|=|\s>\s|\u2192|\s\s|\.\s|[.:]?\Z|\s(?:and|set|change|create|delete|to|from|on|is|for|with|then)\s|\s[(|])"
 )
 """The end of a key path whose names are unknown. One space does not end it, because a name may contain spaces."""
 
 _IMPORTS = make_word_set("import merge apply load run execute double-click right-click open")
 _THE_FILE = make_word_set("it this file following below attached attachment them")
 
-LEAVES = re.compile(r"\b(?:close|exit|quit|leave)\b", re.IGNORECASE)
+LEAVES = re.compile_nocase(r"\b(?:close|exit|quit|leave)\b")
 """Verbs that close regedit."""
 
 
@@ -82,7 +81,7 @@ _FILLERS = make_word_set("""
 _SEPARATORS = make_word_set(", ; > | . and then")
 _INTO = make_word_set("for into in at as to")
 # The text after a key, if it continues the phrase before the key: `set Port in KEY to 8080`.
-_CONTINUES = re.compile(r"\W*(?:back\s+)?(?:to|from|at|as|in|:|=|->|=>|\u2192)\s", re.IGNORECASE)
+_CONTINUES = re.compile_nocase(r"\W*(?:back\s+)?(?:to|from|at|as|in|:|=|->|=>|\u2192)\s")
 _BUTTONS = make_word_set("""
     ok yes modify edit decimal hexadecimal base confirm apply menu regedit from context with click
 """)
@@ -104,22 +103,21 @@ _TYPES = {
 _STATES = make_word_set("offline online stopped started running manual automatic disabled enabled")
 """States of a service or resource, which are set in other tools."""
 
-_BITS = re.compile(r"\(?(?:32|64)[- ]bit\)?", re.IGNORECASE)
-_FORMER = re.compile(
+_BITS = re.compile_nocase(r"\(?(?:32|64)[- ]bit\)?")
+_FORMER = re.compile_nocase(
     r"\((?:(?:it\s+)?was|previously|formerly|currently|(?:old|default)(?:\s+value)?(?:\s+is|\s+was)?):?\s+"
-    r"(?!offline|stopped|down|passive)[^\s()]+\)",
-    re.IGNORECASE,
+    r"(?!offline|stopped|down|passive)[^\s()]+\)"
 )
 """The data that a value had: `set Port to 8080 (was 80)`."""
 
-_PLACE = re.compile(r"\A\W*\bon\s+(?:(?:the|both|all)\s+)?[\w-]+(?:\s+nodes?\b)?", re.IGNORECASE)
-_LEADS_TO = re.compile(
-    r"\s(?:in|under|below|of|at|within|(?<=values\s)to)(?:\s+the)?(?:\s+registry)?(?:\s+key)?\s*\Z", re.IGNORECASE
+_PLACE = re.compile_nocase(r"\A\W*\bon\s+(?:(?:the|both|all)\s+)?[\w-]+(?:\s+nodes?\b)?")
+_LEADS_TO = re.compile_nocase(
+    r"\s(?:in|under|below|of|at|within|(?<=values\s)to)(?:\s+the)?(?:\s+registry)?(?:\s+key)?\s*\Z"
 )
 """The text before a key (`_PLACE`: after it): `change Port in KEY on DB1 to 8080`."""
 
-_ASSIGNMENT_AFTER = re.compile(
-    r"\W*?(?:=|->|=>|\u2192|:?\s*[^\s,;]+\s*(?:->|=>|\u2192)|(?:back\s+)?(?:to|from)\s)", re.IGNORECASE
+_ASSIGNMENT_AFTER = re.compile_nocase(
+    r"\W*?(?:=|->|=>|\u2192|:?\s*[^\s,;]+\s*(?:->|=>|\u2192)|(?:back\s+)?(?:to|from)\s)"
 )
 r"""The text after a path that ends in a value name: `...\Spooler\Port = 8080`."""
 
@@ -171,7 +169,7 @@ def _join_click_path(text: str, tree: KeyTree) -> str:
         return text
 
     path, rest = root[0], text[root.end() :]
-    while (step := re.match(r"\s*(?:>|,|/|->|\u2192|\u00bb|and)\s*(?P<name>[\w-]+(?:[ .][\w-]+)*)", rest)) is not None:
+    while step := re.match(r"\s*(?:>|,|/|->|\u2192|\u00bb|and)\s*(?P<name>[\w-]+(?:[ .][\w-]+)*)", rest):
         # Take the longest known subkey. Below a key without known subkeys, take all the words of this step.
         names = [name for name, _ in tree.keys if re.match(rf"{re.escape(name)}(?![\w-])", step["name"], re.IGNORECASE)]
         name = max(names, key=len, default=None if tree.keys else step["name"])

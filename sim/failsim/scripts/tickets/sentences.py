@@ -38,7 +38,7 @@ from failsim.syntax import lazy_re as re
 
 # The condition first (`if it is on DB1, move it`), or last (`move it unless it is on DB2`).
 _CONDITIONALS = [
-    re.compile(pattern, re.IGNORECASE | re.DOTALL)
+    re.compile_nocase(pattern, re.DOTALL)
     for pattern in (
         r"\W*(?:only\s+)?(?P<how>if|in case|should|unless)\s(?P<state>[^,:]+?)"
         r"(?:(?:,\s*(?:then\s+)?|:\s*|\s+then\s+)(?P<rest>\w.*)|:)",
@@ -46,56 +46,51 @@ _CONDITIONALS = [
     )
 ]
 # `Otherwise, move the role`
-_ELSE = re.compile(r"\W*(?:otherwise|else|if not)\b\W*(?P<rest>\w.*)", re.IGNORECASE | re.DOTALL)
-_CLICK = re.compile(r"\b(right|double|left)[ -]?click", re.IGNORECASE)
+_ELSE = re.compile_nocase(r"\W*(?:otherwise|else|if not)\b\W*(?P<rest>\w.*)", re.DOTALL)
+_CLICK = re.compile_nocase(r"\b(right|double|left)[ -]?click")
 # The Markdown marks in `**bold**` and `_italic_`, but not the underscore in `REG_SZ`.
 _EMPHASIS = re.compile(r"\*{1,3}|(?<!\w)_{1,2}(?=\w)|(?<=[\w.])_{1,2}(?!\w)")
 # `Do not run`, `never restart the service with`; but not `do not forget to run`. The lines of the pattern are the
 # negation, words that only lead up to a command, and a phrase that ends in `with`. It must reach the end of the text.
-_FORBIDS = re.compile(
+_FORBIDS = re.compile_nocase(
     r"\b(?:do not|don't|never|instead of|rather than)\b"
     r"(?:\s+(?:ever|just|simply|try|to|run|running|use|using|type|execute|call|issue|enter|with|the|this|old|command))*"
-    r"(?:(?:\s+(?!and\b|but\b|forget\b)\w+)+\s+(?:with|using|via|by))?[\s:`\"']*(?:n?or[\s`]*)*\Z",
-    re.IGNORECASE,
+    r"(?:(?:\s+(?!and\b|but\b|forget\b)\w+)+\s+(?:with|using|via|by))?[\s:`\"']*(?:n?or[\s`]*)*\Z"
 )
 """A prohibition before a command: `do not run`."""
 
-_NOT_YET = re.compile(r"\b(?:before|until|unless|without|yet|except|only|twice|than once)\b", re.IGNORECASE)
+_NOT_YET = re.compile_nocase(r"\b(?:before|until|unless|without|yet|except|only|twice|than once)\b")
 """Words that turn a prohibition into a constraint on when or how to run the command."""
 
 # What separates the text of two commands: `, `, ` and then `.
-_COMMAND_SEPARATOR = re.compile(r"(?:[.,;]|\s(?:and|then)\b)+\s+", re.IGNORECASE)
-_ELSEWHERE = re.compile(r"[^`]*\b(?:on|to)\s", re.IGNORECASE)
+_COMMAND_SEPARATOR = re.compile_nocase(r"(?:[.,;]|\s(?:and|then)\b)+\s+")
+_ELSEWHERE = re.compile_nocase(r"[^`]*\b(?:on|to)\s")
 """A possible location before a command: `then on the other one run`."""
 
 # The start of a later instruction: `, then log on to DB1`. With `first` after it, it may be an earlier one.
-_LATER = re.compile(
-    r"(?:[.,;]|\sand)+\s+(?=(?:then|next|afterwards|after that|finally|repeat|log|rdp|connect|sign)\b)(?!.*\bfirst\b)",
-    re.IGNORECASE,
+_LATER = re.compile_nocase(
+    r"(?:[.,;]|\sand)+\s+(?=(?:then|next|afterwards|after that|finally|repeat|log|rdp|connect|sign)\b)(?!.*\bfirst\b)"
 )
 # `Before you begin`, `Prerequisites`, `Preparation`
-_BEFOREHAND = re.compile(
-    r"\W*(?:before(?:hand|\s+you\s+(?:begin|start)|\s+the\s+change)|pre-?(?:requisite|condition|work|step)|preparation)",
-    re.IGNORECASE,
+_BEFOREHAND = re.compile_nocase(
+    r"\W*(?:before(?:hand|\s+you\s+(?:begin|start)|\s+the\s+change)|pre-?(?:requisite|condition|work|step)|preparation)"
 )
 # `If needed, ...`, `Optionally, ...`; but not `If all is well, ...`.
-_PERHAPS = re.compile(
+_PERHAPS = re.compile_nocase(
     r"\W*(?:only\s+)?(?:if|unless|in case)\b"
     r"(?![^,:]*\b(?:well|fine|good|ok|okay|green|succe\w+|work\w*|ready|approved|no|nothing|without)\b)"
-    r"|\W*(?:optional(?:ly)?|alternatively|later)\b",
-    re.IGNORECASE,
+    r"|\W*(?:optional(?:ly)?|alternatively|later)\b"
 )
 """A condition other than "if all goes well"."""
 
-_EXAMPLE = re.compile(r"[^`]*\b(?:examples?|for (?:your )?(?:reference|information)|syntax)\b", re.IGNORECASE)
+_EXAMPLE = re.compile_nocase(r"[^`]*\b(?:examples?|for (?:your )?(?:reference|information)|syntax)\b")
 """A possible example. Its edits are still checked, but a start or move that never runs could hide a loss."""
 
-_REVERSES_ORDER = re.compile(r"[^.;]*\b(?:after|once|first)\b(?!\s+(?:that|this|which)\b)[^.,;]*", re.IGNORECASE)
+_REVERSES_ORDER = re.compile_nocase(r"[^.;]*\b(?:after|once|first)\b(?!\s+(?:that|this|which)\b)[^.,;]*")
 """Text between two commands that reverses their order: `A after B`."""
 
-_MAIN_HEADING = re.compile(
-    r"(?:implementation|deployment|change|fix|resolution|solution|workaround)(?:\s+(?:plan|steps))?\s*(?::|\Z)",
-    re.IGNORECASE,
+_MAIN_HEADING = re.compile_nocase(
+    r"(?:implementation|deployment|change|fix|resolution|solution|workaround)(?:\s+(?:plan|steps))?\s*(?::|\Z)"
 )
 """The heading of the main procedure, which runs regardless of the sections above it."""
 
@@ -104,57 +99,52 @@ _POINTERS = make_word_set("follows following below this these run type use undo 
 
 # `Rollback plan`, `5. Back-out: restore the export`, `Recovery steps`; but not `Recovery model`.
 # The last line rules out a full sentence: before any colon, a period is allowed only in a number.
-_BACK_OUT = re.compile(
+_BACK_OUT = re.compile_nocase(
     r"\W*(?:\d[\d.]*\s+)?(?:roll[- ]?back|back[- ]?out|fall[- ]?back|undo|reversion|contingency|troubleshooting"
     r"|(?:recovery|emergency)(?!\s+(?!plan|step|procedure|instruction|roll|back|if|in case)\w))\b"
-    r"(?:(?:[^.]|\.(?=\d))*|[^.:]*:.*)\Z",
-    re.IGNORECASE,
+    r"(?:(?:[^.]|\.(?=\d))*|[^.:]*:.*)\Z"
 )
 _WIKI_HEADING = re.compile(r"\Ah[1-6]\.\s+")
-_COUNTEREXAMPLE = re.compile(
+_COUNTEREXAMPLE = re.compile_nocase(
     r"\W*(?:the\s+)?(?:bad|wrong|incorrect|old)(?:\s+(?:way|example|order|procedure))?\W*"
-    r"|\W*(?:don't|do not)(?:\s+do\s+this)?\W*",
-    re.IGNORECASE,
+    r"|\W*(?:don't|do not)(?:\s+do\s+this)?\W*"
 )
 """The heading of a counterexample: `The wrong way`, `Don't do this`."""
 
 # `Rollback plan:`, `6. Back-out steps (if needed)`; but not `Roll back the driver`.
-_PLAN = re.compile(
+_PLAN = re.compile_nocase(
     r"\W*(?:\d[\d.]*\s+)?[a-z]+(?:[- ]?(?:back|out))?(?:\s+(?:plan|steps?|procedures?|instructions?))?"
-    r"\s*(?:[:(\u2013-].*)?\Z",
-    re.IGNORECASE,
+    r"\s*(?:[:(\u2013-].*)?\Z"
 )
 """The heading of a contingency plan, as opposed to an instruction to roll back."""
 
 # `If the service does not start`, `in case of errors`; but not `if there are no errors` or `if it fails over`.
 # Line 1 rules out a negated failure, and `if it is not already`. Line 2 is the opening word, except in `when it is no
 # longer running`, which is a wait. Lines 3 and 4 are a word for a failure or a negation, except in `fails it over`.
-_IN_CASE = re.compile(
+_IN_CASE = re.compile_nocase(
     r"(?![^,:]*\b(?:(?:no|nothing|without|not)\s+(?:\w+\s+){0,2}?(?:error|fail|problem|trouble|wrong)|already|yet))"
     r"\W*(?:only\s+)?(?:if|in case|should|when(?!.*\b(?:not|no longer)\s+(?:running|online|up)\b))\b.*"
     r"\b(?:fail(?!\w*[\s-]+(?:[\w-]+\s+){0,5}?over\b|over)\w*"
-    r"|errors?|wrong|problems?|trouble|not|cannot|can't|doesn't|undo|roll)\b",
-    re.IGNORECASE,
+    r"|errors?|wrong|problems?|trouble|not|cannot|can't|doesn't|undo|roll)\b"
 )
 # `To undo the change, ...`
-_TO_UNDO = re.compile(
-    r"\W*to\s+(?:undo|revert|roll\s?back|back\s?out)(?:\s+(?:it|this|th(?:e|is) change))?\s*[,:]", re.IGNORECASE
+_TO_UNDO = re.compile_nocase(
+    r"\W*to\s+(?:undo|revert|roll\s?back|back\s?out)(?:\s+(?:it|this|th(?:e|is) change))?\s*[,:]"
 )
 # `If it fails`, `if it does not start`, or any sentence that speaks of undoing.
-_FAILURE = re.compile(
+_FAILURE = re.compile_nocase(
     r"[^,:`]*(?:\b(?:fail(?!\w*[\s-]*over)\w*|errors?|wrong|problems?|trouble|undo|roll)"
     r"|(?:not|n't)\s+(?:\w+\s+)?(?:start|come|work|respond|answer|connect|succe|help|reach|recover)\w*(?<!working))\b"
-    r"|.*\b(?:undo|revert|roll[- ]?back|back[- ]?out)\b",
-    re.IGNORECASE,
+    r"|.*\b(?:undo|revert|roll[- ]?back|back[- ]?out)\b"
 )
 """A condition that is true only after a failure, unlike `if it is not set`."""
 
 # `Rollback: none`
-_NO_PLAN = re.compile(r"[^:]*:\W*(?:none|no|not|nothing|n/a)\b", re.IGNORECASE)
-_SYMPTOMS = re.compile(r"[#\s]*(?:symptoms?|causes?)\W*", re.IGNORECASE)
+_NO_PLAN = re.compile_nocase(r"[^:]*:\W*(?:none|no|not|nothing|n/a)\b")
+_SYMPTOMS = re.compile_nocase(r"[#\s]*(?:symptoms?|causes?)\W*")
 """The heading of a purely descriptive section."""
 
-_OPTION = re.compile(r"\W*(?:option|alternative|variant|possibility)\s+(?:[A-Z]|\d)\b\W*", re.IGNORECASE)
+_OPTION = re.compile_nocase(r"\W*(?:option|alternative|variant|possibility)\s+(?:[A-Z]|\d)\b\W*")
 """The label of an alternative: `Option B`."""
 
 

@@ -49,30 +49,29 @@ _WHERE = ("on", "by", "to")
 _MOVED = ("owned", "hosted", "lives", "moved", "sits", "resides")
 _OWNS = ("owns", "hosts", "runs", "has")
 # Text that does not affect the claim: `in Failover Cluster Manager`, `before you start`, `for the change`, `tonight`.
-_ASIDE = re.compile(
+_ASIDE = re.compile_nocase(
     r"\A\W*(?:failover\s+)?cluster\s+(?:manager|administrator)\s*:"
     r"|\bin\s+(?:the\s+)?(?:failover\s+)?cluster\s+(?:manager|administrator)\b|\bbefore\s+(?:you\s+)?\w+(?:ing)?(?:\s+on)?\W*\Z"
     r"|\bthe\s+failover\s+cluster\s+manager\b|(?<=\w)\s+(?:for|until|till|after)\s+(?:the|that)\b.*\Z"
-    r"|\bin\s+the\s+cluster\b|\b(?:today|tonight|(?:this|next)\s+(?:week|month|year|morning|evening))\b",
-    re.IGNORECASE,
+    r"|\bin\s+the\s+cluster\b|\b(?:today|tonight|(?:this|next)\s+(?:week|month|year|morning|evening))\b"
 )
 
 
 # `DB1 is the active node`, `log on to DB2, the passive node`, `the owner is DB1`.
 # One of `subject` and `complement` is the node's name, and the other is its function.
-_ROLE_OF_NODE = re.compile(
+_ROLE_OF_NODE = re.compile_nocase(
     r"""\W*(?:(?:(?:log\s?on|connect|rdp|ssh|go)\s+to|on)\s+)?(?:the\s+)?(?P<subject>[\w-]+(?:\s+node)?)
     (?:(?P<verb>\s+is)\s+|,\s+|\s*\()(?:currently\s+|now\s+)?(?:the\s+)?
     (?P<complement>[\w-]+(?:\s+(?:node|one|owner))?)\b
     (?P<role>(?:\s+(?:of|for)\s+[^,):]+)?)\W*(?P<rest>.*)""",
-    re.IGNORECASE | re.VERBOSE | re.DOTALL,
+    re.VERBOSE | re.DOTALL,
 )
 _ACTIVE = make_word_set("active owning owner current primary")
 _PASSIVE = make_word_set("passive standby inactive secondary")
 
 
 # `Active node: DB1`, `Current owner: DB1`
-_FIELD = re.compile(r"\W*(?:current\s+)?(?P<of>\w+)(?:\s+(?:node|server))?\W*:\W*(?P<node>\w[\w-]*)\W*", re.IGNORECASE)
+_FIELD = re.compile_nocase(r"\W*(?:current\s+)?(?P<of>\w+)(?:\s+(?:node|server))?\W*:\W*(?P<node>\w[\w-]*)\W*")
 
 
 def parse_node_field(line: int, text: str, names: ClusterNames) -> Precondition | None:
@@ -151,25 +150,24 @@ def parse_preconditions(
 
 
 # `crashed`, `will not start`, `is still down`; but not `failed over`, or `is down during the change`.
-_OUTAGE = re.compile(
+_OUTAGE = re.compile_nocase(
     r"""\b(?:(?:failed|fails|crashed|crashes|died|keeps\s+(?:failing|crashing|stopping))\b(?![\s-]+(?:over|back)\b)
     |(?:not|cannot|never|no\s+longer|unable\s+to|refuses\s+to)\s+(?:be\s+)?(?:start\w*|\w+\s+(?:back\s+)?(?:online|up)\b)
     |(?P<stopped>(?:is|are|went|been|has|remains)\s+(?:(?:still|now|currently|gone)\s+)?
         (?:down|offline|stopped|dead|not\s+(?:running|online))\b|(?:down|offline)(?=\W*\Z|\s+since\b)))
     (?!.*\b(?:if|unless|during|while|for\s+(?:about|up\s+to|a\s+few))\b)""",
-    re.IGNORECASE | re.VERBOSE,
+    re.VERBOSE,
 )
 # Words before an outage that show that it has not happened: `if it fails`, `it may be down`.
-_HYPOTHETICAL = re.compile(
+_HYPOTHETICAL = re.compile_nocase(
     r"\b(?:if|unless|when|whether|should|in case|otherwise|while|be|no|nothing|may"
-    r"|(?:not|never) (?:take|bring|shut))\b",
-    re.IGNORECASE,
+    r"|(?:not|never) (?:take|bring|shut))\b"
 )
 _OF_A_SERVICE = make_word_set("service role resource instance application app group sql it")
 
 
-_STOP = re.compile(r"\s/off(?:line)?\b|\bStop-Cluster(?:Resource|Group)\b", re.IGNORECASE)
-_START = re.compile(r"\s/(?:on|move)|\b(?:start|restart|move)\b", re.IGNORECASE)
+_STOP = re.compile_nocase(r"\s/off(?:line)?\b|\bStop-Cluster(?:Resource|Group)\b")
+_START = re.compile_nocase(r"\s/(?:on|move)|\b(?:start|restart|move)\b")
 
 
 def stays_offline(thing: Entity, commands: Sequence[str]) -> bool:

@@ -109,8 +109,8 @@ _WORD = re.compile(r"[A-Za-z][\w'\u2019-]*")
 
 
 _SEQUENCE_WORDS = make_word_set("then after that this afterwards and so now first next finally later also")
-_PASSIVE = re.compile(
-    r"(?P<what>\W*\w.{0,120}?)\s(?:was|were)\s(?:then\s+)?(?P<verb>\w+)(?P<rest>(?:\s.*)?)", re.IGNORECASE | re.DOTALL
+_PASSIVE = re.compile_nocase(
+    r"(?P<what>\W*\w.{0,120}?)\s(?:was|were)\s(?:then\s+)?(?P<verb>\w+)(?P<rest>(?:\s.*)?)", re.DOTALL
 )
 _EARLIER = make_word_set("""
     already earlier yesterday last previously when if once while after before until which that who not never

@@ -81,7 +81,7 @@ def is_confirmed(shell: PSState, stage: PipelineStage) -> bool:
 
 
 # Examples: `reg add KEY /f 2>&1` and `net.exe stop Spooler *> $null`
-_REDIRECTS_ERRORS = re.compile(r"\b(?:reg|net)(?:\.exe)?\s.*\s[2*]>", re.IGNORECASE | re.DOTALL)
+_REDIRECTS_ERRORS = re.compile_nocase(r"\b(?:reg|net)(?:\.exe)?\s.*\s[2*]>", re.DOTALL)
 
 
 def stops_on_error_output(shell: PSState, stage: PipelineStage) -> bool:

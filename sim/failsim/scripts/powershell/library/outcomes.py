@@ -44,8 +44,8 @@ _ALWAYS_THROWS = re.compile(
 """The cmdlets whose errors are terminating, whatever the error action."""
 _WRITES_FILE = ("Out-File", "Add-Content", "Tee-Object", "Export-Csv", "Export-Clixml")
 # A path that is taken for a log: change.log, D:\Logs\a.txt, $logFile, but not $login
-_LOG = re.compile(r"\.log\b|\\logs?\b|\$(?:script:|global:)?log(?!in|on)", re.IGNORECASE)
-_IN_PROCESS = re.compile(r"(?:env|variable|function|alias):", re.IGNORECASE)
+_LOG = re.compile_nocase(r"\.log\b|\\logs?\b|\$(?:script:|global:)?log(?!in|on)")
+_IN_PROCESS = re.compile_nocase(r"(?:env|variable|function|alias):")
 # Methods that are taken not to fail on any object, in lowercase: close, toarray, containskey, addaccessrule
 _INFALLIBLE_METHODS = re.compile(
     r"close|dispose|exists|clear|add|append(?:line|format|char)?|(?:to|is|has|try|contains)\w*"

@@ -97,7 +97,7 @@ def _import_session(shell: PSState, stage: frames.PipelineStage, _: object) -> N
     report_stage(shell, stage, why)
 
 
-_DEFAULT_ENDPOINT = re.compile(r"(?:microsoft\.powershell|powershell\.\d[\d.]*)?", re.IGNORECASE)
+_DEFAULT_ENDPOINT = re.compile_nocase(r"(?:microsoft\.powershell|powershell\.\d[\d.]*)?")
 
 
 def _is_other_endpoint(shell: PSState, stage: frames.PipelineStage) -> bool:

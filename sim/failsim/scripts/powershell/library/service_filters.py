@@ -11,11 +11,9 @@ from failsim.scripts.powershell.runtime.values import ScriptBlock
 from failsim.syntax import lazy_re as re
 
 # `$_.Name -like 'MSSQL*'`, with a string that has no variables. The groups: property, operator, quoted string.
-_COMPARISON = re.compile(
-    r"""\s*\$(?:_|PSItem)\.(\w+)\s+-(\w+)\s+('[^']*'|"(?:[^"`$]|`\$|\$(?=\*))*")\s*""", re.IGNORECASE
-)
+_COMPARISON = re.compile_nocase(r"""\s*\$(?:_|PSItem)\.(\w+)\s+-(\w+)\s+('[^']*'|"(?:[^"`$]|`\$|\$(?=\*))*")\s*""")
 # `Name = 'Spooler'` or `DisplayName LIKE 'SQL%'`. The groups: property, operator, quote, text.
-_WQL = re.compile(r"""\s*(\w+)(\s*=\s*|\s+like\s+)(['"])([\w $#%()]+)\3\s*""", re.IGNORECASE)
+_WQL = re.compile_nocase(r"""\s*(\w+)(\s*=\s*|\s+like\s+)(['"])([\w $#%()]+)\3\s*""")
 
 
 class NameFilter(NamedTuple):

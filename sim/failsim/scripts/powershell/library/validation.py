@@ -26,8 +26,8 @@ _CHECKS = {
 """The test for each attribute, as PowerShell code. GIVEN stands for the attribute's arguments."""
 
 # `[ValidateSet('a', 'b', IgnoreCase = $false)]`. The groups: the kind of check, and its unnamed arguments.
-_ATTRIBUTE = re.compile(
-    rf"\[\s*Validate({'|'.join(_CHECKS)})\s*\((.*?)(?:,\s*\w+\s*=[^{{}}]*)?\)\s*\]", re.I | re.DOTALL
+_ATTRIBUTE = re.compile_nocase(
+    rf"\[\s*Validate({'|'.join(_CHECKS)})\s*\((.*?)(?:,\s*\w+\s*=[^{{}}]*)?\)\s*\]", re.DOTALL
 )
 
 
@@ -41,7 +41,7 @@ def validate(shell: PSState, parameter: Parameter, value: PSValue, line: int) ->
     if value == [] and "notnullorempty" in attributes:
         raise binding_error(f"the argument for -{parameter.name} must not be empty")
     count = re.search(r"validatecount\(\s*(\d{1,9})\s*,\s*(\d{1,9})", attributes)
-    if count is not None and not int(count[1]) <= len(items) <= int(count[2]):
+    if count and not int(count[1]) <= len(items) <= int(count[2]):
         raise binding_error(f"-{parameter.name} requires {count[1]} to {count[2]} values")
 
     # The other checks run as PowerShell code, once for each element.

@@ -66,10 +66,10 @@ class Parameter:
         return self.name.lower()
 
 
-_PARAMETER = re.compile(r"\[\s*(?:[\w.]+\.)?Parameter(?:Attribute)?\s*\(", re.IGNORECASE)
+_PARAMETER = re.compile_nocase(r"\[\s*(?:[\w.]+\.)?Parameter(?:Attribute)?\s*\(")
 
 # `Mandatory` or `Mandatory = $true`, but not `Mandatory = $false`
-_MANDATORY = re.compile(r"[(,]\s*Mandatory\b(?!\s*=\s*(?:\$false|0)\b)", re.IGNORECASE)
+_MANDATORY = re.compile_nocase(r"[(,]\s*Mandatory\b(?!\s*=\s*(?:\$false|0)\b)")
 
 
 def _find_set_name(key: str, attributes: str) -> str:
@@ -835,9 +835,7 @@ def _evaluate_unsigned(node: ast.Number) -> Number:
     return number if abs(number) < 2**31 else float(number)
 
 
-ERROR_MESSAGE = re.compile(
-    r"\$(?:_|PSItem)\b|error(?!action)|warn|fail|fatal|abort|unable|could not|cannot", re.IGNORECASE
-)
+ERROR_MESSAGE = re.compile_nocase(r"\$(?:_|PSItem)\b|error(?!action)|warn|fail|fatal|abort|unable|could not|cannot")
 
 
 def _reports_error(text: str, handler: Nodes) -> bool:

@@ -80,9 +80,8 @@ _FIXES = {
     "KeyNotWritable": "open it with OpenSubKey(NAME, $true)",
 }
 
-_EDITS = re.compile(
-    r"\b(?:(?:Set|New|Remove|Rename|Clear)-ItemProperty|sp|reg(?:\.exe)?\s+(?:add|delete|import))\s|\bSetValue\(",
-    re.IGNORECASE,
+_EDITS = re.compile_nocase(
+    r"\b(?:(?:Set|New|Remove|Rename|Clear)-ItemProperty|sp|reg(?:\.exe)?\s+(?:add|delete|import))\s|\bSetValue\("
 )
 """Commands whose errors become history events, as in stored runs. The coverage report decides the result."""
 

@@ -23,10 +23,9 @@ _COMPOUND = re.compile(r"\b(sign|close|pre|post)[- ](?=off|out|check|change|impl
 _NUMBERING = re.compile(r"\A\W*(?:h[1-6]\.|\d[\d.]*)\s")
 
 _DONE = r"(?:approved|authori[sz]ed|checked|completed|implemented|performed|prepared|reviewed|tested|verified)"
-_SIGN_OFF = re.compile(
+_SIGN_OFF = re.compile_nocase(
     rf"\b(?:(?:{_DONE}|signed(?:[- ]off)?)\s+by\W|(?:sign[- ]?off|signed|signature|approver|reviewer|implementer"
-    r"|change\s+manager|cab\s+approval|date)[*_\s]*:)",
-    re.IGNORECASE,
+    r"|change\s+manager|cab\s+approval|date)[*_\s]*:)"
 )
 _SIGNED = re.compile(r"[\W_]*(?:[A-Z][a-z]*\b[ .]*){0,3}[\W_]*(?:\d{1,4}[-/.]\d\d?[-/.]\d{1,4})?[\W_]*")
 """What follows the label of a sign-off: a blank, or a name, and perhaps a date."""

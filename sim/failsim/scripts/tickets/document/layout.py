@@ -31,7 +31,7 @@ from failsim.sql_server.display_names import TOOL_NAMES
 from failsim.syntax import lazy_re as re
 
 CODE = re.compile(r"`([^`\n]+)`")
-RESTARTS = re.compile(r"\s*(?:shutdown(?:\.exe)?\s+[-/]|(?:Restart|Stop)-Computer\b)", re.IGNORECASE)
+RESTARTS = re.compile_nocase(r"\s*(?:shutdown(?:\.exe)?\s+[-/]|(?:Restart|Stop)-Computer\b)")
 """A shutdown or restart. It needs the ticket reader, which picks a shell for each line."""
 
 _FORM_FIELD = re.compile(r"\s*[A-Z][\w -]{1,24}?(?::\s+|\s{2,})\S")
@@ -41,15 +41,14 @@ _WRAPS = re.compile(r".{60,}[^\s.:;!?]")
 _CONTINUATION = re.compile(r"\s*(?!\w{1,3}[.)]\s)[a-z(]")
 """A line that a mail program has wrapped (`_WRAPS`), and the start of its continuation."""
 
-_UNFINISHED = re.compile(
+_UNFINISHED = re.compile_nocase(
     r".{40,}\b(?:a|an|and|are|as|at|be|by|called|for|from|has|have|if|in|into|is|key|me|my|named|of|on|or|our|than|that|the|then"
-    r"|this|to|under|value|when|which|will|with|you|your)\s*",
-    re.IGNORECASE,
+    r"|this|to|under|value|when|which|will|with|you|your)\s*"
 )
 """A line that ends in mid-sentence, regardless of the next line."""
 
 # The text before a command in a sentence: `At a prompt, type `.
-_LEADS_IN = re.compile(r"\b(?:type|run|execute|enter|issue|use|with|prompt|command)\b[^.]*\s\W?\Z", re.IGNORECASE)
+_LEADS_IN = re.compile_nocase(r"\b(?:type|run|execute|enter|issue|use|with|prompt|command)\b[^.]*\s\W?\Z")
 _MAX_ANSWER_WORDS = 2
 """Maximum words in a command's one-line output."""
 _MAX_LOCATION_WORDS = 4
@@ -101,7 +100,7 @@ class TicketLayout:
     def step(self, at: int) -> str:
         """Return a line without its step number."""
         mark = STEP_MARKER.match(self.lines[at])
-        return self.lines[at][mark.end() if mark is not None else 0 :].strip()
+        return self.lines[at][mark.end() if mark else 0 :].strip()
 
     def is_marked(self, at: int) -> bool:
         return STEP_MARKER.match(self.lines[at]) is not None
@@ -119,7 +118,7 @@ class TicketLayout:
         """Return the number of the step that contains a line (1-based), or 0."""
         for text in reversed(self.lines[:line]):
             numbered = re.match(r"\s*(?:step\s+)?(\d{1,3})[.):]\s", text, re.IGNORECASE)
-            if numbered is not None:
+            if numbered:
                 return int(numbered[1])
         return 0
 
@@ -238,7 +237,7 @@ def get_ticket_layout(text: str) -> TicketLayout:
 def _extract_command(line: str) -> str | None:
     """Return the command on a line, without its prompt."""
     prompt = PROMPT.match(line)
-    command = line[prompt.end() :] if prompt is not None else line
+    command = line[prompt.end() :] if prompt else line
     return command if starts_with_command(command) else None
 
 
@@ -274,25 +273,24 @@ _COMMAND_WITH_NODE = re.compile(
 _SENTENCE_START = re.compile(r"\W*[A-Z][a-z']+,?\s+(?:[a-z']+[,:]?\s+){2,}")
 # A line without its spaces, if it has only the characters of prose: no `\`, `$`, `=` or `|`.
 _SENTENCE = re.compile(r"[\w'\u2019,.;:()/\"!?%&+\u2013-]+")
-_REGISTRY_PROMPT = re.compile(
-    r"\bPS HKLM:[^>\n]*>|>\s*(?:cd|chdir|sl|Set-Location|pushd|Push-Location)\s+['\"]?HKLM:", re.I
+_REGISTRY_PROMPT = re.compile_nocase(
+    r"\bPS HKLM:[^>\n]*>|>\s*(?:cd|chdir|sl|Set-Location|pushd|Push-Location)\s+['\"]?HKLM:"
 )
 """A session located in a registry key. Only the interpreter can resolve its relative paths."""
 
 _CAPTION = re.compile(r"\s*\w[\w .-]*(?:\([^)]*\))?\s*:\s*")
 """`DB2 (passive):` above commands."""
 
-_SQL_TOOL = re.compile(rf"(?:\A|\s)(?:{'|'.join(TOOL_NAMES.values())})(?:[\s,:]|\.?\Z)", re.IGNORECASE)
+_SQL_TOOL = re.compile_nocase(rf"(?:\A|\s)(?:{'|'.join(TOOL_NAMES.values())})(?:[\s,:]|\.?\Z)")
 
 # A remark such as `(Wait for Tom)`, as opposed to a PowerShell expression.
 _IN_BRACKETS = re.compile(r"\s*\([A-Z][^()$|{}]*\)\s*")
 _SHORT = re.compile(r"\s*[A-Z]\w+\b(?!-[A-Z])[^\\/%$={}|<>]*")
 """A line that cannot be even a misspelled command: `Ledger down.`"""
 
-_BANNER = re.compile(
+_BANNER = re.compile_nocase(
     r"\s*(?:Microsoft Windows|Windows PowerShell|PowerShell \d|Copyright|\(c\)|Install the latest|Try the new|Loading"
-    r"|http)",
-    re.IGNORECASE,
+    r"|http)"
 )
 _REMARK = re.compile(
     r"(?!The |WARNING|ERROR|Press|Do you|Value|There |Are you|For more|Type )[A-Z][\w']+,?(?: [\w',-]+){5,}[.!?]\s*"

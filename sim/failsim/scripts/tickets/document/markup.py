@@ -10,27 +10,24 @@ from failsim.scripts.tickets.items import starts_with_command
 from failsim.syntax import lazy_re as re
 
 _LINE_BREAK = re.compile(r"\r\n|\r|\n")
-_TAGS = re.compile(
-    r"</?(?:p|div|span|pre|code|br|li|ul|ol|h[1-6]|b|strong|em|i|table|tbody|thead)\b[^<>]*>", re.IGNORECASE
-)
+_TAGS = re.compile_nocase(r"</?(?:p|div|span|pre|code|br|li|ul|ol|h[1-6]|b|strong|em|i|table|tbody|thead)\b[^<>]*>")
 _STRUCK = re.compile(r"~~(?!~)[^~]+~~(?!~)")
 _WIKI = re.compile(r"'''|^h[1-6]\.\s|\{\{[^{}\n]+\}\}|^\s*\{(?:code|noformat)\b", re.MULTILINE)
 
 
 _ITEM = r"\s*(?:(?:[-*+\u2022]|\d{1,3}[.):])\s+)?"
-_COMMENT = re.compile(rf"{_ITEM}(?://(?!\S*/)|rem\b|<!--.*-->\s*\Z|#(?=[A-Za-z]))", re.IGNORECASE)
+_COMMENT = re.compile_nocase(rf"{_ITEM}(?://(?!\S*/)|rem\b|<!--.*-->\s*\Z|#(?=[A-Za-z]))")
 """A comment such as `// Tom has done so already`, possibly after a step number."""
 
 _HASH = re.compile(rf"{_ITEM}#\s+(?P<rest>\S.*)")
 
 
 # A comment sign, words such as `now run this on`, and then a name with a digit or `the passive node`.
-NODE_COMMENT = re.compile(
+NODE_COMMENT = re.compile_nocase(
     rf"{_ITEM}(?://|::|rem\b|<!--|[#=]+)\s*(?:(?:now|then|please|run|type|execute|do|this|these|the|following|commands?"
     r"|log|connect|rdp|on|at|to|node|server|host)\W+)*"
     r"(?P<node>[A-Za-z][\w-]*\d[\w-]*|(?<=\bon the )(?:passive|standby|active)\s+(?:node|server))"
-    r"(?:\W+(?:only|please))?\W*",
-    re.IGNORECASE,
+    r"(?:\W+(?:only|please))?\W*"
 )
 """A comment that names the node for the commands below it: `## DB2`, `rem on DB2`."""
 

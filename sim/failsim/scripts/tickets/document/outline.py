@@ -29,14 +29,14 @@ FENCE = re.compile(r"\s*(?:>\s*)?(```+|~~~+)\s*([\w+-]*)")
 #   `a)`, but not the initial in `J. Smith, DBA`
 #   `o` before a capital (a bullet pasted from Word), other bullets, and `[x]`
 #   `[22:05]`, `at 10:30 pm,`
-STEP_MARKER = re.compile(
+STEP_MARKER = re.compile_nocase(
     r"""\s*(?:>\s+)*(?:
         (?:step\s+)?\d{1,3}(?:\.\d{1,2}){0,3}[.):]?\s+(?=\S)
         | (?!(?-i:[A-Z]\.\s[A-Z][a-z]+(?:,|\s*\Z)))[a-z][.)]\s+
         | (?-i:o\s+(?=[A-Z])) | [-*+\u2022\u2013\u25aa]\s+ | \[[ x]?\]\s+
         | \[\d{1,2}:\d{2}(?::\d{2})?\]\s+ | (?:at\s+)?\d{1,2}:\d{2}(?::\d{2})?(?:\s*(?:h|am|pm|uhr)\b)?,?\s+(?:-\s+)?
     )+""",
-    re.IGNORECASE | re.VERBOSE,
+    re.VERBOSE,
 )
 """The prefix of a step: a number, bullet, checkbox or time of day."""
 
@@ -54,10 +54,9 @@ _CAPITALS_LEVEL, _BOLD_LEVEL = 9, 10
 
 # `--fix` renumbers steps with the next three patterns. Group 2 is the mark to replace, and group 1 the text before it.
 # A number is `2.1` before a space, or `3`, `b` or `iv` before `.`, `)`, `:`, `|` or ` - `. So `3 nodes` has none.
-NUMBER = re.compile(
+NUMBER = re.compile_nocase(
     r"(\s*(?:>\s*)*(?:#{1,6}\s+)?(?:\*\*|__)?(?:\|\s*)?(?:[-*]\s+)?(?:step\s+)?)"
-    r"(\d{1,3}(?:\.\d{1,2})+(?=[.):]?\s)|(?:\d{1,3}|[a-h]|[ivx]{1,4})(?=[.):](?:\s|\Z)|\s*\||\s+[-\u2013]\s))",
-    re.IGNORECASE,
+    r"(\d{1,3}(?:\.\d{1,2})+(?=[.):]?\s)|(?:\d{1,3}|[a-h]|[ivx]{1,4})(?=[.):](?:\s|\Z)|\s*\||\s+[-\u2013]\s))"
 )
 """A step's prefix and its number: `## Step ` and `3`."""
 
@@ -86,11 +85,11 @@ _ENDS = re.compile(r"[.:;!?)]\W*\Z|\breg(?:\.exe)?\s+\w+\s+\W*HK|\b[A-Z][a-z]+-[
 """The end of a sentence, or a command; neither continues on the next line."""
 
 # A progress message, whose first word ends in -ing: `Write-Host "Stopping the relay"`.
-PRINTS = re.compile(r"\s*(?:echo|Write-(?:Host|Output|Verbose))\s+[\"']?\w+ing\b", re.IGNORECASE)
-_COMMENT = re.compile(rf"\s*(?:#(?!requires|region|endregion)|rem\b|::)|{PRINTS.pattern}", re.IGNORECASE)
+PRINTS = re.compile_nocase(r"\s*(?:echo|Write-(?:Host|Output|Verbose))\s+[\"']?\w+ing\b")
+_COMMENT = re.compile_nocase(rf"\s*(?:#(?!requires|region|endregion)|rem\b|::)|{PRINTS.pattern}")
 """A comment or a progress message. It describes the next line, which `#requires` and `#region` do not."""
 
-_CHAIN_STARTS = re.compile(r"\s*(?:\}\s*)?(if|else|elseif|try|catch|do)\b", re.IGNORECASE | re.ASCII)
+_CHAIN_STARTS = re.compile_nocase(r"\s*(?:\}\s*)?(if|else|elseif|try|catch|do)\b", re.ASCII)
 _CHAIN_CONTINUES = {
     **dict.fromkeys(("if", "elseif", "else"), "else|elseif"),
     **dict.fromkeys(("try", "catch"), "catch|finally"),
@@ -98,24 +97,24 @@ _CHAIN_CONTINUES = {
 }
 """For the keyword that starts a statement, the keywords that continue it on a later line."""
 
-_LOOP_CONDITION = re.compile(r"(?:\A|\})\s*(?:while|until)\b", re.IGNORECASE)
+_LOOP_CONDITION = re.compile_nocase(r"(?:\A|\})\s*(?:while|until)\b")
 """The end of a `do` loop: `} while ($busy)`."""
 
-_ERROR_CHECK = re.compile(
-    r"\s*(?:if\s+(?:not\s+)?errorlevel\b|if\s+(?:not\s+)?[\"']?[%!]errorlevel[%!]|if\s*\(\s*(?:\$LASTEXITCODE\b|-not\s+\$\?|!\s*\$\?))",
-    re.IGNORECASE,
+_ERROR_CHECK = re.compile_nocase(
+    r"\s*(?:if\s+(?:not\s+)?errorlevel\b|if\s+(?:not\s+)?[\"']?[%!]errorlevel[%!]|if\s*\(\s*(?:\$LASTEXITCODE\b|-not\s+\$\?|!\s*\$\?))"
 )
 """An error check for the previous command: `if errorlevel 1`, `if ($LASTEXITCODE -ne 0)`, `if (-not $?)`."""
 
 # `Then do the same on DB2`, `Repeat this`
-_SAME = re.compile(r"(?:and\s+|then\s+)*(?:(?:do\s+)?the\s+same|same|ditto|likewise|repeat\s+(?:this|it|that))\b", re.I)
+_SAME = re.compile_nocase(
+    r"(?:and\s+|then\s+)*(?:(?:do\s+)?the\s+same|same|ditto|likewise|repeat\s+(?:this|it|that))\b"
+)
 # `Wait 30 seconds`, `Once it is offline`, `When Spooler is online`
-_WAITS = re.compile(
-    r"(?:then\s+|and\s+)*(?:wait\b|(?:when|once|after|as\s+soon\s+as)\s+(?:it|he|she|this|that|they|\S+\s+is)\b)",
-    re.I,
+_WAITS = re.compile_nocase(
+    r"(?:then\s+|and\s+)*(?:wait\b|(?:when|once|after|as\s+soon\s+as)\s+(?:it|he|she|this|that|they|\S+\s+is)\b)"
 )
 # `While it is offline`, `During the outage`
-_DURING = re.compile(r"(?:then\s+|and\s+)*(?:while|as\s+long\s+as|during)\b", re.I)
+_DURING = re.compile_nocase(r"(?:then\s+|and\s+)*(?:while|as\s+long\s+as|during)\b")
 
 _REFERS = {"waits": _WAITS, "same": _SAME, "stays": _DURING}
 """Openings of a step that depends on the previous one, by the field of `OutlineItem` that they set."""

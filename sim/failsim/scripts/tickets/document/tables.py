@@ -15,10 +15,10 @@ _MAX_LABEL_WORDS = 3
 _MAX_LOCATION_WORDS = 4
 """Maximum words in a location cell: `FIN01, FIN02`, `the active node`."""
 
-_BACK_OUT = re.compile(r"(?:roll|back|fall)[- ]?(?:back|out)|undo|revert", re.IGNORECASE)
-_DELETES = re.compile(r"\b(?:delete|remove|rename)\s[\w\s]*\b(?:values|entries|following|these)\b.*:\Z", re.I)
+_BACK_OUT = re.compile_nocase(r"(?:roll|back|fall)[- ]?(?:back|out)|undo|revert")
+_DELETES = re.compile_nocase(r"\b(?:delete|remove|rename)\s[\w\s]*\b(?:values|entries|following|these)\b.*:\Z")
 _ABOVE_TABLE = re.compile(r"|#.*|[^|\t]*[a-z][.:]")  # an empty line, a heading or a sentence
-_DITTO = re.compile(r"(?:same|ditto|as above)\b.*|\"|", re.IGNORECASE)
+_DITTO = re.compile_nocase(r"(?:same|ditto|as above)\b.*|\"|")
 
 
 class TableHandler:

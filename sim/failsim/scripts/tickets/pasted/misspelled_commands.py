@@ -21,23 +21,23 @@ _CMDLETS = tuple(
     for verb in verbs.split()
     for noun in nouns.split()
 )
-_INNOCENT = re.compile(r"(?:get|test|self)-", re.IGNORECASE)
+_INNOCENT = re.compile_nocase(r"(?:get|test|self)-")
 """Cmdlets that only read, and `self-service`."""
 
-_CMDLET = re.compile(r"(?<![\w\\-])[a-z]{2,8}(?:\s?[-_]+\s?[a-z]{4,}|\s?(?:item|cluster)[a-z]{4,})", re.IGNORECASE)
+_CMDLET = re.compile_nocase(r"(?<![\w\\-])[a-z]{2,8}(?:\s?[-_]+\s?[a-z]{4,}|\s?(?:item|cluster)[a-z]{4,})")
 """A verb and a noun with a hyphen, or a verb before a compound noun that is no English word."""
 
 # A program, its verb and its first argument: `reg add HKLM\...`. The lookahead lets matches overlap.
-_PROGRAM = re.compile(r"(?<![\w\\-])(?=([a-z]{2,7})(?:\.exe)?\s*([a-z]{2,7})\s+(\"?\S+))", re.IGNORECASE)
+_PROGRAM = re.compile_nocase(r"(?<![\w\\-])(?=([a-z]{2,7})(?:\.exe)?\s*([a-z]{2,7})\s+(\"?\S+))")
 _REG_COMMANDS = ("regadd", "regdelete", "regimport", "regrestore", "regcopy")
 _NET_COMMANDS = ("netstop", "netstart")
-_REGISTRY = re.compile(r"[\"']?(?:\\\\|HK[A-Z_]+\b|\S+\.reg\b)", re.IGNORECASE)
+_REGISTRY = re.compile_nocase(r"[\"']?(?:\\\\|HK[A-Z_]+\b|\S+\.reg\b)")
 
-_ARGUMENTS = re.compile(
+_ARGUMENTS = re.compile_nocase(
     r"""\s/v\s+\S.*\s/[dt]\s | \s/t\s+REG_ | \s-(?:Value|PropertyType)\s+\S
     | \s/(?:offline|online|moveto|\w+checkpoints?)\b | \bwin_(?:reg\w+|service)\s*: | \bValueData\s*=
     | \bxp_(?:instance_)?reg(?:write|delete)\w*""",
-    re.IGNORECASE | re.VERBOSE,
+    re.VERBOSE,
 )
 """Arguments that only a changing command takes, whatever the command is called; also Ansible's, DSC's and SQL's."""
 

@@ -5,12 +5,11 @@ from collections.abc import Sequence
 from failsim.scripts.tickets.items import TSQL_CALL
 from failsim.syntax import lazy_re as re
 
-_RISKY = re.compile(rf"{TSQL_CALL.pattern}|\bxp_\w|\bshutdown\b", re.IGNORECASE)
-_STATEMENT = re.compile(
-    r"\s*(?:use\s+\[?\w+\]?\s*(?:;|\Z)|go\s*\Z|(?:declare|set|select)\s+@|exec(?:ute)?\s+(?:@|[\w.\[\]]*\b[sx]p_)|:connect\s)",
-    re.IGNORECASE,
+_RISKY = re.compile_nocase(rf"{TSQL_CALL.pattern}|\bxp_\w|\bshutdown\b")
+_STATEMENT = re.compile_nocase(
+    r"\s*(?:use\s+\[?\w+\]?\s*(?:;|\Z)|go\s*\Z|(?:declare|set|select)\s+@|exec(?:ute)?\s+(?:@|[\w.\[\]]*\b[sx]p_)|:connect\s)"
 )
-_CONTINUATION = re.compile(r"\s*(?:N?'|[@,]|--|REG_)", re.IGNORECASE)
+_CONTINUATION = re.compile_nocase(r"\s*(?:N?'|[@,]|--|REG_)")
 
 
 def is_query_block(language: str, lines: Sequence[str]) -> bool:

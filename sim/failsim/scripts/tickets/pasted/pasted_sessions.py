@@ -25,7 +25,7 @@ class SessionHandler:
     def named_prompt(self, text: str) -> re.Match[str] | None:
         """Match a prompt that is only a node's name: `NODE1> reg add ...`."""
         prompt = re.match(rf"({'|'.join(map(re.escape, self.names.nodes))})\s*[>#]\s*", text, re.IGNORECASE)
-        return prompt if prompt is not None and starts_with_command(text[prompt.end() :]) else None
+        return prompt if prompt and starts_with_command(text[prompt.end() :]) else None
 
     def on_named_node(self, at: int, prompt: re.Match[str]) -> int:
         """Record the command after a `named_prompt`. Return the line after its continuation lines."""
@@ -51,7 +51,7 @@ class SessionHandler:
     def output(self, at: int) -> int:
         """Handle terminal output, and return the next line number."""
         line = self.page.at(at)
-        if not line or PROMPT.match(line) is not None:
+        if not line or PROMPT.match(line):
             return at
         if self.asked:
             self.asked = False

@@ -14,21 +14,20 @@ from failsim.scripts.tickets.entities import Entity
 from failsim.scripts.tickets.lexicon import make_word_set
 from failsim.syntax import lazy_re as re
 
-HOSTNAME_QUERY = re.compile(
+HOSTNAME_QUERY = re.compile_nocase(
     r"(?:hostname(?:\.exe)?|(?:echo\s+)?(?:%computername%|\$env:computername)"
-    r"|\[(?:System\.)?Environment\]::MachineName)\s*",
-    re.IGNORECASE,
+    r"|\[(?:System\.)?Environment\]::MachineName)\s*"
 )
-SHELL = re.compile(
+SHELL = re.compile_nocase(
     r"""(?:ssh(?:\.exe)?\s+(?:-\w\s+\S+\s+)*(?:[\w.\\-]+@)?(?P<ssh>[a-z][\w.-]*)
     | psexec(?:64)?(?:\.exe)?\s+(?:-\w+\s+)*\\\\(?P<psexec>[\w.-]+)\s+(?:-\S+\s+)*(?:cmd|powershell|pwsh)(?:\.exe)?
     | mstsc(?:\.exe)?\s+(?:/\w+\s+)*/v:(?P<mstsc>[\w.-]+)(?:\s+/\w+)*
     | winrs(?:\.exe)?\s+[-/]r:(?P<winrs>[\w.-]+)\s+(?:cmd|powershell|pwsh)(?:\.exe)?)\s*""",
-    re.IGNORECASE | re.VERBOSE,
+    re.VERBOSE,
 )
 """A command that opens a remote shell, which lasts until `exit`."""
 
-_PROFILE = re.compile(r"\s*(?:PS\s+)?[A-Z]:\\Users\\[^\\>]+\.(?P<node>[\w-]+)[\\>]", re.IGNORECASE)
+_PROFILE = re.compile_nocase(r"\s*(?:PS\s+)?[A-Z]:\\Users\\[^\\>]+\.(?P<node>[\w-]+)[\\>]")
 r"""A local account's prompt, `C:\Users\me.NODE1>`. The suffix appears if a domain account has the same name."""
 
 _PROGRAM = re.compile(r"\"?[\w.\\:-]{2,}\"?(?:\s|\Z)")
@@ -54,12 +53,11 @@ _POWERSHELL_ERROR = re.compile(r"\s*(?:[\w-]+|&) : \S.*")
 _ERROR_POSITION = re.compile(r"\s*(?:At (?:line:\d+|.*:\d+) char:\d+|\+ .*)")
 """The lines of a PowerShell error that give the position and repeat the command."""
 
-_REFUSED = re.compile(
+_REFUSED = re.compile_nocase(
     r"\s*(?:ERROR:|System error \d+ has occurred|\[SC\] \w+ FAILED|Access is denied"
-    r"|Requested registry access is not allowed|Couldn't access|The system cannot find)",
-    re.IGNORECASE,
+    r"|Requested registry access is not allowed|Couldn't access|The system cannot find)"
 )
-UNKNOWN = re.compile(r"(?:.* : The term )?'(?P<name>.*)' is not recognized", re.IGNORECASE)
+UNKNOWN = re.compile_nocase(r"(?:.* : The term )?'(?P<name>.*)' is not recognized")
 """A "command not found" error, which the operator has already seen."""
 _OWNER_HEADERS, _STATE_HEADERS = make_word_set("ownernode node"), make_word_set("state status")
 _KINDS = {"group": "Group", "resource": "Resource", "node": "Node"}
@@ -82,7 +80,7 @@ def needs_ticket_reader(lines: Sequence[str]) -> bool:
 
 def parse_prompt_node(prompt: re.Match[str], names: ClusterNames) -> str | None:
     profile = _PROFILE.match(prompt[0])
-    return find_name(prompt["node"] or (profile["node"] if profile is not None else ""), names.nodes)
+    return find_name(prompt["node"] or (profile["node"] if profile else ""), names.nodes)
 
 
 def normalize_session(typed: str) -> str:

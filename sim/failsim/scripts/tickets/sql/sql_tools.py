@@ -37,41 +37,40 @@ from failsim.sql_server.display_names import (
 from failsim.sql_server.settings import SettingEdit
 from failsim.syntax import lazy_re as re
 
-_TOOLS = {tool: re.compile(rf"\b(?:{TOOL_NAMES[tool]}|{LANDMARKS[tool]})\b", re.IGNORECASE) for tool in SqlTool}
-_OPENS = re.compile(
-    rf"\b(?:{'|'.join((*TOOL_NAMES.values(), *PAGES.values(), STARTUP_PARAMETERS))}|protocols for|ip ?all)\b", re.I
+_TOOLS = {tool: re.compile_nocase(rf"\b(?:{TOOL_NAMES[tool]}|{LANDMARKS[tool]})\b") for tool in SqlTool}
+_OPENS = re.compile_nocase(
+    rf"\b(?:{'|'.join((*TOOL_NAMES.values(), *PAGES.values(), STARTUP_PARAMETERS))}|protocols for|ip ?all)\b"
 )
 """Words that show that a ticket is about one of the tools."""
 
-_LAUNCHES = re.compile(rf"\b(?:open|launch|run|start) (?:the )?(?:{TOOL_NAMES[SqlTool.MANAGER]})", re.IGNORECASE)
+_LAUNCHES = re.compile_nocase(rf"\b(?:open|launch|run|start) (?:the )?(?:{TOOL_NAMES[SqlTool.MANAGER]})")
 # The label of each box, and of each radio button.
 _LABELS = "|".join(words for box in BOXES for words in (box.label, *(label for label, _ in box.choices if box.radio)))
-_SETTING = re.compile(rf"\b(?:{_LABELS}|{STARTUP_PARAMETERS}|{UNSUPPORTED}|trace ?flags?|enabled)\b|(?<!\S)-T\d", re.I)
-_ANOTHER_TOOL = re.compile(r"\b(?:cluster (?:manager|administrator)|cluadmin|regedit|registry editor)\b", re.IGNORECASE)
+_SETTING = re.compile_nocase(rf"\b(?:{_LABELS}|{STARTUP_PARAMETERS}|{UNSUPPORTED}|trace ?flags?|enabled)\b|(?<!\S)-T\d")
+_ANOTHER_TOOL = re.compile_nocase(r"\b(?:cluster (?:manager|administrator)|cluadmin|regedit|registry editor)\b")
 _CHANGING = tuple(verb for verb in VERB_CLASSES if verb not in ("go", "close"))
 _CHANGING_VERBS = "|".join(VERB_CLASSES[verb] for verb in _CHANGING)
 # A verb that may change something, where an instruction can start: `then untick ...`.
-_GESTURE = re.compile(
+_GESTURE = re.compile_nocase(
     rf"(?:\A\W*|[,:;>] |\b(?:and|then|please|now|also|you|must|should|need to) )"
-    rf"(?:{_CHANGING_VERBS}|untick|uncheck|toggle|flip|turn|hide|unhide|force|make|drag|cancel|import)\b",
-    re.IGNORECASE,
+    rf"(?:{_CHANGING_VERBS}|untick|uncheck|toggle|flip|turn|hide|unhide|force|make|drag|cancel|import)\b"
 )
 # Something that looks like a value: a number, yes, no, blank, a path, or a word in parentheses.
-_DATA = re.compile(r"(?<![\w:.-])(?:\d+|yes|no|blank|empty)(?![\w:-]|\.\d)|\\|\(\w+\)", re.IGNORECASE)
-_ONLY_SHOWS = re.compile(r"\b(?:appears?|opens|is (?:displayed|shown)|takes? effect)\b", re.IGNORECASE)
-_NAVIGATES = re.compile(rf"\W*(?:(?:then|now|next|first)\W+)*(?:{VERB_CLASSES['go']})\b", re.IGNORECASE)
-_LOOKS = re.compile(r"\W*(?:(?:then|finally|please)\W+)*(?:verify|confirm|check (?:that|whether|if)|note|test)\b", re.I)
+_DATA = re.compile_nocase(r"(?<![\w:.-])(?:\d+|yes|no|blank|empty)(?![\w:-]|\.\d)|\\|\(\w+\)")
+_ONLY_SHOWS = re.compile_nocase(r"\b(?:appears?|opens|is (?:displayed|shown)|takes? effect)\b")
+_NAVIGATES = re.compile_nocase(rf"\W*(?:(?:then|now|next|first)\W+)*(?:{VERB_CLASSES['go']})\b")
+_LOOKS = re.compile_nocase(
+    r"\W*(?:(?:then|finally|please)\W+)*(?:verify|confirm|check (?:that|whether|if)|note|test)\b"
+)
 # `To change the port, ...`
-_PURPOSE = re.compile(
-    r"to (?:change|set|enable|disable|add|remove|configure|assign|hide|force)\b[^,:]*?(?:[,:] ?|\Z|(?=right.click))",
-    re.I,
+_PURPOSE = re.compile_nocase(
+    r"to (?:change|set|enable|disable|add|remove|configure|assign|hide|force)\b[^,:]*?(?:[,:] ?|\Z|(?=right.click))"
 )
 # After `is disabled` (the group `off`), the rest must enable it. After `contains 0`, the rest must clear it.
-_UNLESS_DONE = re.compile(
+_UNLESS_DONE = re.compile_nocase(
     r"\W*if (?P<box>[^,]+?) (?:(?P<off>is (?:disabled|not (?:yet |already )?enabled))|(?:contains|shows|is) (?:a )?\d+"
     r"(?:, indicating [^,]+)?),(?: then)? (?P<rest>(?(off)(?:right-click it and \w+ )?enable(?: it)?"
-    r"|(?:delete|remove|clear) (?:it|the \d+)))\W*",
-    re.IGNORECASE,
+    r"|(?:delete|remove|clear) (?:it|the \d+)))\W*"
 )
 """A condition that only saves work: `If TCP/IP is disabled, enable it`."""
 
@@ -191,7 +190,7 @@ class SqlToolHandler:
 
         reading = Reading(copy(self.selection), names)
         try:
-            if purpose is not None:  # it only announces a change, which the steps after it must make
+            if purpose:  # it only announces a change, which the steps after it must make
                 reading.read(read_words(purpose[0], names) or (), text)
                 reading.wanted += [_subject(action) for _, action in reading.actions]
                 reading.actions = []

@@ -86,7 +86,7 @@ _FILLER_PHRASES = (
 _PATH = r"(?:[a-z]:\\|\\\\)(?:[^\s\",;]*[^\s\",;.])?(?=[.,;]?\Z|[.,;] | (?:and|then|in|into|as|for|to|with|on) )"
 # `-T1222`, `-dD:\master.mdf`, `trace flag 1222`
 _SWITCH = rf"\"-[a-z][^\";]*\"|-[del] ?{_PATH}|-t ?\d+|-[a-z]\d*|(?:trace ?flags?|tf) ?(?:-?t)?\d{{3,5}}"
-_FLAG_LIST = re.compile(r"\b(trace ?flag)s? (\d{3,5}(?:(?:,? and |, ?)\d{3,5}\b)+)", re.IGNORECASE)
+_FLAG_LIST = re.compile_nocase(r"\b(trace ?flag)s? (\d{3,5}(?:(?:,? and |, ?)\d{3,5}\b)+)")
 _WORD = re.compile(r"\w+|.")
 # An optional instance name after a service: ` (CRM)`, ` (<instance name>)`.
 _ANY_NAME = r"(?: ?\( ?(?:[\w$]+|<[\w ]+>) ?\))?"
@@ -151,9 +151,7 @@ def _vocabulary(names: ClusterNames) -> tuple[tuple[Kind, str, re.Pattern[str]],
 
     # A match that ends in a letter or digit must not end inside a longer name, such as `tcp` in `tcp-test`.
     word_end = r"(?:(?<!\w)|(?![\w\\/-]))"
-    return tuple(
-        (kind, str(meaning), re.compile(rf"(?:{words}){word_end}", re.IGNORECASE)) for kind, meaning, words in rows
-    )
+    return tuple((kind, str(meaning), re.compile_nocase(rf"(?:{words}){word_end}")) for kind, meaning, words in rows)
 
 
 def normalize(text: str) -> str:

@@ -122,7 +122,7 @@ def _targets(arguments: Arguments, *parameters: str) -> list[PSValue]:
     return [value for value in wanted if value is not None]
 
 
-_FILE = re.compile(r"[a-z]:|\\\\|(?:env|variable|function|alias|hkcu):", re.IGNORECASE)
+_FILE = re.compile_nocase(r"[a-z]:|\\\\|(?:env|variable|function|alias|hkcu):")
 r"""Matches the start of a path outside HKEY_LOCAL_MACHINE, such as `D:\Logs`."""
 _CHANGES_LOCATION = ("cd", "chdir", "sl", "set-location", "pushd", "push-location")
 

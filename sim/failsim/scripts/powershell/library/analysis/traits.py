@@ -87,9 +87,8 @@ _COMMANDS = tuple(
 _WRITES_FILE = ("add-content", "set-content", "out-file", "tee-object", "export-csv", "export-clixml")
 
 # Signs that a script reads or runs a file, which it may have written itself: reg import, Get-Content, fix.cmd
-_READS_FILE = re.compile(
-    r"\breg(?:\.exe)?\W+import\b|\b(?:regedit|get-content|gc|select-string|import-c\w+|readall\w+|inputfile)\b|\.(?:cmd|bat|sql|ps1)\b",
-    re.IGNORECASE,
+_READS_FILE = re.compile_nocase(
+    r"\breg(?:\.exe)?\W+import\b|\b(?:regedit|get-content|gc|select-string|import-c\w+|readall\w+|inputfile)\b|\.(?:cmd|bat|sql|ps1)\b"
 )
 
 # The name of a variable or file that is taken for a log: logfile, script:logpath, change.log, but not login
@@ -101,7 +100,7 @@ _SETS_VARIABLE = re.compile(r"(?:error|out|warning|pipeline|information)?var\w*|
 
 # Variables that change how other commands behave: env:path, global:erroractionpreference, ofs
 _SPECIAL_VARIABLE = re.compile(r"env:.*|(?:.*:)?(?:(?:erroraction|whatif|warning)preference|psdefault\w+|ofs)")
-_HIDES_EFFECTS = re.compile(r"\$\{?(?:\w+:)?(?:\?|error\b|psdefault)|alias|\b[sn]al\b|function:", re.IGNORECASE)
+_HIDES_EFFECTS = re.compile_nocase(r"\$\{?(?:\w+:)?(?:\?|error\b|psdefault)|alias|\b[sn]al\b|function:")
 """Ways in which a command can do more, or be noticed more, than its own text shows.
 
 Examples: `$?`, `${global:Error}`, `$PSDefaultParameterValues`, `Set-Alias` (`sal`, `nal`), and `function:`.

@@ -26,15 +26,14 @@ from failsim.syntax.reason import Reason
 _OF_SET_ACL = "Path LiteralPath|PSPath AclObject InputObject Filter Include Exclude"
 CMDLETS = declare(cmdlet("Set-Acl", _OF_SET_ACL, "PassThru", "Path AclObject"))
 
-_SCRIPT_ITEM = re.compile(r"(?P<drive>env|variable|function):\\?(?P<name>[^*?\[]+)\Z", re.IGNORECASE)
+_SCRIPT_ITEM = re.compile_nocase(r"(?P<drive>env|variable|function):\\?(?P<name>[^*?\[]+)\Z")
 r"""Matches one variable or function of the script, such as `Env:\PATH`."""
 
 _FILE_PROPERTIES = ("isreadonly", "attributes", "lastwritetime", "lastaccesstime", "creationtime", "")
 
-_MISTYPED_KEY = re.compile(
+_MISTYPED_KEY = re.compile_nocase(
     r"(?:HKLM|HKEY_LOCAL_MACHINE)\\"
-    r"|(?!(?:env|variable|function|alias|cert|wsman|iis|temp|hk\w+|microsoft[\w.]*|registry):)[a-z]\w+:(?![:]|\\\\)",
-    re.IGNORECASE,
+    r"|(?!(?:env|variable|function|alias|cert|wsman|iis|temp|hk\w+|microsoft[\w.]*|registry):)[a-z]\w+:(?![:]|\\\\)"
 )
 r"""Matches a likely mistyped key: `HKLM\SOFTWARE` without the colon, or a drive that Windows does not have.
 
@@ -43,7 +42,7 @@ excludes a provider's `Name::` and a doubled backslash. A drive letter is too sh
 """
 
 # Examples: HKCU:\Software, Registry::HKEY_USERS\S-1-5-18, Microsoft.PowerShell.Core\Registry::HKCU
-_USER_ROOT = re.compile(r"(?:[\w.]+\\)?(?:registry::)?(?:HKCU|HKU|HKEY_CURRENT_USER|HKEY_USERS)\b", re.IGNORECASE)
+_USER_ROOT = re.compile_nocase(r"(?:[\w.]+\\)?(?:registry::)?(?:HKCU|HKU|HKEY_CURRENT_USER|HKEY_USERS)\b")
 
 
 def _full_path(shell: PSState, path: PSValue) -> str:
@@ -122,7 +121,7 @@ def read_item(shell: PSState, stage: PipelineStage, path: PSValue) -> None:
         shell.emit(stage, Unknown(f"depends on the files in {text}, which are unknown"))
     elif not is_present:
         shell.complain(paths.path_not_found_error(text), stage.action)
-    elif script_item is not None:
+    elif script_item:
         members = (("Name", script_item["name"]), ("Value", shell.variable(_get_variable_name(script_item))))
         shell.emit(stage, PSObject("System.Collections.DictionaryEntry", members, script_item["name"]))
     else:

@@ -116,7 +116,7 @@ def process_input(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
 
 
 # Examples: Env:, HKLM:, Registry::, Microsoft.PowerShell.Core\Registry::
-_OTHER_DRIVE = re.compile(r"(?:env|variable|function|alias|hklm|hkcu):|(?:[\w.]+\\)?registry::", re.IGNORECASE)
+_OTHER_DRIVE = re.compile_nocase(r"(?:env|variable|function|alias|hklm|hkcu):|(?:[\w.]+\\)?registry::")
 
 
 def _get_written_paths(stage: PipelineStage) -> list[str]:

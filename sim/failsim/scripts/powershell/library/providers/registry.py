@@ -97,9 +97,9 @@ CMDLETS = declare(
 ACCEPTS_UNKNOWN = frozenset({*(known.name for known in CMDLETS), "Join-Path"})
 """The cmdlets that take unknown arguments. They raise UnknownValueError if they cannot."""
 
-_VALUE_NAME = re.compile(r"(?!ps|count$|length$)[\w .-]+", re.IGNORECASE | re.ASCII)
+_VALUE_NAME = re.compile_nocase(r"(?!ps|count$|length$)[\w .-]+", re.ASCII)
 """A name that is no pattern, and no member that PowerShell adds to an object: `Port`, but not `PSPath` or `Count`."""
-_SAVES_OUTPUT = re.compile(r"\s(?:-(?:o|pv|pi)|@)", re.IGNORECASE)
+_SAVES_OUTPUT = re.compile_nocase(r"\s(?:-(?:o|pv|pi)|@)")
 """`-OutVariable`, `-PipelineVariable`, or splatting, which may hide them."""
 
 _MUST_BE_KNOWN = ("NewName", "Destination", "Include", "Exclude", "Force", "Recurse", "WhatIf")

@@ -25,9 +25,8 @@ _GROUPS, _REPLICAS, _SWITCH = "Get-DbaAvailabilityGroup", "Get-DbaAgReplica", "S
 _GROUP = f"{SMO}.AvailabilityGroup"
 
 # Example: SQLSERVER:\SQL\NODE1\DEFAULT\AvailabilityGroups\AG1\AvailabilityReplicas
-_PATH = re.compile(
-    r"SQLSERVER:\\?SQL\\[\w.-]+\\\w+\\AvailabilityGroups\\(?P<group>[^\\*?]+)(?P<replicas>\\AvailabilityReplicas)?\\?",
-    re.IGNORECASE,
+_PATH = re.compile_nocase(
+    r"SQLSERVER:\\?SQL\\[\w.-]+\\\w+\\AvailabilityGroups\\(?P<group>[^\\*?]+)(?P<replicas>\\AvailabilityReplicas)?\\?"
 )
 
 

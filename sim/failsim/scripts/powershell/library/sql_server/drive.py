@@ -11,7 +11,7 @@ from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.values import PSObject
 from failsim.syntax import lazy_re as re
 
-_ITEM = re.compile(r"SQLSERVER:\\?SQL\\(\w[\w.-]*)(?:\\(\w+))?(?:\\\.?)?", re.IGNORECASE)
+_ITEM = re.compile_nocase(r"SQLSERVER:\\?SQL\\(\w[\w.-]*)(?:\\(\w+))?(?:\\\.?)?")
 
 
 def find_server(path: str) -> str | None:

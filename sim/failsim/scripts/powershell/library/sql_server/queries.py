@@ -47,7 +47,7 @@ _DBATOOLS = cmdlet(
 _SQLCMD, _DBATOOLS = (replace(spec, confirms=False) for spec in (_SQLCMD, _DBATOOLS))
 
 # The server in a connection string: SQL1 in `Data Source=SQL1;Database=master`.
-_DATA_SOURCE = re.compile(r"""(?:^|;)\s*(?:server|data source|addr|(?:network )?address)\s*=\s*["']?([^;"']*)""", re.I)
+_DATA_SOURCE = re.compile_nocase(r"""(?:^|;)\s*(?:server|data source|addr|(?:network )?address)\s*=\s*["']?([^;"']*)""")
 _IN_CONNECTION_STRING = ("ServerInstance", "Database", "Username", "Password", "Credential", "ConnectionTimeout")
 
 # A T-SQL string literal, quoted name or comment.

@@ -12,17 +12,16 @@ _VIEW = r"sys\.(?:availability_(?:replicas|groups)|dm_hadr_availability_replica_
 _JOIN = rf" (?:inner )?join {_VIEW} on [\w.]+\.(?:group|replica)_id ?= ?[\w.]+\.(?:group|replica)_id"
 # For example: SELECT r.replica_server_name FROM sys.availability_replicas r
 #              JOIN sys.dm_hadr_availability_replica_states s ON r.replica_id = s.replica_id WHERE role_desc = 'PRIMARY'
-_QUERY = re.compile(
+_QUERY = re.compile_nocase(
     rf"select (?P<columns>[\w., ]+) from {_VIEW}(?:{_JOIN})*(?: where (?P<tests>[\w.'\\=<> -]+?))?"
-    r"(?P<order> order by (?:\w+\.)?replica_server_name)? ?;?",
-    re.IGNORECASE,
+    r"(?P<order> order by (?:\w+\.)?replica_server_name)? ?;?"
 )
-_SAME_ROWS = re.compile(r"sys\.dm_hadr_availability_replica_cluster_(?:states\b|nodes\b(?!.* join ))", re.IGNORECASE)
+_SAME_ROWS = re.compile_nocase(r"sys\.dm_hadr_availability_replica_cluster_(?:states\b|nodes\b(?!.* join ))")
 """Views that are taken to have the same rows as sys.availability_replicas; `..._nodes` only if no join follows."""
 _NAME = r"(?:\w+\.)?(?P<name>replica_server_name|role_desc|name)"
 # A column is `r.replica_server_name AS Server`, and a test is `role_desc <> N'PRIMARY'`.
-_COLUMN = re.compile(rf"{_NAME}(?: (?:as )?(?P<alias>\w+))?", re.IGNORECASE)
-_TEST = re.compile(rf"{_NAME} ?(?P<operator>=|<>) ?N?'(?P<value>[^']*)'", re.IGNORECASE)
+_COLUMN = re.compile_nocase(rf"{_NAME}(?: (?:as )?(?P<alias>\w+))?")
+_TEST = re.compile_nocase(rf"{_NAME} ?(?P<operator>=|<>) ?N?'(?P<value>[^']*)'")
 
 
 def list_rows(view: ClusterView, connection: Connection, query: str) -> list[PSObject] | None:

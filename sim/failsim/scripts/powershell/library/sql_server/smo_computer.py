@@ -31,7 +31,7 @@ _COLLECTIONS = {
 }
 """The collection that each step of a URN searches."""
 # One step of a URN, such as `ServerInstance[@Name='PROD']`.
-_STEP = re.compile(r"\s*(?P<kind>\w+)\s*\[\s*@Name\s*=\s*'(?P<name>[^']*)'\s*\]\s*", re.IGNORECASE)
+_STEP = re.compile_nocase(r"\s*(?P<kind>\w+)\s*\[\s*@Name\s*=\s*'(?P<name>[^']*)'\s*\]\s*")
 
 
 def make_urn(text: str) -> PSObject:

@@ -17,7 +17,7 @@ from failsim.scripts.sql_routes import Connection, list_instances
 from failsim.sql_server.settings import SETTINGS
 from failsim.syntax import lazy_re as re
 
-NAMESPACE = re.compile(r"root[\\/]microsoft[\\/]sqlserver(?:[\\/]computermanagement([0-9]{0,3}))?[\\/]?", re.IGNORECASE)
+NAMESPACE = re.compile_nocase(r"root[\\/]microsoft[\\/]sqlserver(?:[\\/]computermanagement([0-9]{0,3}))?[\\/]?")
 TARGET = "*wmi target"
 """The internal property that holds an object's `Target`."""
 

@@ -10,7 +10,7 @@ from failsim.scripts.powershell.runtime import members, operators, values
 from failsim.scripts.powershell.runtime.values import PSObject, Unknown, not_modelled_error
 from failsim.syntax import lazy_re as re
 
-_SELECT = re.compile(r"\s*select\s+[\w\s,*]+?\s*from\s+(\w+)(?:\s+where\b(.+?))?\s*", re.IGNORECASE | re.DOTALL)
+_SELECT = re.compile_nocase(r"\s*select\s+[\w\s,*]+?\s*from\s+(\w+)(?:\s+where\b(.+?))?\s*", re.DOTALL)
 
 # A quoted string, a word, a two-character operator, or any other character.
 _TOKEN = re.compile(r"""'(?:\\.|[^'\\])*'|"(?:\\.|[^"\\])*"|\w+|<>|[!<>]=|\S""")
