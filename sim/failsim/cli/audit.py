@@ -8,7 +8,7 @@ import click
 
 from failsim.cli.exit_codes import exit_on, fail, print_stderr
 from failsim.cli.options import as_json, examples, expand_path
-from failsim.cli.output import print_json, print_script, report_written, write
+from failsim.cli.output import echo_json, print_script, report_written, write
 from failsim.cli.output_paths import output_file
 from failsim.files.overwrite_guard import protect
 from failsim.inventory.audit import Audit, audited
@@ -64,7 +64,7 @@ def audit(cluster: str, page: str | None, baseline: str | None, update_baseline:
     if page is not None:
         write(page, render_audit_page(found).encode("ascii"))
     if as_json:
-        print_json([found.to_json()])
+        echo_json(found.to_json())
     else:
         show_audit(found, console())
     return found.exit_code

@@ -20,18 +20,16 @@ from failsim.report.console.terminal import console
 from failsim.report.page import write
 
 
-@click.command(
-    epilog=options.examples(
-        ("failsim demo", "run the demo"),
-        ("failsim demo --pause", "wait before showing the fix"),
-        ("failsim demo --scenario my.yaml", "also save the scenario"),
-    )
+@options.command(
+    ("failsim demo", "run the demo"),
+    ("failsim demo --pause", "wait before showing the fix"),
+    ("failsim demo --scenario my.yaml", "also save the scenario"),
 )
 @click.option(
     "--page", metavar="FILE", default="failsim-demo.html", show_default=True, help="Write the web page to FILE."
 )
 @click.option("--scenario", metavar="FILE", help="Save the demo's scenario to FILE as a starting point.")
-@click.option("--pause", is_flag=True, help="Wait for a key before showing the fix (only in a terminal).")
+@options.flag("--pause", help="Wait for a key before showing the fix (only in a terminal).")
 def demo(page: str, scenario: str | None, pause: bool) -> int:
     """Show how a registry change gets lost, and how to keep it. No input files are needed."""
     refuse_input_file(page, "--page")

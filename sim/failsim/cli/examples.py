@@ -27,14 +27,12 @@ SECTIONS = (
 )
 
 
-@click.command(
-    epilog=options.examples(
-        ("failsim examples", "list all examples"),
-        ("failsim examples --copy scenarios", "copy all to the folder 'scenarios'"),
-        ("failsim examples 01-edit-while-offline --copy .", "copy one example"),
-        ("failsim examples made-up-cluster --copy .", "copy a cluster to audit"),
-        ("failsim examples Failsim --copy .", "copy the PowerShell module"),
-    )
+@options.command(
+    ("failsim examples", "list all examples"),
+    ("failsim examples --copy scenarios", "copy all to the folder 'scenarios'"),
+    ("failsim examples 01-edit-while-offline --copy .", "copy one example"),
+    ("failsim examples made-up-cluster --copy .", "copy a cluster to audit"),
+    ("failsim examples Failsim --copy .", "copy the PowerShell module"),
 )
 @click.argument("names", nargs=-1, metavar="[NAME]...")
 @click.option("--copy", "folder", metavar="DIR", help="Copy the examples to DIR, creating it if needed.")

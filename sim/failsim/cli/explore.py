@@ -11,7 +11,7 @@ from failsim.checkpoint.policy import Policy
 from failsim.cli import options
 from failsim.cli.exit_codes import fail, print_stderr
 from failsim.cli.options import exit_on_run_error, load
-from failsim.cli.output import print_json, write
+from failsim.cli.output import echo_json, write
 from failsim.cli.output_paths import output_file, output_folder
 from failsim.cli.variants import SWEEPS, each_variant, print_result
 from failsim.explore.blame import SCHEDULES
@@ -40,14 +40,12 @@ from failsim.report.csv_text import to_csv
 from failsim.report.page import exploration
 from failsim.scenario.model import Fault, Scenario
 
-verbose_option = click.option("--verbose", is_flag=True, help="Also print long replay tokens.")
+verbose_option = options.flag("--verbose", help="Also print long replay tokens.")
 
 
-@click.command(
-    epilog=options.examples(
-        ("failsim sweep my.yaml --seeds 1000", "estimate how often a change is lost"),
-        ("failsim sweep my.yaml --seeds 1000000 --out runs", "save progress, to resume later"),
-    )
+@options.command(
+    ("failsim sweep my.yaml --seeds 1000", "estimate how often a change is lost"),
+    ("failsim sweep my.yaml --seeds 1000000 --out runs", "save progress, to resume later"),
 )
 @options.scenarios
 @click.option("--seeds", type=click.IntRange(min=1), required=True, metavar="N", help="Run seeds 0 to N-1.")
@@ -57,7 +55,7 @@ verbose_option = click.option("--verbose", is_flag=True, help="Also print long r
 @options.jobs
 @click.option("--dask", metavar="ADDRESS", help="Run on the Dask cluster with this scheduler address.")
 @output_folder("--out", help="Save progress in DIR. Run the same command again to resume.")
-@click.option("--guided", is_flag=True, help="Favor nearly simultaneous events, to find rare outcomes sooner.")
+@options.flag("--guided", help="Favor nearly simultaneous events, to find rare outcomes sooner.")
 @output_file("--page", help="Write an HTML report with the first run of each outcome.")
 @output_file("--csv", help="Write the figures as a CSV table.")
 @verbose_option
@@ -126,11 +124,9 @@ def sweep(
     return exit_code(result.passed)
 
 
-@click.command(
-    epilog=options.examples(
-        ("failsim blame my.yaml", "find a fix for each lost change"),
-        ("failsim blame my.yaml --seed 17", "do that for seed 17 of a sweep"),
-    )
+@options.command(
+    ("failsim blame my.yaml", "find a fix for each lost change"),
+    ("failsim blame my.yaml --seed 17", "do that for seed 17 of a sweep"),
 )
 @options.scenario
 @click.option("--seed", type=int, help="Analyze the run with this seed.")
@@ -153,7 +149,7 @@ def blame(scenario: str, profile: str | None, at_most: int | None, as_json: bool
         verdict, fixes = api.run_and_blame(loaded, at_most=at_most or SCHEDULES, **settings)
     documents = {label: None if fix is None else fix.to_json() for label, fix in fixes.items()}
     if as_json:
-        print_json([documents])
+        echo_json(documents)
     else:
         show_blame(verdict, documents, console())
     unfixed = [label for label, fix in fixes.items() if fix is None]
@@ -161,12 +157,10 @@ def blame(scenario: str, profile: str | None, at_most: int | None, as_json: bool
     return exit_code(decide(failures=[*unfixed, *find_masked_writes(verdict)], unresolved=verdict.unresolved))
 
 
-@click.command(
-    epilog=options.examples(
-        ("failsim check my.yaml", "find out whether any timing loses a change"),
-        ("failsim check my.yaml --page check.html", "write a report for the approver"),
-        ("failsim check my.yaml --map port --map step/2", "show at which times the change is lost"),
-    )
+@options.command(
+    ("failsim check my.yaml", "find out whether any timing loses a change"),
+    ("failsim check my.yaml --page check.html", "write a report for the approver"),
+    ("failsim check my.yaml --map port --map step/2", "show at which times the change is lost"),
 )
 @options.scenarios
 @click.option("--at-most", type=click.IntRange(min=1), metavar="N", help="Stop after N timings (default: 100000).")

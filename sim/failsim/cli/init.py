@@ -86,7 +86,7 @@ class _WithScriptArguments(click.Command):
 @click.option("--release", metavar="VERSION", help="The Windows Server version, such as 2022.")
 @click.option("--witness", metavar="KIND", help=r"The quorum witness: disk, cloud, none, share, or \\SERVER\SHARE.")
 @click.option("--site", metavar="NAME=NODE,NODE", multiple=True, help="A site and its nodes. Can be repeated.")
-@click.option("--suite", is_flag=True, help="Also write scenarios/*.yaml and pytest.ini in the current folder.")
+@options.flag("--suite", help="Also write scenarios/*.yaml and pytest.ini in the current folder.")
 @click.option("--sql-server", type=_VERSIONS, metavar="VERSION", help="The SQL Server version, from 2012 to 2025.")
 @click.option("--instance", metavar="NAME", help="The SQL Server instance name (default: the default instance).")
 @click.option("--network-name", metavar="NAME", help="The virtual name that clients connect to.")
@@ -101,7 +101,7 @@ class _WithScriptArguments(click.Command):
 @click.option("--service", metavar="NAME", help="The name of a clustered Windows service, instead of SQL Server.")
 @click.option("--resource", metavar="NAME", help="The service's cluster resource (default: the service name).")
 @click.option("--checkpoint", metavar="KEY", multiple=True, help="A checkpointed registry key. Can be repeated.")
-@click.option("--no-checkpoints", is_flag=True, help="The role has no checkpointed keys.")
+@options.flag("--no-checkpoints", help="The role has no checkpointed keys.")
 @click.option("--role", metavar="NAME", help="The name of the role (default: as Setup names it, or the resource name).")
 @click.option("--owner", metavar="NODE", help="The node that owns the role (default: the first node).")
 @click.option(

@@ -12,7 +12,7 @@ from failsim import api
 from failsim.cli import options
 from failsim.cli.exit_codes import exit_on_interrupt, fail
 from failsim.cli.options import exit_on_run_error, load
-from failsim.cli.output import print_json, print_verdict, write_history
+from failsim.cli.output import echo_json, print_verdict, write_history
 from failsim.cli.output_paths import output_folder
 from failsim.judge.result import exit_code
 from failsim.judge.uncertainty import CERTAIN
@@ -21,11 +21,9 @@ from failsim.judge.verdict import Verdict
 BACKENDS = ("files", "wine")
 
 
-@click.command(
-    epilog=options.examples(
-        ("failsim live my.yaml --dir cluster", "run at 60 times real speed"),
-        ("failsim hive show cluster/NODE1/SYSTEM", "view a node's registry afterward"),
-    )
+@options.command(
+    ("failsim live my.yaml --dir cluster", "run at 60 times real speed"),
+    ("failsim hive show cluster/NODE1/SYSTEM", "view a node's registry afterward"),
 )
 @options.scenario
 @output_folder("--dir", "folder", required=True, help="Empty folder for the nodes and the quorum disk.")
@@ -81,7 +79,7 @@ def live(
     if history is not None:
         write_history(history, verdict)
     if as_json:
-        print_json([verdict.to_json()])
+        echo_json(verdict.to_json())
     else:
         print_verdict(verdict)
         print(f"Node and quorum disk files are in {folder}. Events ran up to {done.lag:.2f} s late.", file=sys.stderr)

@@ -2,7 +2,7 @@
 
 import os
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from functools import partial
 from pathlib import Path
@@ -57,6 +57,7 @@ def expand_path(context: click.Context, option: click.Parameter, path: str | Non
     return first
 
 
+flag = partial(click.option, is_flag=True)
 scenario = click.argument("scenario", callback=expand_path)
 scenarios = click.argument("scenarios", nargs=-1, required=True, metavar="SCENARIO...", callback=expand_paths)
 seed = click.option("--seed", type=int, help="Choose timings and the faults under 'may:' at random, using this seed.")
@@ -93,8 +94,8 @@ jobs_searching = _jobs(help="Number of worker processes (default: 1).")
 search_algorithm = click.option(
     "--search", type=click.Choice(["states", "histories"]), default="states", hidden=True, help="Search algorithm."
 )
-as_json = click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
-verdict_as_json = click.option("--json", "as_json", is_flag=True, help="Print the result as JSON, as 'run' does.")
+as_json = flag("--json", "as_json", help="Print the result as JSON.")
+verdict_as_json = flag("--json", "as_json", help="Print the result as JSON, as 'run' does.")
 history = output_file("--history", help="Write all events of the run to FILE, as JSON Lines.")
 
 
@@ -105,6 +106,11 @@ def examples(*calls: tuple[str, str]) -> str:
     if max(map(len, lines)) > _EXAMPLE_WIDTH:
         lines = [f"  {line}" for call, what in calls for line in (call, what and f"    {what}") if line]
     return "\n".join(("\b", "Examples:", *lines))
+
+
+def command(*calls: tuple[str, str]) -> Callable[[Callable[..., object]], click.Command]:
+    """Declare a command whose help ends with these `examples`."""
+    return click.command(epilog=examples(*calls))
 
 
 def load(name: str, profile: str | None = None) -> Scenario:

@@ -14,14 +14,9 @@ from failsim.playground.server import WORKER, Server, Workers
 from failsim.syntax.yaml_document import ScenarioError
 
 
-@click.command(
-    epilog=options.examples(
-        ("failsim play", "open the playground"),
-        ("failsim play --levels course", "add your own levels"),
-    )
-)
+@options.command(("failsim play", "open the playground"), ("failsim play --levels course", "add your own levels"))
 @click.option("--port", metavar="N", type=click.IntRange(0, 65535), default=0, help="Listen on port N (default: any).")
-@click.option("--no-browser", is_flag=True, help="Only print the address.")
+@options.flag("--no-browser", help="Only print the address.")
 @click.option("--levels", metavar="DIR", help="Add the level files in DIR.")
 def play(port: int, no_browser: bool, levels: str | None) -> int:
     """Learn about checkpoints on a simulated cluster in your browser.

@@ -5,7 +5,7 @@ import msgspec
 
 from failsim.cli import options
 from failsim.cli.exit_codes import fail
-from failsim.cli.output import print_json
+from failsim.cli.output import echo_json
 from failsim.cluster.profile import GENERATIONS, Profile
 from failsim.history.schema import schema as of_history
 from failsim.report import fidelity as ledgers
@@ -15,14 +15,11 @@ from failsim.scenario.schema import schema as of_scenario
 from failsim.syntax.yaml_document import join_with_or
 
 
-@click.command(
-    epilog=options.examples(
-        ("failsim fidelity | more", "read the list"),
-        ("failsim fidelity --markdown > fidelity.md", "save it as Markdown"),
-    )
+@options.command(
+    ("failsim fidelity | more", "read the list"), ("failsim fidelity --markdown > fidelity.md", "save it as Markdown")
 )
-@click.option("--json", "as_json", is_flag=True, help="Print the list as JSON.")
-@click.option("--markdown", "as_markdown", is_flag=True, help="Print the list as Markdown.")
+@options.flag("--json", "as_json", help="Print the list as JSON.")
+@options.flag("--markdown", "as_markdown", help="Print the list as Markdown.")
 def fidelity(as_json: bool, as_markdown: bool) -> int:
     """List which behavior Microsoft documents and which is assumed.
 
@@ -32,7 +29,7 @@ def fidelity(as_json: bool, as_markdown: bool) -> int:
         raise click.UsageError("--json and --markdown cannot be used together")
     ledger = ledgers.load_ledger()
     if as_json:
-        print_json([msgspec.to_builtins(ledger)])
+        echo_json(msgspec.to_builtins(ledger))
     elif as_markdown:
         click.echo(ledgers.markdown(ledger), nl=False)
     else:
@@ -40,11 +37,9 @@ def fidelity(as_json: bool, as_markdown: bool) -> int:
     return 0
 
 
-@click.command(
-    epilog=options.examples(
-        ("failsim profile", "compare nt4 with wsfc"),
-        ("failsim profile wsfc --release 2016", "show all values for Server 2016"),
-    )
+@options.command(
+    ("failsim profile", "compare nt4 with wsfc"),
+    ("failsim profile wsfc --release 2016", "show all values for Server 2016"),
 )
 @click.argument("name", required=False, type=click.Choice([each.value for each in Profile]), metavar="[nt4|wsfc]")
 @click.option("--release", metavar="NAME", help="Windows Server version (default: 2003 for nt4, 2012 R2 for wsfc).")
@@ -65,11 +60,9 @@ def profile(name: str | None, release: str | None) -> None:
     show_profile(Profile(name), release, console())
 
 
-@click.command(
-    epilog=options.examples(
-        ("failsim schema > failsim.schema.json", "for your editor's YAML settings"),
-        ("failsim schema history", "for tools that read --history"),
-    )
+@options.command(
+    ("failsim schema > failsim.schema.json", "for your editor's YAML settings"),
+    ("failsim schema history", "for tools that read --history"),
 )
 @click.argument("what", required=False, default="scenario", type=click.Choice(("scenario", "history")))
 def schema(what: str) -> None:
@@ -78,4 +71,4 @@ def schema(what: str) -> None:
     The scenario schema (the default) gives your editor completion and validation. The history schema describes one
     line of the file that 'failsim run --history' writes.
     """
-    print_json([of_history() if what == "history" else of_scenario()])
+    echo_json(of_history() if what == "history" else of_scenario())

@@ -6,7 +6,7 @@ from failsim import api
 from failsim.cli import options
 from failsim.cli.exit_codes import exit_code_for_runs, exit_on, print_stderr
 from failsim.cli.options import load
-from failsim.cli.output import print_file, print_json, print_verdict, write_history
+from failsim.cli.output import echo_json, print_file, print_verdict, write_history
 from failsim.cli.output import write as write_file
 from failsim.cli.output_paths import SCENARIOS, output_file
 from failsim.explore.runs.rerun import has_scenario_changed, load_recipe_scenario
@@ -16,23 +16,21 @@ from failsim.judge.verdict import Verdict
 from failsim.syntax.yaml_document import ScenarioError
 
 
-@click.command(
-    epilog=options.examples(
-        ("failsim replay fs1-ND9T...", "repeat the run"),
-        ("failsim replay fs1-ND9T... my.yaml", "if the file has moved"),
-        ("failsim replay fs1-ND9T... --shrink --out lost.yaml", "minimize the scenario"),
-    )
+@options.command(
+    ("failsim replay fs1-ND9T...", "repeat the run"),
+    ("failsim replay fs1-ND9T... my.yaml", "if the file has moved"),
+    ("failsim replay fs1-ND9T... --shrink --out lost.yaml", "minimize the scenario"),
 )
 @click.argument("token", metavar="TOKEN")
 @click.argument("scenario", required=False, callback=options.expand_path)
 @options.verdict_as_json
 @options.history
-@click.option("--shrink", is_flag=True, help="Print the smallest scenario that has the same result.")
+@options.flag("--shrink", help="Print the smallest scenario that has the same result.")
 @click.option(
     "--write", metavar="LABEL", help="With --shrink: the label or ID of the change whose outcome must be preserved."
 )
 @output_file("--out", replaces=SCENARIOS, help="With --shrink: write the scenario to FILE, and show its run.")
-@click.option("--verbose", is_flag=True, help="Also show membership and witness events.")
+@options.flag("--verbose", help="Also show membership and witness events.")
 def replay(
     token: str,
     scenario: str | None,
@@ -76,7 +74,7 @@ def replay(
     if history is not None:
         write_history(history, verdict)
     if as_json:
-        print_json([verdict.to_json()])
+        echo_json(verdict.to_json())
     elif not shrink or out is not None or verdict.diverged is not None:
         print_verdict(verdict, verbose=verbose)
     return exit_code_for_runs([verdict])

@@ -22,13 +22,11 @@ from failsim.syntax.yaml_document import ScenarioError
 INTERRUPTED = "failsim: interrupted: the reports are not complete; run the command again"
 
 
-@click.command(
-    epilog=options.examples(
-        ("failsim report my.yaml --out out", "write the default reports"),
-        ("failsim report my.yaml --out out --format markdown", "write Markdown only"),
-        ("failsim report my.yaml --out out --format question", "write a quiz page"),
-        ("failsim report scenarios/*.yaml --out out", "one junit.xml for all"),
-    )
+@options.command(
+    ("failsim report my.yaml --out out", "write the default reports"),
+    ("failsim report my.yaml --out out --format markdown", "write Markdown only"),
+    ("failsim report my.yaml --out out --format question", "write a quiz page"),
+    ("failsim report scenarios/*.yaml --out out", "one junit.xml for all"),
 )
 @options.scenarios
 @output_folder("--out", "folder", required=True, help="Folder for the reports.")
@@ -75,11 +73,9 @@ def report(scenarios: Sequence[str], folder: str, forms: Sequence[str], profile:
     return exit_code_for_runs(verdicts)
 
 
-@click.command(
-    epilog=options.examples(
-        ("failsim compare my.yaml --policy overwrite --policy merge --page x.html", ""),
-        ("failsim compare old.yaml new.yaml --csv x.csv", ""),
-    )
+@options.command(
+    ("failsim compare my.yaml --policy overwrite --policy merge --page x.html", ""),
+    ("failsim compare old.yaml new.yaml --csv x.csv", ""),
 )
 @options.scenarios
 @click.option(

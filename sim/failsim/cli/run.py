@@ -31,23 +31,21 @@ To see which failures it survives, run: failsim survive {0}
 To create scenario tests for it, run: failsim init {0} --suite"""
 
 
-@click.command(
-    epilog=options.examples(
-        ("failsim run my.yaml", "show the timeline and result"),
-        ("failsim run scenarios", "run every scenario in a folder"),
-        ("failsim run my.yaml --json", "print the result as JSON"),
-        ("failsim run my.yaml --profile wsfc", "simulate Server 2008 R2 or later"),
-    )
+@options.command(
+    ("failsim run my.yaml", "show the timeline and result"),
+    ("failsim run scenarios", "run every scenario in a folder"),
+    ("failsim run my.yaml --json", "print the result as JSON"),
+    ("failsim run my.yaml --profile wsfc", "simulate Server 2008 R2 or later"),
 )
 @options.scenarios
 @options.seed
 @options.policy
 @options.profile
 @options.until
-@click.option("--verbose", is_flag=True, help="Also show membership events, deciding assumptions and replay tokens.")
-@click.option("--naive", is_flag=True, help="Simulate every heartbeat and poll individually (slower, same result).")
-@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON (a list for several scenarios).")
-@click.option("--guess", is_flag=True, help="For training: show the commands, then wait for Enter to show the result.")
+@options.flag("--verbose", help="Also show membership events, deciding assumptions and replay tokens.")
+@options.flag("--naive", help="Simulate every heartbeat and poll individually (slower, same result).")
+@options.flag("--json", "as_json", help="Print the result as JSON (a list for several scenarios).")
+@options.flag("--guess", help="For training: show the commands, then wait for Enter to show the result.")
 @output_file("--page", help="Write an HTML report with an interactive timeline.")
 @output_file("--history", help="Write every simulated event to FILE, one JSON object per line.")
 @output_folder("--images", help="Write the final contents of the simulated quorum disk to DIR.")

@@ -19,7 +19,7 @@ from failsim.api import check_procedure
 from failsim.cli import options
 from failsim.cli.exit_codes import exit_on, fail, print_errors, print_stderr, suggest_option
 from failsim.cli.fix import fix, fix_options
-from failsim.cli.output import print_format, print_json, write
+from failsim.cli.output import echo_json, print_format, write
 from failsim.cli.output_paths import SCENARIOS, output_file
 from failsim.explore.check import Check
 from failsim.files.overwrite_guard import protect
@@ -217,10 +217,9 @@ def _parse_variables(_context: click.Context, _option: click.Parameter, given: t
     callback=options.expand_path,
     help=f"Use FILE instead of the nearest {CONFIG_FILE}.",
 )
-@click.option("--no-config", is_flag=True, help=f"Ignore {CONFIG_FILE}.")
-@click.option(
+@options.flag("--no-config", help=f"Ignore {CONFIG_FILE}.")
+@options.flag(
     "--force-exclude",
-    is_flag=True,
     help="Apply 'exclude' even to a single file, and pass if no file is left. For pre-commit.",
 )
 @output_file(
@@ -231,8 +230,8 @@ def _parse_variables(_context: click.Context, _option: click.Parameter, given: t
 )
 @output_file("--page", help="Write an HTML report for the person who approves the change.")
 @fix_options
-@click.option("--timeline", is_flag=True, help="Also show the timeline of commands and cluster events.")
-@click.option("--verbose", is_flag=True, help="Also show every change, deciding assumptions and replay tokens.")
+@options.flag("--timeline", help="Also show the timeline of commands and cluster events.")
+@options.flag("--verbose", help="Also show every change, deciding assumptions and replay tokens.")
 @click.option(
     "--format",
     "form",
@@ -377,7 +376,7 @@ def _check_one(
     if form is not None and report is not None:
         print_format(form, [report])
     elif as_json:
-        print_json([result.to_json()])
+        echo_json(result.to_json())
     else:
         shown = with_dependencies(result, target.options) if verbose else result
         shown.show(console(), timeline=timeline, verbose=verbose)

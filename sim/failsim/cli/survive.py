@@ -43,16 +43,14 @@ from failsim.report.survival.table import SurvivalTable
 from failsim.syntax.yaml_document import ScenarioError, suggest_closest
 
 
-@click.command(
-    epilog=options.examples(
-        ("failsim survive a.yaml b.yaml --page review.html", "compare two designs"),
-        ("failsim survive a.yaml --require one-node --max-downtime 60s", "fail in CI if a node failure takes longer"),
-        ("failsim survive new.yaml --baseline old.yaml", "fail in CI if a change makes the design worse"),
-        ('failsim survive a.yaml --cell "node N1, then witness" --out cell.yaml', "write one cell as a scenario"),
-    )
+@options.command(
+    ("failsim survive a.yaml b.yaml --page review.html", "compare two designs"),
+    ("failsim survive a.yaml --require one-node --max-downtime 60s", "fail in CI if a node failure takes longer"),
+    ("failsim survive new.yaml --baseline old.yaml", "fail in CI if a change makes the design worse"),
+    ('failsim survive a.yaml --cell "node N1, then witness" --out cell.yaml', "write one cell as a scenario"),
 )
 @click.argument("clusters", nargs=-1, required=True, metavar="CLUSTER...", callback=options.expand_paths)
-@click.option("--all", "full", is_flag=True, help="Show every pair of failures, and every registry difference.")
+@options.flag("--all", "full", help="Show every pair of failures, and every registry difference.")
 @click.option(
     "--require",
     "classes",
@@ -76,7 +74,7 @@ from failsim.syntax.yaml_document import ScenarioError, suggest_closest
     callback=options.expand_path,
     help="Show only the differences from this earlier design, and fail if one is a regression.",
 )
-@click.option("--markdown", is_flag=True, help="With --baseline: print Markdown for a pull request.")
+@options.flag("--markdown", help="With --baseline: print Markdown for a pull request.")
 @click.option("--suggest/--no-suggest", "suggests", default=True, help="Try improvements, if there is only one design.")
 @click.option("--cell", metavar="FAILURE", help="Only write the scenario of this failure to the file --out.")
 @output_file("--out", replaces=SCENARIOS, help="With --cell: the scenario file to write.")

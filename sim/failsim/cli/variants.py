@@ -12,7 +12,7 @@ import click
 
 from failsim.cli.exit_codes import fail
 from failsim.cli.options import Batch
-from failsim.cli.output import echo_json, print_json
+from failsim.cli.output import echo_json
 from failsim.judge.result import combine_results, exit_code
 from failsim.judge.wording import RESULT_WORDS, format_count
 from failsim.report.console.scenario_result import show_batch_result
@@ -29,7 +29,7 @@ def print_result(document: Mapping[str, object]) -> None:
     """Print a command's JSON, or keep it for the list of all variants."""
     documents = click.get_current_context().meta.get(_DOCUMENTS)
     if documents is None:
-        print_json([document])
+        echo_json(document)
     else:
         documents.append(document)
 

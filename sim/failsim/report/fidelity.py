@@ -19,7 +19,7 @@ import yaml
 from rich.console import Console
 
 from failsim.json_types import Frozen
-from failsim.report.console.terminal import choose_symbols, print_paragraph
+from failsim.report.console.terminal import choose_symbols, print_item, print_paragraph
 
 FACTS = "The numbered facts are listed in failsim's documentation, in `sim/docs/reference/facts.md`."
 
@@ -109,14 +109,14 @@ def show_ledger(ledger: FidelityLedger, out: Console) -> None:
     for chapter in ledger.chapters:
         print_paragraph(out, chapter.title, style="bold")
         for clause in chapter.clauses:
-            print_paragraph(out, f"{sign['bullet']} {clause.statement}", indent=2, hang=2)
+            print_item(out, f"{sign['bullet']} {clause.statement}")
             print_paragraph(out, f"{clause.strength}: {'; '.join(clause.source)}", indent=4, style="dim")
             if clause.strength is SourceStrength.ASSUMED:
                 print_paragraph(out, _choice(clause), indent=4, style="yellow")
         out.print()
     print_paragraph(out, "Where sources disagree", style="bold")
     for each in ledger.disagreements:
-        print_paragraph(out, f"{sign['bullet']} {each.title}", indent=2, hang=2)
+        print_item(out, f"{sign['bullet']} {each.title}")
         for text in (each.one, each.other, f"Decision: {each.decision}"):
             print_paragraph(out, text, indent=4)
     out.print()

@@ -6,7 +6,7 @@ from failsim.inventory.audit import FAILING, Audit, Coverage, Finding, Kind
 from failsim.judge.wording import format_count
 from failsim.registry import Value, as_typed
 from failsim.report.console.summary import show_last_line
-from failsim.report.console.terminal import choose_symbols, print_paragraph, show_command
+from failsim.report.console.terminal import choose_symbols, print_item, print_paragraph, show_command
 
 KIND_DESCRIPTIONS = {
     Kind.EDITED: "changed on a passive node; reverted when the resource comes online there",
@@ -125,7 +125,7 @@ def _show_coverage(audit: Audit, out: Console) -> None:
 
 
 def _show_item(text: str, out: Console) -> None:
-    print_paragraph(out, f"{choose_symbols(out)['bullet']} {text}", indent=2, hang=2)
+    print_item(out, f"{choose_symbols(out)['bullet']} {text}")
 
 
 def _count_checkpointed(keys: list[Coverage]) -> str:

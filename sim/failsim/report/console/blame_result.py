@@ -10,7 +10,15 @@ from failsim.judge.expectations import MASKED
 from failsim.judge.fixes.advice import LOSS_FATES
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import DEFAULT_TIMING, format_count
-from failsim.report.console.terminal import STYLES, choose_symbols, make_printable, print_paragraph, show_command
+from failsim.report.console.terminal import (
+    STYLES,
+    choose_symbols,
+    make_printable,
+    print_item,
+    print_paragraph,
+    print_warning,
+    show_command,
+)
 from failsim.report.entry_text import use_step_keys
 
 
@@ -21,7 +29,7 @@ def show_blame(verdict: Verdict, found: Mapping[str, JsonObject | None], out: Co
         line = f"{sign['bad']} {verdict.name_source(write.id)}: {MASKED}; no fix was searched for"
         print_paragraph(out, line, style="bold red", hang=2)
     for line in map(use_step_keys, verdict.undecided):
-        print_paragraph(out, f"Inconclusive: {line}", style="yellow", hang=2)
+        print_warning(out, f"Inconclusive: {line}")
     if not (found or find_masked_writes(verdict) or verdict.unresolved):
         print_paragraph(out, f"{sign['ok']} No write is lost or stranded.", style="green")
     losses = [write for write in verdict.writes if write.fate in LOSS_FATES]
@@ -35,11 +43,11 @@ def show_blame(verdict: Verdict, found: Mapping[str, JsonObject | None], out: Co
             fix = verdict.rules.implicit_deletes.fix(lost.id)
             print_paragraph(out, f"Fix: {fix}." if fix else "No fix was found.", indent=2)
         else:
-            print_paragraph(out, f"The change would have been kept {best['change']}.", indent=2, hang=2)
-            print_paragraph(out, describe_fix_scope(best["verified"]), indent=2, hang=2, style="dim")
+            print_item(out, f"The change would have been kept {best['change']}.")
+            print_item(out, describe_fix_scope(best["verified"]), style="dim")
             if best["smaller"]:
                 smaller = f"It would also have been kept {best['smaller']}, but that is not verified for every timing."
-                print_paragraph(out, smaller, indent=2, hang=2, style="dim")
+                print_item(out, smaller, style="dim")
 
 
 def find_masked_writes(verdict: Verdict) -> list[WriteVerdict]:

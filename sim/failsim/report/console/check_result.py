@@ -18,7 +18,7 @@ from failsim.report.availability.run import describe_availability
 from failsim.report.console import exploration_summary
 from failsim.report.console.exploration_summary import fate_style, is_expected_loss
 from failsim.report.console.summary import ReplayPrinter
-from failsim.report.console.terminal import choose_symbols, print_paragraph, show_command
+from failsim.report.console.terminal import choose_symbols, print_item, print_paragraph, print_warning, show_command
 
 Document = JsonObject
 ReplayFunction = Callable[[str], Verdict]
@@ -41,7 +41,7 @@ def show_check(
     file = f"{document['file']}: " if document["file"] else ""
     print_paragraph(out, f"{file}{format_count(document['schedules'], 'timing')} checked", style="dim")
     for line in describe_bounds(document["bounds"]):
-        print_paragraph(out, line, indent=2, hang=2, style="dim")
+        print_item(out, line, style="dim")
 
     tokens = ReplayPrinter(out, verbose=verbose)
     for label in document["writes"]:
@@ -125,7 +125,7 @@ def _show_label(
         if not is_uniform:
             outcome = f"{fate}, as expected," if fate in expected else fate
             share = f"{outcome} in {example['schedules']:,} of {total}"
-            print_paragraph(out, f"{share}, for example:", indent=2, hang=2, style=fate_style(fate))
+            print_item(out, f"{share}, for example:", style=fate_style(fate))
             departures = departures or [DEFAULT_TIMING]
         _show_departures(departures, out)
         if token := example["replay"]:
@@ -135,7 +135,7 @@ def _show_label(
                 tokens.show(token, indent=4)
 
     if fates and writes["without"]:
-        print_paragraph(out, f"makes no change in {writes['without']:,} of {total}", indent=2, hang=2)
+        print_item(out, f"makes no change in {writes['without']:,} of {total}")
 
 
 def _show_departures(departures: list[str], out: Console) -> None:
@@ -148,7 +148,7 @@ def _show_unlabeled(document: Document, tokens: ReplayPrinter, out: Console) -> 
     """Print the losses of steps that have no label."""
     for loss, example in document.get("unlabeled", {}).items():
         out.print()
-        print_paragraph(out, f"{choose_symbols(out)['dot']} {loss}, for example:", style="yellow", hang=2)
+        print_warning(out, f"{choose_symbols(out)['dot']} {loss}, for example:")
         _show_departures(example["departures"] or [DEFAULT_TIMING], out)
         tokens.show(example["replay"], indent=4)
     if "unlabeled" in document:
@@ -191,7 +191,7 @@ def _show_outcome(document: Document, replay: ReplayFunction, tokens: ReplayPrin
     if document["counterexample"] and failures[0].startswith(("roles: ", "quorum: ")):
         example_run = replay(document["counterexample"])
         if (holder := example_run.begin.quorum_owner) != example_run.begin.nodes[0]:
-            print_paragraph(out, f"In this run, {holder} holds the witness at the start.", indent=2, hang=2)
+            print_item(out, f"In this run, {holder} holds the witness at the start.")
         for line in describe_availability(example_run.availability):
             print_paragraph(out, line.strip(), indent=4 if line.startswith(" ") else 2, hang=2)
     tokens.show(document["counterexample"] or "", indent=2)
@@ -199,12 +199,12 @@ def _show_outcome(document: Document, replay: ReplayFunction, tokens: ReplayPrin
     exploration_summary.show_incomplete(document, out)
     unfinished = len(document["left"]) > len(document.get("passed_over", ()))  # no search resolves a command
     if unfinished and (ways := list(suggest_smaller_search(document["bounds"]))):
-        print_paragraph(out, f"To make the check finish, {', or '.join(ways)}.", style="yellow", hang=2)
+        print_warning(out, f"To make the check finish, {', or '.join(ways)}.")
 
     for title, key in (("Never reached", "not_reached"), ("Assumed", "assumptions")):
         for entry in document.get(key, ()):
             where = f"{_format_location(entry)}: " if entry["line"] else ""
-            print_paragraph(out, f"{title}: {where}{entry['text']} ({entry['why']})", style="yellow", hang=2)
+            print_warning(out, f"{title}: {where}{entry['text']} ({entry['why']})")
     if document["passed"] and document["expected"] and not document["bounds"]["may"]:
         hint = "Only faults listed in the steps were simulated. Use 'may:' to add faults at any moment."
         print_paragraph(out, hint, hang=2)

@@ -11,7 +11,7 @@ from failsim.history import events
 from failsim.history.fates import Fate
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.report.console.scenario_result import show_outcome
-from failsim.report.console.terminal import STYLES, print_paragraph
+from failsim.report.console.terminal import STYLES, print_item, print_paragraph
 from failsim.report.moment import Moment
 from failsim.syntax.quoting import quote_path
 
@@ -73,14 +73,14 @@ def _show(verdict: Verdict, write: WriteVerdict, out: Console) -> None:
         entries = dict(table.rows)[str(write.value)]
         # A row has an entry for each node, and then for each checkpoint.
         local, saved = entries[verdict.begin.nodes.index(write.node)].shown, entries[len(table.nodes)].shown
-        print_paragraph(out, f"> {command.text}", style="bold", indent=2, hang=2)
+        print_item(out, f"> {command.text}", style="bold")
         values = f"{write.value} is {local} on {write.node} and {saved} in the checkpoint."
         print_paragraph(out, values, style="" if local == saved else "yellow", indent=6)
     out.print()
     cause = f" ({write.cause})" if write.cause else ""
     print_paragraph(out, f"The change is {write.fate.upper()}{cause}.", style=STYLES[write.fate])
     for sentence in write.why:
-        print_paragraph(out, f"- {sentence}", indent=2, hang=2)
+        print_item(out, f"- {sentence}")
     out.print()
 
 

@@ -11,7 +11,7 @@ from failsim.history.fates import Fate
 from failsim.judge.wording import format_count
 from failsim.report.availability.explored import describe_explored
 from failsim.report.console.summary import ReplayPrinter, show_last_line
-from failsim.report.console.terminal import STYLES, choose_symbols, print_paragraph
+from failsim.report.console.terminal import STYLES, choose_symbols, print_item, print_paragraph, print_warning
 from failsim.report.entry_text import use_step_keys
 
 Document = Mapping[str, Any]
@@ -52,10 +52,10 @@ def show_availability(document: Document, tokens: ReplayPrinter, out: Console) -
 def show_incomplete(document: Document, out: Console) -> None:
     """Print why a result is incomplete, and how to resolve each command that was not analyzed."""
     for left in document.get("left", ()):
-        print_paragraph(out, f"Inconclusive: {left}", style="yellow", hang=2)
+        print_warning(out, f"Inconclusive: {left}")
     for remedy in dict.fromkeys(entry.get("remedy") for entry in document.get("passed_over", ())):
         if remedy and not any(remedy in left for left in document.get("left", ())):
-            print_paragraph(out, f"To resolve: {use_step_keys(remedy)}", indent=2, hang=2)
+            print_item(out, f"To resolve: {use_step_keys(remedy)}")
 
 
 def show_conclusion(
@@ -63,7 +63,7 @@ def show_conclusion(
 ) -> None:
     """Print the last line. `fates`: all fates of each label. `scope`: what a pass covers, such as `in 20 runs`."""
     for note in document.get("scenario_notes", ()):
-        print_paragraph(out, note["text"], style="yellow", hang=2)
+        print_warning(out, note["text"])
     if document["passed"] is False:
         show_last_line(out, False, f"{format_count(len(document['failures']), 'expectation failure')}.")
         return
@@ -83,7 +83,7 @@ def show_conclusion(
     unjudged = "; ".join(others) if expect.changes is None else ""
     if unjudged:
         advice = "To make that a failure, add 'changes: survive' under 'expect:'."
-        print_paragraph(out, f"Warning: {unjudged}. {advice}", style="yellow", hang=2)
+        print_warning(out, f"Warning: {unjudged}. {advice}")
 
     if not expect.stated:
         summary = "the scenario has no 'expect:' section, so no outcome counts as a failure."

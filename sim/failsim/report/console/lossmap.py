@@ -13,7 +13,7 @@ from failsim.history.fates import Fate
 from failsim.json_types import JsonObject
 from failsim.judge.wording import format_seconds
 from failsim.report.console.exploration_summary import is_expected_loss, show_incomplete
-from failsim.report.console.terminal import STYLES, choose_symbols, print_paragraph
+from failsim.report.console.terminal import STYLES, choose_symbols, print_item, print_paragraph
 from failsim.report.regions import ANYWHERE, describe_region
 
 Document = JsonObject
@@ -100,4 +100,4 @@ def _show_regions(document: Document, expect: Expect, out: Console) -> None:
             fates.append(f"{label} is {fate} (as expected)" if is_expected else f"{label} is {fate}")
         where = describe_region(region, document)
         condition = where if where == ANYWHERE else f"if {where}"
-        print_paragraph(out, f"{', '.join(fates) or 'nothing changes'} {condition}", indent=2, hang=2)
+        print_item(out, f"{', '.join(fates) or 'nothing changes'} {condition}")

@@ -10,7 +10,7 @@ from rich.table import Table
 
 from failsim.cluster.generation import NEVER
 from failsim.cluster.profile import GENERATIONS, Generation, Number, Profile, resolve_release
-from failsim.report.console.terminal import choose_symbols, print_paragraph
+from failsim.report.console.terminal import choose_symbols, print_item, print_paragraph
 from failsim.scenario.times import format_time
 
 
@@ -25,7 +25,7 @@ def show_profile(profile: Profile, release: str | None, out: Console) -> None:
         print_paragraph(out, title, style="bold")
         for name, number in settings.items():
             setting = generation.at(number, version)
-            print_paragraph(out, f"{bullet} {name}: {format_setting(title, name, setting)}", indent=2, hang=2)
+            print_item(out, f"{bullet} {name}: {format_setting(title, name, setting)}")
             prefix, style = ("assumed: ", "yellow") if setting.assumed else ("", "dim")
             print_paragraph(out, f"{prefix}{setting.source}", indent=4, hang=2, style=style)
     out.print()

@@ -11,7 +11,7 @@ from failsim.judge.verdict import Verdict
 from failsim.judge.wording import RESULT_WORDS
 from failsim.report import account
 from failsim.report.console.summary import STYLES, ReplayPrinter, show_last_line
-from failsim.report.console.terminal import print_paragraph, show_run
+from failsim.report.console.terminal import print_item, print_paragraph, print_warning, show_run
 from failsim.report.entry_text import use_step_keys
 from failsim.report.runbook.result_lines import get_run_result, summarize_scenario, summarize_scenarios
 
@@ -30,7 +30,7 @@ def show_scenario(
     for line in notes:
         print_paragraph(out, line, style="dim")
     for line in chances:
-        print_paragraph(out, line, style="yellow", hang=2)
+        print_warning(out, line)
     if token and verdict.passed is False:
         ReplayPrinter(out, verbose=verbose).show(verdict.replay)
     show_outcome(verdict, out)
@@ -39,7 +39,7 @@ def show_scenario(
 def show_outcome(verdict: Verdict, out: Console) -> None:
     """Print what was not as expected, what was not analyzed or is assumed, and the last line."""
     for note in verdict.scenario_notes:
-        print_paragraph(out, note.text, style="yellow", hang=2)
+        print_warning(out, note.text)
     _details(verdict, out, indent=0)
     show_last_line(out, get_run_result(verdict), summarize_scenario(verdict))
 
@@ -49,7 +49,7 @@ def show_scenario_summary(verdict: Verdict, out: Console, chances: Iterable[str]
     print_paragraph(out, line, style=STYLES[get_run_result(verdict)].removeprefix("bold "), hang=4)
     _details(verdict, out, indent=2)
     for line in (*chances, *(note.text for note in verdict.scenario_notes if note.code == INEFFECTIVE_FAULT)):
-        print_paragraph(out, line, style="yellow", indent=2, hang=2)
+        print_item(out, line, style="yellow")
 
 
 def show_total(
@@ -60,7 +60,7 @@ def show_total(
     shared = (note for each in verdicts for note in each.scenario_notes if note.code != INEFFECTIVE_FAULT)
     for note, count in Counter(shared).items():
         scope = f" in {count} of these files" if note.code == DEFAULT_RELEASE else ""
-        print_paragraph(out, note.text.replace(" is set,", f" is set{scope},"), style="yellow", hang=2)
+        print_warning(out, note.text.replace(" is set,", f" is set{scope},"))
     for line in notes:
         print_paragraph(out, line, style="dim")
     show_batch_result(out, combine_results(*map(get_run_result, verdicts)), summarize_scenarios(verdicts), invalid)

@@ -12,7 +12,7 @@ from failsim.report.account import merge_unfinished
 from failsim.report.availability.uptime import tabulate_uptime
 from failsim.report.console import exploration_summary
 from failsim.report.console.summary import ReplayPrinter
-from failsim.report.console.terminal import choose_symbols, make_printable, print_paragraph
+from failsim.report.console.terminal import choose_symbols, make_printable, print_item, print_paragraph, print_warning
 
 Document = JsonObject
 
@@ -41,7 +41,7 @@ def show_sweep(
             _share(fate + mark, share, out, style=exploration_summary.fate_style(fate))
         for cause, share in swept["causes"].items():
             count = format_count(share["count"], "run")
-            print_paragraph(out, f"cause {cause}: {count}, first seed {share['first_seed']}", indent=2, hang=2)
+            print_item(out, f"cause {cause}: {count}, first seed {share['first_seed']}")
         out.print()
     for section in ("unlabeled", "anomalies"):
         if document.get(section):
@@ -56,7 +56,7 @@ def show_sweep(
         tokens.show(replays[index], indent=2)
     exploration_summary.show_incomplete(document, out)
     for entry in document.get("assumptions", ()):
-        print_paragraph(out, f"Assumed: {entry['text']} ({entry['why']})", style="yellow", hang=2)
+        print_warning(out, f"Assumed: {entry['text']} ({entry['why']})")
     if document["passed"] and expect.stated:
         print_paragraph(out, "A sweep tests a sample of timings. Use 'failsim check' to test all of them.", style="dim")
     fates = {label: swept["fates"] for label, swept in document["writes"].items()}
@@ -80,7 +80,7 @@ def _share(what: str, share: Document, out: Console, *, style: str) -> None:
     if "ci95" in share:
         text += f" [{' to '.join(map(percent, share['ci95']))}]"
     runs = format_count(share["count"], "run")
-    print_paragraph(out, f"{what}: {text}, {runs}, first seed {share['first_seed']}", indent=2, hang=2, style=style)
+    print_item(out, f"{what}: {text}, {runs}, first seed {share['first_seed']}", style=style)
 
 
 def percent(share: float) -> str:

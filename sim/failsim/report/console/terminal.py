@@ -95,13 +95,13 @@ def show_run(verdict: Verdict, out: Console, *, verbose: bool = False) -> None:
     for anomaly in verdict.anomalies:
         node = f" on {anomaly.node}" if anomaly.node else ""
         text = f"Anomaly ({anomaly.kind}) at {format_clock(anomaly.at)}{node}: {anomaly.detail}"
-        print_paragraph(out, text, style="yellow", hang=2)
+        print_warning(out, text)
     for (name, traceback), at in verdict.tracebacks.items():
         print_paragraph(out, f"The application of {name} failed at {format_clock(at)}:", style="red")
         for line in traceback.splitlines():
             out.print(make_printable(f"  {line}", out), markup=False, highlight=False, soft_wrap=True)
     for line in describe_end_state(verdict):
-        print_paragraph(out, line, style="yellow", hang=2)
+        print_warning(out, line)
     for line in describe_availability(verdict.availability):
         print_paragraph(out, line.lstrip(), indent=2 if line.startswith(" ") else 0, hang=2)
 
@@ -132,7 +132,7 @@ def format_subtitle(verdict: Verdict) -> str:
 def show_conditions(conditions: Iterable[OwnerCondition], out: Console, *, passed: bool = True) -> None:
     """Print the owners on which a pass depends, each with the guard to add."""
     for condition in conditions:
-        print_paragraph(out, account.describe_condition(condition, passed=passed), style="yellow", hang=2)
+        print_warning(out, account.describe_condition(condition, passed=passed))
         if condition.others:
             show_command(out, condition.guard, indent=4)
 
@@ -145,6 +145,15 @@ def print_paragraph(out: Console, text: str, *, style: str = "", indent: int = 0
     for number, line in enumerate(lines):
         pad = " " * (indent + (hang if number else 0))
         out.print(Text(pad + line, style=style), soft_wrap=True)
+
+
+def print_item(out: Console, text: str, *, style: str = "") -> None:
+    """Print an indented entry of a list."""
+    print_paragraph(out, text, style=style, indent=2, hang=2)
+
+
+def print_warning(out: Console, text: str) -> None:
+    print_paragraph(out, text, style="yellow", hang=2)
 
 
 def show_command(out: Console, text: str, *, indent: int = 6) -> None:
@@ -229,7 +238,7 @@ def _show_write(write: WriteVerdict, name: str, out: Console) -> None:
     head = Text.assemble((f"{sign['dot']} ", style), (make_printable(name, out), "bold"), " ", (fate, style))
     out.print(head, soft_wrap=True)
     for sentence in write.why:
-        print_paragraph(out, f"{sign['bullet']} {sentence}", indent=2, hang=2)
+        print_item(out, f"{sign['bullet']} {sentence}")
     if write.advice or write.fate not in (Fate.LOST, Fate.STRANDED):  # their explanation ends with the fix
         show_advice(write, out, indent=4)
     out.print()

@@ -15,7 +15,7 @@ from failsim.judge.rule_ids import UNFINISHED, entry_rule_id
 from failsim.judge.uncertainty import Uncertainty
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import MAX_LISTED, format_line_ranges
-from failsim.report.console.terminal import STYLES, make_printable, print_paragraph
+from failsim.report.console.terminal import STYLES, make_printable, print_item, print_paragraph
 from failsim.report.entry_text import describe_hint
 from failsim.report.runbook.changes import describe_changes, is_rollback, select_writes
 from failsim.report.runbook.file_report import Suppressed
@@ -171,13 +171,13 @@ class FindingPrinter:
                 for why, rows in reasons.items():
                     for row in rows:
                         self._row(row)
-                    print_paragraph(self._out, f"Reason: {why}", indent=2, hang=2)
+                    print_item(self._out, f"Reason: {why}")
             else:
                 short = hint if len(hint) <= MAX_INLINE_HINT else "--verbose shows what to do"
                 self._rows_with_reasons(concerned, f"; {short}" if hint and not is_explained else "")
             if remedy and is_explained:
                 where = _on_lines(list(concerned)).replace(" on ", " for ") if len(reasons) > 1 else ""
-                print_paragraph(self._out, f"Hint{where}: {hint}", indent=2, hang=2)
+                print_item(self._out, f"Hint{where}: {hint}")
 
         if ordered and self._limit != 1:  # the shortest form has no room for it
             self._out.print()

@@ -7,7 +7,7 @@ from rich.console import Console
 
 from failsim.history.account import Entry
 from failsim.json_types import JsonObject
-from failsim.report.console.terminal import print_paragraph
+from failsim.report.console.terminal import print_item, print_paragraph
 
 IgnoredText = Mapping[int, str]
 """The ignored text, by the first line of its paragraph."""
@@ -27,7 +27,7 @@ def show_ignored(talk: IgnoredText, out: Console) -> None:
     if talk:
         print_paragraph(out, "Ignored as commentary (if a line is a step, rewrite it as a command):", hang=2)
     for line, text in talk.items():
-        print_paragraph(out, f"line {line}: {text}", style="dim", indent=2, hang=2)
+        print_item(out, f"line {line}: {text}", style="dim")
     if talk:
         out.print()
 

@@ -14,7 +14,7 @@ from failsim.json_types import JsonObject
 from failsim.judge.result import combine_results
 from failsim.judge.wording import MAX_LISTED, RESULT_WORDS, format_count, summarize_names
 from failsim.report.console.summary import STYLES, show_last_line
-from failsim.report.console.terminal import make_printable, print_paragraph
+from failsim.report.console.terminal import make_printable, print_item, print_paragraph
 from failsim.report.runbook.acceptance import format_tolerated
 from failsim.report.runbook.file_report import FileReport
 from failsim.report.runbook.findings import TOLERATED, locate_finding
@@ -110,9 +110,9 @@ def _show_findings(report: FileReport, out: Console) -> None:
         print_paragraph(out, f"... and {more:,} more. --verbose lists them all.", indent=2)
 
     if report.guessed and report.passed is False:
-        print_paragraph(out, "The cluster is a guess. --verbose shows it; pass --cluster to confirm.", indent=2, hang=2)
+        print_item(out, "The cluster is a guess. --verbose shows it; pass --cluster to confirm.")
     if report.fix:
-        print_paragraph(out, report.fix, style="bold", indent=2, hang=2)
+        print_item(out, report.fix, style="bold")
 
 
 def _show_line(out: Console, *parts: tuple[str, str]) -> None:

@@ -40,7 +40,7 @@ from failsim.report import account
 from failsim.report.console import terminal
 from failsim.report.console.check_result import describe_bounds
 from failsim.report.console.summary import ReplayPrinter, show_last_line
-from failsim.report.console.terminal import print_paragraph
+from failsim.report.console.terminal import print_item, print_paragraph, print_warning
 from failsim.report.runbook import finding_rows
 from failsim.report.runbook.acceptance import WARNINGS, Acceptance
 from failsim.report.runbook.checked_timings import CheckedTimings
@@ -161,7 +161,7 @@ def _show(
     show_run_conditions(result.uncertainty, out, listing.has_room)
     _show_failing_timing(result, out)
     for line in result.unfinished:
-        print_paragraph(out, f"Incomplete check: {line}", style="yellow", hang=2)
+        print_warning(out, f"Incomplete check: {line}")
     _show_disputes(listing, verdict, result.uncertainty, out)
     _show_disturbances(disturbed, failing, listing, out, other)
     if context.pairs:
@@ -317,11 +317,11 @@ def _show_disturbance(what: str, result: CheckedTimings, same: Sequence[str], ou
     checked = format_count(result.schedules, "timing")
     print_paragraph(out, f"If {what}: {outcome} ({checked} checked).", style=style, hang=2)
     for line in result.unfinished:
-        print_paragraph(out, f"Incomplete check: {line}", style="yellow", indent=2, hang=2)
+        print_item(out, f"Incomplete check: {line}", style="yellow")
     for line in describe_windows(result.windows):
-        print_paragraph(out, line, indent=2, hang=2)
+        print_item(out, line)
     if result.skipping:
-        print_paragraph(out, f"In some timings, {_describe_unchanged(result.skipping)}.", indent=2, hang=2)
+        print_item(out, f"In some timings, {_describe_unchanged(result.skipping)}.")
 
 
 def describe_windows(windows: Iterable[LossWindow]) -> Iterator[str]:
@@ -377,9 +377,9 @@ def _show_search_hints(checks: Sequence[CheckedTimings], slow_lines: Sequence[st
         is_full = any("--max-memory" in line for check in checks for line in check.unfinished)
         limits = "--max-memory" if is_full else "--at-most or --within"
         hint = f"To finish the check, raise {limits}, or use a smaller --pace range."
-        print_paragraph(out, hint, style="yellow", hang=2)
+        print_warning(out, hint)
     for line in slow_lines:
-        print_paragraph(out, f"Hint: {line}.", style="yellow", hang=2)
+        print_warning(out, f"Hint: {line}.")
 
 
 def _show_disputes(listing: FindingPrinter, verdict: Verdict, uncertainty: Uncertainty, out: Console) -> None:
@@ -432,7 +432,7 @@ def _show_disturbed_account(listing: FindingPrinter, checks: Sequence[CheckedTim
 def _show_fix(verdict: Verdict, context: RunbookContext, out: Console, advised: int) -> None:
     """Print the fix for the whole procedure, or else the advice for at most this many changes."""
     if context.hint:
-        print_paragraph(out, f"Hint: {context.hint}", style="yellow", hang=2)
+        print_warning(out, f"Hint: {context.hint}")
     if context.recommended:
         print_paragraph(out, context.recommended, style="bold", hang=2)
     elif not context.conditions:

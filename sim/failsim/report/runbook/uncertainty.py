@@ -7,7 +7,7 @@ from rich.console import Console
 from failsim.history.questions import SUMMARIES, QuestionKind
 from failsim.judge.uncertainty import LIST_CHECKPOINTS, Rollback, Uncertainty
 from failsim.judge.wording import format_count, format_line_ranges, inflect, join_with_and
-from failsim.report.console.terminal import print_paragraph, show_command
+from failsim.report.console.terminal import print_item, print_paragraph, show_command
 
 
 def describe_cases(found: Uncertainty) -> Iterator[str]:
@@ -63,7 +63,7 @@ def show_alternatives(found: Uncertainty, out: Console) -> None:
 
     print_paragraph(out, "The result depends on this cluster's checkpoints, which are not known:", style="yellow")
     for alternative in alternatives:
-        print_paragraph(out, f"If {alternative.condition}, {alternative.outcome}.", indent=2, hang=2)
+        print_item(out, f"If {alternative.condition}, {alternative.outcome}.")
     print_paragraph(out, "To find out, run this command on a node:")
     show_command(out, LIST_CHECKPOINTS, indent=4)
     for number, clause in enumerate(found.settle):
@@ -78,6 +78,6 @@ def show_guess(found: Uncertainty, out: Console) -> None:
     out.print()
     print_paragraph(out, "No --cluster was given, so failsim guessed the cluster:")
     for assumption in found.inferred:
-        print_paragraph(out, f"- {assumption}", indent=2, hang=2)
+        print_item(out, f"- {assumption}")
     print_paragraph(out, "To confirm the result, correct and run this command, then add --cluster cluster.yaml:")
     show_command(out, found.init_command or "failsim init", indent=4)

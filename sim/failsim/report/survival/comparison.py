@@ -9,7 +9,7 @@ from failsim.json_types import Frozen
 from failsim.judge.result import combine_results
 from failsim.judge.wording import RESULT_WORDS, format_count, summarize_names
 from failsim.report.console.summary import STYLES
-from failsim.report.console.terminal import print_paragraph
+from failsim.report.console.terminal import print_item, print_paragraph
 from failsim.report.markdown import escape_markdown
 
 
@@ -70,11 +70,11 @@ class Comparison(Frozen):
 def show_comparison(comparison: Comparison, out: Console, *, full: bool) -> None:
     print_paragraph(out, f"{comparison.title}:{'' if comparison.differences else ' no answer differs.'}", style="bold")
     for each in comparison.differences:
-        print_paragraph(out, each.describe(full=full), indent=2, hang=2, style=STYLES[each.change.passed])
+        print_item(out, each.describe(full=full), style=STYLES[each.change.passed])
         if each.reason:
             print_paragraph(out, f"Why: {each.reason}", indent=4)
     for note in comparison.notes:
-        print_paragraph(out, note, indent=2, hang=2)
+        print_item(out, note)
     out.print()
 
 

@@ -4,7 +4,7 @@ from rich.console import Console
 from rich.table import Column, Table
 from rich.text import Text
 
-from failsim.report.console.terminal import make_printable, print_paragraph
+from failsim.report.console.terminal import make_printable, print_item, print_paragraph
 from failsim.report.survival.table import SurvivalTable
 
 STYLES = {"yes": "green", "no": "bold red", "chance": "yellow", "inconclusive": "magenta", "": "dim"}
@@ -41,6 +41,6 @@ def show_survival(table: SurvivalTable, out: Console) -> None:
         if len(lines) > 1:
             print_paragraph(out, f"{heading}:", style="bold")
             for line in lines:
-                print_paragraph(out, line, indent=2, hang=2)
+                print_item(out, line)
         else:
             print_paragraph(out, f"{heading}: {lines[0]}", hang=2)

@@ -182,7 +182,7 @@ def _decide(
         # By default, take the branch with which the script goes on. If both or neither do, take the likelier one.
         default = _continues(shell, then)
         if default == _continues(shell, otherwise):
-            default = _is_likely(shell, test, mark) != test.negated
+            default = _is_likely(test, mark) != test.negated
         with shell.asking_at(location):
             identity = identity if is_stored else ""
             return questions.ask_condition(location, text, identity=identity, negated=test.negated, default=default)
@@ -233,7 +233,7 @@ def list_tested_names(lines: tuple[str, ...]) -> frozenset[str]:
     return frozenset(re.findall(r"[%!](\w+)(?=[%!:])", conditions.lower()))
 
 
-def _is_likely(shell: BatchState, test: IfCondition, mark: str) -> bool:
+def _is_likely(test: IfCondition, mark: str) -> bool:
     """The result of a test, ignoring `not`, if a file is absent or a variable is unset; otherwise, the first branch."""
     if is_unset_placeholder(mark):
         return _compare_with(test, mark, "")

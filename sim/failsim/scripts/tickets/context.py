@@ -214,6 +214,10 @@ class TicketContext:
             return False
         return not any(map(node_mentions.has_owner_or_passive_ref, self.page.lines[moves[-1] - 1 : at + 1]))
 
+    @property
+    def last_item(self) -> Instruction | UnparsedInstruction | None:
+        return self.out[-1] if self.out else None
+
     def report_line(self, at: int, why: str, remedy: str = "") -> None:
         """Report a line as not analyzed."""
         report = UnparsedInstruction(at + 1, self.page.step(at), why, self.given, remedy)

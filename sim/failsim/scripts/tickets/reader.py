@@ -272,7 +272,7 @@ class _Reader:
 
     def contradicts_command(self, at: int, text: str) -> bool:
         """Return whether a trailing note such as `(on DB2)` contradicts the node of the command above it."""
-        last = self.context.out[-1] if self.context.out else None
+        last = self.context.last_item
         if not isinstance(last, Instruction) or not _BARE_PLACE.match(text) or not is_location_only(text, self.names):
             return False
 
@@ -299,7 +299,7 @@ class _Reader:
         depth = count_open_braces(text)
         after = at + 1
         while after < len(self.page):
-            line, last = self.page.lines[after], self.context.out[-1] if self.context.out else None
+            line, last = self.page.lines[after], self.context.last_item
             if depth > 0 or self.page.lines[after - 1].rstrip().endswith(("^", " `")):
                 self.context.take(after, line)
                 depth += count_open_braces(line)

@@ -86,7 +86,7 @@ class TableHandler:
                 why = "it is unclear whether this row sets a registry value, because its table has no header row"
                 self.context.report_line(at, why, "add a header row; if the row changes nothing, put // before it")
                 return
-            last = self.context.out[-1] if self.context.out else None
+            last = self.context.last_item
             if isinstance(last, UnclassifiedClause) and last.clause.rstrip().endswith(":"):
                 self.context.out.pop()  # `Change these values:`
             self.context.take_edit(at, edit)

@@ -58,7 +58,7 @@ class SessionHandler:
             self.context.where = (find_name(line.partition(".")[0], self.names.nodes) or OUTSIDE,)
             return at + 1
 
-        last = self.context.out[-1] if self.context.out else None
+        last = self.context.last_item
         if isinstance(last, Instruction):
             unknown = terminal_output.UNKNOWN.match(line)
             if unknown and last.text.startswith(unknown["name"]):  # the shell did not find it, so it never ran
