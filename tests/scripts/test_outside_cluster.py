@@ -96,7 +96,8 @@ def test_unsupported_net_code_does_not_throw(text):
 
 
 def test_an_answer_about_a_collection_ends_when_it_changes():
-    assert run("$q = [Collections.Queue]::new(); if (-not $q) { $q.Enqueue(1); if ($q) { LOSE } }").passed is not True
+    text = "$c = [Collections.Specialized.StringCollection]::new(); if (-not $c) { $c.Add(1); if ($c) { LOSE } }"
+    assert run(text).passed is not True
 
 
 def test_a_resolved_path_names_its_key():

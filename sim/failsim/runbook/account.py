@@ -56,8 +56,18 @@ def list_unknown(case: CheckedCase) -> list[Entry]:
 
 def _is_cut_off(entry: Entry, case: CheckedCase, cases: Sequence[CheckedCase]) -> bool:
     """Whether an assumed failure ends the script before it calls a stored script block that another case runs."""
-    is_skipped = entry.code == "block-not-run" and case.is_trial and case.stopped
-    return is_skipped and any(entry.location in other.change_locations for other in cases)
+    # A command that was passed the block may really run it.
+    is_stored = entry.code == "block-not-run" and not get_argument(entry.why, "passed")
+    is_skipped = is_stored and case.stopped and bool(case.forced_failures)
+    return is_skipped and any(_runs_block(other, entry.location) for other in cases)
+
+
+def _runs_block(case: CheckedCase, location: Location) -> bool:
+    """Whether a case runs the script block that contains a command, even if the command changes nothing."""
+    if case.stopped or location.file:  # its account may not list the command
+        return location in case.change_locations
+    entries = *case.unresolved, *case.outcome.not_reached
+    return all(get_argument(entry.why, "entered") for entry in entries if entry.location == location)
 
 
 def make_owner_note(owners: str) -> Entry:

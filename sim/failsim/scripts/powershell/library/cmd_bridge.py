@@ -7,6 +7,8 @@ Assumed values here.
 Sources:  about_Redirection, about_Automatic_Variables ($LASTEXITCODE); recorded PowerShell output.
 """
 
+from base64 import b64encode
+
 from msgspec.structs import replace
 
 from failsim.commands.requests import OnNode
@@ -18,13 +20,28 @@ from failsim.scripts.powershell.library.analysis import skipped
 from failsim.scripts.powershell.library.external import handle_failure, is_confirmed, list_exit_codes, unknown_exit_code
 from failsim.scripts.powershell.runtime.frames import CallFrame, PipelineStage
 from failsim.scripts.powershell.runtime.state import PSState
-from failsim.scripts.powershell.runtime.values import Assumed, Unknown, to_ps_string
+from failsim.scripts.powershell.runtime.values import Assumed, ScriptBlock, Unknown, to_ps_string
 from failsim.scripts.protocol import Execute, Print, ScriptEnd, Skipped, relocate_request
 from failsim.syntax import lazy_re as re
 
 # Up to six lines that are not blank, starting with the rest of the current one.
 _NEXT_LINES = re.compile(r"(?:\s*\S.*){1,6}")
 _TESTS_STATUS = re.compile(r"\$(?:global:)?LASTEXITCODE|\$\?|\.ExitCode|&&|\|\|", re.IGNORECASE)
+# The words before the script block in `powershell.exe -NoProfile -Command { ... }`. Group 1 omits `-Command`.
+_TAKES_BLOCK = re.compile(r"(?i)((?:powershell|pwsh)(?:\.exe)?(?: -no\w+| -ex\w+ \w+)*)(?: -c| -command)?")
+
+
+def _encode_block(shell: PSState, stage: PipelineStage) -> str | None:
+    """Return the command line for `powershell { ... }`, whose child process accounts for the commands in the block."""
+    program = _TAKES_BLOCK.fullmatch(to_ps_string(stage.get_list("Words")[:-1]))
+    if not program or stage.kept:
+        return None
+    _, _, block, _ = stage.call.arguments[-1]
+    if not isinstance(block, ScriptBlock):
+        return None
+    shell.evidence_of(block.code.source).cover(block.code.whole.points)
+    stage.waiting, stage.given["Objects"] = (), True
+    return f"{program[1]} -EncodedCommand {b64encode(block.text.encode('utf-16-le')).decode()}"
 
 
 def start(shell: PSState, stage: PipelineStage, text: str) -> None:
@@ -40,7 +57,7 @@ def start(shell: PSState, stage: PipelineStage, text: str) -> None:
     if stage.kept:
         read = (machine.unknown(item.why) if type(item) is Unknown else to_ps_string(item) for item in stage.kept)
         machine.read = "".join(f"{item}\n" for item in read)
-    machine.program(text, line)
+    machine.program(_encode_block(shell, stage) or text, line)
     shell.then(resume, stage, machine, False)
 
 
@@ -92,6 +109,8 @@ def _finish_program(shell: PSState, stage: PipelineStage, machine: BatchInterpre
         handle_failure(shell, stage)
 
     output = machine.texts[0] if machine.texts else ""
+    if output and "Objects" in stage.given:  # a script block returns objects, not text
+        output = machine.unknown("depends on the objects that another PowerShell process returns, which are unknown")
     shell.write([_convert_line(machine, line) for line in output.splitlines()], stage.out)
 
 

@@ -105,13 +105,13 @@ def call_method(
     elif isinstance(of, ScriptBlock) and low in ("invoke", "invokereturnasis"):
         _invoke_block(shell, frame, low, of, given)
     elif not static and low in ("where", "foreach") and given and isinstance(given[0], ScriptBlock):
-        if len(given) > 1:
-            message = f"method .{name}() is supported only with a script block as its single argument"
-            raise ScriptError("NotFollowed", message)
+        first_only = low == "where" and to_ps_string(given[1:]).lower() == "first"
+        if len(given) > 1 and not first_only:
+            raise ScriptError("NotFollowed", unsupported(f"method .{name}()", " with these arguments"))
         # Only a generic List has an element type (`.of`). Its own ForEach() hides the one that PowerShell adds.
-        if isinstance(of, values.ArrayList) and of.of and low == "foreach":
+        if type(of) is values.ArrayList and of.of and low == "foreach":
             raise unsupported_error("method .ForEach() of a generic List")
-        _invoke_for_each(shell, frame, low, given[0], [] if of is None else values.unroll(of))
+        _invoke_for_each(shell, frame, low, given[0], [] if of is None else values.unroll(of), first_only)
     elif static and isinstance(of, TypeLiteral):
         _call_static(shell, frame, of, name, given, kind, text)
     else:
@@ -303,17 +303,24 @@ def _invoke_block(shell: PSState, frame: CallFrame, method: str, block: ScriptBl
     shell.call_block(block, NOTHING, results, given, own=True)
 
 
-def _invoke_for_each(shell: PSState, frame: CallFrame, method: str, block: ScriptBlock, items: list[PSValue]) -> None:
-    """Run `$items.Where({ ... })` or `$items.ForEach({ ... })`."""
+def _invoke_for_each(
+    shell: PSState, frame: CallFrame, method: str, block: ScriptBlock, items: list[PSValue], first_only: bool
+) -> None:
+    """Run `$items.Where({ ... })` or `$items.ForEach({ ... })`. `first_only`: stop at the first match."""
     results: list[PSValue] = []
     shell.then(_push_array, frame, results)
     for item in reversed(items):  # steps run last in, first out
         if method == "foreach":
             shell.then(PSState.call_block, block, item, results)
         else:
-            test_output: list[PSValue] = []
-            shell.then(_keep_if_then, item, results, test_output, block.text)
-            shell.then(PSState.call_block, block, item, test_output)
+            shell.then(_test_item, block, item, results, first_only)
+
+
+def _test_item(shell: PSState, block: ScriptBlock, item: PSValue, results: list[PSValue], first_only: bool) -> None:
+    if not (first_only and results):
+        test_output: list[PSValue] = []
+        shell.then(_keep_if_then, item, results, test_output, block.text)
+        shell.call_block(block, item, test_output)
 
 
 def write_method_result(

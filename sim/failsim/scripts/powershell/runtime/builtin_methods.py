@@ -63,6 +63,8 @@ def _dispatch(receiver: PSValue, name: str, given: list[PSValue]) -> PSValue:
     low = name.lower()
     if receiver is None:
         raise ScriptError("InvokeMethodOnNull", "You cannot call a method on a null-valued expression.")
+    if isinstance(receiver, values.Queue) and low not in _QUEUE_METHODS[type(receiver)].split():
+        raise missing_method_error(type_name(receiver), name)
     if low == "gettype":
         full_name = get_full_type_name(receiver)
         return PSObject("System.RuntimeType", (("Name", type_name(receiver)), ("FullName", full_name)), full_name)
@@ -82,6 +84,7 @@ def _dispatch(receiver: PSValue, name: str, given: list[PSValue]) -> PSValue:
     tables: tuple[tuple[type | tuple[type, ...], dict[str, Callable[..., PSValue]]], ...] = (
         (str, _TEXT),
         (Hashtable, _TABLE),
+        (values.Queue, _QUEUE),
         (ArrayList, _ARRAY_LIST),
         (list, _ARRAY),
         (Date, _DATE),
@@ -359,6 +362,24 @@ _ARRAY_LIST: dict[str, Callable[..., PSValue]] = {
 }
 
 
+def _enqueue(items: ArrayList, item: PSValue) -> Nothing:
+    _add(items, item)
+    if type(items) is values.Stack:
+        items.insert(0, items.pop())
+    return NOTHING
+
+
+_QUEUE: dict[str, Callable[..., PSValue]] = {
+    **dict.fromkeys(("enqueue", "push"), _enqueue),
+    **dict.fromkeys(("dequeue", "pop"), lambda items: items.pop(0)),
+    "peek": lambda items: items[0],
+}
+_QUEUE_METHODS = {
+    values.Queue: "enqueue dequeue peek clear contains toarray",
+    values.Stack: "push pop peek clear contains toarray",
+}
+
+
 def _date_adder(unit: int) -> Callable[[Date, PSValue], Date]:
     return lambda date, count: Date(date.at + round(to_number(count) * unit))
 
@@ -425,9 +446,9 @@ _OBJECT: dict[str, Callable[..., PSValue]] = {
 }
 
 
-MUTATING = frozenset([*_ARRAY_LIST, "append", "appendline", "appendformat", "set_item"]) - {"toarray"}
+MUTATING = frozenset([*_ARRAY_LIST, *_QUEUE, "append", "appendline", "appendformat", "set_item"]) - {"toarray"}
 """Methods that change the object that they are called on."""
-LIST_METHODS = frozenset([*_ARRAY, *_ARRAY_LIST, "gettype", "equals", "gethashcode", "item", "get_item"])
+LIST_METHODS = frozenset([*_ARRAY, *_ARRAY_LIST, *_QUEUE, "gettype", "equals", "gethashcode", "item", "get_item"])
 """Methods of a list itself. Any other is called on each element."""
 PURE = frozenset([*_TEXT, *_ARRAY, *_DATE, *_OBJECT, *_TABLE, *harmless_methods.ON_ANY_OBJECT]) - MUTATING
 """Methods without side effects."""

@@ -74,6 +74,8 @@ def get(of: PSValue, name: str) -> PSValue:
             return 0 if is_size else None
         case Unknown():
             return Unknown(of.why)
+        case values.Queue() if low != "count":
+            return _unmodelled(of, name)
         case list():
             mark_listed(of)
             if low in ("count", "length", "longlength"):
@@ -306,7 +308,9 @@ def put(of: PSValue, name: str, value: PSValue) -> None:
             raise ScriptError("PropertyNotFound", text + "Verify that the property exists and can be set.")
 
 
-def _reject_null(of: PSValue, index: PSValue) -> None:
+def _check_indexing(of: PSValue, index: PSValue) -> None:
+    if isinstance(of, values.Queue):
+        raise values.not_modelled_error("an index into a queue or stack")
     if of is None:
         raise ScriptError("NullArray", "Cannot index into a null array.")
     if index is None:
@@ -315,7 +319,7 @@ def _reject_null(of: PSValue, index: PSValue) -> None:
 
 def get_by_index(of: PSValue, index: PSValue) -> PSValue:
     """Evaluate `$of[index]`. Raises ScriptError."""
-    _reject_null(of, index)
+    _check_indexing(of, index)
     if isinstance(of, Hashtable):
         return _get_entry(of, index)
 
@@ -375,7 +379,7 @@ def _get_named_element(of: Array, index: PSValue) -> PSValue:
 
 def set_by_index(of: PSValue, index: PSValue, value: PSValue) -> None:
     """Execute `$of[index] = value`. Raises ScriptError or UnknownValueError."""
-    _reject_null(of, index)
+    _check_indexing(of, index)
     if type(of) is Unknown:
         raise UnknownValueError(of)
     if isinstance(of, PSObject) and of.kind != CUSTOM:

@@ -121,6 +121,10 @@ _TABLES = re.compile(
     r"(?:system\.)?(?:collections\.)?(?:hashtable|(?:generic\.)?dictionary[`\[].*|(?:specialized\.)?ordereddictionary)"
 )
 
+# Examples: system.collections.queue, collections.generic.stack[string]
+_QUEUES = re.compile(
+    r"(?:system\.)?collections\.(?:queue|stack|generic\.(?:queue|stack)\[(?:string|int|(?:ps)?object|scriptblock)\])"
+)
 
 # Examples: system.io.fileinfo, net.webclient, uri, byte[]
 _FRAMEWORK = re.compile(
@@ -143,8 +147,10 @@ def new_object(kind: str, given: list[PSValue]) -> PSValue:
     first = given[0] if given else None
     unknown = next((argument.derived() for argument in given if type(argument) is values.Unknown), None)
 
+    inner = kind.partition("[")[2][:-1]
+    if _QUEUES.fullmatch(low) and not given:
+        return (values.Queue if "queue" in low else values.Stack)(of=inner)
     if "arraylist" in low or "generic.list" in low or low.startswith(("list[", "system.list[")):
-        inner = kind[kind.index("[") + 1 : -1] if "[" in kind else ""
         return unknown or values.ArrayList(first if isinstance(first, list) else (), inner)
     if _TABLES.fullmatch(low):
         pairs = first.pairs() if isinstance(first, values.Hashtable) else ()

@@ -129,6 +129,18 @@ class ArrayList(list[PSValue]):
         self.of = of
 
 
+class Queue(ArrayList):
+    """A Queue, with the next item first. It has no indexer, and is true even if it is empty."""
+
+    __slots__ = ()
+
+
+class Stack(Queue):
+    """A Stack, with the next item first."""
+
+    __slots__ = ()
+
+
 INPUT = "PipelineInput"
 """The element type of an array that stands for `$input` before it is read."""
 KEYS = "KeyCollection"
@@ -675,7 +687,7 @@ def truth(value: PSValue) -> bool:
             return True
         case str() | bool() | int() | float() | Decimal():
             return bool(value)
-        case list():
+        case list() if not isinstance(value, Queue):
             # A single element decides, but the elements of a nested list are not examined.
             if len(value) == 1:
                 return bool(value[0]) if isinstance(value[0], list) else truth(value[0])
@@ -817,7 +829,7 @@ def _to_typed_array(name: str, value: PSValue) -> PSValue:
 
 
 def _to_array(value: PSValue) -> PSValue:
-    if isinstance(value, list) and getattr(value, "of", "") == KEYS:
+    if isinstance(value, ArrayList) or (isinstance(value, Array) and value.of == KEYS):
         return Array(value)
     return value if isinstance(value, list | None) else Array([value])
 
@@ -1016,7 +1028,7 @@ def is_instance(value: PSValue, name: str) -> bool:
     if full in ("system.collections.idictionary", "system.idictionary"):
         return isinstance(value, Hashtable)
     is_interface = re.fullmatch("I[A-Z][a-z].*", name.partition("[")[0].rpartition(".")[2])
-    if is_interface or full == "system.enum":
+    if is_interface or full == "system.enum" or isinstance(value, Queue):
         raise not_modelled_error(f"a test of [{type_name(value)}] against the type [{name}]")
     if full == "system.valuetype":
         return isinstance(value, bool | int | float | Decimal | Char)

@@ -44,6 +44,7 @@ from failsim.scripts.powershell.vm import branches, timed, value_ops
 from failsim.scripts.powershell.vm.value_ops import truth_or_unknown
 from failsim.scripts.protocol import Skipped
 from failsim.scripts.questions import report_handled, report_handler, report_logged
+from failsim.syntax import lazy_re as re
 from failsim.syntax.reason import Reason, unsupported
 
 
@@ -350,6 +351,11 @@ def _throw(shell: PSState, frame: CallFrame, op: ops.ThrowOp) -> None:
 
 _MODELLED_ERRORS = ("itemnotfoundexception", "psargumentexception", "unauthorizedaccessexception", "securityexception")
 """The exception types that are modelled. Inheritance and inner exceptions of other types are not."""
+_UNRELATED_ERRORS = re.compile(
+    r"(?i)(?:system\.)?(?:io\.io|invalidoperation|argument|timeout|format|notsupported|notimplemented|application)"
+    r"exception"
+)
+"""Exception types of which none derives from another."""
 
 
 def _handles(shell: PSState, statement: str, kinds: tuple[str, ...], record: PSObject) -> bool:
@@ -361,8 +367,9 @@ def _handles(shell: PSState, statement: str, kinds: tuple[str, ...], record: PSO
         if (matches := conditions.ask(shell, Unknown(""), text)) is not None:
             return matches
 
+    thrown = values.get_full_type_name(record.get("Exception"))
     for kind in kinds:
-        if not kind.lower().endswith(_MODELLED_ERRORS):
+        if not (kind.lower().endswith(_MODELLED_ERRORS) or all(map(_UNRELATED_ERRORS.fullmatch, (kind, thrown)))):
             why = f"failsim cannot determine whether [{kind}] matches this error: {record.text}"
             shell.pass_over_line(f"{statement} [{kind}]", why)
     return False

@@ -97,7 +97,7 @@ def _finished(shell: PSState, stage: PipelineStage) -> None:
             evidence.execute(point)
         for code in stage.waiting:
             owner = shell.evidence_of(code.source)
-            owner.miss(code.whole.points & owner.suspects, Reason.of("block-not-run"))
+            owner.miss(code.whole.points & owner.suspects, Reason.of("block-not-run", passed=True))
             if stage.does in _RUNS_EACH_BLOCK and stage.call.location not in shell.passed_over:
                 # This cmdlet should have run the block, so even its harmless statements need evidence.
                 owner.owed |= owner.source.inventory.owned[code.body]
