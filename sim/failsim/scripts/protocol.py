@@ -77,6 +77,16 @@ class CmdletObject(Frozen):
     kind: str
     properties: dict[str, Any]
 
+    @property
+    def key(self) -> KeyPath:
+        """The path of a `RegistryKey`."""
+        return KeyPath.parse(self.properties["Path"])
+
+    @property
+    def values(self) -> Any:
+        """The values of a `RegistryKey`, by name."""
+        return self.properties["Values"]
+
     def get(self, name: str) -> Any:
         """Return a property, ignoring case; None if it is missing."""
         return next((value for known, value in self.properties.items() if known.lower() == name.lower()), None)

@@ -158,32 +158,36 @@ def _end_string_data(shell: PSState, stage: PipelineStage) -> None:
 
 def _select_string(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Run `Select-String` on pipeline input or on files. `stage.kept` records that a line was selected."""
-    given = stage.given
-    lines = [given.get("InputObject") if item is NOTHING else item]
-    if item is NOTHING and (paths := given.get("Path", given.get("LiteralPath"))) is not None:
+    lines = [stage.get("InputObject") if item is NOTHING else item]
+    if item is NOTHING and (paths := stage.get("Path", stage.get("LiteralPath"))) is not None:
         lines = []
         for path in unroll(paths):
             text = files.read(shell, stage, to_ps_string(path))
             if text is not None:
                 lines += text.splitlines() if isinstance(text, str) else [text]
 
-    patterns = list(map(to_ps_string, unroll(given.get("Pattern"))))
-    if given.get("SimpleMatch"):
+    patterns = list(map(to_ps_string, unroll(stage.get("Pattern"))))
+    if stage.get("SimpleMatch"):
         patterns = list(map(re.escape, patterns))
 
     for line in lines:
         if type(line) is Unknown:
             shell.emit(stage, line)
             continue
-        searches = (regex_search(line, pattern, bool(given.get("CaseSensitive"))) for pattern in patterns)
+        searches = (regex_search(line, pattern, bool(stage.get("CaseSensitive"))) for pattern in patterns)
         match = next(filter(None, searches), None)
-        is_selected = bool(match) != bool(given.get("NotMatch"))
-        if is_selected and not (given.get("Quiet") and stage.kept):  # -Quiet outputs `$true` only once
+        is_selected = bool(match) != bool(stage.get("NotMatch"))
+        if is_selected and not (stage.get("Quiet") and stage.kept):  # -Quiet outputs `$true` only once
             stage.kept.append(True)
             matches = values.Array([to_dotnet_match(match)])
-            properties = ("Line", to_ps_string(line)), ("Pattern", patterns[0]), ("Matches", matches)
-            info = PSObject("Microsoft.PowerShell.Commands.MatchInfo", properties, to_ps_string(line))
-            shell.emit(stage, True if given.get("Quiet") else info)
+            info = PSObject(
+                "Microsoft.PowerShell.Commands.MatchInfo",
+                text=to_ps_string(line),
+                Line=to_ps_string(line),
+                Pattern=patterns[0],
+                Matches=matches,
+            )
+            shell.emit(stage, True if stage.get("Quiet") else info)
 
 
 def _end_select_string(shell: PSState, stage: PipelineStage) -> None:

@@ -9,7 +9,7 @@ from failsim.commands.reasons import needs_edit_reason
 from failsim.scripts.powershell.library.providers import files
 from failsim.scripts.powershell.runtime.frames import PipelineStage
 from failsim.scripts.powershell.runtime.state import PSState
-from failsim.scripts.powershell.runtime.values import PSValue, Unknown, to_ps_string
+from failsim.scripts.powershell.runtime.values import PSValue, Unknown, known_prefix, to_ps_string
 from failsim.scripts.protocol import Answer, Skipped
 from failsim.scripts.questions import new_identity
 from failsim.syntax import lazy_re as re
@@ -52,7 +52,7 @@ def unknown_exit_code(stage: PipelineStage, codes: tuple[int, ...]) -> Unknown:
 
 def may_change_state(shell: PSState, words: Sequence[PSValue], *, piped: bool) -> bool:
     """Return whether a program may change a registry, service or cluster. An Unknown word may be anything."""
-    texts = [word.begins if type(word) is Unknown else to_ps_string(word) for word in words]
+    texts = [known_prefix(word) for word in words]
     tool = normalize_program_name(Word(texts[0], 0))
     if tool in certutil_exe.CMDLET_VALUES:
         return True

@@ -194,7 +194,7 @@ def _bind_input(name: str, given: dict[str, PSValue], item: PSValue) -> tuple[di
     if (name, kind) in _FILTERS:
         return given, _Owner(_FILTERS[name, kind], to_ps_string(item))
     if isinstance(item, PSObject) and kind == noun == "ClusterCheckpoint" and not name.startswith("Add-"):
-        return {**given, "ResourceName": to_ps_string(item.get("Resource")), "CheckpointName": item.get("Name")}, None
+        return {**given, "ResourceName": item.get_text("Resource"), "CheckpointName": item.get("Name")}, None
     parameter = _PIPED.get((name, kind)) or _PIPED.get((noun, kind))
     if parameter is None or parameter in given:
         piped = f"a {kind} object" if kind else show(to_ps_string(item))
@@ -320,7 +320,7 @@ def _find_by_name(shell: PSState, stage: PipelineStage, objects: list[PSObject],
             why = Reason("depends on resource parameters that are not listed in the cluster file", _LIST_PARAMETER)
             output.append(Unknown(why))
     elif not output and CORE_OBJECTS.get(pattern.lower()) == _NOUNS[noun]:
-        output.append(PSObject(f"{NAMESPACE}.{noun}", (("Name", pattern),), pattern))
+        output.append(PSObject(f"{NAMESPACE}.{noun}", text=pattern, Name=pattern))
     elif not output and not has_wildcards(pattern):
         text = f"The cluster {_NOUNS[noun]} '{pattern}' was not found."
         shell.complain(_cluster_error("ClusterObjectNotFound", text), stage.action)

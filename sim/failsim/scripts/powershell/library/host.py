@@ -11,7 +11,7 @@ from failsim.scripts.powershell.library.declared import Phase, Take, declare
 from failsim.scripts.powershell.runtime import dates, opaque_types, operators, values
 from failsim.scripts.powershell.runtime.binding import BINDING, COMMON, COMMON_SWITCHES, cmdlet, expand_arguments
 from failsim.scripts.powershell.runtime.compiler import ERROR_MESSAGE
-from failsim.scripts.powershell.runtime.frames import PipelineFrame, PipelineStage
+from failsim.scripts.powershell.runtime.frames import PipelineStage
 from failsim.scripts.powershell.runtime.members import get
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.statics import STOPWATCH
@@ -105,7 +105,7 @@ def _merge_stream(shell: PSState, stage: PipelineStage, _: object = None) -> Non
     """Apply a redirection such as `3>&1`: the message becomes output of the innermost command that has it."""
     # `3>&1` or `*>&1` for a warning, unless a `}` follows: then it belongs to a command in a script block.
     redirection = re.compile(rf"\s[{_STREAMS[stage.does]}*]>&1[^}}]*\Z")
-    running = [command for frame in shell.frames if type(frame) is PipelineFrame for command in frame.stages]
+    running = list(shell.stages())
     for command in reversed(running):
         if command.call is not None and redirection.search(command.call.text):
             why = f"depends on the redirected output of {stage.does}, which is not simulated"
@@ -163,7 +163,7 @@ def push_time(shell: PSState, which: str, of: PSValue = None) -> None:
     now = shell.reply.now
     result: PSValue = Date(now - now % 86_400_000_000 if which == "today" else now)
     if which == "watch":
-        result = values.PSObject(STOPWATCH, (("Started", result), ("IsRunning", True)))
+        result = values.PSObject(STOPWATCH, Started=result, IsRunning=True)
     elif which.startswith("elapsed"):
         started = expect(of, values.PSObject).get("Started")
         if not isinstance(started, Date):

@@ -247,8 +247,7 @@ def _start_process(shell: PSState, stage: PipelineStage, _: object) -> None:
 
 
 def _started_then(shell: PSState, stage: PipelineStage) -> None:
-    properties = (("ExitCode", shell.status), ("HasExited", True), ("Id", 4711))
-    shell.emit(stage, PSObject("System.Diagnostics.Process", properties))
+    shell.emit(stage, PSObject("System.Diagnostics.Process", ExitCode=shell.status, HasExited=True, Id=4711))
 
 
 def _skip_dsc_configuration(shell: PSState, stage: PipelineStage, _: object) -> None:

@@ -120,9 +120,8 @@ def _stops_caller(shell: PSState) -> bool:
 
 def _is_recorded(shell: PSState) -> bool:
     """Whether the script may find an error in `$Error`, or in the `-ErrorVariable` of a running command."""
-    stages = (stage for frame in shell.frames if type(frame) is PipelineFrame for stage in frame.stages)
     reads_errors = any("$error" in coverage.source.inventory.uses for coverage in shell.evidence.values())
-    return reads_errors or any(stage.errors is not None for stage in stages)
+    return reads_errors or any(stage.errors is not None for stage in shell.stages())
 
 
 def _doubt_caller(shell: PSState, succeeded: Unknown) -> None:
@@ -311,7 +310,7 @@ def decide_method(shell: PSState, of: values.PSValue, name: str, text: str) -> b
     if isinstance(of, values.TypeLiteral):
         is_external = not _is_infallible_type(of.name)
     else:
-        is_external = type(of) is Unknown or (has_member(of, values.OPAQUE))
+        is_external = type(of) is Unknown or has_member(of, values.OPAQUE)
 
     is_pure = low in builtin_methods.PURE and low != "translate"  # which asks a domain controller
     is_log = low.startswith(("append", "write")) and _LOG.search(text)

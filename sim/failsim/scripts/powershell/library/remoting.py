@@ -69,17 +69,13 @@ def new_session(shell: PSState, stage: frames.PipelineStage, item: PSValue) -> N
         return
     opened: list[PSValue] = []
     for name, _ in _list_machines(stage) or [(shell.here if item is NOTHING else to_ps_string(item), None)]:
-        if outcomes.decide_connection(shell, stage, resolve_node_name(shell, name)):
+        if outcomes.decide_connection(shell, stage, shell.find_node(name)):
             continue
         number = len(shell.processes)
         shell.processes[number] = frames.ShellProcess()
-        properties = (
-            ("Id", number),
-            ("ComputerName", name),
-            ("State", "Opened"),
-            ("Name", stage.get("Name", name)),
+        opened.append(
+            PSObject(SESSION, text=name, Id=number, ComputerName=name, State="Opened", Name=stage.get("Name", name))
         )
-        opened.append(PSObject(SESSION, properties, name))
     shell.write(opened, stage.out)
 
 
@@ -142,7 +138,7 @@ def invoke_command(shell: PSState, stage: frames.PipelineStage, item: PSValue) -
         shell.then(frames.end_parallel, [])
 
     for name, number in reversed(machines):  # the last one scheduled runs first
-        node = resolve_node_name(shell, name)
+        node = shell.find_node(name)
         if node is None:
             _invoke_elsewhere(shell, stage, block, name)
         else:

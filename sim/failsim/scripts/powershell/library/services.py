@@ -249,8 +249,7 @@ _SERVICE = "System.ServiceProcess.ServiceController.Service"
 
 
 def _make_service_object(name: str, status: PSValue, machine: str) -> PSObject:
-    properties = (("Name", name), ("ServiceName", name), ("MachineName", machine), ("Status", status))
-    service = PSObject(_SERVICE, properties, name)
+    service = PSObject(_SERVICE, text=name, Name=name, ServiceName=name, MachineName=machine, Status=status)
     if not has_wildcards(name) and (shown := find_display_name(name.lower())) is not None:
         service.put("DisplayName", shown)
     return service
@@ -340,9 +339,7 @@ def _service_then(shell: PSState, stage: PipelineStage, name: str, node: str) ->
 def _wmi_service_then(shell: PSState, stage: PipelineStage, name: str, node: str) -> None:
     """Output a `Win32_Service`. Its other properties are unknown, and none of its methods is supported."""
     runs = _is_running(shell, name, node)
-    service = PSObject(
-        "Win32_Service", (("Name", name), ("State", "Running" if runs else "Stopped"), ("Started", runs))
-    )
+    service = PSObject("Win32_Service", Name=name, State="Running" if runs else "Stopped", Started=runs)
     if shown := find_display_name(name.lower()):
         service.put("DisplayName", shown)
     service.put(values.OPAQUE, "")

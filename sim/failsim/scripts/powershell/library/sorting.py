@@ -103,8 +103,11 @@ def _group_rows(stage: PipelineStage, rows: list[_Row]) -> list[PSValue]:
     for name, key, items in groups.values():
         table.put(name if stage.get("AsString") or isinstance(key[0], PSObject) else key[0], items)
         group = Array() if stage.get("NoElement") else items
-        properties = ("Count", len(items)), ("Name", name), ("Group", group), ("Values", Array(key))
-        result.append(PSObject("Microsoft.PowerShell.Commands.GroupInfo", properties))
+        result.append(
+            PSObject(
+                "Microsoft.PowerShell.Commands.GroupInfo", Count=len(items), Name=name, Group=group, Values=Array(key)
+            )
+        )
     return [table] if stage.get("AsHashTable") else result
 
 

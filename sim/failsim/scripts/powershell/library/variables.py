@@ -107,7 +107,7 @@ def _set_variable(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
         value = stage.get("Value", values.collected(stage.kept) if stage.kept else unchanged)
         _assign(shell, stage, scope, name, value)
         if stage.get("PassThru"):
-            shell.emit(stage, PSObject("PSVariable", (("Name", name), ("Value", value))))
+            shell.emit(stage, PSObject("PSVariable", Name=name, Value=value))
 
 
 def _assign(shell: PSState, stage: PipelineStage, scope: Scope, name: str, value: PSValue) -> None:
@@ -151,7 +151,7 @@ def _get_variable(shell: PSState, stage: PipelineStage, _: object) -> None:
         error = ScriptError("VariableNotFound", text, "System.Management.Automation.ItemNotFoundException")
         shell.complain(error, stage.action)
         return
-    variable = PSObject("PSVariable", (("Name", name), ("Value", value)))
+    variable = PSObject("PSVariable", Name=name, Value=value)
     shell.emit(stage, value if stage.get("ValueOnly") else variable)
 
 
@@ -180,7 +180,7 @@ def _find_installed(shell: PSState, stage: PipelineStage, _: object) -> None:
         else:
             kind, is_present = "ModuleInfo", low in _MODULES
 
-        info = PSObject(kind, (("Name", name),), name)
+        info = PSObject(kind, text=name, Name=name)
         if is_present or _comes_with_sql_server(shell, stage, low):
             output.append(info)
         else:

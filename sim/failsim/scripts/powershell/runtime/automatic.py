@@ -100,8 +100,14 @@ def _make_host(shell: Any) -> PSObject:
     interface = opaque_object(f"{_NAMESPACE}.Internal.Host.InternalHostUserInterface", RawUI=window)
     colors = opaque_object("Microsoft.PowerShell.ConsoleHost+ConsoleColorProxy")
     name = host_fact(shell, "$Host.Name")
-    properties = ("Name", name), ("Version", _get_version(shell, _VERSION)), ("UI", interface), ("PrivateData", colors)
-    return PSObject(f"{_NAMESPACE}.Internal.Host.InternalHost", properties, "$Host")
+    return PSObject(
+        f"{_NAMESPACE}.Internal.Host.InternalHost",
+        text="$Host",
+        Name=name,
+        Version=_get_version(shell, _VERSION),
+        UI=interface,
+        PrivateData=colors,
+    )
 
 
 def _assume_path(path: str) -> Assumed:
@@ -136,14 +142,15 @@ def make_my_invocation(shell: Any, scope: Any = None) -> PSObject:
                 name = ntpath.basename(source.file)
 
     # A script has a path of its own. A function or block has only that of the script that contains it.
-    command = PSObject("Command", (("Name", name), ("Path", None)), name)
-    properties = (
-        ("MyCommand", command),
-        ("InvocationName", invoked_as),
-        ("ExpectingInput", bool(stage and stage.kept)),
-        ("BoundParameters", shell.variable("psboundparameters")),
+    command = PSObject("Command", text=name, Name=name, Path=None)
+    invocation = PSObject(
+        "InvocationInfo",
+        text="",
+        MyCommand=command,
+        InvocationName=invoked_as,
+        ExpectingInput=bool(stage and stage.kept),
+        BoundParameters=shell.variable("psboundparameters"),
     )
-    invocation = PSObject("InvocationInfo", properties, "")
     if is_script:
         for member in ("Path", "Definition", "Source"):
             command.put(member, _assume_path(path))

@@ -67,7 +67,7 @@ def _dispatch(receiver: PSValue, name: str, given: list[PSValue]) -> PSValue:
         raise missing_method_error(type_name(receiver), name)
     if low == "gettype":
         full_name = get_full_type_name(receiver)
-        return PSObject("System.RuntimeType", (("Name", type_name(receiver)), ("FullName", full_name)), full_name)
+        return PSObject("System.RuntimeType", text=full_name, Name=type_name(receiver), FullName=full_name)
     if low == "equals" and len(given) == 1:
         return _are_same(receiver, given[0]) or (
             isinstance(receiver, int | float) and _is_number(given[0]) and receiver == given[0]
@@ -299,8 +299,7 @@ _TABLE: dict[str, Callable[..., PSValue]] = {
 def entries(table: Hashtable) -> Array:
     """Return the entries of a hashtable as DictionaryEntry objects."""
     return Array(
-        PSObject("System.Collections.DictionaryEntry", (("Name", key), ("Key", key), ("Value", value)))
-        for key, value in table.pairs()
+        PSObject("System.Collections.DictionaryEntry", Name=key, Key=key, Value=value) for key, value in table.pairs()
     )
 
 

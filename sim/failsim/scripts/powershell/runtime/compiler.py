@@ -251,6 +251,9 @@ class Emitter:
         self._addresses.append(None)
         return _JumpLabel(len(self._addresses) - 1)
 
+    def new_labels(self, count: int) -> list[_JumpLabel]:
+        return [self.new_label() for _ in range(count)]
+
     def bind(self, label: _JumpLabel) -> None:
         self._addresses[label] = len(self.code.steps)
 
@@ -305,7 +308,7 @@ class Emitter:
         handlers = tuple((trap.type_names, self._handler(trap.at, trap.body)) for trap in traps)
         self.emit(traps[0].at, ops.DeclareTrapsOp(self.branch(*traps)), points=self.inventory.within(traps))
         for node in nodes:
-            caught, end = self.new_label(), self.new_label()
+            caught, end = self.new_labels(2)
             self.emit(node.at, ops.OpenOp("try", caught))
             self.guarded(node)
             self.emit(node.at, ops.CloseOp(), ops.JumpOp(end))
@@ -317,7 +320,7 @@ class Emitter:
         """Compile a trap's body. Its end shows the error, `continue` hides it, and `break` rethrows it."""
         code = self.compiler.code(body, self.code.body)
         emitter = Emitter(self.compiler, code)
-        hidden, thrown, end = emitter.new_label(), emitter.new_label(), emitter.new_label()
+        hidden, thrown, end = emitter.new_labels(3)
         emitter.emit(at, ops.OpenLoopOp(thrown, None, hidden, emitter.branch(*body)))
         emitter.statements(body)
         emitter.emit(at, ops.EndTrapOp())
@@ -538,7 +541,7 @@ class Emitter:
 
     def _for(self, node: ast.While | ast.For, initializer: Nodes, condition: Nodes, iterator: Nodes) -> None:
         """Compile a `for` or `while` loop. `continue` jumps to `next_round`, and `break` to `end`."""
-        again, next_round, end = self.new_label(), self.new_label(), self.new_label()
+        again, next_round, end = self.new_labels(3)
         repeated = (*node.body, *iterator)
         for statement in initializer:
             self.statement(statement)
@@ -561,7 +564,7 @@ class Emitter:
     def _do(self, node: ast.Do) -> None:
         at, body, condition = node.at, node.body, node.condition
         branch = self._loop_body(node, condition, body)
-        again, next_round, end = self.new_label(), self.new_label(), self.new_label()
+        again, next_round, end = self.new_labels(3)
         self.emit(at, ops.OpenLoopOp(end, node.label, next_round, branch))
         self.bind(again)
         self.statements(body)
@@ -582,7 +585,7 @@ class Emitter:
     def _foreach(self, node: ast.ForEach) -> None:
         at, collection, body = node.at, node.collection, node.body
         branch = self._loop_body(node, collection, body)
-        again, end, after = self.new_label(), self.new_label(), self.new_label()
+        again, end, after = self.new_labels(3)
         self._result(collection)
         self._check_enumeration(at, collection, body)
         self.emit(at, ops.IterateOp(False, after, branch), ops.OpenLoopOp(end, node.label, again, branch))
@@ -597,7 +600,7 @@ class Emitter:
     def _switch(self, node: ast.Switch) -> None:
         """Compile a `switch`: a loop over its subject, in which every matching clause runs."""
         at, subject, clauses = node.at, node.subject, node.clauses
-        again, end, after = self.new_label(), self.new_label(), self.new_label()
+        again, end, after = self.new_labels(3)
         self._result(subject)
         bodies = self._loop_body(node, subject, [statement for _, body in clauses for statement in body])
         self.emit(at, ops.IterateOp(True, after, bodies), ops.SaveVariableOp("_"))
@@ -633,7 +636,7 @@ class Emitter:
 
     def _try(self, node: ast.Try) -> None:
         at, body, catches, final = node.at, node.body, node.catches, node.final
-        cleanup, caught, end = self.new_label(), self.new_label(), self.new_label()
+        cleanup, caught, end = self.new_labels(3)
 
         if final is not None:
             self.emit(at, ops.OpenOp("finally", cleanup, self.branch(*final)))

@@ -134,7 +134,7 @@ def _get_intrinsic(of: PSValue, name: str) -> PSValue:
         return values.ArrayList([_unmodelled(of, "PSTypeNames")], "string")
     if name == "psobject" and isinstance(of, PSObject):
         return PSObject(
-            "PSObject", (("Properties", _list_properties(of)), ("TypeNames", _get_intrinsic(of, "pstypenames"))), ""
+            "PSObject", text="", Properties=_list_properties(of), TypeNames=_get_intrinsic(of, "pstypenames")
         )
     if name == "psbase" and isinstance(of, Hashtable) and of.unknown is None:
         return PSObject(

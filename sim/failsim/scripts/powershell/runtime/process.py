@@ -29,12 +29,13 @@ _RELEASES = (
 def _make_os_version(_: PSState) -> values.PSObject:
     why = "depends on the Windows version, which is unknown"
     version = Unknown(why, among=tuple(map(values.version, _RELEASES)))
-    properties = (
-        ("Platform", "Win32NT"),
-        ("Version", version),
-        ("VersionString", Unknown(why, "Microsoft Windows NT ")),
+    return values.PSObject(
+        "System.OperatingSystem",
+        text="Microsoft Windows NT",
+        Platform="Win32NT",
+        Version=version,
+        VersionString=Unknown(why, "Microsoft Windows NT "),
     )
-    return values.PSObject("System.OperatingSystem", properties, "Microsoft Windows NT")
 
 
 _PROPERTIES: dict[str, Callable[[PSState], PSValue]] = {

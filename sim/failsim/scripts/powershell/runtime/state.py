@@ -305,13 +305,13 @@ class PSState:
             elif type(frame) is FeedFrame:
                 fed = frame.to
 
-    def _stages(self) -> Iterator[PipelineStage]:
+    def stages(self) -> Iterator[PipelineStage]:
         """Yield the commands of all running pipelines, outermost first."""
         return (stage for frame in self.frames if type(frame) is PipelineFrame for stage in frame.stages)
 
     def called(self, scope: Scope | None) -> PipelineStage | None:
         """The innermost call of a function, block or script to which a scope belongs."""
-        stages = [stage for stage in self._stages() if stage.scope is not None]
+        stages = [stage for stage in self.stages() if stage.scope is not None]
         while scope is not None and not any(stage.scope is scope for stage in stages):
             scope = scope.outer
         return next((stage for stage in reversed(stages) if stage.scope is scope), None)
@@ -430,17 +430,19 @@ class PSState:
 
     def record(self, error: ScriptError) -> PSObject:
         """Build the ErrorRecord for `$_` and `$Error`, and add it to any `-ErrorVariable`."""
-        details = ("Message", error.text), ("InnerException", None), ("HResult", -2146233087)
-        thrown = PSObject(error.kind, details, f"{error.kind}: {error.text}")
-        properties = (
-            ("Exception", thrown),
-            ("FullyQualifiedErrorId", error.name),
-            ("TargetObject", Unknown("depends on the TargetObject of an error, which is unknown")),
-            ("ScriptStackTrace", f"at line {self.line()}"),
-            ("InvocationInfo", PSObject("InvocationInfo", (("ScriptLineNumber", self.line()),), "")),
-            ("CategoryInfo", PSObject("ErrorCategoryInfo", (), "")),
+        thrown = PSObject(
+            error.kind, text=f"{error.kind}: {error.text}", Message=error.text, InnerException=None, HResult=-2146233087
         )
-        record = PSObject("System.Management.Automation.ErrorRecord", properties, error.text)
+        record = PSObject(
+            "System.Management.Automation.ErrorRecord",
+            text=error.text,
+            Exception=thrown,
+            FullyQualifiedErrorId=error.name,
+            TargetObject=Unknown("depends on the TargetObject of an error, which is unknown"),
+            ScriptStackTrace=f"at line {self.line()}",
+            InvocationInfo=PSObject("InvocationInfo", text="", ScriptLineNumber=self.line()),
+            CategoryInfo=PSObject("ErrorCategoryInfo", (), ""),
+        )
 
         # The command is only assumed to fail, so a test of the message or the ID must become a question.
         if error.name == UNKNOWN_ERROR:
@@ -453,7 +455,7 @@ class PSState:
 
         if self.answer is not None and (self.answer.error or self.answer.status):
             record.put(SIMULATED, True)
-        for stage in self._stages():
+        for stage in self.stages():
             if stage.errors is not None:
                 stage.errors.append(record)
         return record
@@ -471,7 +473,7 @@ class PSState:
         if self.preference(action) in ("silentlycontinue", "ignore", "0"):
             return
 
-        merging = [stage for stage in self._stages() if stage.call and stage.text.endswith(("2>&1", "*>&1"))]
+        merging = [stage for stage in self.stages() if stage.call and stage.text.endswith(("2>&1", "*>&1"))]
         if merging:
             self.write([record], merging[-1].out)
         if self.find_remote() is not None:  # the caller's error action applies too
@@ -827,7 +829,7 @@ class PSState:
             raise ScriptError("CallDepthOverflow", text, "System.Management.Automation.ScriptCallDepthException")
         self.evidence_of(code.source).enter(code.body)
         self.prove()
-        for stage in self._stages():
+        for stage in self.stages():
             if stage.waiting:
                 self._record_start(stage, code)
         frame = CallFrame(code, scope, out, self.node, self.process)

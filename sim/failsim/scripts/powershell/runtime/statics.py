@@ -34,7 +34,7 @@ from failsim.windows.windows_defaults import TEMP, TEMP_FILE, UNKNOWN_FOLDER
 def make_admin_identity() -> PSObject:
     """Return the user (assumed to be an administrator) as both a WindowsIdentity and a WindowsPrincipal."""
     name = values.Assumed("CONTOSO\\Administrator", "depends on the account that runs the script, which is unknown")
-    return PSObject("System.Security.Principal.WindowsPrincipal", (("Name", name), ("IsAuthenticated", True)), name)
+    return PSObject("System.Security.Principal.WindowsPrincipal", text=name, Name=name, IsAuthenticated=True)
 
 
 _TIMES = {"now": "now", "utcnow": "now", "today": "today"}
@@ -160,7 +160,7 @@ def new_object(kind: str, given: list[PSValue]) -> PSValue:
     if low.endswith("exception"):
         text = unknown.why if unknown else to_ps_string(first)
         name = values.ALIASES.get(low, kind)
-        return PSObject(name, (("Message", unknown or text),), f"{name}: {text}")
+        return PSObject(name, text=f"{name}: {text}", Message=unknown or text)
     if low.endswith("windowsprincipal") and unknown is None:
         return make_admin_identity()
     return _new_simple_object(kind, given)
@@ -210,11 +210,25 @@ def to_dotnet_match(found: re.Match[str] | None) -> PSObject:
         places = sorted(range(found.re.groups + 1), key=names.__contains__)  # named ones are last
         for number, place in enumerate(places):
             part = found[place]
-            properties = ("Value", part or ""), ("Success", part is not None), ("Name", names.get(place, str(number)))
-            groups.append(PSObject(f"{namespace}.Group", properties, part or ""))
+            groups.append(
+                PSObject(
+                    f"{namespace}.Group",
+                    text=part or "",
+                    Value=part or "",
+                    Success=part is not None,
+                    Name=names.get(place, str(number)),
+                )
+            )
 
-    whole = ("Success", found is not None), ("Value", text), ("Groups", groups), ("Length", len(text)), ("Index", start)
-    return PSObject(f"{namespace}.Match", whole, text)
+    return PSObject(
+        f"{namespace}.Match",
+        text=text,
+        Success=found is not None,
+        Value=text,
+        Groups=groups,
+        Length=len(text),
+        Index=start,
+    )
 
 
 def _is_cased(options: tuple[PSValue, ...]) -> bool:

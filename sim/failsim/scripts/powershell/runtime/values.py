@@ -237,7 +237,10 @@ class PSObject(Instance):
 
     __slots__ = ("kind", "members", "text")
 
-    def __init__(self, kind: str, members: Iterable[Member] = (), text: str | None = None) -> None:
+    def __init__(
+        self, kind: str, members: Iterable[Member] = (), text: str | None = None, **properties: PSValue
+    ) -> None:
+        members = (*members, *properties.items())
         self.kind = kind
         self.members: dict[str, Member] = {name.lower(): (name, value) for name, value in members}
         self.text = text
@@ -1037,6 +1040,11 @@ def is_instance(value: PSValue, name: str) -> bool:
     if full.endswith("exception") and isinstance(value, PSObject) and is_unknown_exception(value):
         _require_details(value)
     return get_full_type_name(value).lower() == full or type_name(value).lower() == full.rpartition(".")[2]
+
+
+def known_prefix(value: PSValue) -> str:
+    """Return a value as a string; for an Unknown, the start that is known."""
+    return value.begins if type(value) is Unknown else to_ps_string(value)
 
 
 def comparable_text(value: PSValue) -> str:

@@ -84,7 +84,7 @@ def bind(
     if selected is None:
         raise binding_error("the arguments do not match exactly one parameter set")
     if code.bound:
-        scope.variables["pscmdlet"] = values.PSObject(CMDLET, (("ParameterSetName", selected),), CMDLET)
+        scope.variables["pscmdlet"] = values.PSObject(CMDLET, text=CMDLET, ParameterSetName=selected)
     return bound, parameter_sets.find_missing_mandatory(code, selected, (*given, *filled))
 
 

@@ -79,7 +79,7 @@ def record_command_end(shell: PSState, stage: PipelineStage) -> None:
 
 def _follows_state_filter(shell: PSState) -> bool:
     """Whether the current pipeline has found objects, and a test of their state has removed them all."""
-    pipe = next(frame for frame in reversed(shell.frames) if type(frame) is PipelineFrame)
+    pipe = shell.innermost(PipelineFrame)
     fed = [stage for stage in pipe.stages if stage.took]
     return bool(fed) and fed[-1].does == "Where-Object" and bool(_STATE_FILTER.fullmatch(fed[-1].call.text))
 

@@ -18,7 +18,14 @@ from failsim.scripts.powershell.runtime.command_sites import COMMAND, METHOD, ST
 from failsim.scripts.powershell.runtime.compiler import Compiler
 from failsim.scripts.powershell.runtime.frames import CallFrame
 from failsim.scripts.powershell.runtime.state import PSState
-from failsim.scripts.powershell.runtime.values import OUTSIDE_REGISTRY, PSValue, TypeLiteral, Unknown, to_ps_string
+from failsim.scripts.powershell.runtime.values import (
+    OUTSIDE_REGISTRY,
+    PSValue,
+    TypeLiteral,
+    Unknown,
+    known_prefix,
+    to_ps_string,
+)
 from failsim.syntax import lazy_re as re
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.nodes import Node
@@ -129,12 +136,12 @@ _CHANGES_LOCATION = ("cd", "chdir", "sl", "set-location", "pushd", "push-locatio
 
 def can_move_registry_location(shell: PSState, cmdlet: str, paths: Sequence[PSValue]) -> bool:
     """Return whether a command may change the current location to or from a key."""
-    texts = (path.begins if type(path) is Unknown else to_ps_string(path) for path in paths)
+    texts = map(known_prefix, paths)
     return cmdlet in LOCATION_CMDLETS and (is_in_registry(shell) or not all(map(_FILE.match, texts)))
 
 
 def _may_be_key(shell: PSState, path: PSValue) -> bool:
-    text = path.begins if type(path) is Unknown else to_ps_string(path)
+    text = known_prefix(path)
     if _FILE.match(text) or OUTSIDE_REGISTRY.match(text):
         return False
     if type(path) is Unknown or ":" in text or resolve_key(shell, text) is not None:

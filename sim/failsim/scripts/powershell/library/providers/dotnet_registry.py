@@ -23,7 +23,6 @@ from failsim.scripts.powershell.library.providers.unknown_registry import (
     make_optional,
     to_placeholder,
 )
-from failsim.scripts.powershell.library.remoting import resolve_node_name
 from failsim.scripts.powershell.library.requests import make_method_stage, report_result, send_change, send_query
 from failsim.scripts.powershell.runtime import builtin_methods, members, values
 from failsim.scripts.powershell.runtime.frames import CallFrame
@@ -107,7 +106,7 @@ def _value_of_then(shell: PSState, frame: CallFrame, key: KeyPath, name: str, de
         default = paths.make_unknown_key_content(shell, key, name if default is None else "")
     elif not things and type(default) is not Unknown:
         default = None  # GetValue returns the default only if the key exists
-    contents = {listed.lower(): value for listed, value in things[0].properties["Values"].items()} if things else {}
+    contents = {listed.lower(): value for listed, value in things[0].values.items()} if things else {}
     frame.push(to_ps_data(contents[name.lower()]) if name.lower() in contents else default)
 
 
@@ -118,7 +117,7 @@ def open_base_key(shell: PSState, name: str, given: list[PSValue]) -> PSObject:
     if name.lower() not in ("openremotebasekey", "openbasekey") or words[:1] != ["localmachine"]:
         why: str = unsupported(f"method {name}()", " with these arguments")
         raise ScriptError("MethodNotFound", f"{name}() is not supported with these arguments.", why=why)
-    node = resolve_node_name(shell, words[1]) if is_remote and len(words) > 1 else None
+    node = shell.find_node(words[1]) if is_remote and len(words) > 1 else None
     if is_remote and node is None:
         why = shell.surroundings.astray(to_ps_string(given[1])) if len(given) > 1 else ""
         raise ScriptError("IOException", "The network path was not found.", "System.IO.IOException", why)
@@ -188,7 +187,7 @@ def _delete_if_there_then(shell: PSState, text: str, request: DeleteValue | Dele
     answer, target = shell.reply, request.target
     exists = answer.error != NOT_FOUND_ERROR
     if answer.things and isinstance(request, DeleteValue):
-        exists = request.name.lower() in map(str.lower, answer.things[0].properties["Values"])
+        exists = request.name.lower() in map(str.lower, answer.things[0].values)
     name = request.name if isinstance(request, DeleteValue) else None
     if exists or get_node_environment(shell, target.node).has_more(target.key, name=name):
         _send_change(shell, text, request)

@@ -122,10 +122,17 @@ def read_item(shell: PSState, stage: PipelineStage, path: PSValue) -> None:
     elif not is_present:
         shell.complain(paths.path_not_found_error(text), stage.action)
     elif script_item:
-        members = (("Name", script_item["name"]), ("Value", shell.variable(_get_variable_name(script_item))))
-        shell.emit(stage, PSObject("System.Collections.DictionaryEntry", members, script_item["name"]))
+        shell.emit(
+            stage,
+            PSObject(
+                "System.Collections.DictionaryEntry",
+                text=script_item["name"],
+                Name=script_item["name"],
+                Value=shell.variable(_get_variable_name(script_item)),
+            ),
+        )
     else:
-        shell.emit(stage, PSObject("System.IO.FileInfo", (("Name", text), ("FullName", text)), text))
+        shell.emit(stage, PSObject("System.IO.FileInfo", text=text, Name=text, FullName=text))
 
 
 def change_item(shell: PSState, stage: PipelineStage, path: PSValue) -> None:
@@ -177,8 +184,7 @@ def _change_file(shell: PSState, stage: PipelineStage, path: str) -> None:
     files.doubt_changes(shell, stage, before)
 
     if stage.does == "New-Item" and not has_wildcards(path):
-        members = (("Name", path.rpartition("\\")[2]), ("FullName", path))
-        shell.emit(stage, PSObject("System.IO.FileInfo", members, path))
+        shell.emit(stage, PSObject("System.IO.FileInfo", text=path, Name=path.rpartition("\\")[2], FullName=path))
     else:
         _write_result(shell, stage, Unknown(f"depends on the properties of {path}, which are unknown"))
 

@@ -24,6 +24,7 @@ from failsim.scripts.powershell.runtime.values import (
     Unknown,
     UnknownValueError,
     first_unknown,
+    known_prefix,
     to_ps_string,
     unroll,
 )
@@ -121,16 +122,14 @@ _OTHER_DRIVE = re.compile_nocase(r"(?:env|variable|function|alias|hklm|hkcu):|(?
 
 def _get_written_paths(stage: PipelineStage) -> list[str]:
     """Return the known paths that a cmdlet writes. Raises ScriptError for a path that is not a file."""
-    given = stage.given
-    paths = unroll(given.get("FilePath", given.get("Path", given.get("LiteralPath"))))
-    if any(_OTHER_DRIVE.match(path.begins if type(path) is Unknown else to_ps_string(path)) for path in paths):
+    paths = unroll(stage.get("FilePath", stage.get("Path", stage.get("LiteralPath"))))
+    if any(_OTHER_DRIVE.match(known_prefix(path)) for path in paths):
         raise ScriptError("NotFollowed", f"{stage.does} is supported only for files")
-    return [] if given.get("WhatIf") else [to_ps_string(path) for path in paths if type(path) is not Unknown]
+    return [] if stage.what_if else [to_ps_string(path) for path in paths if type(path) is not Unknown]
 
 
 def write_buffered_file(shell: PSState, stage: PipelineStage) -> None:
     """Finish `Out-File`, `Set-Content` or `Add-Content`. One item whose text is unknown makes the file unknown."""
-    given = stage.given
     unknown = first_unknown(stage.kept)
     objects = [item for item in stage.kept if isinstance(item, PSObject | Hashtable)]
     is_opaque = any(item.has(values.OPAQUE) or item.has(values.UNKNOWN_DETAILS) for item in objects)
@@ -138,13 +137,13 @@ def write_buffered_file(shell: PSState, stage: PipelineStage) -> None:
         unknown = Unknown("depends on how PowerShell formats objects as text, which is not simulated")
 
     lines = [] if unknown else stage.kept
-    newline = "" if given.get("NoNewline") else "\n"
+    newline = "" if stage.get("NoNewline") else "\n"
     text = "".join(to_ps_string(line) + newline for line in lines)
 
     disks = shell.disks
     for name in _get_written_paths(stage):
         written = WrittenFile(text, unknown.why if unknown else "", varies=_varies(shell, stage.kept))
-        _write(shell, name, written, appends=bool(given.get("Append")) or stage.does == "Add-Content")
+        _write(shell, name, written, appends=bool(stage.get("Append")) or stage.does == "Add-Content")
     if shell.preference(stage.action) != "continue":
         doubt_changes(shell, stage, disks)
 

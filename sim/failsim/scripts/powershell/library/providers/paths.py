@@ -138,7 +138,7 @@ def was_found_missing(shell: PSState, key: KeyPath) -> bool:
 
 def is_placeholder_key(shell: PSState, found: protocol.CmdletObject, node: str | None = None) -> bool:
     """Return whether the real node may lack a key that the simulated one has."""
-    key, stored = KeyPath.parse(found.properties["Path"]), found.properties["Values"].values()
+    key, stored = found.key, found.values.values()
     is_empty = all(value.plain() == NOT_COLLECTED for value in stored)
     return is_empty and get_node_environment(shell, node).described().may_lack(key)
 
@@ -297,7 +297,7 @@ def _make_full_path(shell: PSState, path: PSValue) -> str:
 def make_path_info(path: str) -> PSObject:
     """Return the object that `Resolve-Path` and `Get-Location` output."""
     path = mark_folder(path) if ABSOLUTE.match(path) else values.Assumed(path, UNKNOWN_FOLDER)
-    return PSObject("PathInfo", (("Path", path), ("ProviderPath", path)), path)
+    return PSObject("PathInfo", text=path, Path=path, ProviderPath=path)
 
 
 def _update_drives(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
@@ -316,8 +316,7 @@ def _update_drives(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
         shell.process.drives = drives
 
         if stage.does == "New-PSDrive":
-            details = ("Name", given_name), ("Root", stage.get("Root"))
-            shell.emit(stage, PSObject("PSDriveInfo", details, name))
+            shell.emit(stage, PSObject("PSDriveInfo", text=name, Name=given_name, Root=stage.get("Root")))
 
 
 CMDLETS = declare(

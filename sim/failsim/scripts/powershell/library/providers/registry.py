@@ -200,7 +200,7 @@ def _wildcard_then(shell: PSState, stage: PipelineStage, pattern: KeyPath, then:
         report_missing_target(shell, stage)
 
     for thing in reversed(matches):
-        shell.then(then, stage, KeyPath.parse(thing.properties["Path"]), thing)
+        shell.then(then, stage, thing.key, thing)
 
 
 def _make_unlisted_match(parent: KeyPath, pattern: KeyPath) -> KeyPath:
@@ -345,7 +345,7 @@ def _new_property(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
 
 def _set_property_then(shell: PSState, stage: PipelineStage, key: KeyPath, thing: CmdletObject | None) -> None:
     queried = _queried_key(shell, thing)
-    current = {} if queried is None else {name.lower(): value for name, value in queried.properties["Values"].items()}
+    current = {} if queried is None else {name.lower(): value for name, value in queried.values.items()}
     if stage.kept and "Name" not in stage.given:  # each property of -InputObject becomes a value
         names = [name for name, _ in stage.kept[0].members.values() if not name.startswith("PS")]
         changes = [(name, infer_value(stage.kept[0].held(name))) for name in names]
@@ -388,7 +388,7 @@ def _edit_values_then(shell: PSState, stage: PipelineStage, key: KeyPath, thing:
         return
 
     queried = _queried_key(shell, thing)
-    existing = [] if queried is None else list(queried.properties["Values"])
+    existing = [] if queried is None else list(queried.values)
     for wanted in reversed(_get_value_names(stage)):
         names = []
         if not UNKNOWN_TEXT.search(wanted):
@@ -469,7 +469,7 @@ def _get_property_then(shell: PSState, stage: PipelineStage, key: KeyPath, thing
         return
     if stage.does == "Get-ItemPropertyValue":
         shell.write([result.get(name) for name in names if name not in missing], stage.out)
-    elif names or queried.properties["Values"] or environment.has_more(key):
+    elif names or queried.values or environment.has_more(key):
         shell.emit(stage, result)
 
 
@@ -520,8 +520,8 @@ def _matching_children_then(shell: PSState, stage: PipelineStage, pattern: KeyPa
     if not matches:  # PowerShell then searches for the last name at every depth
         raise not_modelled_error("-Recurse with a wildcard that matches no key")
 
-    tops = [KeyPath.parse(thing.properties["Path"]) for thing in matches]
-    keys = ((KeyPath.parse(thing.properties["Path"]), thing) for thing in shell.reply.things)
+    tops = [thing.key for thing in matches]
+    keys = ((thing.key, thing) for thing in shell.reply.things)
     inside = [thing for key, thing in keys if len(key) > len(pattern) and any(top.covers(key) for top in tops)]
     incomplete = incomplete or next(filter(None, map(get_node_environment(shell).find_incomplete, tops)), None)
     _write_subkeys(shell, stage, inside, len(pattern), incomplete)

@@ -68,7 +68,7 @@ def to_ps_data(value: Value) -> PSValue:
 def make_key_object(found: protocol.CmdletObject, around: ScriptEnvironment, node: str | None = None) -> PSObject:
     """Return the object that `Get-Item` outputs for a key."""
     path = found.properties["Path"]
-    contents = found.properties["Values"]
+    contents = found.values
     full = f"HKEY_LOCAL_MACHINE\\{path}" if path else "HKEY_LOCAL_MACHINE"
     parent, _, child_name = full.rpartition("\\")
     place = KeyPath.parse(path)
@@ -120,7 +120,7 @@ def make_properties_object(
 ) -> PSObject | None:
     """Return the object that `Get-ItemProperty` outputs, or None if the key has none of these names."""
     properties: list[tuple[str, PSValue]] = []
-    for name, value in found.properties["Values"].items():
+    for name, value in found.values.items():
         shown = name or "(default)"
         if not names or any(operators.wildcard(pattern).fullmatch(shown) for pattern in names):
             properties.append((shown, to_ps_data(value)))
@@ -132,10 +132,10 @@ def make_properties_object(
     properties += [("PSDrive", "HKLM"), ("PSProvider", "Microsoft.PowerShell.Core\\Registry")]
 
     if isinstance(more := key.get(members.MORE), str):  # the real key may have more values
-        path = KeyPath.parse(found.properties["Path"])
+        path = found.key
         if not names:  # the list of its properties is incomplete
             unknown = Unknown(around.described().reason(path))
-            properties.append(("PSObject", PSObject("PSObject", (("Properties", unknown),))))
+            properties.append(("PSObject", PSObject("PSObject", Properties=unknown)))
         properties.append((members.MORE, Reason(to_ps_string(key), get_remedy(more))))
         entry = entry_identity(physical(path))
         properties.append((ENTRY, f"{around.node}:{entry}"))

@@ -45,7 +45,7 @@ def find_matching_keys(shell: PSState, pattern: KeyPath) -> tuple[list[protocol.
     wanted = [operators.wildcard(name) for name in pattern.names[len(root) :]]
     matching, searched = [], [root]
     for listed_key in answer.things:
-        key = KeyPath.parse(listed_key.properties["Path"])
+        key = listed_key.key
         names = key.names[len(root) :]
         if len(names) <= len(wanted) and all(
             wildcard.fullmatch(name) for wildcard, name in zip(wanted, names, strict=False)
@@ -56,6 +56,6 @@ def find_matching_keys(shell: PSState, pattern: KeyPath) -> tuple[list[protocol.
                 searched.append(key)
 
     # An unlisted subkey cannot match a name without wildcards if a listed one has it
-    listed = {KeyPath.parse(listed_key.properties["Path"]) for listed_key in answer.things}
+    listed = {listed_key.key for listed_key in answer.things}
     searched = [key for key in searched if key == root or key / pattern.names[len(key)] not in listed]
     return matching, next((key for key in searched if environment.has_more(key, shell.here)), None)

@@ -11,7 +11,7 @@ from failsim.commands.reasons import effect_reason, needs_edit_reason
 from failsim.commands.side_effects import command_name
 from failsim.registry.placeholders import UNKNOWN_TEXT
 from failsim.scripts.powershell.library import outcomes
-from failsim.scripts.powershell.library.external import report_skipped, unknown_output
+from failsim.scripts.powershell.library.external import report_stage, unknown_output
 from failsim.scripts.powershell.library.requests import format_label
 from failsim.scripts.powershell.library.sql_server.drive import find_server
 from failsim.scripts.powershell.library.sql_server.replica_queries import list_rows
@@ -63,7 +63,7 @@ def start(shell: PSState, stage: PipelineStage) -> None:
         _require_texts(unmodelled)  # raises if there is an unmodelled parameter
         interpreters = _prepare(shell, stage, given, is_sqlcmd=is_sqlcmd)
     except NotAnalyzedError as error:
-        report_skipped(shell, stage.text, error.args[0], stage.line)
+        report_stage(shell, stage, error.args[0])
         shell.emit(stage, unknown_output(to_ps_string(stage.call.name)))
         return
 

@@ -35,7 +35,7 @@ _STEP = re.compile_nocase(r"\s*(?P<kind>\w+)\s*\[\s*@Name\s*=\s*'(?P<name>[^']*)
 
 
 def make_urn(text: str) -> PSObject:
-    return PSObject("Microsoft.SqlServer.Management.Sdk.Sfc.Urn", (("Value", text),), text)
+    return PSObject("Microsoft.SqlServer.Management.Sdk.Sfc.Urn", text=text, Value=text)
 
 
 def make_computer(name: str, here: str) -> PSObject:
@@ -107,7 +107,7 @@ def _make_protocol(instance: PSObject, connection: Connection, name: str) -> PSO
 def _make_address(protocol: PSObject, connection: Connection, name: str, fields: list[Field]) -> PSObject:
     setting = settings.address_setting(name, "IpAddress")
     text = "0.0.0.0" if setting is None else provider.read_field(connection, provider.field_of(setting))
-    address = PSObject("System.Net.IPAddress", (("IPAddressToString", text),), text) if isinstance(text, str) else text
+    address = PSObject("System.Net.IPAddress", text=text, IPAddressToString=text) if isinstance(text, str) else text
     child = _make_child(protocol, "IPAddress", name, IPAddress=address)
     child.put("IPAddressProperties", _make_properties(child, "IPAddressProperty", fields))
     return child

@@ -165,7 +165,7 @@ def is_wmi(value: PSValue) -> TypeGuard[PSObject]:
 
 
 def _make_result(code: int) -> PSObject:
-    return PSObject("__PARAMETERS", (("ReturnValue", values.UInt32(code)),))
+    return PSObject("__PARAMETERS", ReturnValue=values.UInt32(code))
 
 
 def _find_method(of: PSObject, name: str) -> Method | None:
@@ -205,8 +205,7 @@ def _invoke(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
 
 
 def _invoke_each(shell: PSState, stage: PipelineStage, items: list[PSValue]) -> None:
-    given = stage.given
-    name = to_ps_string(given.get("MethodName", given.get("Name")))
+    name = stage.get_text("MethodName", stage.get("Name"))
     for of in reversed(items):
         if type(of) is Unknown:
             raise UnknownValueError(of)
@@ -214,8 +213,8 @@ def _invoke_each(shell: PSState, stage: PipelineStage, items: list[PSValue]) -> 
             what = f"{stage.does} for an object that is not a setting or service of SQL Server"
             raise not_modelled_error(what)
 
-        arguments = unroll(given.get("ArgumentList", values.NOTHING))
-        if type(table := given.get("Arguments")) is Unknown:
+        arguments = unroll(stage.get("ArgumentList", values.NOTHING))
+        if type(table := stage.get("Arguments")) is Unknown:
             raise UnknownValueError(table)
         if isinstance(table, values.Hashtable) and (method := _find_method(of, name)):
             names = sorted(to_ps_string(key).lower() for key, _ in table.pairs())
@@ -223,7 +222,7 @@ def _invoke_each(shell: PSState, stage: PipelineStage, items: list[PSValue]) -> 
                 raise _arguments_error(method)
             arguments = [table.get(parameter) for parameter in method.parameters]
 
-        if not given.get("WhatIf"):
+        if not stage.what_if:
             results: list[PSValue] = []
             shell.then(PSState.write, results, stage.out)
             results.append(_call(shell, of, name, arguments, stage.text, cim="Cim" in stage.does))
