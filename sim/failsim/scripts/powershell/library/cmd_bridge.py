@@ -26,7 +26,7 @@ from failsim.syntax import lazy_re as re
 
 # Up to six lines that are not blank, starting with the rest of the current one.
 _NEXT_LINES = re.compile(r"(?:\s*\S.*){1,6}")
-_TESTS_STATUS = re.compile(r"\$(?:global:)?LASTEXITCODE|\$\?|\.ExitCode|&&|\|\|", re.IGNORECASE)
+_TESTS_STATUS = re.compile_nocase(r"\$(?:global:)?LASTEXITCODE|\$\?|\.ExitCode|&&|\|\|")
 # The words before the script block in `powershell.exe -NoProfile -Command { ... }`. Group 1 omits `-Command`.
 _TAKES_BLOCK = re.compile(r"(?i)((?:powershell|pwsh)(?:\.exe)?(?: -no\w+| -ex\w+ \w+)*)(?: -c| -command)?")
 

@@ -372,7 +372,7 @@ class Unknown(Instance):
         return Unknown(self.why) if self.identity or self.single or self.among else self
 
 
-OUTSIDE_REGISTRY = re.compile(r"(?:[a-z]|cert):|\\\\", re.IGNORECASE)
+OUTSIDE_REGISTRY = re.compile_nocase(r"(?:[a-z]|cert):|\\\\")
 """Matches the start of the path of a file or a certificate. An unknown item on such a drive has it as its prefix."""
 
 
@@ -703,10 +703,10 @@ def truth(value: PSValue) -> bool:
 
 
 _WHOLE = re.compile(r"\s*[-+]?\d+\s*")
-_HEX = re.compile(r"\s*[-+]?0x[0-9a-f]+\s*", re.IGNORECASE)
+_HEX = re.compile_nocase(r"\s*[-+]?0x[0-9a-f]+\s*")
 
 # Examples: 1,000.5 and .5e-3
-_REAL = re.compile(r"\s*[-+]?(?:\d[\d,]*\.?\d*|\.\d+)(?:e[-+]?\d+)?\s*", re.IGNORECASE)
+_REAL = re.compile_nocase(r"\s*[-+]?(?:\d[\d,]*\.?\d*|\.\d+)(?:e[-+]?\d+)?\s*")
 
 
 def parse_number(text: str) -> int | float | None:
