@@ -26,6 +26,7 @@ NOT_NEEDED = (
     "failsim.report.formats.items",
     "failsim.report.page",
     "failsim.rules",
+    "failsim.runbook.pairs",
     "failsim.scripts.batch.state",
     "failsim.scripts.tsql",
     "failsim.syntax.tsql",

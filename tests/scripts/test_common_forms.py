@@ -39,13 +39,15 @@ def test_a_command_that_cannot_begin_is_abandoned_every_time():
     assert [each["line"] for each in verdict.to_json()["passed_over"]] == [2]
 
 
-def test_a_function_is_not_surveyed_once_for_every_path_to_it(monkeypatch):
+@pytest.mark.parametrize(("check", "last"), [(run_stored, 8), pytest.param(run, 12, marks=pytest.mark.long)])
+def test_a_function_is_not_surveyed_once_for_every_path_to_it(monkeypatch, check, last):
     surveys, survey = [], EffectAnalysis.of
     monkeypatch.setattr(EffectAnalysis, "of", lambda self, doubt: surveys.append(doubt) or survey(self, doubt))
-    functions = "".join(f"function F{depth} {{ F{depth + 1}; F{depth + 1} }}\n" for depth in range(8))
-    verdict = run_stored(f"function F8 {{ EDIT }}\n{functions}if (Get-Process x) {{ F0 }}")
+    functions = "".join(f"function F{depth} {{ F{depth + 1}; F{depth + 1} }}\n" for depth in range(last))
+    verdict = check(f"function F{last} {{ EDIT }}\n{functions}if (Get-Process x) {{ F0 }}")
     assert verdict.to_json()["passed_over"][0]["line"] == 1
-    assert 0 < len(surveys) < 100
+    assert len(surveys) < 100
+    assert surveys or check is run  # with cases, the branch runs instead
 
 
 def test_enumerating_a_key_of_windows_needs_a_collected_cluster():

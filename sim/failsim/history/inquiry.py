@@ -18,11 +18,19 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from failsim.history.account import Entry, Location
+from failsim.history.account import Entry, Location, Status
 from failsim.history.questions import Question, QuestionKind
 
 MAX_OCCURRENCES = 24
-"""How often a run may ask the same question again. After that the code is skipped, which rules out a pass."""
+"""How often a run may ask the same question again. After that the code is skipped, which rules out a pass.
+
+A trial goes on instead: all of its later occurrences are one more question, so they fail together or not at all.
+"""
+
+ROUND_LIMIT = (
+    f"it does not matter in which round this fails; it runs more than {MAX_OCCURRENCES} times, "
+    "so failsim does not try a failure in each round separately"
+)
 
 MAX_TEXT = 100
 """The number of characters of source text that a question keeps."""
@@ -125,8 +133,8 @@ class Inquiry:
     ) -> str | None:
         """Return the case's answer to a new question, or None if there is no case or it was asked too often."""
         text = shorten(text)
-        occurrence = self._occurrences.get((kind, text), 0) + 1
-        if occurrence > MAX_OCCURRENCES:
+        occurrence = min(self._occurrences.get((kind, text), 0), MAX_OCCURRENCES) + 1
+        if occurrence > MAX_OCCURRENCES and not is_trial:
             return None
         self._occurrences[kind, text] = occurrence
         self.has_asked |= not is_trial
@@ -137,6 +145,8 @@ class Inquiry:
             self.isolation = self.isolation._replace(questions=(*self.isolation.questions, question))
         if self.case is None:
             return None
+        if occurrence > MAX_OCCURRENCES:
+            self.assumed.append(Entry(Status.ASSUMED, location, text, ROUND_LIMIT))
         answer = self.case.get(question.name)
         self.has_asked |= answer is not None
         return answer if answer in answers else answers[0]

@@ -10,7 +10,8 @@ If the script reports the failure, and the only result is that the failed write 
 from collections.abc import Callable, Mapping, Set
 
 from failsim.history.account import MAYBE_REJECTED, UNCLEAR_SENTENCE, may_write_registry
-from failsim.history.questions import Question
+from failsim.history.inquiry import MAX_OCCURRENCES
+from failsim.history.questions import FAILS, Question
 from failsim.judge.expectations import NEVER_COMPLETED
 from failsim.runbook.case import SKIPPED, CheckedCase, to_action
 
@@ -20,7 +21,8 @@ _ENDLESS = (NEVER_COMPLETED, "did not finish within", "appears to loop forever",
 class Tally:
     """The cases of one search. The normal ones must be added first.
 
-    `evaluate` runs a case; its second argument says whether to check the timings too. See `Searched` for the lists.
+    `evaluate` runs a case; its second argument says whether to check the timings and find the right failover too.
+    See `Searched` for the lists.
     """
 
     def __init__(self, evaluate: Callable[[Mapping[str, str], bool], CheckedCase]) -> None:
@@ -56,7 +58,7 @@ class Tally:
         case = self._evaluate(answers, in_full)
         control = self._evaluate({name: answers[name] for name in answers if name != trial.name}, in_full)
         acts = _acts_on_failure(case, control, self._usual)
-        reacts = acts or not case.run.monitor.handlers <= control.run.monitor.handlers
+        reacts = acts or _enters_handler(case, control)
         if not trial.is_trial and not (acts and any(map(may_write_registry, control.outcome.not_reached))):
             # A role that does not start is no finding in itself. Without a rollback, only a further loss is.
             reacts = reacts and bool(_list_lost(case) - _list_lost(control))
@@ -69,8 +71,19 @@ class Tally:
                 self.gaps.append(trial)
             else:
                 self.counted.append(case)
+        elif trial.occurrence == 1:
+            self._try_every_round(control, trial.text)
         self._controls[case] = control
         return case
+
+    def _try_every_round(self, control: CheckedCase, command: str) -> None:
+        """Let a command fail in every round of a long loop. A script that ignores this is taken to ignore each one."""
+        rounds = [question for question in control.questions if question.text == command]
+        if len(rounds) > MAX_OCCURRENCES:
+            case = self._evaluate({**control.answers, **{question.name: FAILS for question in rounds}}, False)
+            goes_on = set(rounds) <= set(case.questions) <= set(control.questions)
+            if goes_on and not (_enters_handler(case, control) or _acts_on_failure(case, control, self._usual)):
+                self._has_reaction = dict.fromkeys(rounds, False) | self._has_reaction
 
     def is_needless(self, trial: Question | None) -> bool:
         """Whether the script has ignored this failure so far, and has no change left that it could lead to."""
@@ -92,6 +105,10 @@ def _list_steps(case: CheckedCase) -> set[object]:
                 steps.add((monitor.locations[number], command.text))
     unknown = (entry for entry in case.unresolved if entry.code not in (*SKIPPED, MAYBE_REJECTED, UNCLEAR_SENTENCE))
     return steps | {(entry.location, entry.text) for entry in unknown}
+
+
+def _enters_handler(trial: CheckedCase, control: CheckedCase) -> bool:
+    return not trial.run.monitor.handlers <= control.run.monitor.handlers
 
 
 def _acts_on_failure(trial: CheckedCase, control: CheckedCase, usual: Set[object]) -> bool:

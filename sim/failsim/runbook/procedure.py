@@ -48,7 +48,6 @@ from failsim.runbook.loading.load import find_header_node, taken_for_talk
 from failsim.runbook.options import ProcedureOptions
 from failsim.runbook.owner_conditions import list_conditions
 from failsim.runbook.owners import OtherOwners, decide, find_worst, try_other_owners
-from failsim.runbook.pairs import PairChecks
 from failsim.runbook.result import Correction, ProcedureResult, list_check_warnings
 from failsim.runbook.rule import Decision
 from failsim.runbook.search import CaseSearch, CheckCase, RunSettings
@@ -256,6 +255,8 @@ class Procedure:
         decisions = [stated, decision, *disturbed.values()]
         pair_summary = None
         if options.disturbed and options.failures == 2:
+            from failsim.runbook.pairs import PairChecks  # noqa: PLC0415 - only with --failures 2
+
             with self.limits.applied(reserve=True), self._make_workers() as workers:
                 pairs = PairChecks(decision, disturbed, workers.explore)
                 pair_summary = pairs.run(workers.expect)

@@ -21,6 +21,7 @@ from collections import deque
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from contextvars import ContextVar
+from functools import cache, partial
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -31,7 +32,7 @@ from failsim.explore.runs.alternatives import list_variants
 from failsim.explore.runs.deadline import is_out_of_time
 from failsim.explore.runs.rerun import RunResult, run_scenario, share_default_run
 from failsim.history.fates import Fate
-from failsim.history.questions import FAILS, TRUE, Question, QuestionKind
+from failsim.history.questions import TRUE, Question, QuestionKind
 from failsim.json_types import Frozen
 from failsim.judge.loss_window import LossWindow
 from failsim.judge.uncertainty import Fact
@@ -124,25 +125,32 @@ class CaseSearch:
         self._has_branches = any(_BRANCHES.search(script.text) for script in scenario.scripts)
         self._existing: dict[str, str] = {}
         self._built: dict[frozenset[tuple[str, str]], Scenario] = {}
+        self._make_case = cache(partial(_make_case, scenario))
 
-    def build(self, answers: Answers) -> Scenario:
-        """Return the scenario of a case, with the right failover and the entries that it deletes."""
+    def build(self, answers: Answers, *, may_count: bool = True) -> Scenario:
+        """Return the scenario of a case, with the right failover and the entries that it deletes.
+
+        Finding the right failover can take two more runs. Unless the case `may_count`, it only has to show a reaction
+        or a loss, so any failover will do if checkpoints keep all of its writes.
+        """
         key = frozenset(answers.items())
         default = answers.get(FAILOVER) or get_failing_node(self.scenario)
-        # A failed command seldom changes which node must fail, and a wrong guess costs a second run.
-        normal = self._built.get(frozenset(item for item in key if item[1] != FAILS))
-        node = get_failing_node(normal) if normal else default
+        # The latest answer seldom changes which node must fail, and a wrong guess costs a second run.
+        parent = self._built.get(frozenset(list(answers.items())[:-1]), self.scenario)
+        node = answers.get(FAILOVER) or get_failing_node(parent)
         is_confirmed = self.scenario.expect.changes is None  # then the crash is the scenario's own
         while key not in self._built:  # only a run shows both, and each of them changes the run
             failover = {FAILOVER: node} if node and node != default else {}
-            case = with_case(self.scenario, {**answers, **self._existing, **failover})
-            # The other holders are other cases, and the text of a case is not that of the file.
-            case = share_default_run(replace(case, assumed_checkpoints=(), sha256=""))
+            case = self._make_case(**{**answers, **self._existing, **failover})
             run = self.run_default(case)
             if self._add_existing(run.monitor.questions):
                 continue
             if not is_confirmed:
-                node, is_confirmed = confirm_failing_node(case, run.verdict(), self.settings.policy) or default, True
+                verdict = run.verdict()
+                writes = map(verdict.judged, run.monitor.records)
+                if not may_count and all(write.fate is Fate.KEPT and write.resource for write in writes):
+                    return case
+                node, is_confirmed = confirm_failing_node(case, verdict, self.settings.policy) or default, True
                 if node != get_failing_node(case):
                     continue
             self._built[key] = case
@@ -157,9 +165,9 @@ class CaseSearch:
         evaluated: dict[object, CheckedCase] = {}
 
         def evaluate(answers: Answers, in_full: bool) -> CheckedCase:
-            key = frozenset(answers.items()), check if in_full else None
+            key = frozenset(answers.items()), in_full
             if key not in evaluated:
-                evaluated[key] = self._evaluate(answers, key[1])
+                evaluated[key] = self._evaluate(answers, check if in_full else None, may_count=in_full)
             return evaluated[key]
 
         isolated = _list_isolated(evaluate(owners, True))
@@ -203,9 +211,10 @@ class CaseSearch:
                 left = "a failure was found"
         return Searched(self, owners, tally.counted, left, tally.tried, tally.gaps)
 
-    def _evaluate(self, answers: Answers, check: CheckCase | None) -> CheckedCase:
+    def _evaluate(self, answers: Answers, check: CheckCase | None, *, may_count: bool) -> CheckedCase:
         while True:
-            scenario = self.build(answers)
+            # The default run does not show what another timing keeps.
+            scenario = self.build(answers, may_count=may_count or bool(self.settings.run))
             case = CheckedCase(answers, scenario, (self.settings.run or self.run_default)(scenario))
             if check is not None:
                 case.check, case.windows = check(scenario)
@@ -255,6 +264,11 @@ class CaseSearch:
             yield _Pending(
                 {**pending.answers, **to_holder_answers(variant.holders)}, settled, variant.facts, pending.trial
             )
+
+
+def _make_case(scenario: Scenario, **answers: str) -> Scenario:
+    """The other holders are other cases, and the text of a case is not that of the file."""
+    return share_default_run(replace(with_case(scenario, answers), assumed_checkpoints=(), sha256=""))
 
 
 def _list_isolated(case: CheckedCase) -> Answers:
