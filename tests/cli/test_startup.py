@@ -34,6 +34,7 @@ NOT_NEEDED = (
     "multiprocessing",
     "rich.progress",
     "rich.table",
+    "statistics",
     "tomllib",
     "xml",
     "zipfile",

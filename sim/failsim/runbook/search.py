@@ -38,8 +38,8 @@ from failsim.judge.loss_window import LossWindow
 from failsim.judge.uncertainty import Fact
 from failsim.runbook import failures
 from failsim.runbook.case import CheckedCase, find_failing
-from failsim.runbook.failover import confirm_failing_node
-from failsim.scenario.cases import FAILOVER, get_failing_node, to_holder_answers, with_case
+from failsim.runbook.failover import confirm_failing_node, list_written_resources
+from failsim.scenario.cases import FAILOVER, OWNER, get_failing_node, to_holder_answers, with_case
 from failsim.scenario.model import Scenario
 from failsim.syntax import lazy_re as re
 
@@ -125,6 +125,7 @@ class CaseSearch:
         self._has_branches = any(_BRANCHES.search(script.text) for script in scenario.scripts)
         self._existing: dict[str, str] = {}
         self._built: dict[frozenset[tuple[str, str]], Scenario] = {}
+        self._owner_question = ""  # that of the role that the procedure writes to, once a run has shown it
         self._make_case = cache(partial(_make_case, scenario))
 
     def build(self, answers: Answers, *, may_count: bool = True) -> Scenario:
@@ -135,10 +136,12 @@ class CaseSearch:
         """
         key = frozenset(answers.items())
         default = answers.get(FAILOVER) or get_failing_node(self.scenario)
-        # The latest answer seldom changes which node must fail, and a wrong guess costs a second run.
-        parent = self._built.get(frozenset(list(answers.items())[:-1]), self.scenario)
-        node = answers.get(FAILOVER) or get_failing_node(parent)
         is_confirmed = self.scenario.expect.changes is None  # then the crash is the scenario's own
+        # A wrong guess costs a run. The latest answer seldom changes which node must fail, unless it moves the role.
+        items = list(answers.items())
+        parent = self._built.get(frozenset(items[:-1]), self.scenario)
+        guess = dict(items[-1:]).get(self._owner_question) or get_failing_node(parent)
+        node = answers.get(FAILOVER) or (default and guess)
         while key not in self._built:  # only a run shows both, and each of them changes the run
             failover = {FAILOVER: node} if node and node != default else {}
             case = self._make_case(**{**answers, **self._existing, **failover})
@@ -150,6 +153,8 @@ class CaseSearch:
                 writes = map(verdict.judged, run.monitor.records)
                 if not may_count and all(write.fate is Fate.KEPT and write.resource for write in writes):
                     return case
+                for name in case.cluster.resources.keys() & list_written_resources(verdict)[:1]:
+                    self._owner_question = OWNER + case.cluster.resources[name].group
                 node, is_confirmed = confirm_failing_node(case, verdict, self.settings.policy) or default, True
                 if node != get_failing_node(case):
                     continue

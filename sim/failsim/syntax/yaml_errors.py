@@ -7,9 +7,9 @@ handles both of PyYAML's parsers (C and Python), whose messages differ.
 Holds: each result has a 1-based line and column, and a message of the form `problem; fix`.
 """
 
-import re
-
 import yaml
+
+from failsim.syntax import lazy_re as re
 
 NO_BREAK = "\u00a0\u202f\u2007"
 """No-break spaces from web pages and word processors, which YAML treats as ordinary characters."""

@@ -3,13 +3,12 @@
 An interpreter reports by itself what it skips for an unknown value. The driver's own questions are reported here.
 """
 
-import re
-
 from msgspec.structs import replace
 
 from failsim.commands.reasons import MARK_HARMLESS, MISSING_FILE, REPLACE_CHECK, REWRITE_EDIT
 from failsim.driver.core.running_script import RunningScript
 from failsim.history.account import SEARCH_CASES, UNKNOWN_VALUE, Entry, Status, may_write_registry
+from failsim.syntax import lazy_re as re
 
 _WAY_BACK = re.compile(
     r"""\b(function|filter|trap|import-module|goto|call)\b

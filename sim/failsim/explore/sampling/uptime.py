@@ -6,7 +6,6 @@ Runs are independent, so a confidence interval comes from their spread. Every ru
 from collections import Counter
 from collections.abc import Sequence
 from math import sqrt
-from statistics import fmean, stdev
 
 from failsim.explore.runs.outcome import RunFigures
 from failsim.explore.sampling.confidence import student_factor
@@ -52,6 +51,8 @@ class CauseShare(Frozen):
 
 def estimate_mean(values: Sequence[float], most: float = float("inf")) -> Estimate:
     """Return the mean of values between 0 and `most`, with Student's interval."""
+    from statistics import fmean, stdev  # noqa: PLC0415 - only a sweep needs it
+
     mean = fmean(values)
     if min(values) == max(values):
         return Estimate(mean, None)

@@ -1,7 +1,8 @@
 """Converts between text and times, which are microseconds since the start of the run. `values` builds on this."""
 
-import re
 from datetime import datetime, timedelta
+
+from failsim.syntax import lazy_re as re
 
 RUN_START = datetime(2026, 1, 1)
 _CODES = {
