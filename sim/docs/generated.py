@@ -5,10 +5,11 @@
 
 from __future__ import annotations
 
+import ast
 import inspect
 import re
 from collections.abc import Iterable, Iterator
-from itertools import groupby
+from itertools import groupby, pairwise
 from pathlib import Path
 from typing import Any
 
@@ -17,6 +18,7 @@ from failsim.commands import catalog, cluster_exe, reg_exe, side_effects
 from failsim.commands.cmdlet_specs import PLAIN_ALIASES, SUPPORTED_CMDLETS
 from failsim.commands.hints import ALTERNATIVES
 from failsim.history import events
+from failsim.history.faults import FAULT_SPECS, FaultKind
 from failsim.judge import rule_ids
 from failsim.report import fidelity
 from failsim.report.console import profile
@@ -31,6 +33,7 @@ def pages() -> dict[Path, str]:
     """Every generated page as it should be."""
     made = {
         "language": language(),
+        "runs": runs(),
         "typed": typed(),
         "harmless": harmless(),
         "rules": rules() + reason_codes(),
@@ -135,6 +138,41 @@ def _takes(found: dict[str, Any]) -> str:
 def _escaped(text: str) -> str:
     """Text for a cell of a table, in which backslashes of key names stay."""
     return text.replace("\\", "\\\\").replace("|", "\\|").replace("\n", " ")
+
+
+# --- faults ---------------------------------------------------------------------------------------------------
+
+
+def runs() -> str:
+    """The hand-written page "How a scenario runs", with a current table of faults."""
+    header = "| Fault | Effect | Ended by |\n| --- | --- | --- |\n"
+    before, rest = (REFERENCE / "runs.md").read_text(encoding="utf-8").split(header)
+    return before + header + "\n".join(_fault_rows()) + rest[rest.index("\n\n") :]
+
+
+def _fault_rows() -> Iterator[str]:
+    """Yield a row for each fault. A recovery appears beside the faults that it ends."""
+    effects = _member_docstrings(FaultKind)
+    recoveries = {spec.repair for spec in FAULT_SPECS.values()}
+    for kind in FaultKind:
+        if kind in recoveries:
+            continue
+        if kind.name not in effects:
+            raise ValueError(f"FaultKind.{kind.name} needs a docstring, which describes it in the manual")
+        spec = FAULT_SPECS[kind]
+        endings = (spec.repair, "for:" if "for" in spec.allowed else None)
+        yield f"| `{kind}` | {_escaped(effects[kind.name])} | {_listed(filter(None, endings))} |"
+
+
+def _member_docstrings(enum: type) -> dict[str, str]:
+    """Read the string below each member from the source, because Python does not keep it."""
+    (definition,) = ast.parse(inspect.getsource(enum)).body
+    docstrings = {}
+    for pair in pairwise(ast.iter_child_nodes(definition)):
+        match pair:
+            case ast.Assign(targets=[ast.Name(id=name)]), ast.Expr(value=ast.Constant(value=str(text))):
+                docstrings[name] = inspect.cleandoc(text)
+    return docstrings
 
 
 # --- what can be typed ----------------------------------------------------------------------------------------

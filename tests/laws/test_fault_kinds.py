@@ -1,11 +1,11 @@
 """Every kind of fault has an effect, is repaired separately from other components, and is safe for the reductions.
 
-The test runs for each member of `FaultKind`, so a new kind fails until it has a declaration, a handler, a row in
-`EXAMPLES` and a row in the manual. A recovery is tested with the examples of the faults that it ends.
+The test runs for each member of `FaultKind`, so a new kind fails until it has a declaration, a handler and a row in
+`EXAMPLES`. A recovery is tested with the examples of the faults that it ends.
 """
 
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 import pytest
@@ -15,16 +15,17 @@ from failsim.driver.core.world import World
 from failsim.explore.check import Check, check
 from failsim.history import events
 from failsim.history.faults import FAULT_SPECS, FaultKind, Impact
+from failsim.history.notes import IGNORED_SETTING
 from failsim.scenario.model import Scenario
 from failsim.simulated.run import start_run
 from tests import sizes
-from tests.library import ROOT
 
 Step = dict[str, Any]
 
 KEY, OTHER_KEY = r"HKLM\SOFTWARE\Web", r"HKLM\SOFTWARE\Mail"
 SIDES = [["A"], ["B"]]
 SHARE = {"release": 2022, "quorum": {"model": "NodeAndFileShareMajority", "witness": r"\\FILES\Witness"}}
+CLUSTERS = ({"profile": "nt4"}, {"release": "2008 R2", "quorum": {"model": "NodeAndDiskMajority"}}, SHARE)
 NETWORKS = {"Private": {"role": "internal"}, "Public": {"role": "mixed"}}
 MOVE = {"at": "13s", "do": "cluster group G /move:B"}
 
@@ -83,7 +84,7 @@ EXAMPLES = (
     Example("partition", PUBLIC | {"between": SIDES}, PRIVATE, _is_cut, ONLY_PUBLIC),
     Example(
         "network-loss",
-        PUBLIC | {"share": "50%"},
+        PUBLIC | {"share": "95%"},
         PRIVATE,
         lambda world, step: step["network"] in world.cluster.losses,
         ONLY_PUBLIC,
@@ -165,6 +166,15 @@ def has_an_effect(example: Example, others: list[Step | None], step: Step) -> No
     assert list_effects(build(example, *others, at(10.5, step))) != list_effects(build(example, *others))
 
 
+def has_an_effect_or_a_warning(example: Example, others: list[Step | None], step: Step) -> None:
+    """No cluster silently ignores the fault. The warnings are in `failsim.scenario.notes.IGNORED`."""
+    for cluster in CLUSTERS:
+        elsewhere = replace(example, cluster=cluster)
+        notes = build(elsewhere, *others, at(10.5, step)).notes
+        if not any(note.code == IGNORED_SETTING for note in notes):
+            has_an_effect(elsewhere, others, step)
+
+
 def declares_its_impact(example: Example, others: list[Step | None], step: Step) -> None:
     """What the fault does to a cluster is in its declaration. The converse need not hold."""
 
@@ -220,25 +230,20 @@ def summarize(checked: Check) -> object:
 def keeps_the_verdict_under_reductions(example: Example, others: list[Step | None], step: Step) -> None:
     """The step comes before, during or after the edit and its save."""
     if example.kind == "network-loss":  # each heartbeat doubles the unreduced search
-        step = step | {"for": "2s"}
+        step = step | {"share": "50%", "for": "2s"}
     expect = {"roles": {"G": {"max_downtime": "5s", "online": True}}}
     scenario = build(example, *others, {"at": {"between": ["10.95s", "11.3s"]}, **step}, until="45s", expect=expect)
     assert summarize(check(scenario)) == summarize(check(scenario, reductions=frozenset()))
 
 
-LAWS = (has_an_effect, declares_its_impact, keeps_components_apart, keeps_the_verdict_under_reductions)
+SLOW_LAWS = (has_an_effect_or_a_warning, declares_its_impact, keeps_the_verdict_under_reductions)
+LAWS = (has_an_effect, keeps_components_apart, *SLOW_LAWS)
 
 
-@pytest.mark.parametrize("law", sizes.late(LAWS, declares_its_impact, keeps_the_verdict_under_reductions))
+@pytest.mark.parametrize("law", sizes.late(LAWS, *SLOW_LAWS))
 @pytest.mark.parametrize("kind", FaultKind)
 def test_every_kind(kind: FaultKind, law: Callable[[Example, list[Step | None], Step], None]) -> None:
     trials = list(list_trials(kind))
     assert trials, f"add an example of '{kind}' to EXAMPLES"
     for trial in trials:
         law(*trial)
-
-
-def test_every_kind_is_declared_and_in_the_manual() -> None:
-    manual = (ROOT / "sim/docs/reference/runs.md").read_text(encoding="utf-8")
-    table = manual.partition("## Faults\n\n")[2].partition("\n\n")[0]
-    assert {kind for kind in FAULT_SPECS if f"`{kind}`" in table} == set(FaultKind)

@@ -65,8 +65,6 @@ ALWAYS_USED = {
     "regroup_cleanup_2 looks_alive is_alive pending_timeout node_boot service_start resource_online resource_offline "
     "replica_synchronization "
     "application_exit checkpoint_save checkpoint_restore checkpoint_retry registry_flush global_update registry_write",
-    "fault": "crash boot stop-service start-service freeze thaw partition heal network-loss network-delay fail hang "
-    "quorum-damage disk-loss open-key close-key unavailable",
 }
 
 
@@ -104,7 +102,6 @@ def test_every_key_is_in_the_table_or_known_to_be_used() -> None:
         "cluster": {name: name for name in schema.CLUSTER["properties"]},
         "quorum": {name: f"quorum.{name}" for name in schema.QUORUM["properties"]},
         "timing": {name: f"timing.{name}" for name in (*TIMERS, *COUNTS)},
-        "fault": {str(kind): f"fault: {kind}" for kind in FaultKind},
     }
     for part, names in keys.items():
         unclassified = [name for name, key in names.items() if (key in IN_TABLE) == (name in ALWAYS_USED[part].split())]

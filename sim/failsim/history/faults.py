@@ -10,32 +10,52 @@ from failsim.json_types import Frozen
 
 
 class FaultKind(StrEnum):
-    """The kinds of fault and of recovery."""
+    """The kinds of fault and of recovery. A fault's docstring is its description in the manual."""
 
     CRASH = "crash"
+    """The node loses power."""
     BOOT = "boot"
     STOP_SERVICE = "stop-service"
+    """The node's Cluster service is killed, and nothing is saved. From Server 2016 on, the others notice after
+    `service_exit`. For a graceful stop, use `net stop clussvc`."""
     START_SERVICE = "start-service"
     FREEZE = "freeze"
+    """The node stops responding, even while it starts, but keeps its state."""
     THAW = "thaw"
     PARTITION = "partition"
+    """The sets of nodes in `between: [[NODE1], [NODE2]]` cannot reach each other."""
     HEAL = "heal"
     NETWORK_LOSS = "network-loss"
+    """A fraction (`share:`) of the heartbeats is lost."""
     NETWORK_DELAY = "network-delay"
+    """From now on, heartbeats are delayed by the time in `by:`."""
     FAIL = "fail"
+    """The process of `resource:` exits."""
     HANG = "hang"
+    """The process of `resource:` stops responding, until it is restarted."""
     QUORUM_OFFLINE = "quorum-offline"
+    """The quorum disk is unavailable."""
     QUORUM_ONLINE = "quorum-online"
     QUORUM_WRITE_ERROR = "quorum-write-error"
+    """Writes to the quorum disk fail."""
     QUORUM_SLOW = "quorum-slow"
+    """The quorum disk is slower by the time in `by:`."""
     QUORUM_DAMAGE = "quorum-damage"
+    """A `file:` on the quorum disk becomes unreadable: a checkpoint file, `quolog.log` or `Chk.tmp`. From Server 2008
+    R2 on, a checkpoint is damaged on every node."""
     IGNORE_RESERVATIONS = "ignore-reservations"
+    """The quorum disk grants a reservation to every node that asks."""
     SHARE_OFFLINE = "share-offline"
+    """The file share witness is unavailable. A new witness on another server works."""
     SHARE_ONLINE = "share-online"
     DISK_LOSS = "disk-loss"
+    """The node's own disk is replaced. Its registry and its copies of the cluster database and checkpoints return to
+    their initial state. A checkpoint that no node or disk witness has at the end counts as damaged."""
     OPEN_KEY = "open-key"
+    """Another process keeps `key:` open on `node:`."""
     CLOSE_KEY = "close-key"
     UNAVAILABLE = "unavailable"
+    """A `resource:`, `storage:` or `network:` is unavailable, everywhere or on `node:`."""
 
 
 WITNESS_FAULTS = {
