@@ -79,10 +79,12 @@ def test_usage_error_is_one_line(file, options, says):
 
 @pytest.mark.parametrize(
     ("text", "option"),
-    [("notify.exe /x", "--harmless notify.exe"), (ADD.format("%P%"), "--env P="), ("sp $env:P Port 1", "--env P=")],
+    [("notify.exe /x", "--harmless notify;"), (ADD.format("%P%"), "--env P="), ("sp $env:P Port 1", "--env P=")],
 )
-def test_a_pasted_line_that_is_refused_names_its_option(text, option):
-    assert option in runbook("a.txt", f"{ADD.format(1)}\n{text}").stderr
+def test_a_pasted_line_that_is_not_analyzed_names_its_option(text, option):
+    result = runbook("a.txt", f"{ADD.format(1)}\n{text}")
+    assert result.exit_code == 3
+    assert option in " ".join(result.stdout.split())
 
 
 def test_invalid_scenario_input_reports_its_location():

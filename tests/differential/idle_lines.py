@@ -1,8 +1,7 @@
 """The law that an idle line or an ordinary comment changes neither the verdict of a procedure nor the advice.
 
 The line replaces a blank one, so that line numbers stay the same. An assignment makes pasted commands a script, so the
-law also compares `do:` steps with the interpreters. `test_idle_lines.py` lists the known exceptions, which are not
-generated: `Enter-PSSession`.
+law also compares `do:` steps with the interpreters.
 `python -m tests.differential.idle_lines KIND FIRST COUNT` prints the violations for COUNT seeds.
 """
 
@@ -59,6 +58,8 @@ SURROUNDINGS = {  # a command before the edit, and one after it
         ("$ErrorActionPreference = 'Stop'", "Start-Sleep 5"),
         ("net stop 'Billing Service'", "net start 'Billing Service'"),
         ("Import-Module FailoverClusters", "Stop-Service W32Time"),
+        ("Enter-PSSession NODE2", "Exit-PSSession"),
+        ("Set-Widget -Size 2", ""),
         (rf"New-Item {PATH}\Cache", f"Get-ItemProperty {PATH}"),
     ),
     "batch": (
@@ -66,6 +67,7 @@ SURROUNDINGS = {  # a command before the edit, and one after it
         ("cluster group", 'cluster group "Billing Role" /moveto:NODE2 /wait'),
         ('net stop "Billing Service"', 'net start "Billing Service"'),
         ("net stop clussvc", "net start clussvc"),
+        ("widget.exe /apply", ""),
         ("net stop W32Time", "net start W32Time"),
         (f"reg delete {KEY} /v Absent /f 2>nul", ""),
         (f"reg delete {KEY} /v Absent /f", "timeout /t 5"),
@@ -97,8 +99,6 @@ def answer(file: str, text: str) -> Answer | str:
         return error.problem
     findings = sorted({(finding.location.line, finding.id) for finding in result.findings() if finding.id})
     advice = [line for write in result.verdict.writes for line in write.advice]
-    if file.endswith(".txt"):  # advice for steps uses the cluster's own tools, and advice for a script uses its shell's
-        advice = [f"{len(write.advice)} commands" for write in result.verdict.writes if write.advice]
     recommended = re.sub(r"move lines \d+-", "move line ", result.context.recommended)  # a comment moves with its line
     return Answer(result.passed, findings, recommended, advice)
 

@@ -43,20 +43,41 @@ def test_pasted_commands_are_judged_like_a_script(text: str, passed: bool) -> No
     assert failsim.check_procedure("change.txt", cluster(), text=text).passed is passed
 
 
-KNOWN_EXCEPTIONS = {
-    "no fix changes the node of a session in a script": f"Enter-PSSession NODE2\n{EDIT}\nExit-PSSession",
-}
+@pytest.mark.ci
+@pytest.mark.parametrize(
+    ("text", "idle", "expected"),
+    [
+        (f"Enter-PSSession NODE2\n{EDIT}\nExit-PSSession", "$idle = 1", "change the node on line 1"),
+        (f"PS C:\\> etsn NODE2\n[NODE2]: PS C:\\> {EDIT}", "PS C:\\> $idle = 1", "change the node on lines 1"),
+        (f"{EDIT}\nSet-Widget 1", "$idle = 1", "unsupported-command"),
+        (EDIT.replace("live", "%MODE%"), "set IDLE=1", "unknown-value"),
+        (f'cluster res "Billing Service" /off\n{EDIT}\ncluster res "Billing Service" /on', "set IDLE=1", "/online"),
+    ],
+)
+def test_steps_and_scripts_get_the_same_answer(text: str, idle: str, expected: str) -> None:
+    found = answer("change.txt", text)
+    assert expected in str(found)
+    assert found == answer("change.txt", f"{text}\n{idle}")
 
 
 @pytest.mark.ci
-@pytest.mark.xfail(strict=True, raises=AssertionError, reason="steps and scripts still differ")
-@pytest.mark.parametrize("text", KNOWN_EXCEPTIONS.values(), ids=KNOWN_EXCEPTIONS)
-def test_known_exceptions(text: str) -> None:
-    assert answer("change.txt", text) == answer("change.txt", f"{text}\n$idle = 1")
+def test_a_session_keeps_its_node_if_it_may_do_more_than_edit() -> None:
+    text = f"Enter-PSSession NODE2\n{EDIT}\nif ($false) {{ Restart-Computer }}\nExit-PSSession"
+    assert "change the node" not in str(answer("change.txt", text))
 
 
-def test_an_unset_variable_is_an_input_error() -> None:
-    assert "'$unset' is not set" in answer("change.txt", f"Set-ItemProperty {PATH} -Name Port -Value $unset")
+@pytest.mark.parametrize("idle", ["", "\n$idle = 1"])
+@pytest.mark.parametrize("edit", [f"Set-ItemProperty {PATH} -Name Port -Value $unset", EDIT.replace("live", "$unset")])
+def test_an_unset_variable_is_an_input_error(edit: str, idle: str) -> None:
+    assert "'$unset' is not set" in answer("change.txt", edit + idle)
+
+
+@pytest.mark.parametrize(
+    "start",
+    ["param($p)", "[int]$script:P = 1", "$o, $p = 1, 2", "foreach ($p in 1) {}", "Set-Variable p 1", "gi . -ev +p"],
+)
+def test_each_way_to_set_a_variable_counts(start: str) -> None:
+    assert failsim.runbook("change.txt", cluster(), text=f"{start}\n$q = $p\n{EDIT}").scripted
 
 
 def test_a_null_name_does_not_set_the_default_value() -> None:

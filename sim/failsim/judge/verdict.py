@@ -340,7 +340,13 @@ class Verdict:
     @cached_property
     def rules(self) -> FixRules:
         """The rules that suggest fixes from Microsoft's documentation, without testing them."""
-        return FixRules(self.reading)
+        return FixRules(self.reading, self.command_writer)
+
+    @cached_property
+    def command_writer(self) -> CommandWriter:
+        """The syntax of suggested commands: that of a procedure's own commands, or else of the cluster's profile."""
+        commands = self.reading.commands.values() if self.begin.expect.changes else ()
+        return CommandWriter.of("\n".join(command.text for command in commands), self.begin.profile)
 
     @cached_property
     def anomalies(self) -> tuple[Anomaly, ...]:
@@ -407,7 +413,7 @@ class Verdict:
             else:
                 advice = self._adviser(self, write)
             then = describe_next_step(self.reading, write, advice.commands)
-            shell = advice.shell or CommandWriter(self.begin.profile).shell
+            shell = advice.shell or self.command_writer.shell
             self._advised[write] = structs.replace(advice, then=then, shell=shell)
         return self._advised[write]
 

@@ -56,13 +56,14 @@ def _load_steps_or_script(load: Callable[..., Runbook | ScriptProcedure]) -> Run
     """Load a procedure. Pasted commands mean the same as a script; `do:` steps are only faster to explore.
 
     Steps have no error handling and know fewer commands, so the interpreter takes over if one fails or does not load.
-    If it cannot analyze the text either, as with a typing error or a mix of shells, the steps or their error remain.
+    If it does no better, as with a misspelled name or a mix of shells, the steps or their error remain.
     """
     try:
         procedure = load()
     except ScenarioError as error:
-        # The session may have set a variable before the pasted lines, but a script would read it as $null.
-        if "' is not set" not in error.problem and (script := _load_analyzable_script(load)):
+        if script := _load_analyzable_script(
+            load, is_unknown=error.problem.startswith(("unknown command", "variable "))
+        ):
             return script
         raise
     if isinstance(procedure, Runbook):
@@ -77,15 +78,19 @@ def _load_steps_or_script(load: Callable[..., Runbook | ScriptProcedure]) -> Run
     return procedure
 
 
-def _load_analyzable_script(load: Callable[..., Runbook | ScriptProcedure]) -> Runbook | ScriptProcedure | None:
+def _load_analyzable_script(
+    load: Callable[..., Runbook | ScriptProcedure], *, is_unknown: bool = False
+) -> Runbook | ScriptProcedure | None:
     """Load the text as a script; None if it runs no command, or has a line that is not analyzed or not reached.
 
     For example, `exit` ends a script, but a person opens another window and types the remaining lines.
+    `is_unknown`: the text has an unknown command or variable, so the script may have unresolved lines.
     """
     with suppress(ScenarioError):
         script = load(interpret=True)
         verdict = run_scenario(with_all_cases(script.scenario())).verdict()
         codes = {entry.code for entry in (*verdict.unresolved, *verdict.not_reached) if entry.location.line}
-        if verdict.monitor.commands and codes <= {REJECTED, STOPPED}:
+        is_reported = is_unknown and verdict.unresolved
+        if verdict.monitor.commands and (is_reported or codes <= {REJECTED, STOPPED}):
             return script
     return None

@@ -64,6 +64,14 @@ _PRINTS = re.compile(r"(?:echo|rem|title|set)(?![\w-])", re.IGNORECASE)
 # `reg add ^"KEY^"`: only cmd.exe escapes a quote with a caret.
 _CARET_QUOTE = re.compile(r"\w+ [^\"';]*\s\^\"")
 
+_COMMENT_START = re.compile(r"(?im)^[ \t]*(?:@?rem\b|::|#(?!>)|// ) ?")
+
+# `net stop 'My Service'`, `sp $key` or `reg add KEY /d $port` without a prompt, in a text without signs of cmd.exe
+_POWERSHELL_ARGUMENT = re.compile(
+    r"(?ims)\A(?!.*(?:%\w|^@|^\w:\\)).*^[ \t]*"
+    r"(?:(?:net|net\.exe|sc\.exe) +\w+ +'|(?:reg\b[^\n]* /d|(?!rem|echo)\w+) +\"?\$[a-z])"
+)
+
 _SHELL_LOGIC = {
     "powershell": re.compile(
         r"^\s*(?:\};?\s*)?(?:Invoke-Command\s+\S+\s*\{\s*)?"  # what `strip_prompts` puts before a command
@@ -93,7 +101,7 @@ def detect(text: str, file: str, surroundings: ScriptEnvironment, *, line_by_lin
         return DetectedProcedure(ProcedureForm(named), text, is_file=True)
     if is_tsql_text(text):
         return DetectedProcedure(ProcedureForm.TSQL, text, is_file=True)
-    if not line_by_line:
+    if not line_by_line and not _POWERSHELL_ARGUMENT.match(text):  # a ticket would give that line to cmd.exe
         return DetectedProcedure(ProcedureForm(shell_for_text(text, surroundings) or ProcedureForm.COMMANDS), text)
     from failsim.scripts.tickets.document.layout import get_ticket_layout
 
@@ -102,6 +110,17 @@ def detect(text: str, file: str, surroundings: ScriptEnvironment, *, line_by_lin
     if (is_prose or has_shell_logic(bare)) and (shell := shell_for_text(bare, surroundings)):
         return DetectedProcedure(ProcedureForm(shell), bare)
     return DetectedProcedure(ProcedureForm.COMMANDS, text)
+
+
+def commands_to_script(text: str) -> DetectedProcedure:
+    """Return a list of commands as a script, without prompts and output, and with comments in its shell's syntax."""
+    needs_powershell = _POWERSHELL_ARGUMENT.match(text)
+    if is_transcript(text):
+        text = transcript.strip_prompts(text)
+    batch = _COMMENT_START.sub("rem ", text)
+    if "powershell" in map(shell_for_line, batch.splitlines()) or needs_powershell:
+        return DetectedProcedure(ProcedureForm.POWERSHELL, _COMMENT_START.sub("# ", text))
+    return DetectedProcedure(ProcedureForm.CMD, batch)
 
 
 def typed_lines_to_script(detected: DetectedProcedure) -> str:
@@ -131,6 +150,17 @@ def is_tsql_text(text: str) -> bool:
 def is_transcript(text: str) -> bool:
     """Return whether any line starts with a shell prompt."""
     return any(PROMPT.match(line.value) for line in transcript.join_continued_lines(text))
+
+
+def is_powershell_script(text: str) -> bool:
+    """Return whether the text is valid PowerShell as written, without pasted prompts."""
+    from failsim.syntax.powershell.parser import parse_script
+
+    try:
+        parse_script(text)
+    except ParseError:
+        return False
+    return not _is_pasted_session(text, ProcedureForm.POWERSHELL)
 
 
 def _is_pasted_session(text: str, form: ProcedureForm) -> bool:

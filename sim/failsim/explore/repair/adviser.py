@@ -272,7 +272,7 @@ def _list_rule_lines(case: LossCase, rule: Advice) -> _Lines:
     if rule.node is None or not isinstance(act, Do):
         return rule.commands
     redirected = {
-        _make_writer(case).repeat(command.text): replace(act, commands=(command,), node=rule.node)
+        case.verdict.command_writer.repeat(command.text): replace(act, commands=(command,), node=rule.node)
         for command in act.commands
     }
     return tuple(redirected.get(line, line) for line in rule.commands)
@@ -318,7 +318,7 @@ def _list_edits(case: LossCase, node: str | None) -> _Lines:
     reading, act = case.verdict.reading, case.step.act
     writes = [event for _, event in reading.writes.values() if reading.commands[event.command].step - 1 == case.index]
     in_database = any(reading.in_database(event.key) for event in writes)  # `reg` would change one node's copy
-    writer = _make_writer(case)
+    writer = case.verdict.command_writer
     lines = [
         None if in_database else writer.edit(event, node or str(event.node))
         for event in select_top_level_writes(writes)
@@ -356,11 +356,9 @@ def _describe_extent(case: LossCase, lines: _Lines) -> str:
 
 def _format_lines(case: LossCase, lines: _Lines) -> tuple[str, ...]:
     """The lines as text for one shell."""
-    return tuple(line if isinstance(line, str) else _make_writer(case).repeat(line.commands[0].text) for line in lines)
-
-
-def _make_writer(case: LossCase) -> CommandWriter:
-    return CommandWriter(case.verdict.begin.profile)
+    return tuple(
+        line if isinstance(line, str) else case.verdict.command_writer.repeat(line.commands[0].text) for line in lines
+    )
 
 
 def _describe_other_change(case: LossCase) -> str:

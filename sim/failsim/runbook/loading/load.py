@@ -5,7 +5,8 @@ Errors:   `ScenarioError`, with the script's own line and column.
 
 from __future__ import annotations
 
-from contextlib import suppress
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 from functools import partial
 from pathlib import Path, PureWindowsPath
 
@@ -13,9 +14,9 @@ from msgspec.structs import replace
 
 from failsim.cluster.profile import Span
 from failsim.commands import certutil_exe
-from failsim.commands.arguments import find_name
+from failsim.commands.arguments import CommandError, find_name
 from failsim.commands.cluster_names import collect_cluster_names
-from failsim.commands.transcript import decode_transcript, strip_prompts
+from failsim.commands.transcript import decode_transcript
 from failsim.registry import KeyTree
 from failsim.runbook.loading.line_by_line import NO_INPUTS, Runbook
 from failsim.runbook.loading.scenario_builder import StepWithKeys, build_scenario, written_span
@@ -24,9 +25,8 @@ from failsim.scenario.model import Do, Scenario, Script, Step
 from failsim.scripts.detect import (
     DetectedProcedure,
     ProcedureForm,
+    commands_to_script,
     detect,
-    is_transcript,
-    shell_for_line,
     typed_lines_to_script,
 )
 from failsim.scripts.environment import ScriptEnvironment
@@ -52,13 +52,10 @@ _RUN_ON = re.compile(
     re.IGNORECASE | re.MULTILINE,
 )
 
-_COMMENT_START = re.compile(r"(?im)^[ \t]*(?:@?rem\b|::|#(?!>)|// ) ?")
-
-# `net stop 'My Service'` without a prompt, in a text without signs of cmd.exe. Only PowerShell removes these quotes.
-_SINGLE_QUOTED_SERVICE = re.compile(r"(?ims)\A(?!.*(?:%\w|^@|^\w:\\)).*^[ \t]*(?:net|net\.exe|sc\.exe) +\w+ +'")
-
-# `failsim: writes`, `failsim: begin`, or an edit by certutil
-_NEEDS_SHELL = re.compile(rf"failsim\s*:\s*(?:writes|begin)\b|\s{certutil_exe.EDIT.pattern}\s", re.IGNORECASE)
+# `failsim: writes`, `failsim: begin`, an edit by certutil, or a variable as the data of `reg add`
+_NEEDS_SHELL = re.compile(
+    rf"failsim\s*:\s*(?:writes|begin)\b|\s{certutil_exe.EDIT.pattern}\s| /d +\"?(?:%\w+%|\$[a-z])", re.IGNORECASE
+)
 
 
 def find_header_node(text: str, nodes: tuple[str, ...]) -> str | None:
@@ -106,10 +103,10 @@ def load_procedure(
         )
 
     typed_pace = DEFAULT_DELAY if pace is None else pace
-    # Only a script can run elsewhere or repeatedly, or have writes that depend on its declarations or on the CA.
+    # Only a script can run elsewhere or repeatedly, or have writes that depend on declarations, variables or the CA.
     needs_shell = each_node or on not in (None, *cluster.cluster.nodes) or inputs.writes or _NEEDS_SHELL.search(text)
     if detected.form is ProcedureForm.COMMANDS and (interpret or needs_shell):
-        detected = _detect_script(text, file, environment) if needs_shell else _to_script(text)
+        detected = _detect_script(text, file, environment) if needs_shell else commands_to_script(text)
     if detected.form is ProcedureForm.COMMANDS:
         check_inputs_for_shell(inputs, None, environment)
         try:
@@ -120,26 +117,32 @@ def load_procedure(
         except ScenarioError:
             # A script's interpreter may understand what a list of commands does not allow.
             detected = detect(text, file, environment, line_by_line=False)
-            if detected.form is ProcedureForm.COMMANDS or _SINGLE_QUOTED_SERVICE.match(text):
+            if detected.form is ProcedureForm.COMMANDS:
                 raise
-    return load_script(typed_lines_to_script(detected), shell=detected.form, pace=typed_pace, is_typed=interpret)
+    script = typed_lines_to_script(detected)
+    procedure = load_script(script, shell=detected.form, pace=typed_pace, is_typed=interpret)
+    if detected.form is ProcedureForm.POWERSHELL:
+        from failsim.scripts.powershell.self_contained import require_variables  # noqa: PLC0415 - slow to import
+
+        with _locating_errors(script, file):
+            require_variables(script)
+    return procedure
+
+
+@contextmanager
+def _locating_errors(text: str, file: str) -> Iterator[None]:
+    """Turn an error at an offset in the text into a ScenarioError."""
+    try:
+        yield
+    except (CommandError, ParseError) as problem:
+        lines_before = text[: problem.offset].split("\n")
+        raise ScenarioError(file, len(lines_before), len(lines_before[-1]) + 1, problem.problem) from None
 
 
 def _detect_script(text: str, file: str, environment: ScriptEnvironment) -> DetectedProcedure:
     """Return a list of commands as a script, or as a ticket if it has instructions."""
     detected = detect(text, file, environment, line_by_line=False)
-    return _to_script(text) if detected.form is ProcedureForm.COMMANDS else detected
-
-
-def _to_script(text: str) -> DetectedProcedure:
-    """Return a list of commands as a script, without prompts and output, and with comments in its shell's syntax."""
-    has_single_quotes = _SINGLE_QUOTED_SERVICE.match(text)
-    if is_transcript(text):
-        text = strip_prompts(text)
-    batch = _COMMENT_START.sub("rem ", text)
-    if "powershell" in map(shell_for_line, batch.splitlines()) or has_single_quotes:
-        return DetectedProcedure(ProcedureForm.POWERSHELL, _COMMENT_START.sub("# ", text))
-    return DetectedProcedure(ProcedureForm.CMD, batch)
+    return commands_to_script(text) if detected.form is ProcedureForm.COMMANDS else detected
 
 
 def _has_namesakes(scenario: Scenario) -> bool:
@@ -209,11 +212,8 @@ class ScriptProcedure:
             collect_cluster_names(cluster.cluster), node, files, _registry(cluster, node), inputs=inputs
         )
         check_inputs_for_shell(inputs, shell, environment)
-        try:
+        with _locating_errors(text, file):
             start_script(shell, text, environment)
-        except ParseError as problem:
-            lines_before = text[: problem.offset].split("\n")
-            raise ScenarioError(file, len(lines_before), len(lines_before[-1]) + 1, problem.problem) from None
 
         name = PureWindowsPath(file).name
         self._script = Script(

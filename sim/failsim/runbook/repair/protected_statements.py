@@ -14,6 +14,7 @@ from itertools import pairwise, takewhile
 
 from failsim.commands import certutil_exe
 from failsim.commands.cmdlet_specs import ALIASES
+from failsim.commands.transcript import EXIT_COMMANDS, SESSION
 from failsim.runbook.repair.equivalence import COMPUTING, TracedRun
 from failsim.runbook.repair.retarget import find_first_named_node
 from failsim.runbook.repair.rewrite import ProcedureEditor
@@ -91,7 +92,7 @@ _SAME_ON_EACH_NODE = re.compile(
 The first alternative is any method. The lookbehinds leave out the two item cmdlets that read the node's own data.
 """
 
-_CLOSES = re.compile(r"\bRemove-PSSession\b|\.(?:Close|Dispose)\(", re.IGNORECASE)
+_OPENS_OR_CLOSES = re.compile(r"\b(?:(?:New|Enter|Remove)-PSSession|etsn)\b|\.(?:Close|Dispose)\(", re.IGNORECASE)
 _LEADING_STEP = re.compile(r"\W*(?:(?:rem|echo|write-\w+)\b\W*)?(?:step|phase|task)\s*#?(\d+)", re.IGNORECASE)
 """A step number at the start of a line, such as `rem Step 3` or `# Phase 2`."""
 # A row of a Markdown table
@@ -323,13 +324,16 @@ class FixBarriers:
         return bool(names) and any(used.search(self.lines[line]) for line in self._with_routines(lines))
 
     def _find_dependent(self, changed: Collection[int], *, follow: bool) -> set[int]:
-        """The statements of these lines, and those that use a variable which they set."""
+        """The statements or remote sessions of these lines, and those that use a variable which they set."""
         dependent: set[int] = set()
         waiting = list(changed)
         while waiting:
             line = waiting.pop()
             part = self._find_part(line)
-            statement = range(part.first, part.after) if part else ()
+            statement: Iterable[int] = range(part.first, part.after) if part else ()
+            if SESSION.search(self.lines[line]):
+                below = range(line, len(self.lines))
+                statement = takewhile(lambda at: self.lines[at].strip().lower() not in EXIT_COMMANDS, below)
             for at in sorted({line, *statement} - dependent):
                 dependent.add(at)
                 names = {*_assigned(self.lines[at]), *map(str.lower, _LOOPS.findall(self.lines[at]))}
@@ -337,10 +341,7 @@ class FixBarriers:
                     waiting += [other for other in range(len(self.lines)) if self._is_used(names, [other])]
 
         # The lines that only open or close a connection may follow the new name.
-        sessions = {
-            at for at in dependent if _CLOSES.search(self.lines[at]) or "new-pssession" in self.lines[at].lower()
-        }
-        return dependent - sessions
+        return {at for at in dependent if not _OPENS_OR_CLOSES.search(self.lines[at])}
 
     def _runs_only(self, line: int, allowed: re.Pattern[str], also: Collection[str] = ()) -> bool:
         """Whether a line, with the routines that it calls, has only these commands and those that only compute."""

@@ -1,11 +1,14 @@
 """Checks whether a PowerShell snippet is self-contained: it has no unknown commands and no unset variables."""
 
+from collections.abc import Iterator
+
 from failsim.commands import side_effects
 from failsim.commands.arguments import CommandError, Word
 from failsim.commands.cmdlet_specs import ALIASES
 from failsim.commands.parse import PROGRAMS, normalize_program_name
 from failsim.scripts.powershell.library.table import CMDLETS
 from failsim.scripts.powershell.runtime.automatic import AUTOMATIC, default_env_var
+from failsim.syntax import lazy_re as re
 from failsim.syntax.errors import ParseError
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.nodes import Node
@@ -18,21 +21,60 @@ def has_only_known_commands(text: str, *, harmless: bool = False) -> bool:
     `harmless`: cmdlets that are not simulated but are in the allow-list count as known.
     """
     try:
-        return _NameChecker(parse_script(text), harmless=harmless).known
+        nodes = list(_walk_body(parse_script(text)))
     except ParseError:
         return False
+    functions = {node.name.lower() for node in nodes if isinstance(node, ast.Function)}
+    return all(_is_known(node.name, functions, harmless=harmless) for node in nodes if isinstance(node, ast.Command))
+
+
+def _walk_body(node: Node) -> Iterator[Node]:
+    """Yield a node and its descendants, apart from named blocks such as `process`."""
+    yield node
+    for child in (*node.parameters, *node.body) if isinstance(node, ast.Script) else node.children():
+        yield from _walk_body(child)
 
 
 def is_self_contained(text: str) -> bool:
     """Return whether a known script sets no state for later lines. Raises CommandError for an unset variable."""
     if not has_only_known_commands(text, harmless=True):
         return False
+    require_variables(text, environment=True)
     script = parse_script(text)
-    names = _NameChecker(script)
-    if names.variable:
-        at = max(0, text.lower().find(f"${names.variable}"))
-        raise CommandError(f"variable '${names.variable}' is not set; replace it with its value", at)
     return not (script.body and _only_sets_state(script.body[-1]))
+
+
+def require_variables(text: str, *, environment: bool = False) -> None:
+    """Raise CommandError for a variable that typed lines never set. `environment`: also for `$env:NAME`.
+
+    A script would read it as $null, but the session may have set it before these lines.
+    """
+    nodes = list(parse_script(text).walk())
+    known = {*AUTOMATIC, "_", "args", "input", "matches", "null"}
+    for node in nodes:
+        match node:
+            case ast.Command(operator="."):  # the file may set any variable
+                return
+            case ast.Assignment(target=ast.Member() | ast.Index()):
+                pass
+            case ast.Assignment(target=target) | ast.Increment(target=target):
+                known.update(part.name for part in target.walk() if isinstance(part, ast.Variable))
+            case ast.Parameter(name=name) | ast.ForEach(variable=name):
+                known.add(name)
+            case ast.Command():
+                known.update(_NAMED_VARIABLE.findall(text[node.at : node.end]))
+
+    known = {name.lower().rpartition(":")[2] for name in known}
+    for node in nodes:
+        if isinstance(node, ast.Variable):
+            space, _, name = node.name.lower().rpartition(":")
+            is_supplied = space == "env" and (not environment or name == "computername" or default_env_var(name))
+            if not (name in known or is_supplied or space == "function" or name.endswith("preference")):
+                raise CommandError(f"variable '${node.name}' is not set; replace it with its value", node.at)
+
+
+# A variable that a command names: `-ErrorVariable +bad`, `Set-Variable -Name port`, or any value of `-Confirm:`
+_NAMED_VARIABLE = re.compile(r"(?:(?:Variable|-[eopw]v)[\s:]+(?:-Name\s+)?['\"+]*|-Confirm:\$)(\w+)", re.IGNORECASE)
 
 
 def _only_sets_state(node: Node) -> bool:
@@ -56,47 +98,10 @@ _STATE_CMDLETS = (
 )
 
 
-class _NameChecker:
-    """A syntax tree visitor. `known`: all commands are known. `variable`: the first unset variable."""
-
-    def __init__(self, script: Node, *, harmless: bool = False) -> None:
-        self.harmless = harmless
-        self.known = True
-        self.variable = ""
-        self.sets = {"_", "psitem", "using", "matches", "null", "confirmpreference"}
-        self.functions: set[str] = set()
-        self.read(script)
-
-    def read(self, node: Node) -> None:
-        match node:
-            case ast.Command():
-                self._command(node.name)
-            case ast.Variable():
-                self._variable(node.name.lower())
-            case ast.Assignment(target=ast.Variable(name=name)):
-                self.sets.add(name.lower())
-            case ast.Function():
-                self.functions.add(node.name.lower())
-            case ast.NamedArgument() if node.name.lower() == "confirm":
-                return
-        # Named blocks are not checked.
-        for child in (*node.parameters, *node.body) if isinstance(node, ast.Script) else node.children():
-            self.read(child)
-
-    def _variable(self, name: str) -> None:
-        space, _, plain = name.rpartition(":")
-        if space == "env":
-            known = plain == "computername" or default_env_var(plain) is not None
-        else:
-            known = plain in self.sets or plain in AUTOMATIC
-        if not known:
-            self.variable = self.variable or name
-
-    def _command(self, name: Node) -> None:
-        if not isinstance(name, ast.Constant):
-            self.known = isinstance(name, ast.ScriptBlock) and self.known
-            return
-        called = ast.constant_name(name)
-        known = ALIASES.get(called, called).lower() in CMDLETS or called in self.functions
-        known = known or (self.harmless and "-" in called and side_effects.find_rule(called) is not None)
-        self.known = self.known and (known or normalize_program_name(Word(called, 0)) in PROGRAMS)
+def _is_known(name: Node, functions: set[str], *, harmless: bool) -> bool:
+    if not isinstance(name, ast.Constant):
+        return isinstance(name, ast.ScriptBlock)
+    called = ast.constant_name(name)
+    known = ALIASES.get(called, called).lower() in CMDLETS or called in functions
+    known = known or (harmless and "-" in called and side_effects.find_rule(called) is not None)
+    return known or normalize_program_name(Word(called, 0)) in PROGRAMS
