@@ -91,6 +91,7 @@ WORDINGS = {
         "If the cluster notices before this line runs, the change is {outcome}"
     ),
     "unchecked-handler": "no simulated failure reaches this error handler, but a real one might",
+    "unchecked-handler.has-stop": "no simulated failure reaches this error handler, but a real one might",
     "unchecked-handler.stops": "the error handler stops early: {cause}",
     "nothing-checked": "none of the script's registry changes ran, because {cause}",
     "assumed.restart": "{node} is back up after {length}, before any later manual step",
@@ -123,6 +124,10 @@ REMEDIES = {
     "unchecked-handler": (
         "add -ErrorAction Stop to the commands whose errors it should handle, or test a program's $LASTEXITCODE; "
         "if it cannot run, add the comment 'failsim: ignore[not-reached]' to this line"
+    ),
+    "unchecked-handler.has-stop": (
+        "review this handler yourself: only terminating errors reach it, and a program's $LASTEXITCODE does not; "
+        "if it is safe, add the comment 'failsim: ignore[not-reached]' to this line"
     ),
     "unchecked-handler.stops": "correct {where}, or let the handler continue after it",
     "only-functions": "call one with --call 'FUNCTION -Parameter VALUE'",

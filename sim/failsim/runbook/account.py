@@ -144,6 +144,9 @@ def _never_reached(cases: Sequence[CheckedCase], unresolved: set[Location]) -> l
     return list(by_command.values())
 
 
+_ERROR_ACTION_STOP = re.compile(r"(?i)(?:ErrorAction\w*|-EA)\W+Stop\b")
+
+
 def _doubt_handler(write: Entry, cases: Sequence[CheckedCase]) -> Entry | None:
     """Make a write that no case reaches unresolved if it is in an error handler, and no known value rules it out."""
     is_accepted = account.find_suppression(cases[0].scenario.suppressions, write.location, NOT_REACHED)
@@ -160,7 +163,10 @@ def _doubt_handler(write: Entry, cases: Sequence[CheckedCase]) -> Entry | None:
             stop = entry.code == account.STOPPED and get_argument(entry.why, "where")
             is_entered = get_argument(entry.why, "entered") and not get_argument(write.why, "entered")
             if get_argument(entry.why, "guards"):
-                doubt = write.to_unresolved(Reason.of(account.UNCHECKED_HANDLER))
+                has_stop = any(_ERROR_ACTION_STOP.search(script.text) for script in case.scenario.scripts)
+                doubt = write.to_unresolved(
+                    Reason.of("unchecked-handler.has-stop" if has_stop else account.UNCHECKED_HANDLER)
+                )
             # A branch is a handler too if a failure takes the script past the test that usually skips it.
             elif is_entered or (failed and account.are_in_order(max(failed), test, stop, write.location)):
                 if stop and (get_argument(entry.why, "unplanned") or case.run.monitor.rejected_locations - failed):
