@@ -79,7 +79,7 @@ def test_usage_error_is_one_line(file, options, says):
 
 @pytest.mark.parametrize(
     ("text", "option"),
-    [("notify.exe /x", "--harmless notify;"), (ADD.format("%P%"), "--env P="), ("sp $env:P Port 1", "--env P=")],
+    [("notify.exe /x", "--harmless notify;"), (ADD.format("%P%"), "--env P="), ("sp $env:P Port 1", "--env p=")],
 )
 def test_a_pasted_line_that_is_not_analyzed_names_its_option(text, option):
     result = runbook("a.txt", f"{ADD.format(1)}\n{text}")
