@@ -50,7 +50,7 @@ def require_variables(text: str, *, environment: bool = False) -> None:
     A script would read it as $null, but the session may have set it before these lines.
     """
     nodes = list(parse_script(text).walk())
-    known = {*AUTOMATIC, "_", "args", "input", "matches", "null"}
+    known = {*AUTOMATIC, "_", "args", "input", "matches", "null", "this"}
     for node in nodes:
         match node:
             case ast.Command(operator="."):  # the file may set any variable
