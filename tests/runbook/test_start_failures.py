@@ -68,7 +68,9 @@ def test_check_keeps_the_resource_failing_after_the_script() -> None:
     ],
 )
 def test_each_start_with_new_data_is_a_question(script: str, questions: int) -> None:
-    assert asked(run_case(f"$port = 1\n{script}")) == [f"start/App/{number + 1}" for number in range(questions)]
+    names = asked(run_case(f"$port = 1\n{script}"))
+    plain = "start/App/0"  # the trial that all starts without new data share
+    assert [name for name in names if name != plain] == [f"start/App/{number + 1}" for number in range(questions)]
 
 
 def test_only_the_engine_of_sql_server_is_asked() -> None:

@@ -67,6 +67,11 @@ class Question(Frozen):
     is_trial: bool = False
 
     @property
+    def is_plain_start(self) -> bool:
+        """Whether it is about a start without changed settings."""
+        return self.is_trial and self.kind is QuestionKind.START
+
+    @property
     def name(self) -> str:
         """The key of its answer in a case. Stored tokens contain it, so its form must not change.
 
@@ -78,6 +83,8 @@ class Question(Frozen):
 
     def describe(self, answer: str) -> str:
         """An answer as a clause, such as "`Test-Path $flag` on line 4 is true"."""
+        if self.is_plain_start and answer == FAILS:
+            return f"{self.text} fails to start"
         is_resource = self.kind in (QuestionKind.START, QuestionKind.POLL)
         subject = self.text if is_resource else f"`{self.text}` on {self.location}"
         return f"{subject} {_PREDICATES[self.kind, answer]}"

@@ -5,17 +5,18 @@ failure as a *trial*, and compares it with its *control*: the case with the same
 
 A trial counts if the script then enters a handler, even an empty one, or does something that it does in no normal case.
 If the script reports the failure, and the only result is that the failed write is missing, that is a warning instead.
+
+If a write has still run in no case, less likely failures are tried as a *last resort*: a start without changed
+settings, and several handled failures together. Such a case is dropped unless it may get to that write.
 """
 
-from collections.abc import Callable, Mapping, Set
+from collections.abc import Callable, Iterator, Mapping, Set
 
 from failsim.history.account import MAYBE_REJECTED, UNCLEAR_SENTENCE, may_write_registry
 from failsim.history.inquiry import MAX_OCCURRENCES
-from failsim.history.questions import FAILS, Question
-from failsim.judge.expectations import NEVER_COMPLETED
+from failsim.history.questions import FAILS, Question, QuestionKind
 from failsim.runbook.case import SKIPPED, CheckedCase, to_action
-
-_ENDLESS = (NEVER_COMPLETED, "did not finish within", "appears to loop forever", "the rest of the wait")
+from failsim.syntax.reason import get_argument
 
 
 class Tally:
@@ -59,7 +60,8 @@ class Tally:
         control = self._evaluate({name: answers[name] for name in answers if name != trial.name}, in_full)
         acts = _acts_on_failure(case, control, self._usual)
         reacts = acts or _enters_handler(case, control)
-        if not trial.is_trial and not (acts and any(map(may_write_registry, control.outcome.not_reached))):
+        is_start = trial.kind is QuestionKind.START
+        if is_start and not (acts and any(map(may_write_registry, control.outcome.not_reached))):
             # A role that does not start is no finding in itself. Without a rollback, only a further loss is.
             reacts = reacts and bool(_list_lost(case) - _list_lost(control))
         if not self._unreached and _only_waits(case):  # otherwise a later time-out might lead to a change
@@ -84,6 +86,29 @@ class Tally:
             goes_on = set(rounds) <= set(case.questions) <= set(control.questions)
             if goes_on and not (_enters_handler(case, control) or _acts_on_failure(case, control, self._usual)):
                 self._has_reaction = dict.fromkeys(rounds, False) | self._has_reaction
+
+    def find_last_resorts(self) -> Iterator[tuple[CheckedCase, Question]]:
+        """Yield each case and further failure that lead to a write that no case has run, or to a new unknown.
+
+        Each failure is added to the latest case that still runs its command. So those that the script handles and
+        survives accumulate, at the cost of one run for each.
+        """
+        skipped = filter(may_write_registry, self.tried[0].outcome.not_reached)
+        writes = {entry.location for entry in skipped if (entry.location, entry.text) in self._unreached}
+        bases = list(self.tried)
+        known = dict.fromkeys(question for case in bases for question in case.questions)
+        for trial in known if writes else ():
+            if not (trial.is_plain_start or trial in self._has_reaction):
+                continue
+            base = next(case for case in bases if trial in case.questions)
+            case = self._evaluate({**base.answers, trial.name: FAILS}, False)
+            is_handled = self._has_reaction.get(trial) or _enters_handler(case, base)
+            if is_handled and not trial.is_plain_start:  # a role that stays down would mask the other failures
+                bases.insert(0, case)
+            reached = case.change_locations | {entry.location for entry in case.unresolved if entry.code not in SKIPPED}
+            asks_more = any(not asked.is_trial and asked not in known for asked in case.questions)
+            if (writes & reached or asks_more) and case not in self.tried:
+                yield base, trial
 
     def is_needless(self, trial: Question | None) -> bool:
         """Whether the script has ignored this failure so far, and has no change left that it could lead to."""
@@ -129,8 +154,9 @@ def _list_lost(case: CheckedCase) -> set[object]:
 
 def _only_waits(case: CheckedCase) -> bool:
     """Whether the script loses nothing and never ends, as when it polls for the effect of the failed command."""
-    reasons = " ".join((*case.failure_by_subject.values(), *(entry.why for entry in case.unresolved)))
-    return not _list_lost(case) and any(words in reasons for words in _ENDLESS)
+    is_unfinished = any(run.monitor.end and run.monitor.end.unfinished for run in case.verdicts)
+    is_cut_off = any(get_argument(entry.why, "endless") for entry in case.unresolved)
+    return (is_unfinished or is_cut_off) and not _list_lost(case)
 
 
 def _is_reported_gap(trial: CheckedCase, control: CheckedCase, command: str) -> bool:

@@ -32,7 +32,7 @@ from failsim.explore.runs.alternatives import list_variants
 from failsim.explore.runs.deadline import is_out_of_time
 from failsim.explore.runs.rerun import RunResult, run_scenario, share_default_run
 from failsim.history.fates import Fate
-from failsim.history.questions import TRUE, Question, QuestionKind
+from failsim.history.questions import FAILS, TRUE, Question, QuestionKind
 from failsim.json_types import Frozen
 from failsim.judge.loss_window import LossWindow
 from failsim.judge.uncertainty import Fact
@@ -191,6 +191,7 @@ class CaseSearch:
         """`isolated`: the other answer to each question that is not combined with the rest of them."""
         normal, trials = deque([_Pending(owners)]), deque[_Pending]()
         tally = failures.Tally(evaluate)
+        last_resorts = tally.find_last_resorts()
         left = ""  # why the search ends early
         while (normal or trials) and not left:
             pending = (normal or trials).popleft()
@@ -200,6 +201,10 @@ class CaseSearch:
             for other in self._branch(pending, case, isolated):
                 if other.trial is pending.trial or tally.may_also_fail(case, other.trial):
                     (trials if other.trial else normal).append(other)
+            if not (normal or trials) and (found := next(last_resorts, None)):
+                base, trial = found
+                settled = frozenset(question.name for question in base.questions)
+                trials.append(_Pending({**base.answers, trial.name: FAILS}, settled, trial=trial))
             queue = normal or trials
             _PROGRESS.get()(len(tally.tried), len(normal) + len(trials))
 
@@ -243,7 +248,7 @@ class CaseSearch:
         settled = pending.settled
         for question in case.questions:
             is_trial = question.is_trial or question.kind is QuestionKind.START
-            if question.name in settled:
+            if question.name in settled or question.is_plain_start:
                 continue
             if question.name in isolated:
                 settled = settled.union(isolated)

@@ -95,6 +95,11 @@ def unsupported(what: str, rest: str = "") -> Reason:
     return Reason.of("not-simulated", what=what, rest=rest)
 
 
+def endless(why: str) -> Reason:
+    """Mark the reason for which failsim stops following a loop or a wait."""
+    return with_arguments(why, endless=True)
+
+
 def refused(what: str, rest: str = "") -> Reason:
     """The reason for a valid command or option that failsim rejects. `rest` continues the sentence."""
     return Reason.of("not-simulated.refused", what=what, rest=rest)

@@ -1,7 +1,8 @@
 """The question whether a resource fails to start after a script has changed its keys.
 
 If it fails, the changed data become requirements of its process (`failsim.cluster.application`). It then dies at each
-start, on any node, while one of those values has the changed data.
+start, on any node, while one of those values has the changed data. A *plain start*, without changed data, may fail
+too, as after a bad upgrade. That is a trial (see `runbook.failures`), and no rollback ends the failure.
 
 Assumed:  any change to a key that is checkpointed in the role can keep the role's program from starting.
           Nothing is saved during such a start. Otherwise a rollback could pass by landing in one of the restarts.
@@ -20,10 +21,12 @@ from failsim.history.resource_types import WITHOUT_SETTINGS, ResourceType
 from failsim.registry import EMPTY, KeyPath, diff, physical
 
 NEVER_ASKED = WITHOUT_SETTINGS | {ResourceType.SQL_SERVER_AGENT}
+_NEVER_MET = (Need(KeyPath(("SYSTEM",)), "an assumed prerequisite", AnyBut(None)),)
+"""Stands for a cause outside the registry. It requires a value that no script sets."""
 
 
 def ask_whether_start_fails(world: World, node: str, resource: str) -> None:
-    """Ask before a process starts with changed data that it has not started with before, and apply the answer."""
+    """Ask before a process starts, and apply the answer."""
     planned, ledger = world.plan.resources.get(resource), world.recorder.ledger
     if not world.has_scripts or planned is None or planned.type in NEVER_ASKED:
         return
@@ -36,17 +39,19 @@ def ask_whether_start_fails(world: World, node: str, resource: str) -> None:
     earlier_starts = [settings for name, settings in ledger.started_with if name == resource]
     changed = dict.fromkeys(_list_changed_values(world, node, planned.group))
     untried = tuple(each for each in changed if not any(each in settings for settings in earlier_starts))
-    if not untried:
+    if not untried and world.case is None:
         return
-    answer = world.ask(Question(QuestionKind.START, Location(0), resource, len(earlier_starts) + 1, (SUCCEEDS, FAILS)))
+    number = len(earlier_starts) + 1 if untried else 0  # all plain starts share one question
+    question = Question(QuestionKind.START, Location(0), resource, number, (SUCCEEDS, FAILS), is_trial=not untried)
+    answer = world.ask(question)
     if answer is None:  # no search over cases: `open_questions` reports the lines that might handle a failure
         for script in world.scripts.values():
             script.open_start = script.open_start or (resource, script.machine.reached)
     if answer == FAILS:
         ledger.has_other_answer = True
-        resources = {**world.plan.resources, resource: replace(planned, needs=(*planned.needs, *untried))}
+        resources = {**world.plan.resources, resource: replace(planned, needs=planned.needs + (untried or _NEVER_MET))}
         world.changed(replace(world.cluster, plan=replace(world.plan, resources=resources)))
-    else:
+    elif untried:
         ledger.started_with += ((resource, frozenset(untried)),)
 
 

@@ -39,7 +39,7 @@ from failsim.scripts.protocol import Note, ShellRequest
 from failsim.scripts.questions import UNKNOWN_DURATION, record_invocation
 from failsim.syntax import lazy_re as re
 from failsim.syntax.batch import BLANK, DRIVE, If, IfCondition, SimpleCommand, parse_label
-from failsim.syntax.reason import Reason
+from failsim.syntax.reason import Reason, endless
 from failsim.windows.filesystem import WrittenFile
 
 Builtin = Callable[[BatchState, str, int], "ShellRequest | None"]
@@ -234,7 +234,7 @@ def _goto(shell: BatchState, rest: str, line: int) -> ShellRequest | None:
     data = shell.variables, shell.locals, shell.status, shell.texts, shell.disks.files, shell.visits
     snapshot = tuple(shell.stack), data
     if shell.jumps.get(at) == snapshot:
-        return shell.cut_off(1, f"the script appears to loop forever at line {at + 1}")
+        return shell.cut_off(1, endless(f"the script appears to loop forever at line {at + 1}"))
     shell.jumps = {**shell.jumps, at: snapshot}
     return None
 

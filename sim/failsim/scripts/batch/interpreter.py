@@ -83,7 +83,7 @@ from failsim.scripts.rewrites.declared_writes import find_declared_programs
 from failsim.syntax import batch
 from failsim.syntax import lazy_re as re
 from failsim.syntax.batch import CommandBlock, CommandChain, For, If, Node, SimpleCommand
-from failsim.syntax.reason import Reason
+from failsim.syntax.reason import Reason, endless
 from failsim.windows.filesystem import FileSystem
 
 MAX_STEPS = 100_000
@@ -206,7 +206,9 @@ class BatchInterpreter(BatchState):
         self.request_count += 1
         if self.request_count > MAX_REQUESTS:
             self.request_count = 0  # the final reports are requests too
-            return self.cut_off(1, f"the script did not finish within {MAX_REQUESTS:,} steps (commands and waits)")
+            return self.cut_off(
+                1, endless(f"the script did not finish within {MAX_REQUESTS:,} steps (commands and waits)")
+            )
         try:
             for _ in range(MAX_STEPS):
                 if self.waiting:
@@ -231,7 +233,7 @@ class BatchInterpreter(BatchState):
             return self.end(255, f"line {self.line} exceeds cmd's limit of {expansion.MAX_LINE_LENGTH:,} characters")
         except (RecursionError, MemoryError, OverflowError):
             return self.cut_off(255, f"line {self.line} exceeds failsim's limit on data size or nesting")
-        return self.cut_off(1, f"the script appears to loop forever at line {self.line}")
+        return self.cut_off(1, endless(f"the script appears to loop forever at line {self.line}"))
 
     # --- the stack
 

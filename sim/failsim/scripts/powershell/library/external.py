@@ -6,6 +6,7 @@ from failsim.commands import certutil_exe, side_effects
 from failsim.commands.arguments import CommandError, CommandErrorCode, Word
 from failsim.commands.parse import PROGRAMS, normalize_program_name, parse_program
 from failsim.commands.reasons import needs_edit_reason
+from failsim.commands.requests import Shell
 from failsim.scripts.powershell.library.providers import files
 from failsim.scripts.powershell.runtime.frames import PipelineStage
 from failsim.scripts.powershell.runtime.state import PSState
@@ -87,6 +88,16 @@ _REDIRECTS_ERRORS = re.compile_nocase(r"\b(?:reg|net)(?:\.exe)?\s.*\s[2*]>", re.
 def stops_on_error_output(shell: PSState, stage: PipelineStage) -> bool:
     """Before 7.2, redirected stderr is a PowerShell error (about_Preference_Variables)."""
     return _REDIRECTS_ERRORS.search(stage.text) is not None and shell.preference() == "stop"
+
+
+def list_output(stage: PipelineStage, tool: Shell, answer: Answer) -> Sequence[PSValue]:
+    """Return the lines of a program's output. `reg` and `net` write their errors to stderr."""
+    is_error = answer.error or answer == ASSUMED_FAILURE
+    if is_error and tool in (Shell.REG, Shell.NET) and ">&1" not in stage.call.text:
+        return []
+    if answer == ASSUMED_FAILURE:
+        return [Unknown("depends on an error message, which is unknown")]
+    return answer.output.splitlines()
 
 
 def handle_failure(shell: PSState, stage: PipelineStage) -> None:

@@ -316,7 +316,7 @@ def _returned_then(shell: PSState, stage: PipelineStage, tool: requests.Shell) -
     if answer.status:
         shell.fault()
         external.handle_failure(shell, stage)
-    shell.write([*answer.output.splitlines()], stage.out)
+    shell.write(external.list_output(stage, tool, answer), stage.out)
 
 
 _GET_CONTENT = cmdlet("Get-Content", "Path LiteralPath Encoding TotalCount|First|Head Tail|Last", "Raw Force", "Path")

@@ -49,7 +49,7 @@ from failsim.scripts.protocol import Execute, Inspect, Pause
 from failsim.sql_server.instance import INSTANCE_NAMES, SqlInstance
 from failsim.sql_server.services import find_display_name, matches_only_instances
 from failsim.syntax.powershell import enumerations
-from failsim.syntax.reason import Reason, as_variant, get_kind, unsupported
+from failsim.syntax.reason import Reason, as_variant, endless, get_kind, unsupported
 
 _POLL_INTERVAL, _LONGEST_WAIT = 250_000, 600_000_000
 """How often `WaitForStatus` reads the status, and for how long that is simulated, in microseconds."""
@@ -296,7 +296,7 @@ def _refreshed_then(shell: PSState, of: PSObject, wait: _Wait, elapsed: int) -> 
         return
 
     if wait.status not in ("running", "stopped") or elapsed > _LONGEST_WAIT:
-        why = f"the service is not {wait.status} yet, and the rest of the wait is not simulated"
+        why = endless(f"the service is not {wait.status} yet, and the rest of the wait is not simulated")
         fix = "wait for Running or Stopped, with a timeout of at most 10 minutes"
         shell.pass_over_line(wait.text, needs_edit_reason(why, fix))
     elif wait.timeout is not None and elapsed >= wait.timeout:

@@ -33,7 +33,7 @@ from failsim.scripts.protocol import Answer, Execute, Note, Pause, ScriptEnd, Sh
 from failsim.syntax import lazy_re as re
 from failsim.syntax.powershell.nodes import Node
 from failsim.syntax.powershell.source_text import cut_expression
-from failsim.syntax.reason import Reason, depends_on_unsupported
+from failsim.syntax.reason import Reason, depends_on_unsupported, endless
 
 MOST_STEPS = 400_000
 """The maximum number of instructions between two requests."""
@@ -122,7 +122,7 @@ class PowerShellVM(PSState):
         self.answer, self.wanted = answer, None
         self.asks += 1
         if self.asks > MOST_ASKS and not self.over.accounted:
-            self._stop_at_limit(f"the script did not finish within {MOST_ASKS:,} steps (commands and waits)")
+            self._stop_at_limit(endless(f"the script did not finish within {MOST_ASKS:,} steps (commands and waits)"))
         steps = 0
 
         while self.wanted is None:
@@ -131,7 +131,7 @@ class PowerShellVM(PSState):
             steps += 1
             if steps > MOST_STEPS:
                 steps = 0
-                self._stop_at_limit(f"the script appears to loop forever at line {self.line()}")
+                self._stop_at_limit(endless(f"the script appears to loop forever at line {self.line()}"))
                 continue
 
             try:  # handling an error may itself end the script

@@ -1,0 +1,42 @@
+"""Handlers that need several failures, a failed start without changed settings, or the text of an error."""
+
+import pytest
+
+import failsim
+from tests.support.runbook_rule import EDIT, START, STOP, cluster, shown
+
+pytestmark = pytest.mark.ci
+
+ADD = r"reg add HKLM\SOFTWARE\App /f /d 1 /v"
+OFF, ON = "cluster.exe res App /off /wait", "cluster.exe res App /on /wait"
+
+
+def check(file, text):
+    return failsim.check_procedure(file, cluster(), text=text)
+
+
+@pytest.mark.parametrize(
+    ("file", "text"),
+    [
+        ("a.ps1", "foreach ($v in 'A', 'B', 'C') { ADD $v; if (-not $?) { $n++ } }\nif ($n -eq 3) {\nUNDO }"),
+        ("a.ps1", "ADD A; $a = $LASTEXITCODE\nADD B\nif ($a -and $LASTEXITCODE) {\nUNDO }"),
+        ("a.cmd", "set N=0\nADD A || set /a N+=1\nADD B || set /a N+=1\nif %N% lss 2 exit /b %N%\nUNDO"),
+        ("a.ps1", "$out = ADD A 2>&1\nif ($out -match 'denied') {\nUNDO }"),
+        ("a.ps1", "$out = ADD A\nif (-not $out) {\nUNDO }"),
+    ],
+)
+def test_the_write_of_the_handler_is_judged(file, text):
+    text, undo = text.replace("ADD", ADD), f"{ADD} Undone"
+    assert check(file, text.replace("UNDO", f"{OFF}\n{undo}\n{ON}")).passed is False
+    assert check(file, text.replace("UNDO", undo)).passed is True
+
+
+@pytest.mark.parametrize("test", ["-not $?", "(Get-ClusterResource App).State -eq 'Failed'"])
+def test_a_start_without_changed_settings_may_fail(test):
+    result = check("a.ps1", f"{STOP}\n{START}\nif ({test}) {{\n{ADD} SafeMode\n{START}\nexit 1 }}\n{EDIT}")
+    assert result.passed is False
+    assert "App fails to start." in shown(result)
+
+
+def test_such_a_start_does_not_count_if_a_literal_rules_out_the_write():
+    assert check("a.ps1", f"{STOP}\n{START}\nif (-not $? -and $false) {{\n{ADD} SafeMode }}\n{EDIT}").passed is True
