@@ -892,7 +892,7 @@ chapters:
           - scenarios/ping-pong.yaml
         set: 'scenario: needs'
       - id: changed-settings-may-fail
-        statement: 'After a script has changed a checkpointed key, the program of that role might fail to start, on any node, until the change is undone. A command that starts or moves the role then fails, and nothing is saved during a start that fails.'
+        statement: 'After a script has changed a checkpointed key, the program of that role might fail to start, on any node, until the change is undone. A command that starts or moves the role then fails, and nothing is saved during a start that fails. A start without changed settings might fail too, and no rollback ends that.'
         source: ['our default']
         strength: assumed
         code: [failsim.driver.handlers.start_failures.ask_whether_start_fails]

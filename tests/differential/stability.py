@@ -82,9 +82,8 @@ class ConcreteRun:
 
     @property
     def is_complete(self) -> bool:
-        """Whether every command that ran was analyzed. A line that needs a change to fail did not run."""
-        ran = (each for each in self.verdict.unresolved if "may run if an earlier change fails" not in each.why)
-        return all(each.code in (STOPPED, NO_ELEMENTS, "no-target") for each in ran)
+        """Whether every command that ran was analyzed."""
+        return all(each.code in (STOPPED, NO_ELEMENTS, "no-target") for each in self.verdict.unresolved)
 
     def explain(self, fault: str) -> str:
         """A fault with what is needed to reproduce it."""

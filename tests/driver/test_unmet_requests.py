@@ -65,4 +65,4 @@ def test_removing_a_checkpoint_waits_for_a_slow_global_update():
 @pytest.mark.parametrize(("name", "passed"), [("Arg*", False), ("arg?", False), ("rg*", True), ("Arg* /f x", None)])
 def test_a_wildcard_query_finds_the_values_that_guard_an_edit(name, passed):
     guarded = f"reg query {KEY} /v {name} && reg add {KEY} /v Port /d 1 /f"
-    assert run(guarded, rf"reg add \\A\{KEY} /v New /d 1 /f", shell="cmd", node="B").passed is passed
+    assert run(rf"reg add \\A\{KEY} /v New /d 1 /f", guarded, shell="cmd", node="B").passed is passed

@@ -58,6 +58,8 @@ class Inquiry:
     and that constant. `handled`: the script has handled the error of its latest command.
     `handlers`, `messages`: see `Ledger`. `has_asked`: there was a question other than a trial that succeeds.
     `files`: the place for which each supplied file was first read.
+    `may_have_failed`: the current status may come from a command that is only assumed to work.
+    `checks_result`: the first line that looks at such a status, or 0. The driver keeps it, so `copy` and `key` omit it.
     """
 
     __slots__ = (
@@ -68,12 +70,14 @@ class Inquiry:
         "asked",
         "assumed",
         "case",
+        "checks_result",
         "files",
         "found",
         "handled",
         "handlers",
         "has_asked",
         "isolation",
+        "may_have_failed",
         "messages",
     )
 
@@ -82,7 +86,8 @@ class Inquiry:
         self.asked: list[Question] = []
         self.assumed: list[Entry] = []
         self.found: list[tuple[str, str]] = []
-        self.handled = self.has_asked = False
+        self.handled = self.has_asked = self.may_have_failed = False
+        self.checks_result = 0
         self.handlers: frozenset[tuple[int, str | None]] = frozenset()
         self.messages: frozenset[str] = frozenset()
         self.files: dict[str, str] = {}
@@ -99,7 +104,7 @@ class Inquiry:
         other = Inquiry(self.case)
         other._answers, other._occurrences = dict(self._answers), dict(self._occurrences)
         other._identities, other.isolation, other.files = self._identities, self.isolation, dict(self.files)
-        other.has_asked = self.has_asked
+        other.has_asked, other.may_have_failed = self.has_asked, self.may_have_failed
         return other
 
     def on_next_node(self) -> Inquiry:
@@ -111,7 +116,7 @@ class Inquiry:
     def key(self) -> object:
         """The state on which later answers depend."""
         tables = (frozenset(table.items()) for table in (self._answers, self._occurrences, self.files))
-        return *tables, self._identities, self.isolation
+        return *tables, self._identities, self.isolation, self.may_have_failed
 
     @contextmanager
     def isolating(self) -> Iterator[None]:
@@ -138,6 +143,7 @@ class Inquiry:
             return None
         self._occurrences[kind, text] = occurrence
         self.has_asked |= not is_trial
+        self.may_have_failed |= is_trial
 
         question = Question(kind, location, text, occurrence, answers, self._isolating, is_trial)
         self.asked.append(question)

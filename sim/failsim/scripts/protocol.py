@@ -156,6 +156,7 @@ class Query(Frozen):
     `objects_only`: the script sees only the `things` of a successful answer, whose properties may be `Withheld`.
     `about`: the names of the only groups or resources of a listing that the script will see; None: all of them.
     `selected`: the name of the only value of the key that the script will see, if there is just one.
+    `is_internal`: a cmdlet needs the answer for its own change, and the script does not see it.
     """
 
     command: Command
@@ -165,6 +166,7 @@ class Query(Frozen):
     about: tuple[str, ...] | None = None
     objects_only: bool = False
     selected: str | None = None
+    is_internal: bool = False
 
 
 class Pause(Frozen):

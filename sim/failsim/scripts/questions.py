@@ -155,6 +155,12 @@ def report_handled() -> None:
         current.inquiry.handled = True
 
 
+def report_result_check(*, may_fail: bool = False) -> None:
+    """Report that the script would see it if its latest command had failed. `may_fail`: the caller knows it can."""
+    if (current := _CURRENT.get()) is not None and (may_fail or current.inquiry.may_have_failed):
+        current.inquiry.checks_result = current.inquiry.checks_result or current.line()
+
+
 def report_handler(error: str | None = None) -> None:
     """Report that the script enters an error handler, tests a status that may be a failure, or prints a warning.
 

@@ -32,7 +32,8 @@ class RunningScript(Struct, eq=False):
     `command`: the event id of its latest simulated command, which is the one whose error it can handle; None after a
     query.
     `open_start`: the first resource whose start has no answer, and the line that the script had reached by then.
-    `open_change`: the line of the first change whose failure is not searched.
+    `open_change`: the first line on which it could notice a failed change, if such failures are not searched.
+    `changed`: the lowercase names of the values that it has set until then. None stands for any other change.
     """
 
     machine: LoadedScript
@@ -45,6 +46,7 @@ class RunningScript(Struct, eq=False):
     missed: tuple[tuple[str, KeyPath], ...] = ()
     open_start: tuple[str, int] | None = None
     open_change: int = 0
+    changed: frozenset[str | None] = frozenset()
     delayed: tuple[tuple[str, str], ...] = ()  # the nodes and roles of the current series of changes
     accesses: tuple[RoleAccess, ...] = ()  # those of the latest parallel block
     is_late: bool = False  # a varied timing has delayed a command to the cluster

@@ -3,11 +3,16 @@
 An interpreter reports by itself what it skips for an unknown value. The driver's own questions are reported here.
 """
 
+from fnmatch import fnmatchcase
+
 from msgspec.structs import replace
 
 from failsim.commands.reasons import MARK_HARMLESS, MISSING_FILE, REPLACE_CHECK, REWRITE_EDIT
+from failsim.commands.requests import Listing, Nothing, QueryKey, RegistryRequest, SetValue, Shell
+from failsim.commands.side_effects import is_read_only, may_fail
 from failsim.driver.core.running_script import RunningScript
-from failsim.history.account import SEARCH_CASES, UNKNOWN_VALUE, Entry, Status, may_write_registry
+from failsim.history.account import SEARCH_CASES, UNKNOWN_VALUE, Entry, Location, Status, may_write_registry
+from failsim.scripts.protocol import Execute, Query, ShellRequest
 from failsim.syntax import lazy_re as re
 
 _WAY_BACK = re.compile(
@@ -21,11 +26,6 @@ _WAY_BACK = re.compile(
 )
 """Code by which a script can return to an earlier line. A false match only makes the result more cautious."""
 
-_CHECKS_RESULT = re.compile(
-    r"(?i)\b(?:catch|trap|errorlevel|returnvalue|query)\b|exitcode|get-itemproperty|\$error\b|\$\?|&&|\|\|"
-)
-"""Code by which a script can notice that a change has failed."""
-
 
 def suggest_search(script: RunningScript, entry: Entry) -> Entry:
     """Say how to turn the search on, if a command is unresolved because a question has no answer."""
@@ -37,25 +37,54 @@ def suggest_search(script: RunningScript, entry: Entry) -> Entry:
     return replace(entry, remedy=f"{SEARCH_CASES}, or {entry.remedy}")
 
 
-def doubt_change_handler(script: RunningScript, text: str, entry: Entry) -> Entry:
-    """Make a write unresolved if it was not reached, but may run if an earlier change fails."""
-    if not script.open_change or entry.status is not Status.NOT_REACHED or not may_write_registry(entry):
-        return entry
-    between = "\n".join(text.split("\n")[script.open_change - 1 : entry.location.main_line])
-    if not _CHECKS_RESULT.search(text if _WAY_BACK.search(text) else between):
-        return entry
-    why = "this line may run if an earlier change fails"
-    return Entry(Status.UNRESOLVED, entry.location, entry.text, why, SEARCH_CASES, code=UNKNOWN_VALUE)
+def track_open_changes(script: RunningScript, asked: ShellRequest) -> None:
+    """Take a script's next request, and record the first line on which it could notice that a change has failed."""
+    inquiry, line = script.inquiry, script.machine.reached
+    if script.open_change:
+        return
+    if inquiry.checks_result:
+        script.open_change = line = inquiry.checks_result
+        why = f"they succeed, so the error handling is not checked; {SEARCH_CASES}"
+        inquiry.assumed.append(Entry(Status.ASSUMED, Location(line), "the script's commands", why))
+    if not isinstance(asked, Execute | Query):
+        return
+
+    command, is_change = asked.command, not is_read_only(asked.command)
+    if is_change or command.shell is not Shell.POWERSHELL:  # a cmdlet keeps the exit code of an earlier program
+        inquiry.may_have_failed = is_change or may_fail(command)
+    if is_change:
+        script.changed |= {command.request.name.lower() if isinstance(command.request, SetValue) else None}
+    elif _reads_result(asked, script.changed):
+        script.open_change = script.open_change or line
 
 
-def doubt_start_handler(script: RunningScript, text: str, entry: Entry) -> Entry:
-    """Make a write unresolved if it was not reached, but may run if a resource fails to start with its new settings."""
-    if script.open_start is None or entry.status is not Status.NOT_REACHED or not may_write_registry(entry):
+def _reads_result(asked: Execute | Query, changed: frozenset[str | None]) -> bool:
+    """Whether a read is remote, or its answer may depend on one of the changes."""
+    request = asked.command.request
+    if isinstance(request, Nothing) or (isinstance(asked, Query) and asked.is_internal):
+        return False
+    if not isinstance(request, QueryKey):
+        return bool(changed) if isinstance(request, RegistryRequest) else None in changed
+    if request.listing is Listing.NONE:
+        return None in changed
+    pattern = request.name or (isinstance(asked, Query) and asked.selected) or "*"
+    if request.search and request.search.exact and not request.search.data:
+        pattern = request.search.text
+    return may_fail(asked.command) or any(name is None or fnmatchcase(name, pattern.lower()) for name in changed)
+
+
+def doubt_handler(script: RunningScript, text: str, entry: Entry) -> Entry:
+    """Make a write unresolved if it was not reached, but may run if a start or a change fails."""
+    if entry.status is not Status.NOT_REACHED or not may_write_registry(entry):
         return entry
-    resource, line = script.open_start
-    # A line before the start cannot handle its failure, unless the script can return to it.
-    earlier_lines = "\n".join(text.split("\n")[:line])
-    if entry.location.main_line < line and not _WAY_BACK.search(earlier_lines):
+
+    def may_follow(line: int) -> bool:
+        return entry.location.main_line >= line or bool(_WAY_BACK.search("\n".join(text.split("\n")[:line])))
+
+    if script.open_start and may_follow(script.open_start[1]):
+        why = f"this line may run if {script.open_start[0]} fails to start with its changed settings"
+    elif script.open_change and may_follow(script.open_change):
+        why = "this line may run if an earlier change fails"
+    else:
         return entry
-    why = f"this line may run if {resource} fails to start with its changed settings"
     return Entry(Status.UNRESOLVED, entry.location, entry.text, why, SEARCH_CASES, code=UNKNOWN_VALUE)

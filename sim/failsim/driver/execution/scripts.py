@@ -22,7 +22,7 @@ from failsim.driver.execution.completion import FinishStep, StepEffect, complete
 from failsim.driver.execution.initial_state import assumes_healthy_cluster, doubt_skipped_force
 from failsim.driver.execution.isolation import track_isolation
 from failsim.driver.execution.name_resolution import get_file_system, view_cluster
-from failsim.driver.execution.open_questions import doubt_change_handler, doubt_start_handler, suggest_search
+from failsim.driver.execution.open_questions import doubt_handler, suggest_search, track_open_changes
 from failsim.driver.execution.parallel_blocks import find_race
 from failsim.driver.execution.registry_commands import run_registry_command
 from failsim.driver.execution.results import IssuedCommand, doubt_remote_command
@@ -188,8 +188,8 @@ def _next_request(world: World, index: int, answer: Answer | None) -> ShellReque
         ledger.has_other_answer |= is_other_answer
         if question.is_trial and is_other_answer:
             rejections.track_assumed_failure(ledger)
-        if question.is_trial and (world.case is None or world.case.stands_for_all):
-            script.open_change = script.open_change or question.location.main_line
+    if world.case is None or world.case.stands_for_all:
+        track_open_changes(script, asked)
     for entry in inquiry.assumed:
         _note(world, index, entry)
     if inquiry.found:
@@ -301,8 +301,7 @@ def _note(world: World, index: int, entry: Entry) -> None:
         entry = replace(entry, status=Status.NOT_REACHED)
     ledger = world.recorder.ledger
     entry = doubt_skipped_force(entry) if assumes_healthy_cluster(world, index) else entry
-    entry = doubt_start_handler(world.scripts[index], _get_script(world, index).text, entry)
-    entry = doubt_change_handler(world.scripts[index], _get_script(world, index).text, entry)
+    entry = doubt_handler(world.scripts[index], _get_script(world, index).text, entry)
     entry = suggest_search(world.scripts[index], entry)
 
     # Remember the first line that was not analyzed: later rejections may be its consequence (`rejections`).

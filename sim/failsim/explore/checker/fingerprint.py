@@ -324,7 +324,7 @@ class Fingerprints:
 
     def _running_script(self, script: RunningScript) -> object:
         script_key = self._walk(script.ask), self._walk(script.answer), self._walk(script.machine.key())
-        asked = script.inquiry.key(), script.open_start, script.open_change
+        asked = script.inquiry.key(), script.open_start, script.open_change, script.changed
         timing = script.delayed, script.is_late, script.timed_out, script.extra_time, script.accesses
         waiting = script.is_outlasted, script.extension, script.is_looping
         return script.node, script.gone, script.missed, script.seen, timing, waiting, script_key, asked

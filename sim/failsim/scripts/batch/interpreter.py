@@ -268,6 +268,7 @@ class BatchInterpreter(BatchState):
         if by == "&":
             runs = True
         elif _SUCCEEDS.match(previous):
+            questions.report_result_check()  # its redirection may fail
             runs = by == "&&"
         elif isinstance(self.status, UnknownStatus):
             self.consult_status()

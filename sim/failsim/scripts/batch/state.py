@@ -338,7 +338,10 @@ class BatchState:
 
     def consult_status(self) -> None:
         """Record that the current statement depends on the error level."""
-        if (self.status or isinstance(self.status, UnknownStatus)) and not _ECHO.match(self.source_line(self.line)):
+        if _ECHO.match(self.source_line(self.line)):
+            return
+        questions.report_result_check()
+        if self.status or isinstance(self.status, UnknownStatus):
             questions.report_handler()
             if isinstance(self.status, FailedStatus | FailedStartStatus):
                 questions.report_handled()

@@ -150,6 +150,13 @@ def ask(shell: PSState, text: str, *, is_caught: bool, is_trial: bool = False) -
     return fails
 
 
+def report_if_seen(shell: PSState) -> None:
+    """Report a command whose error may be caught or recorded, or whose output is collected."""
+    is_collected = any(type(frame) is CallFrame and frame.outs[-1] is not None for frame in shell.frames)
+    if is_collected or _is_recorded(shell) or has_handler(shell) or _stops_caller(shell):
+        questions.report_result_check(may_fail=True)
+
+
 def _is_infallible(stage: PipelineStage) -> bool:
     """Whether a supported cmdlet is known or assumed not to fail."""
     if _INFALLIBLE.fullmatch(stage.does.lower()) or stage.what_if:
@@ -183,6 +190,8 @@ def _fail(shell: PSState, stage: PipelineStage, action: str) -> None:
     """Make a command fail without its effect. It counts as executed, because this case intends the failure."""
     stage.decided = stage.harmless = True
     shell.prove_stage(stage)
+    if action != "ignore" and _is_recorded(shell):
+        questions.report_handler(stage.text)
     shell.complain(_make_error(stage.text), action)
 
 
@@ -218,7 +227,10 @@ def decide_simulated_cmdlet(shell: PSState, stage: PipelineStage) -> bool:
 
 def decide_connection(shell: PSState, stage: PipelineStage, node: str | None) -> bool:
     """Return whether a cmdlet fails to connect to another node, which may well be up. Raises Unwind."""
-    if node == shell.here or not questions.ask_access_failure(shell.location(), stage.text, node):
+    if node == shell.here:
+        return False
+    if not questions.ask_access_failure(shell.location(), stage.text, node):
+        report_if_seen(shell)
         return False
     _fail(shell, stage, stage.action)
     return True

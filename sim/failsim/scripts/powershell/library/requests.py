@@ -25,7 +25,9 @@ def send_query(
 ) -> None:
     """Send a read-only request, then run the continuation `then`. For the keyword arguments, see `Query`."""
     command = Command("", Tool.POWERSHELL, request)
-    shell.then(then, *arguments, ask=Query(command, node or shell.node, only_value=only_value, selected=selected))
+    is_internal = (stage := shell.acting()) is not None and not stage.does.startswith(("Get-", "Test-"))
+    query = Query(command, node or shell.node, only_value=only_value, selected=selected, is_internal=is_internal)
+    shell.then(then, *arguments, ask=query)
 
 
 def send_change(shell: PSState, text: str, request: Request, line: int, then: Then[*Args], *arguments: *Args) -> None:

@@ -43,7 +43,7 @@ from failsim.scripts.powershell.runtime.values import Array, PSObject, ScriptErr
 from failsim.scripts.powershell.vm import branches, timed, value_ops
 from failsim.scripts.powershell.vm.value_ops import truth_or_unknown
 from failsim.scripts.protocol import Skipped
-from failsim.scripts.questions import report_handled, report_handler, report_logged
+from failsim.scripts.questions import report_handled, report_handler, report_logged, report_result_check
 from failsim.syntax import lazy_re as re
 from failsim.syntax.reason import Reason, unsupported
 
@@ -127,6 +127,7 @@ def _jump_if_succeeded(shell: PSState, frame: CallFrame, op: ops.JumpIfSucceeded
 
 def _has_succeeded(shell: PSState, frame: CallFrame, right: SkippedBranch, after: int) -> bool | None:
     """Test the status for `&&` or `||`. If it stays unknown, skip to `after` and return None."""
+    report_result_check()
     if shell.succeeded is False:
         report_handled()
         report_handler()

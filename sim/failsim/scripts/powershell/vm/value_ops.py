@@ -52,7 +52,14 @@ from failsim.scripts.powershell.runtime.values import (
 )
 from failsim.scripts.powershell.vm import timed
 from failsim.scripts.protocol import TimeQuery
-from failsim.scripts.questions import UNKNOWN_DURATION, record_invocation, report_handled, report_handler, report_logged
+from failsim.scripts.questions import (
+    UNKNOWN_DURATION,
+    record_invocation,
+    report_handled,
+    report_handler,
+    report_logged,
+    report_result_check,
+)
 from failsim.syntax.powershell.source_text import cut_expression, quote_expression
 from failsim.syntax.reason import Reason, unsupported
 
@@ -67,6 +74,8 @@ def _get_variable(shell: PSState, frame: CallFrame, op: ops.GetOp | ops.GetOwnOp
     value = shell.variable(op.name, frame.scope)
     if shell.timed_variables and strip_scope_prefix(low) in shell.timed_variables:
         timed.mark_statement(shell)
+    if low.endswith(("?", "lastexitcode")):
+        report_result_check()
     if (low == "?" and value is False) or (low.endswith("lastexitcode") and type(value) is int and value):
         report_handled()  # the script looks at the failure of its last command
         report_handler()

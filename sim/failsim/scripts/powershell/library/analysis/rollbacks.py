@@ -10,7 +10,7 @@ each command to `decide_change` before it sends it. `outcomes` asks the question
 """
 
 from failsim.commands.requests import Command
-from failsim.commands.side_effects import may_fail
+from failsim.commands.side_effects import is_read_only, may_fail
 from failsim.scripts.powershell.library import external, outcomes
 from failsim.scripts.powershell.library.requests import ALREADY_EXISTS
 from failsim.scripts.powershell.runtime.frames import Continuation, PipelineStage
@@ -28,6 +28,8 @@ def decide_change(shell: PSState, asked: Execute) -> None:
     if is_first_change and stage is not None:
         stage.has_changed = True
 
+    if may_fail(command) or not is_read_only(command):
+        outcomes.report_if_seen(shell)
     sender = shell.frames[-1]
     if is_first_change and _fails(shell, stage, command):
         return

@@ -559,7 +559,7 @@ def _test_path(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
             shell.emit_later(stage, drives.test_path(shell, path, kinds[0]))
         else:
             is_pattern = wildcards.is_pattern(stage, path, key)
-            query = wildcards.query(key) if is_pattern else query_values(key)
+            query = wildcards.query(key) if is_pattern else QueryKey(paths.target(key), listing=Listing.NONE)
             send_query(shell, query, _tested_then, stage, key, is_pattern, kinds[0])
 
 
