@@ -38,5 +38,15 @@ def test_a_start_without_changed_settings_may_fail(test):
     assert "App fails to start." in shown(result)
 
 
+def test_the_handler_may_be_on_the_line_of_the_start():
+    assert check("a.cmd", f"{OFF}\n{ON} || ({ADD} SafeMode & {ON} & exit /b 1)\n{ADD} A").passed is False
+
+
 def test_such_a_start_does_not_count_if_a_literal_rules_out_the_write():
     assert check("a.ps1", f"{STOP}\n{START}\nif (-not $? -and $false) {{\n{ADD} SafeMode }}\n{EDIT}").passed is True
+
+
+def test_a_failed_start_counts_if_its_handler_passes_on_a_block_that_writes():
+    handler = "Get-ClusterGroup | Format-Table $edit; throw"
+    text = f"$edit = {{ {EDIT} }}\n& $edit; {STOP}\ntry {{ {START} -ea Stop }} catch {{ {handler} }}"
+    assert check("a.ps1", text).passed is None

@@ -12,7 +12,7 @@ settings, and several handled failures together. Such a case is dropped unless i
 
 from collections.abc import Callable, Iterator, Mapping, Set
 
-from failsim.history.account import MAYBE_REJECTED, UNCLEAR_SENTENCE, may_write_registry
+from failsim.history.account import MAYBE_REJECTED, UNCLEAR_SENTENCE, Entry, may_write_registry
 from failsim.history.inquiry import MAX_OCCURRENCES
 from failsim.history.questions import FAILS, Question, QuestionKind
 from failsim.runbook.case import SKIPPED, CheckedCase, to_action
@@ -94,7 +94,7 @@ class Tally:
         survives accumulate, at the cost of one run for each.
         """
         skipped = filter(may_write_registry, self.tried[0].outcome.not_reached)
-        writes = {entry.location for entry in skipped if (entry.location, entry.text) in self._unreached}
+        writes = {write for write in skipped if not any(_reaches(case, write) for case in self.tried)}
         bases = list(self.tried)
         known = dict.fromkeys(question for case in bases for question in case.questions)
         for trial in known if writes else ():
@@ -105,9 +105,10 @@ class Tally:
             is_handled = self._has_reaction.get(trial) or _enters_handler(case, base)
             if is_handled and not trial.is_plain_start:  # a role that stays down would mask the other failures
                 bases.insert(0, case)
-            reached = case.change_locations | {entry.location for entry in case.unresolved if entry.code not in SKIPPED}
             asks_more = any(not asked.is_trial and asked not in known for asked in case.questions)
-            if (writes & reached or asks_more) and case not in self.tried:
+            reached = {write for write in writes if _reaches(case, write)}
+            if reached or asks_more:
+                writes -= reached
                 yield base, trial
 
     def is_needless(self, trial: Question | None) -> bool:
@@ -148,8 +149,18 @@ def _acts_on_failure(trial: CheckedCase, control: CheckedCase, usual: Set[object
     return not caused <= usual
 
 
+def _reaches(case: CheckedCase, write: Entry) -> bool:
+    """Whether a case runs a command, or tries to. Its line may have other commands."""
+    for entry in (*case.unresolved, *case.outcome.not_reached):
+        if (entry.location, entry.text) == (write.location, write.text):
+            return entry in case.unresolved and entry.code not in SKIPPED
+    return not case.stopped or write.location in case.change_locations  # one that stops does not list all that it skips
+
+
 def _list_lost(case: CheckedCase) -> set[object]:
-    return {action for action in case.actions if action.change and case.fails(action)}
+    """Return the lost writes, and those that may be: in a script block that a command may run without failsim."""
+    passed = (entry for entry in case.unresolved if get_argument(entry.why, "passed"))
+    return {*passed, *(action for action in case.actions if action.change and case.fails(action))}
 
 
 def _only_waits(case: CheckedCase) -> bool:
