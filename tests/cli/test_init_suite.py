@@ -5,12 +5,14 @@ from __future__ import annotations
 import shlex
 import shutil
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 from click.testing import CliRunner, Result
 
 import failsim
 from failsim.cli import main
+from failsim.gate import starter_suite
 from tests.library import ROOT
 
 SERVICE = r"--service Orders --checkpoint 'SOFTWARE\Contoso'"
@@ -76,6 +78,22 @@ def test_an_existing_scenario_stops_everything() -> None:
     mine.write_bytes(b"mine")
     assert init(f"--suite {TWO_NODES}").exit_code == 2
     assert (list(Path().rglob("*.*")), mine.read_bytes()) == ([mine], b"mine")
+
+
+def test_a_late_error_removes_the_new_files() -> None:
+    Path("pytest.ini").mkdir()  # the last file to be written
+    result = init("--suite --nodes A,B --service Orders --no-checkpoints")
+    assert (result.exit_code, list(Path().iterdir())) == (2, [Path("pytest.ini")])
+    assert result.stderr.startswith("pytest.ini: cannot write the file")
+
+
+def test_an_interruption_keeps_only_the_existing_files(monkeypatch: pytest.MonkeyPatch) -> None:
+    init(TWO_NODES)
+    Path("scenarios").mkdir()
+    before = set(Path().rglob("*"))
+    monkeypatch.setattr(starter_suite, "fill_template", Mock(side_effect=["first", KeyboardInterrupt]))
+    assert init("--suite").exit_code == 130
+    assert set(Path().rglob("*")) == before
 
 
 def test_an_existing_pytest_configuration_is_not_hidden() -> None:

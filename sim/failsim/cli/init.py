@@ -3,7 +3,8 @@
 import os
 import re
 import sys
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager, suppress
 from functools import partial
 from pathlib import Path
 from typing import TypeVar
@@ -185,24 +186,32 @@ def _create_suite(file: str, text: str | None, name: str | None) -> None:
     from failsim.api import load_designs, run  # noqa: PLC0415 - the simulator is slow to import
     from failsim.gate.starter_suite import choose_resource, fill_template, needs_operator, read_templates  # noqa: PLC0415
 
-    with exit_on(ScenarioError, ClusterError, ValueError, OSError, prefix="failsim: cannot write the suite: "):
-        plan = (_load_new(file, text) if text else load_designs(file)[0].scenario).cluster
+    with (
+        exit_on(ScenarioError, ClusterError, ValueError, OSError, prefix="failsim: cannot write the suite: "),
+        _all_or_nothing() as created,
+    ):
+        design = _load_new(file, text) if text else load_designs(file)[0].scenario
+        plan = design.cluster
         resource = choose_resource(plan, name)
         templates = {_SUITE_FOLDER / each: template for each, template in read_templates(plan, resource).items()}
         for path in filter(os.path.lexists, templates):
             fail(f"{path}: already exists, so nothing was written; rename it, or use another folder")
 
         cluster = Path(os.path.relpath(file, _SUITE_FOLDER)).as_posix()
-        _SUITE_FOLDER.mkdir(exist_ok=True)
+        if not _SUITE_FOLDER.is_dir():
+            _SUITE_FOLDER.mkdir()
+            created.append(str(_SUITE_FOLDER))
         if text:
-            create_cluster_file(file, text)
-        texts = {path: fill_template(each, plan, resource, cluster, _SUITE_FOLDER) for path, each in templates.items()}
-        for path, scenario in texts.items():
-            _create(str(path), scenario)
-            if not run(path).passed:
-                print_stderr(f"Warning: this cluster does not pass that test. To see why, run: failsim run {path}")
-        _configure_pytest()
+            _create(file, text, created)
+        for path, template in templates.items():
+            _create(str(path), fill_template(template, plan, resource, cluster, _SUITE_FOLDER), created)
+        failing = [path for path in templates if not run(path).passed]
+        _configure_pytest(created)
 
+    if text:
+        _print_assumptions(design)
+    for path in failing:
+        print_stderr(f"Warning: this cluster does not pass {path.stem}. To see why, run: failsim run {path}")
     if not resource.checkpoints:
         click.echo(f"{resource.group} has no checkpoints, so only outages are tested.")
     if needs_operator(plan, resource.group):
@@ -211,13 +220,13 @@ def _create_suite(file: str, text: str | None, name: str | None) -> None:
     click.echo(f"To test {resource.group}, run:\n  pytest")
 
 
-def _configure_pytest() -> None:
+def _configure_pytest(created: list[str]) -> None:
     """Write pytest.ini, unless it would replace or hide an existing configuration."""
     for name in filter(os.path.isfile, _PYTEST_FILES):
         if "pytest" in name or re.search(rb"\[(tool.)?pytest", Path(name).read_bytes()):
             click.echo(f"{name} is unchanged. In its pytest section, add scenarios/*.yaml to 'failsim_scenarios'.")
             return
-    _create("pytest.ini", "[pytest]\nfailsim_scenarios = scenarios/*.yaml\n")
+    _create("pytest.ini", "[pytest]\nfailsim_scenarios = scenarios/*.yaml\n", created)
 
 
 def _guess_cluster_text(
@@ -254,7 +263,12 @@ def _check_new(file: str) -> None:
 def create_cluster_file(file: str, text: str) -> None:
     """Write a new cluster file if it loads, and say which defaults it relies on."""
     scenario = _load_new(file, text)
-    _create(file, text)
+    with _all_or_nothing() as created:
+        _create(file, text, created)
+    _print_assumptions(scenario)
+
+
+def _print_assumptions(scenario: Scenario) -> None:
     for assumption in list_default_design(scenario):
         click.echo(f"Assumed: {assumption}")
 
@@ -266,13 +280,29 @@ def _load_new(file: str, text: str) -> Scenario:
         fail(f"{file}: not written: {error.problem}")
 
 
-def _create(file: str, text: str) -> None:
+@contextmanager
+def _all_or_nothing() -> Iterator[list[str]]:
+    """Yield a list for the paths that the block creates. Remove them after an error or Ctrl-C, or else report them."""
+    created: list[str] = []
     try:
-        with Path(file).open("x", encoding="utf-8", newline="\n") as created:
-            created.write(text)
+        yield created
+    except BaseException:
+        for path in reversed(created):
+            remove = os.rmdir if os.path.isdir(path) else os.remove
+            with suppress(OSError):  # keep the original error
+                remove(path)
+        raise
+    for file in filter(os.path.isfile, created):
+        report_written(file)
+
+
+def _create(file: str, text: str, created: list[str]) -> None:
+    try:
+        with Path(file).open("x", encoding="utf-8", newline="\n") as stream:
+            created.append(file)
+            stream.write(text)
     except OSError as error:
         fail(f"{file}: cannot write the file: {error.strerror}; check that the folder exists and is writable")
-    report_written(file)
 
 
 def _print_next_commands(file: str) -> None:
