@@ -70,6 +70,10 @@ def _diagnose(error: yaml.MarkedYAMLError, at: yaml.Mark, begun: yaml.Mark | Non
     if "flow sequence" in context or "flow mapping" in context:
         bracket = "[" if "sequence" in context else "{"
         return opened, f"the bracket {bracket} is not closed; add the closing bracket or a missing comma"
+    if "flow node" in context:  # a value is missing, and the parser does not say where the bracket is
+        if char == ",":
+            return at, "unexpected comma; remove it, or add the missing value"
+        return at, "an earlier bracket, [ or {, is not closed; add the closing bracket"
     if "end of stream" in problem:
         return opened, never_closed
     if "while parsing a block" in context:
