@@ -24,7 +24,7 @@ from failsim.simulated.run import run
 from tests import sizes
 from tests.cluster.policies import STORIES, describe_history
 from tests.library import NAMES
-from tests.support.quality_sabotage import red
+from tests.support.quality_sabotage import scenario_fails
 
 Break = Callable[[pytest.MonkeyPatch], None]
 
@@ -121,7 +121,7 @@ MISTAKES: dict[str, tuple[Break, set[str]]] = {
 def caught(name: str) -> bool:
     """Whether the story or scenario turns red."""
     if name not in STORIES:
-        return red(name)
+        return scenario_fails(name)
     try:
         return describe_history(run(STORIES[name].scenario())[0]) != STORIES[name].tells
     except AssertionError:

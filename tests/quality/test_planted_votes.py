@@ -26,7 +26,7 @@ from tests import sizes
 from tests.cluster import test_generations
 from tests.laws import test_reservation, test_votes
 from tests.library import NAMES, scenario, variants
-from tests.support.quality_sabotage import red
+from tests.support.quality_sabotage import scenario_fails
 
 Break = Callable[[pytest.MonkeyPatch], None]
 
@@ -197,7 +197,7 @@ def forget_library() -> None:
 
 def turns_red(name: str) -> bool:
     if name not in TESTS:
-        return red(name)
+        return scenario_fails(name)
     test = TESTS[name]
     marks = [mark for mark in getattr(test, "pytestmark", ()) if mark.name == "parametrize"]
     cases: list[dict[str, Any]] = [{}]

@@ -16,7 +16,7 @@ from failsim.checkpoint.effects import Checkpoint, Op, Trigger
 from failsim.checkpoint.policy import Policy
 from failsim.registry import EMPTY, KeyTree, Registry
 from tests.library import NAMES
-from tests.support.quality_sabotage import red
+from tests.support.quality_sabotage import scenario_fails
 
 Break = Callable[[pytest.MonkeyPatch], None]
 
@@ -102,15 +102,15 @@ def broken(rule: str) -> Iterator[None]:
 def failing(rule: str) -> list[str]:
     """The scenarios that fail when the rule is broken."""
     with broken(rule):
-        return [name for name in NAMES if red(name)]
+        return [name for name in NAMES if scenario_fails(name)]
 
 
 @pytest.mark.parametrize("rule", RULES)
 def test_breaking_a_rule_fails_its_listed_scenarios(rule: str) -> None:
     listed = sorted(RULES[rule][1])
-    assert not any(map(red, listed)), "they pass before anything is broken"
+    assert not any(map(scenario_fails, listed)), "they pass before anything is broken"
     with broken(rule):
-        assert list(filter(red, listed)) == listed
+        assert list(filter(scenario_fails, listed)) == listed
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Builders and data that `tests/cli/test_command_line.py` shares with other tests."""
+"""Run the command line, in this process or in a subprocess."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ TIDY = str(ROOT / "scenarios" / "tidy-change.txt")
 
 
 def called(capsys: pytest.CaptureFixture[str], *arguments: str) -> tuple[int, str, str]:
-    """Status, standard output and standard error of a call, in process."""
+    """Run failsim in this process. Return its exit code, standard output and standard error."""
     with pytest.raises(SystemExit) as end:
         main(list(arguments), prog_name="failsim")
     out, err = capsys.readouterr()
@@ -25,7 +25,7 @@ def called(capsys: pytest.CaptureFixture[str], *arguments: str) -> tuple[int, st
 
 
 def process(*arguments: str, cwd: Path = ROOT, **environment: str) -> subprocess.CompletedProcess[bytes]:
-    """A call as a process of its own."""
+    """Run failsim in a subprocess."""
     variables = {**os.environ, "PYTHONPATH": str(ROOT / "sim"), **environment}
     return subprocess.run(
         [sys.executable, "-m", "failsim", *arguments], capture_output=True, env=variables, cwd=cwd, check=False

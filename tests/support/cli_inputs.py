@@ -1,4 +1,4 @@
-"""Builders and data that `tests/cli/test_inputs.py` shares with other tests."""
+"""Run `failsim runbook` on a print cluster. Import the `folder` fixture too: it writes the cluster file."""
 
 from pathlib import Path
 

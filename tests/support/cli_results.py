@@ -1,4 +1,4 @@
-"""Builders and data that `tests/cli/test_results.py` shares with other tests."""
+"""Run any command with Click's test runner, and edit the print cluster of `cli_inputs`."""
 
 from click.testing import CliRunner
 

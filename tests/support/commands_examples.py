@@ -1,4 +1,4 @@
-"""Builders and data that `tests/commands/test_examples.py` shares with other tests."""
+"""Turn a command line, with an optional `@NODE` prefix, into a scenario step."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Builders and data that `tests/commands/test_side_effects.py` shares with other tests."""
+"""Test whether a command line is harmless. `?` is an argument with an unknown value."""
 
 import shlex
 

@@ -1,4 +1,4 @@
-"""Builders and data that `tests/compat/test_sim_alias.py` shares with other tests."""
+"""Run Python without the test run's environment variables."""
 
 import os
 import subprocess
@@ -6,7 +6,7 @@ import sys
 
 
 def python(folder, *arguments, path=""):
-    """A call of this Python in a folder that has never heard of this repository."""
+    """Run Python in the folder. Return its exit code, standard output and standard error."""
     kept = {name: value for name, value in os.environ.items() if not name.startswith(("PYTEST", "PYTHON", "COV"))}
     done = subprocess.run(
         [sys.executable, *arguments],

@@ -1,4 +1,4 @@
-"""Builders and data that `tests/explore/test_node_dependencies.py` shares with other tests."""
+"""A cluster with keys inside and outside its checkpoint, and the search for a script's fix."""
 
 import failsim
 from failsim.runbook.fix import find_correction

@@ -1,4 +1,4 @@
-"""Builders and data that `tests/explore/test_restarts.py` shares with other tests."""
+"""A cluster template, in which tests replace `NODES`, and an edit of its checkpointed key."""
 
 from __future__ import annotations
 

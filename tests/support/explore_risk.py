@@ -1,4 +1,4 @@
-"""Builders and data that `tests/explore/test_risk.py` shares with other tests."""
+"""Cached checks of a script under one disturbance, on a two-node cluster."""
 
 from __future__ import annotations
 

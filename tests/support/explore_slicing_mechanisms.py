@@ -1,4 +1,4 @@
-"""Builders and data that `tests/explore/test_slicing_mechanisms.py` shares with other tests."""
+"""Merge scenario documents recursively."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Builders and data that `tests/gate/test_many_files.py` shares with other tests."""
+"""A cluster, a passing and a failing script, and a function that writes a project's files."""
 
 from pathlib import Path
 

@@ -1,4 +1,4 @@
-"""Builders and data that `tests/harness/test_applications.py` shares with other tests."""
+"""A simulated service that counts jobs in the registry, and writes its cached port back when it stops."""
 
 import failsim
 from failsim import winreg

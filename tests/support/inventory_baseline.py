@@ -1,4 +1,4 @@
-"""Builders and data that `tests/inventory/test_baseline.py` shares with other tests."""
+"""Write a minimal collected cluster."""
 
 from __future__ import annotations
 

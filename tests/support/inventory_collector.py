@@ -1,4 +1,4 @@
-"""Builders and data that `tests/inventory/test_collector.py` shares with other tests."""
+"""Build a collector for the final state of a simulated run."""
 
 from __future__ import annotations
 

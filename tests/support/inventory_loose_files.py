@@ -1,4 +1,4 @@
-"""Builders and data that `tests/inventory/test_loose_files.py` shares with other tests."""
+"""Format rows as PowerShell does: JSON, CSV, table, list and CLIXML."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ Rows = list[dict[str, str]]
 
 
 def as_json(rows: Rows) -> str:
-    """One object stands for a list of one."""
+    """Like ConvertTo-Json, write a single row as an object."""
     return json.dumps(rows if len(rows) > 1 else rows[0], ensure_ascii=False)
 
 
@@ -24,7 +24,7 @@ def as_csv(rows: Rows, separator: str = ",") -> str:
 
 
 def as_table(rows: Rows) -> str:
-    """Texts to the left, states to the right, one blank between columns."""
+    """Align text left and states right, with one space between columns."""
     names = list(rows[0])
     widths = [max(len(name), *(len(row[name]) for row in rows)) for name in names]
 

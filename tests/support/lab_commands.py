@@ -1,4 +1,4 @@
-"""Builders and data that `tests/lab/test_commands.py` shares with other tests."""
+"""List the commands that a script calls, with PowerShell's own parser."""
 
 from __future__ import annotations
 

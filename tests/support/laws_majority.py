@@ -1,4 +1,4 @@
-"""Builders and data that `tests/laws/test_majority.py` shares with other tests."""
+"""Check a history against the invariants of majority quorum."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from tests.laws.membership import at_start
 
 
 def broken_laws(history: tuple[AnyEvent, ...], plan: ClusterPlan) -> Iterator[str]:
-    """What a history tells that must not be: a minority that acts or saves, a resource online twice, or not at all."""
+    """Yield each violation: a minority acts or saves, or a resource is online twice, or offline at the end."""
     begin = history[0]
     assert isinstance(begin, events.Begin)
     votes = adjust_votes(

@@ -1,4 +1,4 @@
-"""Builders and data that `tests/live/test_on_files.py` shares with other tests."""
+"""Compare live runs with simulated ones, and find or kill their processes."""
 
 from __future__ import annotations
 
@@ -24,14 +24,14 @@ LIVE = [name for name in NAMES if unsupported_reason(scenario(name)) is None]
 
 
 def summarize(verdict: Verdict) -> dict[str, Any]:
-    """All that a verdict says, but for how the run was made."""
+    """Return the verdict's JSON without the history hash and the replay token."""
     document = verdict.to_json()
     del document["history_sha256"], document["replay"]
     return document
 
 
 def same(live: LiveRun, name: str) -> bool:
-    """Whether fates, causes, registries, checkpoints and all else that a verdict says are the simulation's."""
+    """Return whether the live run has the same verdict as the simulation."""
     asked = scenario(name)
     simulated = Verdict(failsim.run(asked).history, file=asked.file)
     return summarize(Verdict(live.history, file=asked.file)) == summarize(simulated)
@@ -64,7 +64,7 @@ def busy() -> failsim.Scenario:
 
 
 class Killer(threading.Thread):
-    """Kills all of a node, or its cluster service alone, at a moment of real time."""
+    """Kills a node's processes, or only its Cluster service, after a random delay in real time."""
 
     def __init__(self, backend: LiveBackend, seed: int) -> None:
         super().__init__(daemon=True)
@@ -85,7 +85,7 @@ class Killer(threading.Thread):
 
 
 def acknowledged(live: LiveRun) -> None:
-    """Every restore brings back the newest image that was acknowledged, and at the end the disk holds the last one."""
+    """Assert that saved versions increase, and that every restore uses the newest one."""
     newest = 1
     for event in live.history:
         if isinstance(event, events.Saved):
@@ -97,7 +97,7 @@ def acknowledged(live: LiveRun) -> None:
 
 
 def children_of(pid: int) -> set[int]:
-    """The processes below a process, at any depth."""
+    """Return all descendants of a process."""
     parents = {}
     for folder in Path("/proc").glob("[0-9]*"):
         try:

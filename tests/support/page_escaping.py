@@ -1,4 +1,4 @@
-"""Builders and data that `tests/report/page/test_escaping.py` shares with other tests."""
+"""A verdict whose names contain markup, control characters and right-to-left text."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ CONTROLS = "a\u0001b\u007fc\u0085d\u2028e\u200bf"
 
 
 def hostile() -> Verdict:
-    """Each of them as title, node, group, resource, key, value, data, label and command."""
+    """Run a scenario with these strings as its title, names, data, label and command."""
     key = f"SOFTWARE\\{IMAGE.replace('/', '')}"
     text = f"""
 scenario: {_quoted(SCRIPT + QUOTES + TURNED)}
@@ -40,6 +40,6 @@ steps:
 
 
 def _quoted(text: str) -> str:
-    """As YAML quotes it."""
+    """Return a double-quoted YAML string."""
     escaped = "".join(char if " " <= char <= "~" and char not in '"\\' else f"\\U{ord(char):08x}" for char in text)
     return f'"{escaped}"'

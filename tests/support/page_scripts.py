@@ -1,4 +1,4 @@
-"""Builders and data that `tests/report/page/test_scripts.py` shares with other tests."""
+"""Lint a page's JavaScript with oxlint."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ SETTINGS = {
 
 @pytest.fixture
 def linter(tmp_path: Path) -> list[str]:
-    """The call of the linter, without the file."""
+    """Return the linter's command line, without the file."""
     program = os.environ.get("FAILSIM_OXLINT")
     if program is None:
         assert not os.environ.get("FAILSIM_CI"), "CI brings oxlint"
@@ -28,12 +28,12 @@ def linter(tmp_path: Path) -> list[str]:
 
 
 def linted(linter: list[str], script: str, folder: Path) -> tuple[int, str]:
-    """Its status, and what it says of a script."""
+    """Return the linter's exit code and output."""
     (folder / "script.js").write_text(script, encoding="utf-8")
     done = subprocess.run([*linter, str(folder / "script.js")], capture_output=True, encoding="utf-8", check=False)
     return done.returncode, done.stdout + done.stderr
 
 
 def script_of(text: str) -> str:
-    """What runs on a page."""
+    """Return the page's last script."""
     return text.rpartition("<script>")[2].partition("</script>")[0]

@@ -1,12 +1,4 @@
-"""Builders and data that `tests/playground/test_engine.py` shares with other tests."""
-
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
-if TYPE_CHECKING:
-    pass
-
+"""Playground requests that make an offline edit."""
 
 ACTIONS = [{"do": "offline"}, {"do": "set", "node": "NODE1", "value": 8080}, {"do": "online"}]
 PLAY = {"kind": "play", "level": "free-play", "actions": ACTIONS}

@@ -1,4 +1,4 @@
-"""Builders and data that `tests/quality/test_sabotage.py` shares with other tests."""
+"""Detect a planted bug with a bundled scenario."""
 
 from __future__ import annotations
 
@@ -6,8 +6,8 @@ import failsim
 from tests.library import scenario
 
 
-def red(name: str) -> bool:
-    """Whether the scenario fails: by its expectations, or by an invariant of the world."""
+def scenario_fails(name: str) -> bool:
+    """Return whether the scenario fails an expectation or violates an invariant."""
     try:
         return not failsim.run(scenario(name)).passed
     except AssertionError:

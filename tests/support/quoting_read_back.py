@@ -1,4 +1,4 @@
-"""Builders and data that `tests/syntax/quoting/test_read_back.py` shares with other tests."""
+"""A cluster with one string value, for tests of quoting."""
 
 from __future__ import annotations
 

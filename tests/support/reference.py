@@ -1,4 +1,4 @@
-"""Builders and data that `tests/reference/test_reference.py` shares with other tests."""
+"""Run a timeline in the simulator and in the reference model, and compare the results."""
 
 from __future__ import annotations
 
@@ -7,15 +7,11 @@ from collections.abc import Callable
 import failsim
 from tests.reference.fates import Answer, JudgedModel
 from tests.reference.recovery import RecoveryModel
-from tests.reference.timeline import (
-    Timeline,
-    generate,
-    to_yaml,
-)
+from tests.reference.timeline import Timeline, generate, to_yaml
 
 
 def real(timeline: Timeline, run: failsim.Verdict) -> dict[str, list[Answer]]:
-    """What the simulator says."""
+    """Return the simulator's fates and causes, by label."""
     found: dict[str, list[Answer]] = {}
     for write in run.writes:
         key = write.key.removeprefix("HKLM\\").lower()
@@ -42,7 +38,7 @@ def key_of_parameter(timeline: Timeline, command: str) -> str:
 
 
 def differences(seed: int, made: Callable[[int], Timeline] = generate) -> list[str]:
-    """What differs in the availability, and in the writes by label."""
+    """List the differences in availability and in the fates of writes."""
     timeline = made(seed)
     model, run = simulated(timeline), failsim.run(failsim.loads(to_yaml(timeline)))
     ours, theirs = real(timeline, run), model.answers_by_label()

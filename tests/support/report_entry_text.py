@@ -1,4 +1,4 @@
-"""Builders and data that `tests/report/test_entry_text.py` shares with other tests."""
+"""A print cluster, for tests of how reports describe a script's commands."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Builders and data that `tests/report/test_formats.py` shares with other tests."""
+"""Load Jenkins' schema for JUnit reports."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Builders and data that `tests/runbook/test_rule.py` shares with other tests."""
+"""Check a script on a cluster with two roles, and capture the terminal output."""
 
 import io
 from functools import cache

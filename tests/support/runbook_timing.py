@@ -1,4 +1,4 @@
-"""Builders and data that `tests/runbook/test_timing.py` shares with other tests."""
+"""Check a script on a cluster with one Generic Service."""
 
 from __future__ import annotations
 

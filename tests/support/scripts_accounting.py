@@ -1,4 +1,4 @@
-"""Builders and data that `tests/scripts/test_accounting.py` shares with other tests."""
+"""Run an abbreviated script (see `SHORT`) on a print cluster, with or without cases."""
 
 import json
 

@@ -1,4 +1,4 @@
-"""Builders and data that `tests/scripts/test_batch.py` shares with other tests."""
+"""A cluster with a number and a string for batch files to query."""
 
 KEY = "HKLM\\SOFTWARE\\Contoso\\T"
 CLUSTER = {

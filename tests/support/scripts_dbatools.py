@@ -1,4 +1,4 @@
-"""Builders and data that `tests/scripts/test_dbatools.py` shares with other tests."""
+"""Run a script on a SQL Server cluster, and summarize its writes and service restarts."""
 
 from functools import cache
 

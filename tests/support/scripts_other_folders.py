@@ -1,4 +1,4 @@
-"""Builders and data that `tests/scripts/test_other_folders.py` shares with other tests."""
+"""Run a script in a repository that has other files."""
 
 import failsim
 from tests.support.scripts_powershell_cases import CLUSTER

@@ -1,4 +1,4 @@
-"""Builders and data that `tests/scripts/test_powershell_cases.py` shares with other tests."""
+"""Run an abbreviated script (see `SHORT`) that depends on unknown values."""
 
 import json
 import re

@@ -1,4 +1,4 @@
-"""Builders and data that `tests/scripts/test_skipped.py` shares with other tests."""
+"""A scenario document without `cases:`, and an edit of its checkpointed key."""
 
 KEY = "SOFTWARE\\Contoso\\S"
 GROUPS = {"Print": {"preferred_owners": ["NODE1"], "resources": {"Spooler": {"checkpoints": [KEY]}}}}

@@ -1,4 +1,4 @@
-"""Builders and data that `tests/scripts/test_sql_remedies.py` shares with other tests."""
+"""Run a script on a SQL Server cluster, and list the hints for its unresolved commands."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Builders and data that `tests/snapshots/test_documents.py` shares with other tests."""
+"""Extract the code blocks of a Markdown page."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ BLOCK = re.compile(
 
 
 class Block(NamedTuple):
-    """A block of a page; `name`: the file in which a reader has saved it."""
+    """A code block. `name`: the file in which the page tells the reader to save it."""
 
     language: str
     text: str

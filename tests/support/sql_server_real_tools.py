@@ -1,4 +1,4 @@
-"""Builders and data that `tests/sql_server/test_real_tools.py` shares with other tests."""
+"""A T-SQL statement that writes an instance's registry setting."""
 
 QUERY = (
     r"EXEC xp_instance_regwrite 'HKEY_LOCAL_MACHINE', 'Software\Microsoft\MSSQLServer\MSSQLServer', "

@@ -1,4 +1,4 @@
-"""Builders and data that `tests/scripts/tickets/test_tickets.py` shares with other tests."""
+"""Check a ticket on a license server's cluster."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ EDIT = r"reg add HKLM\SOFTWARE\Kestrel\License /v Seats /t REG_DWORD /d 80 /f"
 
 
 def found(text: str) -> str:
-    """What failsim says of a text, as the file has it; `refused: ` and why, where it takes it not."""
+    """Return `kept`, `lost`, `open` (inconclusive), or `refused: ` and the error."""
     try:
         verdict = failsim.run(failsim.runbook("ticket.txt", failsim.loads(CLUSTER), text=text))
     except failsim.ScenarioError as error:
