@@ -17,19 +17,21 @@ TESTS = (
         "driver",
         "checkpoint",
         "history",
+        "files/test_text.py",
         "inventory/test_loose_files.py",
         "crashes/test_sectors.py",
         "crashes/test_store.py",
     ),
     *("laws/test_database.py", "laws/test_runs.py", "quality/test_advice.py", "snapshots/test_documents.py"),
-    *("syntax/quoting/test_read_back.py", "report/test_terminal.py", "report/test_rules.py"),
+    *("syntax/quoting/test_read_back.py", "report/test_terminal.py", "rules/test_rules.py"),
     *("runbook/test_script_errors.py", "runbook/test_start_failures.py"),
     *("explore/test_recommendation.py", "syntax/quoting/test_reports.py", "cli/test_wording.py", "cli/test_results.py"),
 )
 """The tests that cover those packages. The whole suite would take ten times as long and add few lines."""
 
 MORE_TESTS = {
-    "cli": "examples portability python_api undecided within",
+    "cli": "examples portability python_api undecided",
+    "limits": "within",
     "explore": (
         "attack commands disturbances infer interrupted risk safe_fixes shrink slicing_mechanisms "
         "state_merging stops zone"
@@ -83,7 +85,7 @@ REDUNDANT = (
     "registry/test_registry.py::test_create_is_limited_to_32_levels_per_call_and_512_total",
     "registry/test_tree.py::test_a_registry_of_512_levels_works_throughout",
     "registry/test_tree.py::test_one_change_in_100_000_values_visits_few_nodes",
-    "report/test_rules.py::test_every_code_in_the_source_has_a_rule",
+    "rules/test_rules.py::test_every_code_in_the_source_has_a_rule",
     "snapshots/test_documents.py::test_documented_python_runs",
     "snapshots/test_documents.py::test_every_field_of_the_json_is_explained",
     "snapshots/test_documents.py::test_the_generated_pages_are_current",

@@ -45,12 +45,12 @@ def printed(title: str, module: str) -> Check:
 _UNIT_FOLDERS = (
     "tests/benchmarks tests/checkpoint tests/cli tests/commands tests/compat tests/history tests/judge "
     "tests/pytest_plugin tests/registry tests/scenario tests/scripts tests/snapshots tests/sql_server tests/cluster "
-    "tests/syntax tests/driver scenarios"
+    "tests/syntax tests/driver tests/files tests/limits tests/rules tests/windows scenarios"
 )
 
 # `tests/differential` and `tests/fuzz` are divided by file, because each is too slow for one part.
 PARTS = {
-    "units": Part(13, [tests("Unit tests, stories and bundled scenarios", _UNIT_FOLDERS)]),
+    "units": Part(13, [tests("Unit tests and bundled scenarios", _UNIT_FOLDERS)]),
     "harness": Part(8, [tests("The Python harness and its exports", "tests/harness tests/winreg")]),
     "procedures": Part(8, [tests("Procedures, the CI gate and the lab", "tests/runbook tests/gate tests/lab")]),
     "inventory": Part(20, [tests("The collector, audit and import", "tests/inventory")]),
@@ -78,7 +78,7 @@ PARTS = {
     "laws": Part(
         12,
         [
-            tests("Properties that must hold for all inputs", "tests/laws"),
+            tests("Properties that must hold for all inputs", "tests/laws tests/simulated"),
             printed("The fates of writes under each policy, and undo files", "laws.test_policies 2000"),
         ],
     ),

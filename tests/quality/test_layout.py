@@ -8,7 +8,7 @@ from tests.library import ROOT
 def test_each_package_has_a_test_folder():
     packages = {path.parent.name for path in ROOT.glob("sim/failsim/*/__init__.py")}
     folders = {path.parent.name for path in ROOT.glob("tests/*/test_*.py")}
-    assert packages - folders == {"files", "limits", "rules", "simulated", "windows"}
+    assert packages <= folders
 
 
 def test_only_planted_bugs_import_test_modules():

@@ -1,4 +1,4 @@
-"""The rule id of each kind of finding. `failsim.rules` describes the ids; tests/report/test_rules.py compares both."""
+"""The rule id of each kind of finding. `failsim.rules` describes the ids; tests/rules/test_rules.py compares both."""
 
 from failsim.history.account import Entry, Status
 from failsim.judge.write_judgment import Judgment
