@@ -6,7 +6,7 @@ import failsim
 from failsim.explore.runs import rerun
 from failsim.history.inquiry import MAX_OCCURRENCES, ROUND_LIMIT
 from failsim.runbook.search import CaseSearch, RunSettings
-from tests.support.scripts_accounting import CLUSTER, expanded, run
+from tests.support.scripts_accounting import CLUSTER, KEY, expanded, run
 
 ROUNDS = MAX_OCCURRENCES + 2
 WRITE = 'Set-ItemProperty KEY "V$i" 1'
@@ -29,6 +29,17 @@ def test_a_long_loop_that_ignores_failures_takes_two_trials_and_states_the_limit
     assert verdict.passed
     assert [entry.why for entry in verdict.assumptions] == [ROUND_LIMIT]
     assert sum("Set-ItemProperty" in str(each.case.answers) for each in runs) == 2
+
+
+def test_a_batch_loop_is_one_command_although_its_text_changes(runs):
+    verdict = run(rf"for /l %%i in (1,1,{ROUNDS}) do reg add HKLM\{KEY} /v V%%i /d 1 /f", "change.cmd")
+    assert [entry.why for entry in verdict.assumptions] == [ROUND_LIMIT]
+    assert sum("reg add" in str(each.case.answers) for each in runs) == 2
+
+
+@pytest.mark.long
+def test_a_retry_without_a_limit_passes_in_a_long_loop():
+    assert run(f"if ($undo) {{ EDIT }}\nforeach ($i in 1..{ROUNDS}) {{ do {{ {WRITE} }} until ($?) }}").passed
 
 
 def test_a_short_loop_has_no_limit():

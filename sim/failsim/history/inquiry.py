@@ -29,7 +29,7 @@ A trial goes on instead: all of its later occurrences are one more question, so 
 
 ROUND_LIMIT = (
     f"it does not matter in which round this fails; it runs more than {MAX_OCCURRENCES} times, "
-    "so failsim does not try a failure in each round separately"
+    "so failsim may let several rounds fail only together"
 )
 
 MAX_TEXT = 100
@@ -138,10 +138,9 @@ class Inquiry:
     ) -> str | None:
         """Return the case's answer to a new question, or None if there is no case or it was asked too often."""
         text = shorten(text)
-        occurrence = min(self._occurrences.get((kind, text), 0), MAX_OCCURRENCES) + 1
+        occurrence = self._count(kind, text)
         if occurrence > MAX_OCCURRENCES and not is_trial:
             return None
-        self._occurrences[kind, text] = occurrence
         self.has_asked |= not is_trial
         self.may_have_failed |= is_trial
 
@@ -151,11 +150,16 @@ class Inquiry:
             self.isolation = self.isolation._replace(questions=(*self.isolation.questions, question))
         if self.case is None:
             return None
-        if occurrence > MAX_OCCURRENCES:
-            self.assumed.append(Entry(Status.ASSUMED, location, text, ROUND_LIMIT))
+        if is_trial and max(occurrence, self._count(kind, question.site)) > MAX_OCCURRENCES:
+            self.assumed.append(Entry(Status.ASSUMED, location, text.partition(" ")[0], ROUND_LIMIT))
         answer = self.case.get(question.name)
         self.has_asked |= answer is not None
         return answer if answer in answers else answers[0]
+
+    def _count(self, kind: QuestionKind, subject: str) -> int:
+        """Count an occurrence of a text or site. The count ends just above the limit, so that states can repeat."""
+        count = self._occurrences[kind, subject] = min(self._occurrences.get((kind, subject), 0), MAX_OCCURRENCES) + 1
+        return count
 
     @property
     def has_open_question(self) -> bool:

@@ -81,6 +81,11 @@ class Question(Frozen):
             return f"{self.kind}/{self.text}"
         return f"{self.kind}/{self.text}/{self.occurrence}"
 
+    @property
+    def site(self) -> str:
+        """What the rounds of a loop have in common. In a batch file, the text has each round's arguments."""
+        return f"{self.location}: {self.text.partition(' ')[0]}"
+
     def describe(self, answer: str) -> str:
         """An answer as a clause, such as "`Test-Path $flag` on line 4 is true"."""
         if self.is_plain_start and answer == FAILS:

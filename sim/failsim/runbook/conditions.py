@@ -13,6 +13,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 
 from failsim.history.account import CONDITIONAL, MAYBE_REJECTED, Entry, Location, Status
+from failsim.history.inquiry import MAX_OCCURRENCES
 from failsim.history.questions import SUCCEEDS, TRUE, Question, QuestionKind
 from failsim.judge import rule_ids, uncertainty
 from failsim.judge.expectations import Subject
@@ -70,6 +71,7 @@ def list_script_facts(case: CheckedCase) -> list[Fact]:
         text, noticed = question.describe(answer), ""
         if times_asked[place] > 1:
             text += f" the {_format_ordinal(times_asked[place])} time"
+            text += " and after that" if question.occurrence > MAX_OCCURRENCES else ""
         elif question.kind is QuestionKind.POLL and answer == TRUE:
             noticed = question.text
         if answer != SUCCEEDS or PROBE.search(question.text):

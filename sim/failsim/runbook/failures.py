@@ -64,7 +64,8 @@ class Tally:
         if is_start and not (acts and any(map(may_write_registry, control.outcome.not_reached))):
             # A role that does not start is no finding in itself. Without a rollback, only a further loss is.
             reacts = reacts and bool(_list_lost(case) - _list_lost(control))
-        if not self._unreached and _only_waits(case):  # otherwise a later time-out might lead to a change
+        # A later time-out might lead to an unreached change. But above the limit, every retry is made to fail too.
+        if (not self._unreached or trial.occurrence > MAX_OCCURRENCES) and _only_waits(case):
             reacts = False
         self._has_reaction[trial] = reacts or self._has_reaction.get(trial, False)
         if reacts:
@@ -73,17 +74,18 @@ class Tally:
                 self.gaps.append(trial)
             else:
                 self.counted.append(case)
-        elif trial.occurrence == 1:
-            self._try_every_round(control, trial.text)
+        else:
+            self._try_every_round(control, trial)
         self._controls[case] = control
         return case
 
-    def _try_every_round(self, control: CheckedCase, command: str) -> None:
+    def _try_every_round(self, control: CheckedCase, trial: Question) -> None:
         """Let a command fail in every round of a long loop. A script that ignores this is taken to ignore each one."""
-        rounds = [question for question in control.questions if question.text == command]
-        if len(rounds) > MAX_OCCURRENCES:
+        rounds = [question for question in control.questions if question.site == trial.site]
+        if len(rounds) > MAX_OCCURRENCES and trial == rounds[0] and trial.is_trial:
             case = self._evaluate({**control.answers, **{question.name: FAILS for question in rounds}}, False)
-            goes_on = set(rounds) <= set(case.questions) <= set(control.questions)
+            asked = {question for question in case.questions if question.location.line}  # by the script itself
+            goes_on = set(rounds) <= asked <= set(control.questions)
             if goes_on and not (_enters_handler(case, control) or _acts_on_failure(case, control, self._usual)):
                 self._has_reaction = dict.fromkeys(rounds, False) | self._has_reaction
 
