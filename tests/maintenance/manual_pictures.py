@@ -1,6 +1,7 @@
 """Draw the manual's pictures: `python -m tests.maintenance.manual_pictures`. It needs matplotlib and Chromium.
 
 They come from simulated runs and from the layer contract. If a picture changes, check its alt text too.
+They are narrow, so that a phone does not shrink their text, and opaque, so that a dark theme does not hide it.
 """
 
 from __future__ import annotations
@@ -11,12 +12,16 @@ import sys
 import tomllib
 from pathlib import Path
 from tempfile import TemporaryDirectory
+from textwrap import fill
+
+from msgspec.structs import replace
 
 import failsim
 from failsim.judge.verdict import Verdict
+from failsim.report.timeline import timeline
 from failsim.scenario.loader import loads
 from tests.library import ROOT
-from tests.maintenance.gallery import thumbnail
+from tests.maintenance.gallery import drawn_from
 
 DOCS = ROOT / "sim" / "docs"
 PICTURES = DOCS / "pictures"
@@ -32,8 +37,8 @@ registry:
   all:
     HKLM\SOFTWARE\Contoso\Ledger: {Port: 80}
 steps:
-  - {at: 10s, on: NODE1, do: 'Set-ItemProperty HKLM:\SOFTWARE\Contoso\Ledger Port 8080', as: port-8080}
-  - {at: 20s, on: NODE2, do: 'Set-ItemProperty HKLM:\SOFTWARE\Contoso\Ledger Port 9090', as: port-9090}
+  - {at: 10s, on: NODE1, do: 'Set-ItemProperty HKLM:\SOFTWARE\Contoso\Ledger Port 8080', as: '8080'}
+  - {at: 20s, on: NODE2, do: 'Set-ItemProperty HKLM:\SOFTWARE\Contoso\Ledger Port 9090', as: '9090'}
   - {at: 30s, do: Move-ClusterGroup Billing -Node NODE2}
 """
 
@@ -63,6 +68,42 @@ def run_scenarios() -> dict[str, Verdict]:
     }
 
 
+def draw_run(verdict: Verdict) -> bytes:
+    """Return a narrow timeline as SVG, without the list of commands."""
+    import matplotlib as mpl
+    from matplotlib.axes import Axes
+
+    from failsim.report.figures.canvas import drawn, saved, style
+    from failsim.report.figures.timeline import draw_timeline, timeline_size
+
+    data = replace(timeline(verdict), marks=())
+
+    def draw(ax: Axes) -> None:
+        draw_timeline(data, ax)
+        ax.set_yticklabels([label.get_text().replace(" ", "\n") for label in ax.get_yticklabels()])
+        ax.set_title(fill(data.title, 38), fontsize=7)
+        ax.set_xticks([0, 10, 20, 30])  # the times of the steps
+        ax.xaxis.set_major_formatter("{x:g}")
+        ax.tick_params(labelsize=6.5)
+        legend = ax.get_legend()
+        assert legend is not None
+        ax.legend(
+            handles=legend.legend_handles,
+            loc="upper left",
+            bbox_to_anchor=(-0.2, -0.2),
+            ncols=4,
+            fontsize=6.5,
+            columnspacing=0.8,
+            frameon=False,
+        )
+
+    with style():
+        figure = drawn(draw, (3.5, timeline_size(data)[1]))
+        mark = f"{drawn_from(verdict)} {mpl.__version__}"
+        svg = saved(figure, "svg", {"Date": None, "Creator": None, "Identifier": mark})
+    return re.sub(rb'width="[\d.]+pt" height="[\d.]+pt"', b'width="500"', svg, count=1)  # enlarged where there is room
+
+
 def draw_layers() -> bytes:
     """Return an SVG with one row for each layer that `lint-imports` enforces."""
     settings = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))
@@ -71,30 +112,30 @@ def draw_layers() -> bytes:
     for layer in contract["layers"]:
         packages = layer.split(" | ")
         if heading := BANDS.get(packages[0]):
-            shapes.append(f'<path d="M12 {y + 4}H640" stroke="#bbb"/>')
-            y += 12
-            shapes.append(f'<text x="12" y="{y + 15}" font-weight="bold">{heading}</text>')
-        width = 420 // len(packages)
+            shapes.append(f'<path d="M12 {y + 4}H356" stroke="#bbb"/>')
+            y += 30
+            shapes.append(f'<text x="12" y="{y - 8}" font-weight="bold">{heading}</text>')
+        width = 348 // len(packages)
         for column, package in enumerate(packages):
-            x = 224 + column * width
+            x = 12 + column * width
             shapes.append(f'<rect x="{x}" y="{y}" width="{width - 4}" height="21" rx="4" fill="#cfe8f8"/>')
             shapes.append(f'<text x="{x + width // 2 - 2}" y="{y + 15}" text-anchor="middle">{package}</text>')
         y += 25
-    size = f'width="700" height="{y + 8}"'
+    size = f'width="400" height="{y + 8}"'
     lines = [
-        f'<svg xmlns="http://www.w3.org/2000/svg" {size} viewBox="0 0 700 {y + 8}">',
+        f'<svg xmlns="http://www.w3.org/2000/svg" {size} viewBox="0 0 400 {y + 8}">',
         f'<rect {size} fill="white"/>',
         '<g font-family="sans-serif" font-size="13">',
         *shapes,
-        f'<path d="M660 12V{y - 4}m-6 -10l6 10l6 -10" fill="none" stroke="#0072B2" stroke-width="2"/>',
-        f'<text transform="translate(672 {y // 2}) rotate(90)" text-anchor="middle">may import</text>',
+        f'<path d="M370 12V{y - 4}m-6 -10l6 10l6 -10" fill="none" stroke="#0072B2" stroke-width="2"/>',
+        f'<text transform="translate(380 {y // 2}) rotate(90)" text-anchor="middle">may import</text>',
         "</g></svg>\n",
     ]
     return "\n".join(lines).encode()
 
 
 def capture_review() -> bytes:
-    """Return a screenshot of the table and the diagram of `failsim survive --page`."""
+    """Return a screenshot of the diagram of `failsim survive --page`."""
     from playwright.sync_api import sync_playwright
 
     from tests.report.page.conftest import launched
@@ -104,13 +145,13 @@ def capture_review() -> bytes:
         design.write_text(read_example("how-to/review-design.md", design.name), encoding="utf-8")
         command = [sys.executable, "-m", "failsim", "survive", design, "--jobs", "1", "--page", review]
         subprocess.run(command, stdout=subprocess.DEVNULL, check=True)
-        page = browser.new_page(viewport={"width": 1150, "height": 1400})
+        page = browser.new_page(viewport={"width": 530, "height": 1400})
         page.goto(review.as_uri())
-        return page.locator(".explorer").screenshot(animations="disabled")
+        return page.locator("#scene").screenshot(animations="disabled")
 
 
 def main() -> None:
-    pictures = {name: thumbnail(verdict) for name, verdict in run_scenarios().items()}
+    pictures = {name: draw_run(verdict) for name, verdict in run_scenarios().items()}
     pictures |= {"layers.svg": draw_layers(), "design-review.png": capture_review()}
     PICTURES.mkdir(exist_ok=True)
     for name, data in pictures.items():
