@@ -190,6 +190,7 @@ PARTS = {
             printed("One call on 20 scripts, compared with 20 calls", "benchmarks.many_scripts"),
             printed("Checking the bundled scenarios, compared with the first release", "benchmarks.against_release"),
             printed("Start-up, runs and a disturbed check, compared with release 0.3.0", "benchmarks.speed"),
+            printed("Short scripts, compared with f3879c73", "benchmarks.short_scripts"),
             printed("States per second, compared with other model checkers", "benchmarks.model_checkers"),
             printed("Simulation speed, compared with SimPy", "benchmarks.simulation"),
             printed("Sleeps of a program, compared with a generator", "benchmarks.program_sleeps"),
