@@ -300,8 +300,8 @@ def _refreshed_then(shell: PSState, of: PSObject, wait: _Wait, elapsed: int) -> 
         fix = "wait for Running or Stopped, with a timeout of at most 10 minutes"
         shell.pass_over_line(wait.text, needs_edit_reason(why, fix))
     elif wait.timeout is not None and elapsed >= wait.timeout:
-        why = f"The wait timed out before the service was {wait.status}."
-        raise ScriptError("TimeoutException", why, "System.ServiceProcess.TimeoutException")
+        message = f"The wait timed out before the service was {wait.status}."
+        raise ScriptError("TimeoutException", message, "System.ServiceProcess.TimeoutException")
     else:
         shell.then(_refreshed_then, of, wait, elapsed + _POLL_INTERVAL, ask=Inspect())
         shell.send(Pause(_POLL_INTERVAL))

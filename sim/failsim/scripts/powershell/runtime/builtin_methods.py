@@ -369,7 +369,8 @@ def _enqueue(items: ArrayList, item: PSValue) -> Nothing:
 
 
 _QUEUE: dict[str, Callable[..., PSValue]] = {
-    **dict.fromkeys(("enqueue", "push"), _enqueue),
+    "enqueue": _enqueue,
+    "push": _enqueue,
     **dict.fromkeys(("dequeue", "pop"), lambda items: items.pop(0)),
     "peek": lambda items: items[0],
 }
