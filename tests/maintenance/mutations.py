@@ -99,7 +99,7 @@ def _run_pytest(folder: Path, options: list[str], timeout: float | None = None) 
 
 def measure(folder: Path, tests: list[str]) -> None:
     """Copy the project, and record each test's lines and duration."""
-    shutil.copytree(ROOT, folder, ignore=shutil.ignore_patterns(".git", ".venv", "__pycache__"))
+    shutil.copytree(ROOT, folder, ignore=shutil.ignore_patterns(".venv", "__pycache__"))  # a test needs .git
     options = [f"--cov=sim/failsim/{package}" for package in PACKAGES]
     options += ["--cov-context=test", "--cov-report=", "--durations=0", "--durations-min=0"]
     result = _run_pytest(folder, options + tests)
