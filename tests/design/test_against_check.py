@@ -3,17 +3,20 @@
     python -m tests.design.test_against_check FIRST LAST    # prints the counts for these seeds
 
 Each design is reviewed for up to four similar failures, and two cells are checked. A cell is checked with its
-last equivalent failure, whose answer comes from another search.
+last equivalent failure, whose answer comes from another search. A search that ends at `design.search.PATIENCE`
+answers "no or chance", which is counted separately.
 """
 
 import sys
 from collections import Counter
 from random import Random
+from unittest.mock import patch
 
 import pytest
 
 import failsim
 from failsim.api import load_designs
+from failsim.design import searches
 from failsim.design.failures import Kind, list_combinations
 from failsim.design.search import review
 from failsim.syntax.yaml_document import parse_to_data
@@ -31,7 +34,10 @@ def compare(seed):
     of_components = [each for each in tried if each.failures[0].storage or Kind.NETWORK in each.kinds]
     sample = random.choice(random.choice([tried, of_components or tried]))
     alike = [each for each in tried if (each.kinds, each.order) == (sample.kinds, sample.order)]
-    found = review(design, only=alike[alike.index(sample) :][:4].__contains__)
+    with patch.object(searches, "_read_answers", wraps=searches._read_answers) as read_answers:
+        found = review(design, only=alike[alike.index(sample) :][:4].__contains__)
+    doubts = {doubt for call in read_answers.call_args_list for doubt in call.args[1]}
+    is_out_of_patience = bool(doubts) and all("every role can stay down" in doubt for doubt in doubts)
     counts = Counter({"designs with several roles": len(design.roles) > 1})
     for cell in random.sample(found.cells, min(2, len(found.cells))):
         document = parse_to_data(found.scenario_text((cell.combination, *cell.equivalent)[-1]), "")
@@ -46,6 +52,10 @@ def compare(seed):
             if answer.needs_site:  # the scenario assumes that the disk outlives the site
                 assert proven != "no", (seed, str(cell.combination), role)
                 counts["unknown site"] += 1
+                continue
+            if answer.survives == "inconclusive" and answer.can_fail and is_out_of_patience:
+                assert not expected.always, (seed, str(cell.combination), role)
+                counts["no or chance"] += 1
                 continue
             assert answer.survives == proven or not proven, (seed, str(cell.combination), role)
             assert answer.can_fail or expected.always is not False, (seed, str(cell.combination), role)
