@@ -75,8 +75,9 @@ def test_script_after_a_failover_keeps_the_groups_that_it_uses(command: str, rem
 
 @pytest.mark.parametrize("listing", ["Get-ClusterGroup | Where-Object OwnerNode -eq B", "cluster group"])
 def test_incomplete_check_names_the_line_that_lists_the_other_roles(listing: str) -> None:
-    script = {"at": {"between": ["+13s", "+31s"]}, "on": "B", "script": f"{WRITE}\n{listing}"}
-    _, advice = checking.check(cluster(CRASH, script), at_most=1).unfinished
+    script = {"at": {"between": ["+30s", "+31s"]}, "on": "B", "script": f"{WRITE}\n{listing}"}
+    crash = CRASH | {"at": {"between": ["+0s", "+1s"]}, "node": "B"}
+    _, advice = checking.check(cluster(CRASH, script, crash), at_most=1).unfinished
     assert advice.startswith("line 2 reads the state or owner of ")
 
 
@@ -110,7 +111,7 @@ def test_random_scenarios_have_the_same_results_without_slicing() -> None:
 
 
 UNSOUND = {
-    "ignores what a script asks": ("withhold", lambda self, world, thing, line: thing, 6),
+    "ignores late commands": ("check_varied_times", lambda self, world: None, 237),
 }
 """Mistakes in `SliceState`: the method, its replacement, and a scenario that shows it."""
 

@@ -27,6 +27,8 @@ WRITE = r"reg add HKLM\SOFTWARE\Contoso\R /v V /t REG_DWORD /d 1 /f"
 CRASH_A = {"fault": "crash", "node": "A"}
 CRASH_B = {"fault": "crash", "node": "B"}
 TAKEOVER = {"at": "1s", **CRASH_A}
+UNVARIED = {"changes": "survive-unless-rejected"}
+"""As under a disturbance, no command is late. Otherwise a script that runs during the takeover needs the bystanders."""
 
 
 def scenario(*steps: Document, cluster: Document | None = None, **more: Any) -> Document:
@@ -56,7 +58,7 @@ def resources(group: str, **members: Document) -> Document:
 def writes_if(condition: str, cluster: Document | None = None, before: str = "") -> Document:
     """A script that runs before or after the takeover, and writes only if it sees its effect."""
     step = {**between(12, 15), "on": "B", "script": f"{before}\nif ({condition}) {{\n{WRITE}\n}}"}
-    return scenario(TAKEOVER, step, cluster=cluster, until="16s")
+    return scenario(TAKEOVER, step, cluster=cluster, until="16s", expect=UNVARIED)
 
 
 class Mistake(NamedTuple):
@@ -100,7 +102,39 @@ READ_IN_SQL = r"""DECLARE @v int
 EXEC xp_regread 'HKEY_LOCAL_MACHINE', 'SOFTWARE\Contoso\X0', 'V', @v OUTPUT
 IF @v = 5 EXEC xp_regwrite 'HKEY_LOCAL_MACHINE', 'SOFTWARE\Contoso\R', 'V', 'REG_DWORD', 1"""
 
+LOST_IF_LATE = f"""{WRITE.replace("/v V", "/v Kept")}
+if ((Get-Service Plain).Status -eq 'Running') {{
+    Stop-ClusterResource R
+    {WRITE}
+    Start-ClusterResource R
+}}"""
+
 MISTAKES = {
+    "a late command": Mistake(  # of the roles with checkpoints, only bystanders are in transition
+        scenario(
+            TAKEOVER,
+            {**between(13.5, 13.6), "on": "B", "script": LOST_IF_LATE},
+            cluster={"groups": {"GPlain": {"preferred_owners": ["A", "B"], "resources": {"Plain": {}}}}},
+            expect={"changes": "survive"},
+        ),
+        SliceState,
+        "check_varied_times",
+        nothing,
+    ),
+    "a slow start": Mistake(  # the disk takes 20 s, so the save waits for the restore of X0
+        scenario(
+            TAKEOVER,
+            {"at": "5s", "on": "B", "script": "Start-Sleep 27"},
+            write(between(33.1, 33.2)),
+            {"at": "+300ms", **CRASH_B},
+            cluster=merged(
+                merged(LATE_RESTORE, resources("GX1", X1={"checkpoints": []})), {"timing": {"checkpoint_restore": "1s"}}
+            ),
+        ),
+        slicing,
+        "has_running_script",
+        nothing,
+    ),
     "the quorum disk's queue": Mistake(  # from 14 s, the save waits for the restore of X0
         scenario(
             TAKEOVER,
@@ -204,6 +238,7 @@ MISTAKES = {
             TAKEOVER,
             {**between(12, 15), "on": "B", "script": READ_IN_SQL, "shell": "tsql"},
             cluster={"sql_server": SQL},
+            expect=UNVARIED,
         ),
         SliceState,
         "check_read",
@@ -241,7 +276,7 @@ MISTAKES = {
 }
 
 QUICK = ("the lazy writer", "the end of the run", "a write to its key", "a read in T-SQL")
-LONG = ("a search from a parent key", "the owner in a nested object", "its service")
+LONG = ("a search from a parent key", "the owner in a nested object", "its service", "a slow start")
 
 
 def results(of: Scenario, reductions: frozenset[Reduction] = DEFAULT_REDUCTIONS) -> object:
@@ -258,6 +293,12 @@ def test_slice_without_a_mechanism_gives_a_wrong_result(mechanism: str, monkeypa
     assert results(of) == full
     monkeypatch.setattr(mistake.owner, mistake.name, mistake.wrong)
     assert results(of) != full
+
+
+def test_write_that_only_a_late_command_reaches_is_lost() -> None:
+    found = check(failsim.loads(json.dumps(MISTAKES["a late command"].document)))
+    assert found.passed is False
+    assert set(found.writes["line 4"].fates) == {"lost"}
 
 
 def test_role_whose_move_can_delay_a_save_is_disturbed(monkeypatch: pytest.MonkeyPatch) -> None:

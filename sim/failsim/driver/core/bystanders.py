@@ -41,8 +41,8 @@ class Bystanders(Protocol):
     def check_write(self, key: KeyPath) -> None:
         """Check a change to this physical key."""
 
-    def check_script(self, asked: ShellRequest) -> None:
-        """Check the nodes that a script's request concerns (`failsim.explore.checker.covering.symmetry`)."""
+    def check_script(self, world: World, asked: ShellRequest) -> None:
+        """Check a script's request: its time, and the nodes that it concerns (`covering.symmetry`)."""
 
     def guard_nodes(self, nodes: tuple[str, ...]) -> tuple[str, ...]:
         """Return nodes that are up or down, for a script that tests whether one is among them."""

@@ -226,7 +226,7 @@ def _interrupted(world: World, index: int) -> None:
 def _answer_at_once(world: World, index: int, asked: ShellRequest) -> Answer | None:
     """Answer a request that takes no time and records no event. Return None for other requests."""
     if world.bystanders is not None:
-        world.bystanders.check_script(asked)
+        world.bystanders.check_script(world, asked)
     match asked:
         case protocol.TimeQuery():
             return Answer(now=world.plan.starts_at + world.now)

@@ -58,7 +58,7 @@ def take_command_delay(world: World, script: RunningScript) -> Span:
     asked = script.ask
     assert isinstance(asked, Execute | Query)
     request, is_query = asked.command.request, is_read_only(asked.command)
-    if not _is_varied(world) or (is_query and isinstance(request, RegistryRequest)):
+    if not is_varied(world) or (is_query and isinstance(request, RegistryRequest)):
         return 0
     if not isinstance(request, RegistryRequest):
         return _take_cluster_delay(world, script, request, is_query=is_query)
@@ -98,8 +98,12 @@ def track_open_timing(world: World) -> None:
 
 def track_open_destination(world: World) -> None:
     """Record that the cluster chooses among several destinations, if a script is still running."""
-    if any(not isinstance(script.ask, ScriptEnd) for script in world.scripts.values()):
+    if has_running_script(world):
         world.recorder.ledger.has_open_timing = True
+
+
+def has_running_script(world: World) -> bool:
+    return any(not isinstance(script.ask, ScriptEnd) for script in world.scripts.values())
 
 
 def _take_cluster_delay(world: World, script: RunningScript, request: requests.Request, *, is_query: bool) -> Span:
@@ -143,7 +147,7 @@ def delay_moves(
     The documentation leaves that open (fact 160). It counts as the script's late command.
     """
     match request:
-        case OnNode(verb=NodeVerb.RESUME) | OnNode(verb=NodeVerb.DRAIN, wait=None) if moves and _is_varied(world):
+        case OnNode(verb=NodeVerb.RESUME) | OnNode(verb=NodeVerb.DRAIN, wait=None) if moves and is_varied(world):
             script = world.scripts.get(index)
             if script and not script.is_late and world.choices.pick("late_move", 2):
                 script.is_late = True
@@ -163,7 +167,7 @@ def draw_pending_time(world: World, resource: str, timer: str) -> int:
     A slow disk, address or name counts as the script's late command, so that their timings do not multiply.
     """
     span, planned = world.plan.timer_of(resource, timer), world.plan.resources[resource]
-    scripts = world.scripts.values() if _is_varied(world) else ()
+    scripts = world.scripts.values() if is_varied(world) else ()
     # Each wait is None (the script does not wait), FOREVER, or a time limit.
     waits = [(script, _get_wait(world, script, planned.group)) for script in scripts]
     world.recorder.ledger.has_skipped_wait |= any(wait != FOREVER for _, wait in waits)
@@ -187,7 +191,7 @@ def extend_pending_time(world: World, pending: PendingEffect) -> bool:
     timings do not multiply, this is chosen once for each script. It rules out a late move and a slow resource that
     nothing waits for, but not a late command.
     """
-    if not (_is_varied(world) and _is_slow(world, pending)):
+    if not (is_varied(world) and _is_slow(world, pending)):
         return False
     resource = world.plan.resources[pending.effect.resource]
     for index, script in world.scripts.items():
@@ -250,7 +254,8 @@ def _get_wait(world: World, script: RunningScript, group: str) -> int | None:
     return FOREVER if isinstance(script.ask, ScriptEnd) else None
 
 
-def _is_varied(world: World) -> bool:
+def is_varied(world: World) -> bool:
+    """Whether commands can be late and resources slow in this run."""
     return world.has_scripts and not world.recorder.ledger.is_disturbed
 
 

@@ -23,7 +23,9 @@ Proof:    by induction over the full run. A bystander can affect the rest only i
              So a transfer is delayed by at most one restore for each checkpointed resource that is adrift.
           5. The lazy writer. A restore starts a flush of the whole registry, so a kept write may be flushed sooner.
           6. The end of the run, which waits for activity, so that a `may:` fault can still occur.
-          4 to 6 last while the bystanders come online after a change of membership. `Settle` outlasts that, and
+          7. Varied timings (`varied_times`). While a script runs, a group that comes online can make a command late,
+             and can itself be slow beyond the bounds of 4 to 6. So a script that runs at such a time raises.
+          4 to 7 last while the bystanders come online after a change of membership. `Settle` outlasts that, and
           meanwhile the slice's transfers and flushes take any duration within those bounds.
 Never:    a proof that an outcome occurs. It is reported only with a run of the full cluster (`slicing_replay`).
 """
@@ -49,6 +51,7 @@ from failsim.commands.requests import Failback, GroupVerb, NodeVerb, Request, Se
 from failsim.driver.core.world import World
 from failsim.driver.execution.cluster_commands import LISTING, ChangeList
 from failsim.driver.handlers.images import SaveOnChange
+from failsim.driver.handlers.varied_times import has_running_script, is_varied
 from failsim.explore.checker.failure_reduction import nodes_at_power_risk
 from failsim.explore.checker.slicing_plan import Slice, saves_when_disturbed
 from failsim.json_types import Frozen
@@ -193,7 +196,7 @@ class SliceState(Frozen):
 
     def widen(self, world: World, timer: str, node: str | None, span: Span) -> Span:
         """Return the range of a timer, extended by what the bystanders may do to it (points 4 and 5 of the proof)."""
-        if not self._is_busy(world):
+        if not (self.of.restless or self._is_settling(world)):
             return span
         if timer in TRANSFERS and (delay := self._queue_time(world.plan)):
             return Window(shortest(span), longest(span) + delay)
@@ -202,10 +205,10 @@ class SliceState(Frozen):
             return Window(0, longest(span)) if restores else span
         return span
 
-    def _is_busy(self, world: World) -> bool:
-        """Whether bystanders may be using the quorum disk or the registry now."""
-        if self.of.restless or not self.adrift:
-            return self.of.restless  # always in a restless slice, and otherwise never while nothing is adrift
+    def _is_settling(self, world: World) -> bool:
+        """Whether groups that are adrift may be coming online now."""
+        if not self.adrift:
+            return False
         return self.settling != _membership(world.cluster) or bool(world.about(SETTLE_SUBJECT))
 
     def _queue_time(self, plan: ClusterPlan) -> int:
@@ -298,8 +301,13 @@ class SliceState(Frozen):
             _require_groups(self.of.removed)
         _require_groups(own.group for own in self.of.keys if overlap(own.key, key))
 
-    def check_script(self, asked: ShellRequest) -> None:
-        """A slice simulates every node."""
+    def check_script(self, world: World, asked: ShellRequest) -> None:
+        self.check_varied_times(world)
+
+    def check_varied_times(self, world: World) -> None:
+        """Check a moment at which a script runs (point 7 of the proof)."""
+        if is_varied(world) and self._is_settling(world):
+            _require_groups(self.adrift)
 
     def guard_nodes(self, nodes: tuple[str, ...]) -> tuple[str, ...]:
         return nodes
@@ -348,6 +356,8 @@ def check_step(world: World, before: ClusterState | None = None) -> None:
         return
     if world.clock.flights.under(AwaitHour):
         _require_groups(sliced.unknown)  # the run's exact end would matter
+    if sliced.adrift and has_running_script(world):
+        sliced.check_varied_times(world)  # a script that waits makes no request
     # Apart from the groups that are adrift, `after_step` reads only the nodes and the view, which are immutable.
     is_newly_adrift = sliced.adrift and sliced.settling is None
     if before is None or before.nodes is not cluster.nodes or before.view is not cluster.view or is_newly_adrift:

@@ -193,11 +193,12 @@ class TwinState(SliceState, kw_only=True):
         _refute_if(overlap(key, database.ROOT))  # the database has nodes by number
         super().check_write(key)
 
-    def check_script(self, asked: ShellRequest) -> None:
+    def check_script(self, world: World, asked: ShellRequest) -> None:
         _refute_if(isinstance(asked, Skipped))  # its advice depends on the owners of all groups
         # Point 4: no request may run on a twin, or show anything of one.
         if isinstance(asked, Execute | Query):
             _refute_if(asked.node in self.twins.nodes or _may_reach(asked.command.request, self.twins.nodes))
+        super().check_script(world, asked)
 
     def guard_nodes(self, nodes: tuple[str, ...]) -> tuple[str, ...]:
         guarded = _GuardedNodes(nodes)
