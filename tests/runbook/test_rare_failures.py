@@ -50,3 +50,12 @@ def test_a_failed_start_counts_if_its_handler_passes_on_a_block_that_writes():
     handler = "Get-ClusterGroup | Format-Table $edit; throw"
     text = f"$edit = {{ {EDIT} }}\n& $edit; {STOP}\ntry {{ {START} -ea Stop }} catch {{ {handler} }}"
     assert check("a.ps1", text).passed is None
+
+
+@pytest.mark.parametrize(
+    "test",
+    ["1 | Out-File a.log; if (-not $?)", "1 >> a.log\n\n# Check\nif (-not $?)", "Add-Content a.log 1 -ev e\nif ($e)"],
+)
+def test_a_log_write_may_fail_if_the_script_tests_it(test):
+    assert check("a.ps1", f"{EDIT}\n{test} {{\n{OFF}\n{ADD} Undone\n{ON} }}").passed is False
+    assert check("a.ps1", f"{EDIT}\n{test} {{\n{ADD} Undone }}").passed is True

@@ -61,7 +61,7 @@ MAX_EXPLAINED = 25
 _LIMITS = (None, 6, 4, 3, 2)
 """The numbers of reasons, and of assumptions, that are tried to fit in `MAX_EXPLAINED`. If none fits, it is 1."""
 
-CALM_START = "No failover or move is in progress when the procedure starts."
+CALM_START = "No resource failure, failover or move is in progress at the start."
 
 
 @dataclass(frozen=True, kw_only=True)

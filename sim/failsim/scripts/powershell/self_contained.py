@@ -1,6 +1,7 @@
 """Checks whether a PowerShell snippet is self-contained: it has no unknown commands and no unset variables."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
+from functools import lru_cache
 
 from failsim.commands import side_effects
 from failsim.commands.arguments import CommandError, Word
@@ -44,35 +45,56 @@ def is_self_contained(text: str) -> bool:
     return not (script.body and _only_sets_state(script.body[-1]))
 
 
-def require_variables(text: str, *, environment: bool = False) -> None:
-    """Raise CommandError for a variable that typed lines never set. `environment`: also for `$env:NAME`.
+@lru_cache  # a ticket asks again in each run
+def require_variables(text: str, *, environment: bool = False, earlier: tuple[str, ...] = ()) -> None:
+    """Raise CommandError for a variable that typed lines read before they set it. `environment`: also for `$env:NAME`.
 
     A script would read it as $null, but the session may have set it before these lines.
+    `earlier`: the texts that are known to have run in the session.
     """
-    nodes = list(parse_script(text).walk())
     known = {*AUTOMATIC, "_", "args", "input", "matches", "null", "this"}
-    for node in nodes:
+    for before in earlier:
+        known |= _list_assigned(parse_script(before), before)
+    for part, running in _in_running_order(parse_script(text)):
+        known |= _list_assigned(part, text)
+        for node in running:
+            if isinstance(node, ast.Variable) and _ANY_VARIABLE not in known:
+                space, _, name = node.name.lower().rpartition(":")
+                is_supplied = space == "env" and (not environment or name == "computername" or default_env_var(name))
+                if not (name in known or is_supplied or space == "function" or name.endswith("preference")):
+                    raise CommandError(f"variable '${node.name}' is not set; replace it with its value", node.at)
+
+
+def _in_running_order(script: ast.Script) -> Iterator[tuple[Node, Iterable[Node]]]:
+    """Yield each part of a script, and the nodes that run with it. Stored code may run later, so it comes last."""
+    for statement in (*script.parameters, *script.body):
+        stored = ast.ScriptBlock if isinstance(statement, ast.Assignment) else ast.Function | ast.Trap
+        if not any(isinstance(node, stored) for node in statement.walk()):
+            part = statement.value if isinstance(statement, ast.Assignment) else statement
+            yield part, part.walk()
+        yield statement, ()
+    yield script, script.walk()
+
+
+def _list_assigned(part: Node, text: str) -> set[str]:
+    """Return the variables that a part of a text may set, in lowercase and without their scopes."""
+    names: set[str] = set()
+    for node in part.walk():
         match node:
-            case ast.Command(operator="."):  # the file may set any variable
-                return
+            case ast.Command(operator="."):
+                names.add(_ANY_VARIABLE)
             case ast.Assignment(target=ast.Member() | ast.Index()):
                 pass
             case ast.Assignment(target=target) | ast.Increment(target=target):
-                known.update(part.name for part in target.walk() if isinstance(part, ast.Variable))
+                names.update(each.name for each in target.walk() if isinstance(each, ast.Variable))
             case ast.Parameter(name=name) | ast.ForEach(variable=name):
-                known.add(name)
+                names.add(name)
             case ast.Command():
-                known.update(_NAMED_VARIABLE.findall(text[node.at : node.end]))
-
-    known = {name.lower().rpartition(":")[2] for name in known}
-    for node in nodes:
-        if isinstance(node, ast.Variable):
-            space, _, name = node.name.lower().rpartition(":")
-            is_supplied = space == "env" and (not environment or name == "computername" or default_env_var(name))
-            if not (name in known or is_supplied or space == "function" or name.endswith("preference")):
-                raise CommandError(f"variable '${node.name}' is not set; replace it with its value", node.at)
+                names.update(_NAMED_VARIABLE.findall(text[node.at : node.end]))
+    return {name.lower().rpartition(":")[2] for name in names}
 
 
+_ANY_VARIABLE = "*"  # what a dot-sourced file may set
 # A variable that a command names: `-ErrorVariable +bad`, `Set-Variable -Name port`, or any value of `-Confirm:`
 _NAMED_VARIABLE = re.compile(r"(?:(?:Variable|-[eopw]v)[\s:]+(?:-Name\s+)?['\"+]*|-Confirm:\$)(\w+)", re.IGNORECASE)
 

@@ -19,13 +19,13 @@ from copy import copy
 from msgspec.structs import replace
 
 from failsim.commands import requests
-from failsim.commands.arguments import ClusterNames, find_name
+from failsim.commands.arguments import ClusterNames, CommandError, find_name
 from failsim.commands.reasons import CORRECT_NAME
 from failsim.commands.requests import Request
 from failsim.commands.requests import Shell as Tool
 from failsim.commands.side_effects import is_read_only
 from failsim.commands.transcript import EXIT_COMMANDS, SESSION, to_batch_syntax
-from failsim.history.account import UNCLEAR_SENTENCE, Entry, Location, Status
+from failsim.history.account import UNCLEAR_SENTENCE, UNKNOWN_VALUE, Entry, Location, Status
 from failsim.json_types import Frozen
 from failsim.registry import EMPTY
 from failsim.scripts.environment import ScriptEnvironment
@@ -132,6 +132,7 @@ class TicketRunner:
     """A running ticket. `group`: the role that OWNER refers to. `looked`: the polls so far for a precondition.
 
     `ended`: open shell sessions by (node, is PowerShell), which later segments reuse.
+    `typed`: the node and text of each PowerShell segment so far.
     `queue`: requests to send first. `answers`: query results for the guesses in the queue.
     `last`: the line of the current segment's last command. `understood`: see `_settles`.
     `inner`: the interpreter of the segment `parts[at]`. `asked`: that item has sent its status query.
@@ -157,6 +158,7 @@ class TicketRunner:
         self.status = 0
         self.disks = FileSystem(surroundings.names.nodes)
         self.ended: dict[tuple[str, bool], ScriptMachine] = {}
+        self.typed: tuple[tuple[str, str], ...] = ()
         self.queue: _Queue = ()
         self.answers: tuple[Answer, ...] = ()
         self.last = 0
@@ -179,14 +181,15 @@ class TicketRunner:
 
     def follow(self, before: ScriptMachine) -> None:
         """Inherit the open shell sessions of a finished ticket."""
-        self.ended = before.ended if isinstance(before, TicketRunner) else {}
+        if isinstance(before, TicketRunner):
+            self.ended, self.typed = before.ended, before.typed
 
     def key(self) -> object:
         """Return the state key. `queue` and `answers` are empty whenever simulated time passes.
 
         `disks` belongs to the driver (see `ScriptMachine`), and the other omitted fields never change.
         """
-        position = self.at, self.asked, self.looked, self.node, self.last
+        position = self.at, self.asked, self.looked, self.node, self.last, self.typed
         outcome = self.status, self.accounted, self.understood, self.failed
         sessions = tuple((where, machine.key()) for where, machine in sorted(self.ended.items()))
         return position, outcome, None if self.inner is None else self.inner.key(), sessions
@@ -274,6 +277,8 @@ class TicketRunner:
             if part.sql is None and (node, part.powershell) in self.ended:
                 self.inner.follow(self.ended[node, part.powershell])
             self.node, self.last = node, 0
+            if part.powershell and part.sql is None and (notes := self._check_variables(part.text, node)):
+                return notes
 
         self.inner.disks = self.disks
         ask = self.inner.resume(answer)
@@ -293,6 +298,21 @@ class TicketRunner:
         self.at += 1
         last, self.last = self.last, 0
         return (*part.due(last, None), *([Print("", ask.why, "")] if ask.why else []))
+
+    def _check_variables(self, text: str, node: str) -> _Queue:
+        """Report a variable that a PowerShell segment reads, but that the ticket has not set on its node."""
+        from failsim.scripts.powershell.self_contained import require_variables  # noqa: PLC0415 - slow to import
+
+        earlier = tuple(before for where, before in self.typed if where == node)
+        self.typed += ((node, text),)
+        try:
+            if "$" in text:
+                require_variables(text, earlier=earlier)
+        except CommandError as error:
+            at = text.count("\n", 0, error.offset)
+            why, _, remedy = error.problem.partition("; ")
+            return (_unresolved(at + 1, text.split("\n")[at].strip(), f"{why} on {node}", remedy, UNKNOWN_VALUE),)
+        return ()
 
     def _make_environment(self, node: str) -> ScriptEnvironment:
         """Return a segment's environment. `--call` runs once, after the last PowerShell segment."""

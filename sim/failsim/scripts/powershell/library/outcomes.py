@@ -8,6 +8,7 @@ simulated change fail, on behalf of `analysis.rollbacks`. The former `ask` only 
 handler that matters (`has_handler`) or *seen* in another way, such as `$Error`. The latter always ask, as a trial.
 
 Assumed:  displaying and logging do not fail, and neither do casts and other computations in memory.
+          A write to a log file may fail only if the script tests that command's own result.
 """
 
 from itertools import zip_longest
@@ -45,6 +46,8 @@ _ALWAYS_THROWS = re.compile(
 _WRITES_FILE = ("Out-File", "Add-Content", "Tee-Object", "Export-Csv", "Export-Clixml")
 # A path that is taken for a log: change.log, D:\Logs\a.txt, $logFile, but not $login
 _LOG = re.compile_nocase(r"\.log\b|\\logs?\b|\$(?:script:|global:)?log(?!in|on)")
+# `$?` or `||` on this line, or `$?` in the first statement below it
+_TESTS_STATUS = re.compile(r".*(?:\|\||(?:\n(?:[ \t\r]*(?:#.*)?\n)*[^;\n]*)?\$\?)")
 _IN_PROCESS = re.compile_nocase(r"(?:env|variable|function|alias):")
 # Methods that are taken not to fail on any object, in lowercase: close, toarray, containskey, addaccessrule
 _INFALLIBLE_METHODS = re.compile(
@@ -157,14 +160,15 @@ def report_if_seen(shell: PSState) -> None:
         questions.report_result_check(may_fail=True)
 
 
-def _is_infallible(stage: PipelineStage) -> bool:
+def _is_infallible(shell: PSState, stage: PipelineStage) -> bool:
     """Whether a supported cmdlet is known or assumed not to fail."""
     if _INFALLIBLE.fullmatch(stage.does.lower()) or stage.what_if:
         return True
     given = [stage.given[name] for name in ("Path", "FilePath", "LiteralPath") if name in stage.given]
     paths = [path.begins if type(path) is Unknown else comparable_text(path) for path in given]
     if stage.does in (*_WRITES_FILE, "New-Item") and any(map(_LOG.search, [stage.text, *paths])):
-        return True
+        rest = "\n".join(shell.source.text.split("\n")[shell.location().line - 1 :])
+        return stage.errors is None and not _TESTS_STATUS.match(rest)
     return stage.does.endswith("-Item") and any(map(_IN_PROCESS.match, paths))
 
 
@@ -197,7 +201,7 @@ def _fail(shell: PSState, stage: PipelineStage, action: str) -> None:
 
 def decide_command(shell: PSState, stage: PipelineStage) -> bool:
     """Return whether a command with an unknown outcome fails, and if so report its error. Raises Unwind."""
-    if stage.decided or (stage.does != "program" and _is_infallible(stage)):
+    if stage.decided or (stage.does != "program" and _is_infallible(shell, stage)):
         return False
     stage.decided = True
     action, is_caught, is_seen = _find_route(shell, stage)
