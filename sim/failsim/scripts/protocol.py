@@ -227,6 +227,10 @@ class Note(Frozen):
     entry: Entry
 
 
+SUCCESS_CODES = (None, 0, 1641, 3010)
+"""Exit codes that mean success. The last two mean success with a restart (Windows Installer)."""
+
+
 class ScriptEnd(Frozen):
     """The end of the script, with its exit code. `why`: the message for an early end.
 

@@ -202,7 +202,8 @@ def _next_request(world: World, index: int, answer: Answer | None) -> ShellReque
         rejections.track_handled(ledger)
     inquiry.asked, inquiry.assumed, inquiry.handled = [], [], False
     if isinstance(asked, protocol.ScriptEnd):
-        if asked.status:  # a batch file that jumps to its end still has the failed command's ERRORLEVEL
+        # A batch file that jumps to its end still has the failed command's ERRORLEVEL.
+        if asked.status not in protocol.SUCCESS_CODES:
             ledger.messages |= {f"exit code {asked.status}"}
         if asked.failed:
             ledger.stopped = True

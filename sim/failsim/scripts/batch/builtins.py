@@ -35,7 +35,7 @@ from failsim.scripts.batch.state import (
     suggest_env_remedy,
 )
 from failsim.scripts.batch.unknowns import UNKNOWN, decode_assumed
-from failsim.scripts.protocol import Note, ShellRequest
+from failsim.scripts.protocol import SUCCESS_CODES, Note, ShellRequest
 from failsim.scripts.questions import UNKNOWN_DURATION, record_invocation
 from failsim.syntax import lazy_re as re
 from failsim.syntax.batch import BLANK, DRIVE, If, IfCondition, SimpleCommand, parse_label
@@ -264,10 +264,6 @@ def _call(shell: BatchState, rest: str, line: int) -> ShellRequest | None:
     return run(shell, rest, SimpleCommand(rest, line))
 
 
-_SUCCESS = (None, 0, 1641, 3010)
-"""Exit codes that mean success. The last two mean success with a restart (Windows Installer)."""
-
-
 def _exit(shell: BatchState, rest: str, line: int) -> ShellRequest | None:
     """Run `exit [/b] [CODE]`. With /b it leaves the current script or subroutine, and otherwise the whole shell."""
     only_this_script = "/b" in rest.lower()
@@ -287,7 +283,7 @@ def _exit(shell: BatchState, rest: str, line: int) -> ShellRequest | None:
 
     why, here = f"line {line} ends the script with exit code {code}", Location(line)
     unreached_change = None
-    if shell.status not in _SUCCESS:
+    if shell.status not in SUCCESS_CODES:
         unreached_change = skipped.report_next_change(shell, exit_reason(why, here), in_section=True)
 
     ended = next((frame for frame in reversed(shell.frames) if only_this_script or frame.shell), None)
@@ -296,11 +292,11 @@ def _exit(shell: BatchState, rest: str, line: int) -> ShellRequest | None:
         why = f"line {line} returns with exit code {code}"
 
     # After an explicit error code, the remaining changes were meant to run.
-    gives_up = explicit_code not in _SUCCESS
+    gives_up = explicit_code not in SUCCESS_CODES
     why = exit_reason(why, here) if gives_up else Reason.of("jump", how=why, where=here)
     if ends_script and gives_up:
         shell.fail(why)
-    if ends_script and (shell.status if explicit_code is None else explicit_code) not in _SUCCESS:
+    if ends_script and (shell.status if explicit_code is None else explicit_code) not in SUCCESS_CODES:
         shell.failed = True
 
     if script := shell.unwind(why, shell=not only_this_script, failed=gives_up):
