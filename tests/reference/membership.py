@@ -331,7 +331,7 @@ class VotingModel(Model):
                 self.features.add("quorum lost while a node runs")
 
     def waiting_near(self, node: str) -> list[str]:
-        return [each for each in self.nodes if each in self.waiting and (node, each) not in self.cuts]
+        return [each for each in self.nodes if each in self.waiting - self.frozen and (node, each) not in self.cuts]
 
     def is_welcome(self, node: str) -> bool:
         near = self.members_near(node)

@@ -31,10 +31,13 @@ class RecoveryModel(VotingModel):
 
     def leave(self, node: str, cause: str = "node") -> None:
         was_running = self.service[node] != "Down"
+        # A step that has started the service, which then cannot join, does not start it again.
+        is_joining = self.service[node] == "Joining"
+        starts = [act for act in self.open_starts if not (is_joining and act["at"] <= self.now)]
         super().leave(node, cause)
         for nodes in (self.forced, self.prevented, self.restarting, self.second_cluster):
             nodes.discard(node)
-        if was_running and cause != "node" and not any(node in _targets(act) for act in self.open_starts):
+        if was_running and cause != "node" and not any(node in _targets(act) for act in starts):
             self.restarting.add(node)
             self.start(self.restart(node), None, ("restart", node))
 
@@ -84,9 +87,7 @@ class RecoveryModel(VotingModel):
         leader, newest = max(side, key=self.era.__getitem__), max(self.era.values())
         is_forced = leader in self.forced
         if is_forced or self.era[leader] < newest or not self.forced.isdisjoint(self.members()):
-            active = list(filter(self.is_active, self.members()))
-            rivals = self.members_near(self.quorum if self.quorum in active else active[0]) if active else []
-            has_rival = bool(rivals) and self.claim(rivals) == "quorum"
+            has_rival = any(map(self.quorate, filter(self.is_active, self.members())))
             if has_rival and not is_forced and self.quorum not in side:
                 self.split_off(side)
                 return
@@ -164,6 +165,8 @@ class RecoveryModel(VotingModel):
         self.start_as(act, self.prevented)
 
     def start_as(self, act: dict[str, Any], mode: set[str]) -> None:
+        if act["node"] in self.frozen:  # it runs no command
+            return
         if self.service[act["node"]] == "Joining":
             self.leave(act["node"])
         if self.os[act["node"]] and self.service[act["node"]] == "Down":

@@ -76,6 +76,12 @@ def test_a_node_that_started_with_a_failed_founder_tries_next(seed: int) -> None
     assert not differences(simulated(seed))
 
 
+@pytest.mark.parametrize("seed", [8_000_170, 8_000_479, 8_001_129, 8_001_974])
+def test_starts_that_overlap_with_other_faults(seed: int) -> None:
+    """A forced start beside split members, one on a frozen node, a frozen founder, and a start that cannot join."""
+    assert not differences(simulated(seed))
+
+
 @pytest.mark.ci
 def test_every_rule_decides_some_scenarios() -> None:
     assert {rule for seed in range(100) for rule in deciding_rules(seed)} == set(RULES)
