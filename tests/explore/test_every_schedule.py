@@ -76,8 +76,10 @@ def test_a_command_that_is_unresolved_in_another_schedule_leaves_every_search_in
     )
     for result in results:
         assert result.passed is None
-        assert [each.location for each in result.unresolved] == [Location(4)]
-        assert [each["line"] for each in result.to_json()["passed_over"]] == [4]
+        # The schedules that skip the line doubt it too, because a failed stop would reach it.
+        reasons = {(each.location, each.code) for each in result.unresolved}
+        assert reasons - {(Location(4), "unknown-value")} == {(Location(4), "exposed")}
+        assert {each["line"] for each in result.to_json()["passed_over"]} == {4}
     assert results[0].unfinished == ()
     assert "To make the check finish" not in shown(results[0])
 
