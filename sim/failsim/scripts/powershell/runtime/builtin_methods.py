@@ -371,7 +371,8 @@ def _enqueue(items: ArrayList, item: PSValue) -> Nothing:
 _QUEUE: dict[str, Callable[..., PSValue]] = {
     "enqueue": _enqueue,
     "push": _enqueue,
-    **dict.fromkeys(("dequeue", "pop"), lambda items: items.pop(0)),
+    "dequeue": lambda items: items.pop(0),
+    "pop": lambda items: items.pop(0),
     "peek": lambda items: items[0],
 }
 _QUEUE_METHODS = {
