@@ -24,16 +24,13 @@ class RecoveryModel(VotingModel):
         self.restarting: set[str] = set()  # stopped by themselves, and waiting for a chance to start
         self.second_cluster: set[str] = set()
         self.era = dict.fromkeys(timeline["nodes"], 0)  # how many forced starts each node's database has seen
-        self.open_starts = [act for act in timeline["acts"] if act["kind"] in STARTS]
         super().__init__(timeline)
 
     # --- automatic restarts ---
 
     def leave(self, node: str, cause: str = "node") -> None:
         was_running = self.service[node] != "Down"
-        # A step that has started the service, which then cannot join, does not start it again.
-        is_joining = self.service[node] == "Joining"
-        starts = [act for act in self.open_starts if not (is_joining and act["at"] <= self.now)]
+        starts = [act for act in self.t["acts"] if act["kind"] in STARTS and act["at"] >= self.now]
         super().leave(node, cause)
         for nodes in (self.forced, self.prevented, self.restarting, self.second_cluster):
             nodes.discard(node)
@@ -137,22 +134,6 @@ class RecoveryModel(VotingModel):
         return super().has_let_go(node) or node in self.second_cluster
 
     # --- acts ---
-
-    def act(self, act: dict[str, Any]) -> None:
-        super().act(act)
-        if act in self.open_starts:
-            self.start(self.complete(act), None)
-
-    def complete(self, act: dict[str, Any]) -> Process:
-        """A fault completes when its nodes are Up. A command also does when it is rejected, or the service gives up."""
-        states = ("Up",) if act["kind"] == "start-service" else ("Up", "Down")
-        for node in _targets(act):
-            if act["kind"] == "start-service" or node in self.forced | self.prevented:
-                yield lambda node=node: self.service[node] in states or self.is_kept_out(node)
-        self.open_starts.remove(act)
-
-    def is_kept_out(self, node: str) -> bool:
-        return node in self.quarantined and node in self.waiting and bool(self.members_near(node))
 
     def do_boot(self, act: dict[str, Any]) -> None:
         if act["node"] not in self.restarting:

@@ -82,6 +82,11 @@ def test_starts_that_overlap_with_other_faults(seed: int) -> None:
     assert not differences(simulated(seed))
 
 
+@pytest.mark.parametrize("seed", [8_100_767, 8_101_731])
+def test_every_node_of_a_start_that_cannot_join_restarts_later(seed: int) -> None:
+    assert not differences(simulated(seed))
+
+
 @pytest.mark.ci
 def test_every_rule_decides_some_scenarios() -> None:
     assert {rule for seed in range(100) for rule in deciding_rules(seed)} == set(RULES)

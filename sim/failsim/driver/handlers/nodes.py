@@ -118,11 +118,13 @@ def stop_and_restart(world: World, node: str, because: tuple[int, ...], *, known
     """Stop a Cluster service that cannot continue. It restarts later, unless a step is stopping it or will start it."""
     if world.cluster.nodes[node].state is NodeStatus.DOWN:
         return
-    # A step that waits for this node to start has already made its attempt.
+    # A step that waits for this node to start has already made its attempt. A fault makes it on all its nodes at once.
     attempted = {
-        getattr(pending.running.operation, "index", None)
+        index
         for pending in world.clock.flights
-        if isinstance(pending.condition, NodeStarted) and pending.condition.node == node
+        if isinstance(pending.condition, NodeStarted)
+        and (index := getattr(pending.running.operation, "index", None)) is not None
+        and (pending.condition.node == node or isinstance(world.steps[index].act, Fault))
     }
     is_asked_to_stop = LeaveCluster(node, node) in world.by_operation
     stop_service(world, node, because, known=known)
