@@ -74,14 +74,8 @@ def get(of: PSValue, name: str) -> PSValue:
             return 0 if is_size else None
         case Unknown():
             return Unknown(of.why)
-        case values.Queue() if low != "count":
-            return _unmodelled(of, name)
         case list():
-            mark_listed(of)
-            if low in ("count", "length", "longlength"):
-                has_unknown_keys = getattr(of, "of", "") == values.KEYS and of and type(of[0]) is Unknown
-                return of[0] if has_unknown_keys else len(of)
-            return _unmodelled(of, name) if low in _OF_COLLECTIONS else _get_from_elements(of, name)
+            return _get_list_property(of, name)
         case Hashtable():
             return of.get(name) if of.has(name) or of.unknown else _get_table_property(of, name)
         case PSObject():
@@ -195,6 +189,17 @@ def unknown_property(of: PSObject, name: str) -> Unknown:
 
     what = shown or of.kind.rpartition(".")[2]
     return Unknown(Reason(Reason.of("unknown-value", what=f"the property '{name}' of {what}"), get_remedy(what)))
+
+
+def _get_list_property(of: list[PSValue], name: str) -> PSValue:
+    low = name.lower()
+    if isinstance(of, values.Queue) and low != "count":
+        return _unmodelled(of, name)
+    mark_listed(of)
+    if low in ("count", "length", "longlength"):
+        has_unknown_keys = getattr(of, "of", "") == values.KEYS and of and type(of[0]) is Unknown
+        return of[0] if has_unknown_keys else len(of)
+    return _unmodelled(of, name) if low in _OF_COLLECTIONS else _get_from_elements(of, name)
 
 
 def _get_from_elements(items: list[PSValue], name: str) -> PSValue:
