@@ -512,9 +512,12 @@ class Model(Scheduler):
         if self.state[r] == "Failed":
             self.state[r] = "Offline"
         elif self.state[r] == "OfflinePending":
-            yield OFFLINE
-            if self.hung[r]:
-                yield from self.while_hung(r, PATIENCE - OFFLINE)
+            if self.hung[r]:  # the stop ends as soon as that process dies
+                yield from self.while_hung(r, PATIENCE)
+            else:
+                yield OFFLINE
+                if self.hung[r]:
+                    yield from self.while_hung(r, PATIENCE - OFFLINE)
             if self.hung[r]:
                 self.failed_in_its_attempt(r, node)
                 return
