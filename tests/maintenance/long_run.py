@@ -67,6 +67,8 @@ PARTS = {
     "design-whole": Part(15, [printed("Every cell with and without reductions", "design.test_reductions 2000 10 all")]),
     "design-speed": Part(6, [printed("Design reviews, compared with f3879c73", "benchmarks.design_review")]),
     "covered": Part(20, [printed("Disturbances that another search covers", "explore.both_disturbances 2000")]),
+    "reductions": Part(28, [printed("Searches with and without reductions", "explore.both_searches 2000 2000000")]),
+    "random-runs": Part(14, [printed("Random runs, compared with check", "explore.attack 400 100000 --first 2000000")]),
     "seeds": Part(
         21,
         [
