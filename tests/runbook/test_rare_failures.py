@@ -54,14 +54,19 @@ def test_a_failed_start_counts_if_its_handler_passes_on_a_block_that_writes():
 
 @pytest.mark.parametrize(
     "test",
-    ["1 | Out-File a.log; if (-not $?)", "1 >> a.log\n\n# Check\nif (-not $?)", "Add-Content a.log 1 -ev e\nif ($e)"],
+    [
+        "1 | Out-File a.log; if (-not $?)",
+        "1 >> a.log\n\n# Check\nif (-not $?)",
+        "Add-Content a.log 1 -ev e\nif ($e)",
+        "try { Add-Content a.log 1 -ea Stop } catch { $bad = 1 }\nif ($bad)",
+    ],
 )
 def test_a_log_write_may_fail_if_the_script_tests_it(test):
     assert check("a.ps1", f"{EDIT}\n{test} {{\n{OFF}\n{ADD} Undone\n{ON} }}").passed is False
     assert check("a.ps1", f"{EDIT}\n{test} {{\n{ADD} Undone }}").passed is True
 
 
-@pytest.mark.parametrize(("code", "passed"), [(1, True), (0, None), (3010, None)])
+@pytest.mark.parametrize(("code", "passed"), [(1, True), (0, None), (1641, None), (3010, None)])
 def test_an_exit_code_that_means_success_reports_no_failure(code, passed):
     edit = r"reg add \\$n\HKLM\SOFTWARE\Local /v P /d 1 /f 2>$null"
     loop = f"foreach ($n in 'A', 'B') {{\n{edit}\nif ($LASTEXITCODE) {{ $bad = 1; break }} }}"

@@ -168,7 +168,7 @@ def _is_infallible(shell: PSState, stage: PipelineStage) -> bool:
     paths = [path.begins if type(path) is Unknown else comparable_text(path) for path in given]
     if stage.does in (*_WRITES_FILE, "New-Item") and any(map(_LOG.search, [stage.text, *paths])):
         rest = "\n".join(shell.source.text.split("\n")[shell.location().line - 1 :])
-        return stage.errors is None and not _TESTS_STATUS.match(rest)
+        return stage.errors is None and stage.action.lower() != "stop" and not _TESTS_STATUS.match(rest)
     return stage.does.endswith("-Item") and any(map(_IN_PROCESS.match, paths))
 
 

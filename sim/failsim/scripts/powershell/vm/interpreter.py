@@ -29,7 +29,17 @@ from failsim.scripts.powershell.runtime.values import NOTHING, PSObject, ScriptE
 from failsim.scripts.powershell.vm import account, pipeline, timed
 from failsim.scripts.powershell.vm.control_ops import STEPS
 from failsim.scripts.powershell.vm.value_ops import OPERAND_COUNTS, UNSUPPORTED, run_value_instruction
-from failsim.scripts.protocol import Answer, Execute, Note, Pause, ScriptEnd, ShellRequest, Skipped, TimeQuery
+from failsim.scripts.protocol import (
+    SUCCESS_CODES,
+    Answer,
+    Execute,
+    Note,
+    Pause,
+    ScriptEnd,
+    ShellRequest,
+    Skipped,
+    TimeQuery,
+)
 from failsim.syntax import lazy_re as re
 from failsim.syntax.powershell.nodes import Node
 from failsim.syntax.powershell.source_text import cut_expression
@@ -41,8 +51,6 @@ MOST_STEPS = 400_000
 MOST_ASKS = 5_000
 """The maximum number of requests per script."""
 
-RESTART_REQUIRED = 3010
-"""The exit code for a success that needs a restart."""
 
 _STRICT_ERRORS = ("VariableIsUndefined", "PropertyNotFoundStrict")
 _REAL_ERRORS = (*_STRICT_ERRORS, "InvokeMethodOnNull", "NullPath", "ParameterArgumentValidationError")
@@ -176,7 +184,7 @@ class PowerShellVM(PSState):
         """Return the next entry of the coverage report, or the script's end once all are sent."""
         if not self.over.accounted:
             self.notes += tuple(map(Note, account.entries(self)))
-            failed = self.complained or self.over.status not in (0, RESTART_REQUIRED)
+            failed = self.complained or self.over.status not in SUCCESS_CODES
             self.over = replace(self.over, accounted=True, failed=failed, last_failed=self.succeeded is False)
         if not self.notes:
             return self.over
