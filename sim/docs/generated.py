@@ -68,8 +68,9 @@ def language() -> str:
         "",
         "In the table, `NAME` is a name that you choose, and `[]` is an item of a list. A time is written as `250ms`, "
         "`10s`, `2min`, `1h`, `3d` or `1min30s`. Other clear spellings also work, such as `8 hours`, `1 year` "
-        "(365 days), `Windows Server 2022`, and keywords in any letter case. Under `expect`, the name `all` stands for "
-        "every role, resource or node.",
+        "(365 days), `Windows Server 2022`, and keywords in any letter case. A common property can stand beside "
+        "`properties`, and take a time or a word: `restart_period: 15min`, `priority: High`, `failback: true`. "
+        "Under `expect`, the name `all` stands for every role, resource or node.",
         "",
         "The table is generated from the JSON Schema that failsim validates scenarios with. For completion and error "
         "checking in your editor, save the output of `failsim schema` and select it as the schema for your scenarios.",

@@ -170,7 +170,7 @@ CASES = [
     Malformed("unknown state expected", "{Spooler: Online}", "{Spooler: Onlin}", 29, 24, "did you mean 'Online'?"),
     # --- keys, values, checkpoints
     Malformed("a checkpoint with a leading backslash", CPT, r"['\SOFTWARE\Contoso\Spooler']", 9, 25, "must be relative"),
-    Malformed("a checkpoint with a root", CPT, r"['HKLM\SOFTWARE\Contoso\Spooler']", 9, 25, "must be relative"),
+    Malformed("a checkpoint of the root", CPT, r"['HKLM:']", 9, 25, "must be relative"),
     Malformed("a checkpoint in the database", CPT, r"['Cluster\Resources']", 9, 25, "in the cluster database"),
     Malformed("a checkpoint twice", CPT, r"['SOFTWARE\Contoso\Spooler', 'software\contoso\spooler']", 9, 53, "duplicate checkpoint"),
     Malformed("a checkpoint on nothing", CPT, r"['SOFTWARE\Contoso\Spoler']", 9, 25, "NODE1 has no such key"),

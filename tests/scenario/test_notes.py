@@ -197,5 +197,5 @@ def test_an_assumption_cites_the_line_in_the_file(step: str, line: int) -> None:
 
 
 def test_isolating_a_node_says_that_it_still_serves_clients() -> None:
-    document = {"cluster": {"release": 2022, "nodes": ["A", "B"]}, "steps": [{"fault": "network-down", "node": "A"}]}
+    document = {"cluster": {"release": 2022, "nodes": ["A", "B"]}, "steps": [{"fault": "partition", "node": "A"}]}
     assert "still reach their clients" in json.dumps(failsim.run(document).to_json())

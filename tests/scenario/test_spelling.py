@@ -60,12 +60,58 @@ def test_keywords_are_normalized_and_names_and_data_are_not(standard, typed):
         ("2012 R2", "SQL Server 2019", "unknown release"),
         ("as: stop", "label: a, as: b", "'label' means the same as 'as'"),
         (r"[SOFTWARE\A]", "none", "expected a list"),
+        ("fault: heal", "fault: disconnect, node: N1", "For an unplugged cable, use 'unavailable'"),
+        ("fault: heal", "fault: crash, node: Witness", "use 'fault: witness-offline'"),
+        ("{roles: {", "{changes: lost, roles: {", "'writes: {edit: lost}'"),
+        ("[N1, N2]", "[{name: N1, site: East}]", "Sites go under 'sites:"),
+        ("dynamic: false", "site: East", "to place the witness"),
+        ("owner: N1", "failover_period: 90min", r"whole number \(its unit is 1h\)"),
+        ("owner: N1", "priority: 0, properties: {Priority: 1000}", "unknown key 'priority'"),
         ("{roles: {", "{roles: {all: {online: true}, ", "the only entry"),
     ],
 )
 def test_unclear_input_is_refused(standard, typed, says):
     with pytest.raises(ScenarioError, match=says):
         loads(STANDARD.replace(standard, typed))
+
+
+@pytest.mark.parametrize(
+    ("place", "typed", "standard"),
+    [
+        ("cluster", "same_subnet_threshold: 20", "SameSubnetThreshold: 20"),
+        ("cluster", "QuarantineDuration: 2 hours", "QuarantineDuration: 7200"),
+        ("group", "failback: true, priority: High", "AutoFailbackType: 1, Priority: 3000"),
+        ("group", "properties: {failoverperiod: 1d}, failback: no", "FailoverPeriod: 24, AutoFailbackType: 0"),
+        ("resource", "restart_period: 15min", "RestartPeriod: 900000"),
+    ],
+)
+def test_a_common_property_can_stand_beside_properties(place, typed, standard):
+    def load(settings):
+        cluster, group, resource = (f", {settings}" * (each == place) for each in ("cluster", "group", "resource"))
+        groups = f"{{G: {{resources: {{R: {{state: Online{resource}}}}}{group}}}}}"
+        return loads(f"cluster: {{release: 2022, nodes: [A], groups: {groups}{cluster}}}").cluster
+
+    assert load(typed) == load(f"properties: {{{standard}}}")
+
+
+@pytest.mark.parametrize("root", ["HKLM", "hklm:", r"Computer\HKEY_LOCAL_MACHINE", "Registry::HKEY_LOCAL_MACHINE"])
+def test_a_key_can_have_any_spelling_of_its_root(root):
+    key = rf"'{root}\SOFTWARE\A'"
+    typed = loads(STANDARD.replace(r"HKLM\SOFTWARE\A", key).replace(r"[SOFTWARE\A]", f"[{key}]"))
+    assert (typed.cluster, typed.registry) == (loads(STANDARD).cluster, loads(STANDARD).registry)
+
+
+def test_registry_data_is_never_taken_for_a_mistake():
+    assert loads(STANDARD.replace("Wait: 8 hours", "fault: disconnect, changes: lost")).title == "Café"
+
+
+@pytest.mark.parametrize(("owners", "passes"), [("[N2, N3]", True), ("West", True), ("East", False), ("[N1]", False)])
+def test_an_expected_owner_can_be_any_of_several(owners, passes):
+    text = (
+        "cluster: {release: 2022, sites: {East: [N1], West: [N2, N3]}, groups: {G: {resources: {R: }}}}\n"
+        f"steps: [{{fault: crash, node: N1}}]\nexpect: {{roles: {{G: {{node: {owners}}}}}}}"
+    )
+    assert failsim.check(loads(text)).passed is passes
 
 
 @pytest.mark.parametrize("typed", ["1h30m", "1 hour and 30 minutes", "1,5 h", "5 400 SEC", "90 mins"])

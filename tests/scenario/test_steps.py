@@ -5,6 +5,7 @@ import pytest
 import failsim
 from failsim.cli import main
 from failsim.history import events
+from failsim.report.runbook.result_lines import summarize_scenario
 from failsim.scenario.loader import loads
 from failsim.syntax.yaml_document import ScenarioError
 
@@ -36,7 +37,7 @@ def test_waits_add_up_and_a_final_wait_extends_the_run():
     assert result.history[-1].at / 1e6 == 8 + 3 * 3600 + 60
 
 
-@pytest.mark.parametrize("fault", ["partition, node: N1", "network-down, on: n1", "partition, nodes: [N1, N2]"])
+@pytest.mark.parametrize("fault", ["partition, node: N1", "isolate, on: n1", "partition, nodes: [N1, N2]"])
 def test_a_partition_isolates_its_nodes(fault):
     assert load(f"steps: [{{fault: {fault}}}]").steps[0].act.between == (("N1",), ("N2",))
 
@@ -196,3 +197,8 @@ def test_refusals(text, problem):
 def test_a_search_covers_a_range_of_waits_before_an_ineffective_fault():
     steps = "steps: [{wait: {between: [1s, 5s]}}, {fault: boot, on: N1}]"
     assert failsim.check(load(steps + "\nexpect: {quorum: kept}")).passed
+
+
+def test_a_pass_says_that_a_command_failed():
+    verdict = failsim.run(load("steps: [{do: Start-ClusterNode N1}]\nexpect: {quorum: kept}"))
+    assert summarize_scenario(verdict).endswith("; 1 command failed.")

@@ -105,6 +105,16 @@ CLUSTER_COMMON = {
 }
 """The cluster's common properties, as far as they are modelled, other than the quorum settings."""
 
+TIME_UNITS = {
+    **dict.fromkeys(("RestartPeriod", "RestartDelay", "RetryPeriodOnFailure", "PendingTimeout"), "ms"),
+    **dict.fromkeys(("LooksAlivePollInterval", "IsAlivePollInterval"), "ms"),
+    **dict.fromkeys(("SameSubnetDelay", "CrossSubnetDelay", "CrossSiteDelay"), "ms"),
+    **dict.fromkeys(("QuarantineDuration", "ResiliencyPeriod", "ResiliencyDefaultPeriod"), "s"),
+    "WitnessRestartInterval": "min",
+    "FailoverPeriod": "h",
+}
+"""The unit of each common property that is a length of time."""
+
 LIMITS = {
     "RestartAction": 2,
     "FailoverPeriod": 1193,

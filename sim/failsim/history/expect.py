@@ -29,10 +29,10 @@ class ExpectedWrite(Frozen):
 
 
 class ExpectedResource(Frozen):
-    """The state by its documented name, and the node (None: any)."""
+    """The state by its documented name, and the node or nodes that may own it (None: any)."""
 
     state: str | None = None
-    node: str | None = None
+    node: str | tuple[str, ...] | None = None
 
 
 class ExpectedValue(Frozen):

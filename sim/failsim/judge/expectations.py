@@ -217,8 +217,9 @@ def _explain_no_write(monitor: Monitor, label: str) -> str:
 
 def _check_resources(monitor: Monitor) -> Iterator[Failure]:
     for name, expected in monitor.begin.expect.resources.items():
+        owners = (expected.node,) if isinstance(expected.node, str) else expected.node or ()
         if name not in monitor.resources or name in monitor.deleted:
-            wanted = expected.state or f"on {expected.node}"
+            wanted = expected.state or f"on {' or '.join(owners)}"
             yield _mismatch(Subject.RESOURCES, name, f"expected {wanted}", "no such resource")
             continue
         state, node = monitor.around[name]
@@ -226,8 +227,8 @@ def _check_resources(monitor: Monitor) -> Iterator[Failure]:
             state = f"its owner node {node} frozen"
         if expected.state is not None and state != expected.state:
             yield _mismatch(Subject.RESOURCES, name, f"expected {expected.state}", state)
-        if expected.node is not None and node != expected.node:
-            yield _mismatch(Subject.RESOURCES, name, f"expected on {expected.node}", f"on {node}")
+        if owners and node not in owners:
+            yield _mismatch(Subject.RESOURCES, name, f"expected on {' or '.join(owners)}", f"on {node}")
 
 
 def _check_nodes(monitor: Monitor) -> Iterator[Failure]:

@@ -307,7 +307,7 @@ CLUSTER: Schema = _object(
         ),
         "engine": ENGINE,
         "nodes": _list(
-            WORD, minItems=1, maxItems=MAX_NODES, description="the node names (default: the nodes in 'sites')"
+            {**WORD}, minItems=1, maxItems=MAX_NODES, description="the node names (default: the nodes in 'sites')"
         ),
         "sites": _map(
             _list(WORD, minItems=1, maxItems=MAX_NODES + 1),
@@ -439,6 +439,10 @@ _FATES = _words(Fate)
 FATES: Schema = {"anyOf": [_FATES, _list(_FATES, minItems=1)]}
 CAUSES: Schema = {"anyOf": [_words(Cause), _list(_words(Cause), minItems=1)]}
 _EVENTS = _list({"type": "integer"}, description="event IDs that must be in the event log; [] expects none")
+_OWNERS: Schema = {
+    "anyOf": [WORD, _list(WORD, minItems=1)],
+    "description": "the final owner node; with a list or a site, any of those nodes passes",
+}
 EXPECT = _object(
     {
         "writes": _map(
@@ -446,7 +450,7 @@ EXPECT = _object(
             "the expected fate (outcome) of each write, by label; with a list, any of the listed fates passes",
         ),
         "resources": _map(
-            {"anyOf": [WORD, _object({"state": WORD, "node": WORD})]},
+            {"anyOf": [WORD, _object({"state": WORD, "node": _OWNERS})]},
             "the expected final state and owner node, by resource name",
         ),
         "registry": _map(
@@ -468,7 +472,7 @@ EXPECT = _object(
                     "max_failovers": {"type": "integer", "minimum": 0, "description": "moves by command do not count"},
                     "online": {"type": "boolean", "description": "whether the role is up at the end"},
                     "state": _words((State.ONLINE, State.OFFLINE), "the final state of each resource listed in it"),
-                    "node": {**WORD, "description": "the final owner node of each resource listed in it"},
+                    "node": _OWNERS,
                 }
             ),
             "the expected availability, by role name",
@@ -565,12 +569,43 @@ _NAMES = {
 }
 
 
+_COMMON_MISTAKES = (
+    (
+        _FAULT["fault"],
+        "(crash|kill).?service|service.?(crash|kill)",
+        "use 'stop-service' with 'node' and 'for' for the Cluster service, or 'fail' with 'resource'",
+    ),
+    (
+        _FAULT["fault"],
+        "disconnect|unplug|(network|nic|link).?(down|fail|outage)",
+        "use 'partition' with 'node' if the node still reaches its clients and the witness. For an unplugged cable, "
+        "use 'unavailable' with 'node' and 'network', and add 'networks: {Public: {role: mixed}}' to 'cluster'",
+    ),
+    (
+        EXPECT["properties"]["changes"],
+        "lost|reverted",
+        "to expect a loss, add 'as: edit' to the step that writes, and replace 'changes' with 'writes: {edit: lost}'",
+    ),
+    (
+        CLUSTER["properties"]["nodes"]["items"],
+        r"\{",
+        "list only names. Sites go under 'sites: {East: [NODE1, witness]}', and votes under "
+        "'quorum: {without_vote: [NODE1]}'",
+    ),
+)
+"""The schema, the pattern and the hint of values for which a list of choices would not help. `{` is any mapping."""
+
+
 def validate_document(item: YamlNode, file: str, described: Schema = SCENARIO, where: str = "the scenario") -> None:
     """Raise ScenarioError with every schema violation."""
     # A common mistake is a version as the profile, as in `profile: 2019`.
     if described is CLUSTER["properties"]["profile"] and (release := find_release(str(item.value))):
         problem = f"'profile' must be {join_with_or(Profile)}; for Windows Server {release}, write 'release: {release}'"
         raise _error_at(item, file, problem)
+
+    for place, mistake, hint in _COMMON_MISTAKES:
+        if described is place and re.match(mistake, str(item.value), re.IGNORECASE):
+            raise _error_at(item, file, f"{where} is {_describe_value(item)}; {hint}")
 
     # Check the type first. Of several alternatives, continue with the one that fits best.
     if "anyOf" in described:
@@ -678,6 +713,8 @@ def _check_object(item: YamlNode, file: str, described: Schema, where: str) -> I
             hint = f" (valid in '{nested}'){did_you_mean('', known)}" if nested else did_you_mean(key, known)
             if key == "expect":
                 hint = "; move it to the top level. It is checked at the end, and 'quorum: lost' means at any time"
+            elif described is QUORUM and key.lower().endswith("site"):
+                hint = "; to place the witness, list it in its site: 'sites: {East: [NODE1, witness]}'"
             elif described is EXPECT and key.lower() in ("cluster", "witness"):
                 hint = "; use 'quorum: kept' or 'quorum: lost' for the whole run, or 'nodes: {NAME: Up}' for its end"
             yield _error_at(place, file, f"unknown key {quoted(key)} in {where}{hint}")
@@ -721,8 +758,6 @@ def _check_scalar(item: YamlNode, file: str, described: Schema, where: str) -> N
         cause = _find_cause(value) if described["enum"] == _FATES["enum"] else None
         if cause is not None:
             hint = f"; expected a fate, so write {{fate: lost, cause: {cause}}}"
-        elif where == "'fault'" and re.match("(?i)(crash|kill).?service|service.?(crash|kill)", value):
-            hint = "; use 'stop-service' with 'node' and 'for' for the Cluster service, or 'fail' with 'resource'"
         elif isinstance(value, str):
             hint = did_you_mean(value, described["enum"])
             if described["enum"] in _EXPLAINED:

@@ -5,12 +5,14 @@ stays as typed, for the validator to report. `Scenario.text` is also as typed, s
 """
 
 from collections.abc import Collection
+from contextlib import suppress
 from copy import copy
 from functools import lru_cache
 from typing import Any
 
-from failsim.scenario.schema import AFTER, RELEASES, SCENARIO, WORD, Schema, list_alternatives
-from failsim.scenario.times import TIME_PATTERN, normalize_time
+from failsim.cluster import database
+from failsim.scenario.schema import AFTER, CLUSTER, GROUP, RELEASES, RESOURCE, SCENARIO, WORD, Schema, list_alternatives
+from failsim.scenario.times import TIME_PATTERN, UNITS, normalize_time, parse_time
 from failsim.syntax import lazy_re as re
 from failsim.syntax.yaml_document import YamlNode, compose
 
@@ -37,11 +39,15 @@ SYNONYMS = {
     "stop-service": "stop-cluster-service kill-clussvc",
     "boot": "power-on",
     "reboot": "restart-computer restart-node",
-    "partition": "network-partition network-down network-failure network-outage isolate disconnect",
+    "partition": "network-partition isolate",
     "fail": "resource-failure",
     "witness-offline": "witness-down witness-failure witness-loss",
     "quorum-offline": "quorum-disk-failure quorum-disk-offline",
     "wait": "sleep",
+    "survive": "kept survived",
+    "kept": "survive survives survived",
+    "lost": "reverted",
+    "AutoFailbackType": "failback allow-failback",
     "NT 4.0": "nt4",
 }
 """Other words for a key or a value. They apply only where the schema has the standard word, and not the typed one."""
@@ -52,6 +58,10 @@ _MAIN_KEYS = ("state", "model", "type")
 Not every key can: `expect: kept` may be about the quorum or the writes, and `cluster: wsfc` names a file.
 """
 
+_PROPERTIES = ((CLUSTER, database.CLUSTER_COMMON), (GROUP, database.GROUP_COMMON), (RESOURCE, database.COMMON))
+"""The common properties of each kind of object. They may be written beside `properties:` instead of under it."""
+
+_PRIORITIES = {"high": 3000, "medium": 2000, "low": 1000, "noautostart": 0}  # as in Failover Cluster Manager (fact 218)
 _BOOLEANS = {"true": True, "yes": True, "on": True, "false": False, "no": False, "off": False}
 _PRODUCT_WORDS = re.compile(r"(?i)microsoft|windows|win|ws|server|standard|datacenter|enterprise")
 # `N1` or `N1, N2`. A space may be a missing comma, and `none` or `all` is not meant as a name.
@@ -76,6 +86,9 @@ def normalize(item: YamlNode, described: Schema = SCENARIO, key: str = "") -> Ya
     match item.value, options:
         case dict(), {"object": mapping}:
             _normalize_mapping(result, mapping, key)
+            for owner, names in _PROPERTIES:
+                if mapping is owner:
+                    _gather_properties(result, names)
         case list(), {"array": array}:
             result.value = [normalize(entry, array["items"], key) for entry in item.value]
         case str(text), {"string": string}:
@@ -110,6 +123,39 @@ def _normalize_mapping(item: YamlNode, described: Schema, parent: str) -> None:
             key = word
             child = normalize(child, described["properties"][key], parent if key == "between" else key)
         item.value[key], item.keys[key] = child, place
+
+
+def _gather_properties(item: YamlNode, names: dict[str, str]) -> None:
+    """Move keys such as `restart_period: 15min` under `properties`, with the name and the unit that Windows uses."""
+    listed = copy(item.get("properties") or YamlNode({}, item.line, item.column))
+    if not isinstance(listed.value, dict):
+        return
+    listed.value, listed.keys = dict(listed.value), dict(listed.keys)
+    for holder in (listed, item):
+        for typed in list(holder.value):
+            name = _find_word(typed, names)
+            if name and name not in listed.value:  # a repeated one stays, for the validator to report
+                listed.value[name], listed.keys[name] = holder.value.pop(typed), holder.keys.pop(typed)
+
+    for name, child in listed.items():
+        if names.get(name) == "number" and isinstance(child.value, str | bool):
+            listed.value[name] = YamlNode(_read_number(name, child.value), child.line, child.column)
+    if listed.value:
+        item.value["properties"] = listed
+        item.keys.setdefault("properties", next(iter(listed.keys.values())))
+
+
+def _read_number(name: str, typed: str | bool) -> int | str | bool:
+    """Return the number for a switch, a priority or a time, or else the value as typed."""
+    word = _fold(str(typed))
+    if database.LIMITS.get(name) == 1 and word in _BOOLEANS:
+        return int(_BOOLEANS[word])
+    if name == "Priority":
+        return _PRIORITIES.get(word, typed)
+    with suppress(KeyError, ValueError):
+        count, rest = divmod(parse_time(str(typed)), UNITS[database.TIME_UNITS[name]])
+        return typed if rest else count
+    return typed
 
 
 def _normalize_text(text: str, described: Schema, key: str) -> str:

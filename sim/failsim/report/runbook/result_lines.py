@@ -37,6 +37,7 @@ from failsim.judge.result import combine_results
 from failsim.judge.uncertainty import Rollback
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import format_count, inflect
+from failsim.registry import Win32
 from failsim.report import account
 from failsim.report.availability.run import summarize_availability
 from failsim.report.runbook.checked_timings import CheckedTimings
@@ -239,7 +240,18 @@ def summarize_scenario(verdict: Verdict) -> str:
     clauses += _count_fates(verdict)
     if not verdict.writes:
         clauses.append(summarize_availability(verdict.availability))
+    if verdict.passed and (rejected := _count_rejected_commands(verdict)):
+        clauses.append(f"{format_count(rejected, 'command')} failed")
     return _join_clauses(*clauses)
+
+
+def _count_rejected_commands(verdict: Verdict) -> int:
+    """Count the rejected commands, except those that show as a rejected write. A timed-out wait is no rejection."""
+    monitor = verdict.monitor
+    return sum(
+        number not in verdict.reading.made and number not in monitor.excused and error.number != Win32.IO_PENDING.value
+        for number, error in monitor.refused.items()
+    )
 
 
 def _count_fates(verdict: Verdict) -> Iterator[str]:

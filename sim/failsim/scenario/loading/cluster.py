@@ -30,6 +30,7 @@ from failsim.history.defaults import NEVER, NOT_SIMULATED
 from failsim.registry import KeyPath, Value
 from failsim.scenario.loading.sites import check_preferred_sites, load_sites
 from failsim.scenario.loading.source import (
+    HKLM_PREFIX,
     NO_SETTINGS,
     Source,
     as_item_list,
@@ -319,10 +320,10 @@ def _check_dependencies_online(
 
 
 def checkpoint_key(source: Source, item: YamlNode, *, may_be_subkey: bool = False) -> KeyPath:
-    """Parse a checkpoint's key: relative to HKLM, without a leading backslash (fact 15)."""
-    text = item.value
-    if text.startswith("\\") or text.upper().split("\\")[0] in ("HKLM", "HKEY_LOCAL_MACHINE"):
-        corrected = text.lstrip("\\") if text.startswith("\\") else text.split("\\", 1)[-1]
+    """Parse a checkpoint's key. Windows stores it relative to HKLM (fact 15), but a file may name that root."""
+    text = HKLM_PREFIX.sub("", item.value) or item.value
+    if text.startswith("\\") or HKLM_PREFIX.match(f"{text}\\"):
+        corrected = text.lstrip("\\") if text.startswith("\\") else "SOFTWARE\\Contoso"
         raise source.fail(
             item, f"checkpoint {quoted(text)} must be relative to HKEY_LOCAL_MACHINE; write '{corrected}'"
         )
@@ -386,6 +387,8 @@ def _load_property(source: Source, name: str, item: YamlNode, kind: str) -> Valu
     value = item.value
     if isinstance(value, int) != (kind == "number"):
         wanted = "a number" if kind == "number" else "a string"
+        if unit := database.TIME_UNITS.get(name):
+            wanted = f"a whole number (its unit is 1{unit})"
         raise source.fail(item, f"property '{name}' is {quoted(value)}; it must be {wanted}")
     if name in ("PreferredSite", "AntiAffinityClassNames") and not isinstance(value, str):
         if kind != "list":

@@ -7,12 +7,11 @@ from msgspec.structs import replace
 
 from failsim.history.expect import Expect, ExpectedResource, ExpectedRole, ExpectedValue, ExpectedWrite, Invariant
 from failsim.history.fates import AnomalyKind, Cause, Fate
-from failsim.registry import KeyPath, physical
+from failsim.registry import KeyPath
 from failsim.scenario.loading.source import (
     NO_SETTINGS,
     Source,
     as_item_list,
-    describe_invalid_key,
     get_mapping_items,
     get_value,
     means_all,
@@ -97,8 +96,19 @@ def _load_resources(source: Source, steps: StepLoader, section: YamlNode) -> Ite
         if not fields:
             raise source.fail(item, f"nothing is expected of {quoted(resource)}; add state or node")
         state = source.known_or_none(fields.get("state"), STATES, "state")
-        node = source.known_or_none(fields.get("node"), steps.plan.nodes, "node")
-        yield resource, ExpectedResource(state, node)
+        yield resource, ExpectedResource(state, _load_owners(source, steps, fields.get("node")))
+
+
+def _load_owners(source: Source, steps: StepLoader, item: YamlNode | None) -> str | tuple[str, ...] | None:
+    """Load an expected owner: a node, or any node of a list or of a site."""
+    if item is None:
+        return None
+    nodes, sites = steps.plan.nodes, steps.sites
+    names = [source.known(entry, (*nodes, *sites), "node") for entry in as_item_list(item)]
+    owners = tuple(node for node in nodes if any(node in sites.get(name, (name,)) for name in names))
+    if not owners:
+        raise source.fail(item, f"site {quoted(names[0])} has no nodes; name a node or another site")
+    return owners[0] if len(owners) == 1 else owners
 
 
 def _load_roles(
@@ -111,12 +121,11 @@ def _load_roles(
             raise source.fail(item, f"nothing is expected of {quoted(role)}; add max_downtime, max_failovers or online")
         if max_downtime := item.get("max_downtime"):
             limits["max_downtime"] = source.time(max_downtime)
-        state, node = limits.pop("state", None), limits.pop("node", None)
-        if state or node:
+        state, node = limits.pop("state", None), _load_owners(source, steps, item.get("node"))
+        if limits.pop("node", None) or state:
             members = [name for name, resource in steps.plan.resources.items() if resource.group == role]
             if not members:
                 raise source.fail(item, f"write the state and node of {quoted(role)} only under 'resources'")
-            node = source.known_or_none(item.get("node"), steps.plan.nodes, "node")
             for name in members:
                 own = resources.get(name, ExpectedResource(state, node))
                 resources[name] = ExpectedResource(state or own.state, node or own.node)
@@ -132,11 +141,7 @@ def _load_registry(source: Source, steps: StepLoader, section: YamlNode) -> list
     for name, keys in get_mapping_items(section):
         node = source.known(section.keys[name], steps.plan.nodes, "node")
         for text, values in keys.items():
-            try:
-                key = physical(KeyPath.parse_hklm(text))
-            except ValueError:
-                raise source.fail(keys.keys[text], describe_invalid_key(text)) from None
-
+            key = source.any_key(keys.keys[text], text)
             expected.append(ExpectedValue(node, key, None, present=values.value is not None))
             for value_name, value in get_mapping_items(values):
                 expected.append(_expected_value(source, node, key, value_name, value))

@@ -137,6 +137,8 @@ def _with_nodes(source: Source, plan: ClusterPlan, sites: Sites, item: YamlNode,
     if isinstance(node.value, list):
         source.unique(node, "node")
     for entry in as_item_list(node):
+        if "witness" in entry.value.lower() and find_name(entry.value, plan.nodes) is None:
+            raise source.fail(entry, "the witness is not a node; use 'fault: witness-offline' without 'node'")
         if find_name(entry.value, sites) is not None:
             raise source.fail(entry, f"{quoted(entry.value)} is a site; write 'site: {entry.value}' instead of 'node'")
     nodes = tuple(source.known(entry, plan.nodes, "node") for entry in as_item_list(node))

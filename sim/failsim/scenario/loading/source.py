@@ -30,6 +30,9 @@ from failsim.syntax.yaml_document import ScenarioError, YamlNode, did_you_mean, 
 _REG_FILE_DATA = re.compile(r"(dword|hex(\([0-9a-f]+\))?):[0-9a-f, ]*", re.IGNORECASE)
 _SCRIPT_SUFFIXES = (*SHELL_BY_SUFFIX, ".psm1", ".psd1")
 
+HKLM_PREFIX = re.compile(r"^(Computer\\|Registry::)?(HKLM|HKEY_LOCAL_MACHINE):?\\", re.IGNORECASE)
+"""The root of a key, as reg.exe, PowerShell and the address bar of Registry Editor write it."""
+
 NO_SETTINGS = YamlNode({}, 1, 1)
 """Stands in for a mapping that the file leaves out. It must not be modified."""
 
@@ -111,12 +114,16 @@ class Source:
             raise self.fail(item.value["between"], "the time range ends before it begins; put the earlier time first")
         return Window(low, high)
 
-    def hklm(self, item: YamlNode, text: str) -> KeyPath:
+    def any_key(self, item: YamlNode, text: str) -> KeyPath:
         r"""Parse `HKLM\...` into a physical key."""
         try:
-            key = physical(KeyPath.parse_hklm(text))
+            return physical(KeyPath.parse_hklm(HKLM_PREFIX.sub(r"HKLM\\", text)))
         except ValueError:
             raise self.fail(item, describe_invalid_key(text)) from None
+
+    def hklm(self, item: YamlNode, text: str) -> KeyPath:
+        """Like `any_key`, for a key whose content the file can set."""
+        key = self.any_key(item, text)
         if not key.names:
             raise self.fail(item, f"{quoted(text)} is the registry root; use a key such as 'HKLM\\SOFTWARE\\Contoso'")
         if database.ROOT.covers(key):
