@@ -1,5 +1,6 @@
 """Targets, imports and the state that each process of a program has for itself."""
 
+import asyncio
 import importlib
 import logging
 import os
@@ -213,3 +214,43 @@ def test_a_program_has_its_own_warning_filters(program):
     before = warnings.filters[:]
     assert run(program("import warnings; warnings.filterwarnings('ignore', 'old'); warnings.warn('old')")).status == 0
     assert warnings.filters == before
+
+
+def test_a_module_keeps_its_own_attribute_named_like_one_of_sys(program, tmp_path):
+    (tmp_path / "vendor").mkdir()
+    (tmp_path / "vendor/__init__.py").write_text("winver = 7", encoding="utf-8")
+    (tmp_path / "vendor/platform.py").write_text("", encoding="utf-8")
+    real = sys.platform
+    result = run(program("import sys, vendor.platform\nprint(sys.platform, vendor.platform.__name__, vendor.winver)"))
+    assert (result.output.strip(), sys.platform) == ("win32 vendor.platform 7", real)
+
+
+def test_a_program_sees_the_separator_of_windows_lists(program):
+    assert run(program("import os\nprint(os.pathsep.join('ab'))")).output.strip() == "a;b"
+
+
+@pytest.mark.skipif(sys.version_info >= (3, 14), reason="event loop policies are deprecated")
+def test_an_event_loop_policy_stays_in_its_program(program):
+    text = """
+    import asyncio
+    class Own(asyncio.WindowsSelectorEventLoopPolicy): pass
+    asyncio.set_event_loop_policy(Own())
+    print(asyncio.run(asyncio.sleep(1, "woke")))
+    """
+    usual = asyncio.get_event_loop_policy()
+    assert run(program(text)).output.strip() == "woke"
+    assert asyncio.get_event_loop_policy() is usual
+
+
+def test_a_misspelled_stand_in_is_refused_before_the_program_runs(program, tmp_path):
+    (victim := tmp_path / "victim").touch()
+    with pytest.raises(failsim.SimulationError, match=r"did you mean 'os\.remove'"):
+        run(program(f"import os\nos.remove({str(victim)!r})", stand_ins={"os.remvoe": Mock()}))
+    assert victim.exists()
+    assert run(program("import os\nprint(os.listdrives())", stand_ins={"os.listdrives": list})).output.strip() == "[]"
+
+
+def test_an_error_in_a_library_says_that_its_state_is_shared(program):
+    sim = failsim.Simulation(CLUSTER)
+    sim.run(program("import yaml\nyaml.safe_load('[')"), on="NODE1")
+    assert "failsim shares yaml between starts" in str(sim.result().failures)

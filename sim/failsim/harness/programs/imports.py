@@ -4,11 +4,13 @@ The user's modules are the target's package and all that are not installed. Inst
 test, so their state outlives a crash, and one that is first imported by a program keeps the stand-ins that it imports.
 """
 
+import builtins
 import os
 import re
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
+from difflib import get_close_matches
 from functools import partial, reduce
 from importlib import import_module
 from importlib.abc import Loader
@@ -40,6 +42,14 @@ def _note_libraries(folder: str) -> None:
         names = set(re.findall(r"(?m)^[^/,\n]+/?", record.read_text("utf-8", "replace")))
         paths = (f"{Path(folder)}/{name}".replace("/", os.sep) for name in sorted(names))
         Killed.spared += tuple(path for path in paths if path not in Killed.spared)
+
+
+def _find_misspelled(parent: object, name: str) -> str | None:
+    """Return the attribute that was probably meant. Other new names are fine, because they may exist on Windows."""
+    if hasattr(parent, name) or hasattr(builtins, name):
+        return None
+    similar = [other for other in dir(parent) if abs(len(other) - len(name)) <= 1]
+    return next(iter(get_close_matches(name, similar, cutoff=0.8)), None)
 
 
 class Imports(Loader):
@@ -120,6 +130,8 @@ class Imports(Loader):
                     parent = resolve_name(owner)
                 except AttributeError:
                     parent = import_module(owner)  # raises the error that `resolve_name` has ignored
+                if meant := _find_misspelled(parent, attribute):
+                    self._process.refuse(f"the stand-in {name!r} replaces nothing; did you mean '{owner}.{meant}'?")
                 self._process.local(Globals).add(parent, **{attribute: self._stand_ins[name]})
 
     @staticmethod

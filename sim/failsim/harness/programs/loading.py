@@ -57,9 +57,15 @@ def run_main(process: ProgramProcess) -> None:
     except ModuleNotFoundError as error:
         frames = traceback.walk_tb(error.__traceback__)
         *_, where = target, *(f"{frame.f_code.co_filename}:{line}" for frame, line in frames if is_programs(frame))
-        process.refuse(
-            f"{where}: {error}; install it, add it to sys.path, or pass stand_ins={{{error.name!r}: Mock()}}"
-        )
+        is_standard = error.name in sys.stdlib_module_names
+        remedy = "this Python lacks it, so" if is_standard else "install it, add it to sys.path, or"
+        process.refuse(f"{where}: {error}; {remedy} pass stand_ins={{{error.name!r}: Mock()}}")
+    except Exception as error:
+        *_, (innermost, _) = traceback.walk_tb(error.__traceback__)
+        package = innermost.f_globals.get("__name__", "").partition(".")[0]
+        if not (is_programs(innermost) or package in (*sys.stdlib_module_names, "failsim")):
+            error.add_note(f"Note: failsim shares {package} between starts. If its state is the cause, use a stand-in.")
+        raise
 
 
 def _call(process: ProgramProcess, module: str, name: str) -> None:

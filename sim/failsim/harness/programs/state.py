@@ -6,6 +6,7 @@ Environment:  Windows' usual variables, then the test's, then the program's. Nam
 Logging:      starts unconfigured, so pytest's `caplog` sees nothing.
 """
 
+import asyncio
 import faulthandler
 import io
 import logging
@@ -89,6 +90,7 @@ def isolate(process: ProgramProcess) -> None:
         stream = io.TextIOWrapper(_Output(process), "utf-8", newline="", write_through=True)
         own.add(sys, **{name: stream, f"__{name}__": stream})
     own.add(threading, excepthook=threading.excepthook)
+    own.add(asyncio.events, _event_loop_policy=None)
     own.add(warnings, filters=warnings.filters[:], showwarning=warnings.showwarning)
 
     variables = {**ENVIRONMENT, **_USER, **os.environ, "COMPUTERNAME": process.node}

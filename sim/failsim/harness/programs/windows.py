@@ -10,6 +10,7 @@ import platform
 import signal
 import subprocess
 import sys
+import warnings
 from functools import partial
 from types import FrameType, ModuleType, SimpleNamespace
 from typing import Any, NamedTuple
@@ -36,21 +37,21 @@ def is_programs(frame: FrameType) -> bool:
 
 def add_windows_names(module: ModuleType, **values: object) -> None:
     """Give a program's own code these values, unless it has a stand-in. `subprocess` also serves `on()`."""
-    table = vars(module)
 
+    # Python creates modules with `type(sys)`, so others can have these properties too. Each keeps its own value.
     def make_property(name: str) -> property:
-        real = table.get(name)
+        real = vars(module).get(name)
 
-        def get(_: object) -> object:
-            frame = sys._getframe(1)
+        def get(owner: ModuleType) -> object:
+            frame, table = sys._getframe(1), vars(owner)
             is_shown = is_programs(frame) or (module is subprocess and is_users(frame))
-            if is_shown and table.get(name) is real:
+            if owner is module and is_shown and table.get(name) is real:
                 return values[name]
             if name not in table:
                 raise AttributeError(name)
             return table[name]
 
-        return property(get, lambda _, value: table.update({name: value}), lambda _: table.pop(name))
+        return property(get, lambda owner, new: vars(owner).update({name: new}), lambda owner: vars(owner).pop(name))
 
     if module not in _classes:
         _classes[module] = type("module", (ModuleType,), {})
@@ -93,7 +94,7 @@ def _get_uname() -> Any:
 
 
 add_windows_names(sys, platform="win32", winver="{}.{}".format(*sys.version_info), getwindowsversion=_get_version)
-add_windows_names(os, name="nt")
+add_windows_names(os, name="nt", pathsep=";", linesep="\r\n")
 add_windows_names(
     platform,
     system=lambda: "Windows",
@@ -105,12 +106,14 @@ add_windows_names(
     platform=lambda *_, **__: f"Windows-{_get_release()}-{_format_version()}-SP0",
     win32_ver=lambda: (_get_release(), _format_version(), "SP0", "Multiprocessor Free"),
 )
-# Programs have one kind of event loop. A policy of None selects the default.
+# Programs have one kind of event loop.
+with warnings.catch_warnings(action="ignore"):  # Python 3.14 deprecates policies
+    _Policy = getattr(asyncio, "DefaultEventLoopPolicy", object)
 add_windows_names(
     asyncio,
     ProactorEventLoop=asyncio.SelectorEventLoop,
-    WindowsSelectorEventLoopPolicy=lambda: None,
-    WindowsProactorEventLoopPolicy=lambda: None,
+    WindowsSelectorEventLoopPolicy=_Policy,
+    WindowsProactorEventLoopPolicy=_Policy,
 )
 if sys.platform != "win32":
     replaces(os.path, "expandvars")(lambda _, path: ntpath.expandvars(path))

@@ -8,6 +8,7 @@ import threading
 from collections.abc import Callable, Sequence
 from weakref import WeakSet
 
+from failsim.harness.node_process import find_caller
 from failsim.harness.programs.process import Task
 from failsim.harness.pywin32.errors import make_error
 from failsim.harness.pywin32.modules import get_process
@@ -75,7 +76,8 @@ class PyHANDLE:
     Close = close
 
     def __int__(self) -> int:
-        self.process.refuse("int() of a pywin32 handle is not simulated; give a stand-in for the code that needs it")
+        remedy = "replace the function that needs it with 'stand_ins'"
+        self.process.refuse(f"{find_caller()}: int() of a pywin32 handle is not simulated; {remedy}")
 
     def __bool__(self) -> bool:
         return self in _open
