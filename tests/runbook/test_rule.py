@@ -173,7 +173,12 @@ def test_a_fix_for_a_rollback_that_races_with_the_restart_of_a_failed_resource_i
     lines = EDIT, STOP, "try {", f"{START} -ErrorAction Stop", "} catch {", UNDO, START, "throw", "}"
     fix = check(*lines, fix=True).fix
     assert (fix.text, fix.summary, fix.keeps_everything) == ("\n".join(lines), (), False)
-    assert fix.refusal.endswith("before line 6 and add it back afterward', a change is still lost in some timings")
+    assert "before line 6 and add it back afterward', a change is still lost in some timings" in fix.refusal
+    assert fix.refusal.endswith("make its edit on every node, and then add the checkpoint back")
+
+    remove = r"Remove-ClusterCheckpoint -Force -ResourceName App -CheckpointName SOFTWARE\App"
+    add = r"Add-ClusterCheckpoint -ResourceName App -RegistryCheckpoint SOFTWARE\App"
+    assert check(*lines[:5], STOP, remove, f"Invoke-Command A, B {{ {UNDO} }}", add, *lines[6:]).passed
 
 
 @pytest.mark.ci

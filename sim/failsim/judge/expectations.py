@@ -171,9 +171,13 @@ def _check_changes(monitor: Monitor, judged: Judge) -> Iterable[Failure]:
 def is_unfinished_work(monitor: Monitor, write: int, judged: Judgment) -> bool:
     """Whether a write lacks only work that the script left out when it stopped with an error, which its operator sees.
 
-    A script that always ends with an error after its last change has left nothing out.
+    A script that always ends with an error after its last change has left nothing out. Neither has a handler that
+    writes and then passes its error on, unless a command fails after that write.
     """
     if not monitor.stopped:
+        return False
+    command = monitor.records[write].event.command
+    if monitor.follows_last_decision(write) and max(monitor.refused, default=0) < command:
         return False
     is_unprotected = judged.masked and not monitor.is_covered(monitor.records[write].event)
     if not (is_unprotected or judged.fate in (Fate.UNPROTECTED, Fate.PENDING)):

@@ -55,11 +55,17 @@ def list_unknown(case: CheckedCase) -> list[Entry]:
 
 
 def _is_cut_off(entry: Entry, case: CheckedCase, cases: Sequence[CheckedCase]) -> bool:
-    """Whether an assumed failure ends the script before it calls a stored script block that another case runs."""
+    """Whether another case runs a stored script block, and an assumed failure makes the difference.
+
+    That failure either ends the script before it calls the block, or enters the handler that calls it.
+    """
     # A command that was passed the block may really run it.
     is_stored = entry.code == "block-not-run" and not get_argument(entry.why, "passed")
-    is_skipped = is_stored and case.stopped and bool(case.forced_failures)
-    return is_skipped and any(_runs_block(other, entry.location) for other in cases)
+    is_ended = case.stopped and bool(case.forced_failures)
+    return is_stored and any(
+        (is_ended or other.forced_failures > case.forced_failures) and _runs_block(other, entry.location)
+        for other in cases
+    )
 
 
 def _runs_block(case: CheckedCase, location: Location) -> bool:
@@ -114,7 +120,8 @@ def _always_skipped(cases: Sequence[CheckedCase]) -> list[Entry]:
         for case, skipped_lines, unreached_lines in zip(cases, skipped, unreached, strict=True):
             is_normal = not case.stopped and (case.changes or not any_case_changes)
             may_be_idle = code != account.NO_ELEMENTS or location not in unreached_lines
-            if location not in skipped_lines and (location in case.executed or (is_normal and may_be_idle)):
+            has_run = location in case.executed or location in case.change_locations
+            if location not in skipped_lines and (has_run or (is_normal and may_be_idle)):
                 return True
         return False
 

@@ -10,6 +10,7 @@ from failsim.explore.runs.nothing_checked import Progress, measure_progress
 from failsim.explore.runs.rerun import RunResult, replay_recipe
 from failsim.explore.runs.token import decode_token
 from failsim.history.account import NO_ELEMENTS, STOPPED, Entry, Location
+from failsim.history.events import ResourceState, Write
 from failsim.history.fates import Fate
 from failsim.history.questions import FAILS, Question
 from failsim.judge.expectations import Subject
@@ -22,6 +23,8 @@ from failsim.syntax import lazy_re as re
 
 SKIPPED = (STOPPED, NO_ELEMENTS)
 """The codes of commands that a case is known to skip, and that another case may run."""
+
+STARTING = "OnlinePending"
 
 PROBE = re.compile(r"(?i)\b(?:find|findstr|fc|ping|query)(?:\.exe)?\s")
 """A program whose exit code is an answer, so that its failure is as normal as its success."""
@@ -189,6 +192,15 @@ class CheckedCase:
             subject = failure.key
             if failure.write is None and subject in self.failure_by_subject:
                 yield Action(subject, failure.location), ActionResult(True, failure.why, "")
+
+    def writes_after_start(self, resource: str) -> bool:
+        """Whether the script writes to the registry after the resource has begun to start."""
+        has_started = False
+        for event in self.run.history:
+            if has_started and isinstance(event, Write):
+                return True
+            has_started |= isinstance(event, ResourceState) and (event.resource, event.state) == (resource, STARTING)
+        return False
 
     def runs(self, action: Action) -> bool:
         """Whether this case does the action. A failure that belongs to no command could happen in any case."""

@@ -6,8 +6,9 @@ failure as a *trial*, and compares it with its *control*: the case with the same
 A trial counts if the script then enters a handler, even an empty one, or does something that it does in no normal case.
 If the script reports the failure, and the only result is that the failed write is missing, that is a warning instead.
 
-If a write has still run in no case, less likely failures are tried as a *last resort*: a start without changed
-settings, and several handled failures together. Such a case is dropped unless it may get to that write.
+A start without changed settings is a trial only if a write follows it.
+If a write has still run in no case, less likely failures are tried as a *last resort*: any other such start,
+and several handled failures together. Such a case is dropped unless it may get to that write.
 """
 
 from collections.abc import Callable, Iterator, Mapping, Set

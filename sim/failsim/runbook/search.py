@@ -56,7 +56,7 @@ MIN_ISOLATED = 5
 """With fewer isolated questions, every combination is cheap enough."""
 
 _BRANCHES = re.compile(
-    r"(?i)\b(?:if|try|trap|switch|while|until|for|foreach|where|goto|call)\b|[|?]|&&|\.(?:ps.?1|cmd|bat)\b"
+    r"(?i)\b(?:if|try|trap|switch|while|until|for|foreach|where|goto|call)\b|silently|ignore|-ea\b|[|?]|&&|\.(?:ps.?1|cmd|bat)\b"
 )
 """A script without any of these has no way to react to a failure, so it needs no trials."""
 
@@ -248,7 +248,7 @@ class CaseSearch:
         settled = pending.settled
         for question in case.questions:
             is_trial = question.is_trial or question.kind is QuestionKind.START
-            if question.name in settled or question.is_plain_start:
+            if question.name in settled or (question.is_plain_start and not case.writes_after_start(question.text)):
                 continue
             if question.name in isolated:
                 settled = settled.union(isolated)

@@ -32,6 +32,7 @@ from failsim.driver.handlers.varied_times import allow_for_delay, take_command_d
 from failsim.history import events
 from failsim.history.account import NO_ELEMENTS, STOPPED, UNKNOWN_VALUE, Entry, Location, Status
 from failsim.history.inquiry import Inquiry, shorten
+from failsim.history.questions import QuestionKind
 from failsim.registry import KeyPath, as_typed
 from failsim.scenario.model import Do, Script
 from failsim.scripts import loader, protocol
@@ -186,6 +187,8 @@ def _next_request(world: World, index: int, answer: Answer | None) -> ShellReque
     for question in inquiry.asked:
         is_other_answer = world.ask(question) not in (None, question.answers[0])
         ledger.has_other_answer |= is_other_answer
+        if is_other_answer or question.kind is not QuestionKind.OUTCOME:
+            ledger.last_decision = world.recorder.writes
         if question.is_trial and is_other_answer:
             rejections.track_assumed_failure(ledger)
     if world.case is None or world.case.stands_for_all:

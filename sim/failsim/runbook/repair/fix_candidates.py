@@ -361,6 +361,9 @@ class FixCandidates:
         if any(map(_TRY_OR_CATCH.search, shared)):
             yield FixCandidate("", "", tuple(group), barrier="an edit shares its line with a stop or start")
             return
+        if barrier := self.barriers.to_enclose(group):
+            yield FixCandidate("", "", tuple(group), barrier=barrier)
+            return
 
         for resource, key in dict.fromkeys((span.resource, span.key) for span in spans):
             # The alternatives for what is added back: the same key, the new names, or both.

@@ -179,6 +179,14 @@ class FixBarriers:
             return f"the edit depends on the commands before it in {quote_line(text)}"
         return ""
 
+    def to_enclose(self, group: Sequence[int]) -> str:
+        """Why these lines cannot run without the checkpoint: their statement has other lines that do more than edit."""
+        span = self.procedure.span(group) if self.procedure.shell == "powershell" else None
+        for line in span or ():
+            if not (group[0] <= line <= group[-1] or self._runs_only(line, _EDITS, (*_JUMPS, *_LISTS))):
+                return f"the checkpoint would also be missing during {quote_line(self.lines[line])}"
+        return ""
+
     def uses_tool(self, line: int) -> bool:
         """Whether a line makes its edit through a product's tool, and not in the registry itself."""
         names = (name for at in self._with_routines([line]) for name in self._commands.get(at, ()))

@@ -43,6 +43,7 @@ from failsim.commands.requests import Shell as Tool
 from failsim.history.account import Location
 from failsim.registry import Value
 from failsim.scripts import protocol
+from failsim.scripts.powershell.library import outcomes
 from failsim.scripts.powershell.library.declared import Take, declare
 from failsim.scripts.powershell.library.external import report_stage
 from failsim.scripts.powershell.library.providers.registry_values import to_ps_data
@@ -215,6 +216,8 @@ def _cluster_error(name: str, text: str) -> ScriptError:
 
 def _send_queries(shell: PSState, stage: PipelineStage, given: dict[str, PSValue], owner: Filter) -> None:
     """Query all objects of a kind, to be filtered by name afterwards. Raises ScriptError and UnknownValueError."""
+    if outcomes.decide_query(shell, stage):
+        return
     wanted = given.get("Name")
     match stage.does.partition("-")[2]:
         case noun if noun in _LISTINGS:

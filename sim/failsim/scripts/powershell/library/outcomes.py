@@ -8,7 +8,7 @@ simulated change fail, on behalf of `analysis.rollbacks`. The former `ask` only 
 handler that matters (`has_handler`) or *seen* in another way, such as `$Error`. The latter always ask, as a trial.
 
 Assumed:  displaying and logging do not fail, and neither do casts and other computations in memory.
-          A write to a log file may fail only if the script tests that command's own result.
+          A write to a log file may fail only if the script tests that command's own result, or has a rollback for it.
 """
 
 from itertools import zip_longest
@@ -168,7 +168,8 @@ def _is_infallible(shell: PSState, stage: PipelineStage) -> bool:
     paths = [path.begins if type(path) is Unknown else comparable_text(path) for path in given]
     if stage.does in (*_WRITES_FILE, "New-Item") and any(map(_LOG.search, [stage.text, *paths])):
         rest = "\n".join(shell.source.text.split("\n")[shell.location().line - 1 :])
-        return stage.errors is None and stage.action.lower() != "stop" and not _TESTS_STATUS.match(rest)
+        is_tested = stage.errors is not None or stage.action.lower() == "stop" or _TESTS_STATUS.match(rest)
+        return not (is_tested or reaches_rollback(shell))
     return stage.does.endswith("-Item") and any(map(_IN_PROCESS.match, paths))
 
 
@@ -194,7 +195,9 @@ def _fail(shell: PSState, stage: PipelineStage, action: str) -> None:
     """Make a command fail without its effect. It counts as executed, because this case intends the failure."""
     stage.decided = stage.harmless = True
     shell.prove_stage(stage)
-    if action != "ignore" and _is_recorded(shell):
+    # Silencing an error is like an empty `catch`. But a checkpoint that stays shows when the script adds it back.
+    is_swallowed = action in _SILENT and stage.does != "Remove-ClusterCheckpoint"
+    if is_swallowed or (action != "ignore" and _is_recorded(shell)):
         questions.report_handler(stage.text)
     shell.complain(_make_error(stage.text), action)
 
@@ -264,11 +267,26 @@ def decide_simulated_program(shell: PSState, stage: PipelineStage) -> bool:
 
 def reaches_rollback(shell: PSState) -> bool:
     """Whether an error that is thrown now could reach a handler that changes something."""
-    return any(_has_rollback(shell, frame) for frame in shell.frames if type(frame) is CallFrame)
+    return any(
+        frame.source.inventory.within(_list_handlers(frame)) & shell.evidence_of(frame.source).suspects
+        for frame in shell.frames
+        if type(frame) is CallFrame
+    )
 
 
-def _has_rollback(shell: PSState, frame: CallFrame) -> bool:
-    """Whether an open `catch` or `trap` of a frame may change something."""
+def decide_query(shell: PSState, stage: PipelineStage) -> bool:
+    """Return whether a query of the cluster fails. It may if a handler then sets a variable, such as a default node."""
+    traits = get_traits(shell)
+    handlers = (node for frame in shell.frames if type(frame) is CallFrame for node in _list_handlers(frame))
+    has_fallback = any(map(traits.is_relevant, traits.of(handlers).assigns))
+    if not (has_fallback and _find_route(shell, stage)[1] and ask(shell, stage.text, is_caught=True, is_trial=True)):
+        return False
+    _fail(shell, stage, "stop")
+    return True
+
+
+def _list_handlers(frame: CallFrame) -> list[ast.Node]:
+    """Return the statements of a frame's open `catch` blocks, and its traps."""
     handlers: list[ast.Node] = []
     for block in frame.open:
         if not isinstance(block, GuardBlock) or block.kind != "try":
@@ -278,9 +296,7 @@ def _has_rollback(shell: PSState, frame: CallFrame) -> bool:
                 handlers += [part for part in node.walk() if isinstance(part, ast.Trap)]
             elif isinstance(node, ast.Try):
                 handlers += [statement for _, handler in node.catches for statement in handler]
-
-    source = frame.source
-    return bool(source.inventory.within(handlers) & shell.evidence_of(source).suspects)
+    return handlers
 
 
 def decide_opening(shell: PSState, stage: PipelineStage) -> None:
@@ -329,7 +345,7 @@ def decide_method(shell: PSState, of: values.PSValue, name: str, text: str) -> b
         is_external = type(of) is Unknown or has_member(of, values.OPAQUE)
 
     is_pure = low in builtin_methods.PURE and low != "translate"  # which asks a domain controller
-    is_log = low.startswith(("append", "write")) and _LOG.search(text)
+    is_log = low.startswith(("append", "write")) and _LOG.search(text) and not reaches_rollback(shell)
     if not is_external or is_pure or is_log or _INFALLIBLE_METHODS.fullmatch(low):
         return False
     is_caught = has_handler(shell)

@@ -496,6 +496,7 @@ class PSState:
         self.fault()
         if shown and action in ("silentlycontinue", "ignore"):
             report_handled()
+            report_handler()
         if not shown and (stage := self.acting()) is not None:
             stage.failed = error.text
         if effective in ("stop", "1"):

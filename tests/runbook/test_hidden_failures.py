@@ -1,0 +1,75 @@
+"""Failures that a script handles or silences, and then loses a change. Each has a similar script that is safe."""
+
+import pytest
+
+import failsim
+from tests.support.runbook_rule import EDIT, START, STOP, UNDO, check, cluster
+
+LOCAL = r"Set-ItemProperty HKLM:\SOFTWARE Level"
+ON_BOTH = f"Invoke-Command A, B {{ {LOCAL} %d }}"
+PROBE = "Invoke-RestMethod http://app/health"
+STRICT = "$ErrorActionPreference = 'Stop'"
+REMOVE = r"Remove-ClusterCheckpoint -Force -ResourceName App -CheckpointName SOFTWARE\App -ea SilentlyContinue"
+ADD = r"Add-ClusterCheckpoint -ResourceName App -RegistryCheckpoint SOFTWARE\App"
+OWNER = "try { $node = (Get-ClusterGroup G -ea Stop).OwnerNode.Name } catch { %s }"
+
+# Each row has a script, the part that loses a change, and a safe replacement for that part.
+ROWS = {
+    "an ignored start": (f"{STOP}\ntry {{ {START} -ea Stop }} catch {{ %s }}\n{EDIT}", "", "throw"),
+    "a retried start": (
+        f"{STOP}\nforeach ($i in 1..2) {{ try {{ {START} -ea Stop; break }} catch {{ %s }} }}\n{EDIT}",
+        "Start-Sleep 10",
+        "if ($i -eq 2) { throw }",
+    ),
+    "a rollback on one node": (
+        f"{STRICT}\n{ON_BOTH % 3}\ntry {{ {PROBE} }} catch {{\n%s\nthrow }}\nWrite-Host Done",
+        f"{LOCAL} 1",
+        ON_BOTH % 1,
+    ),
+    "a rollback on one node after a test": (
+        f"{ON_BOTH % 3}\nif (Test-Path D:\\bad) {{\n%s\nexit 1 }}\n{EDIT}",
+        f"{LOCAL} 1",
+        ON_BOTH % 1,
+    ),
+    "a log write before a rollback": (
+        f"{STRICT}\ntry {{\n{EDIT}\n{STOP}\n%s\n{START} -ea Continue\n}} catch {{ {UNDO}; throw }}",
+        r"'stopped' | Out-File \\FILES\Logs\change.log -Append",
+        "Write-Host stopped",
+    ),
+    "a default node": (f"{OWNER}\nInvoke-Command $node {{ {EDIT} }}", "$node = 'B'", "$node = $null; throw"),
+    "a silenced move": (f"Move-ClusterGroup G -Node B -ea %s\nInvoke-Command B {{ {EDIT} }}", "Ignore", "Stop"),
+    "silenced checkpoint commands": (
+        f"{STOP}\n{REMOVE}\n{EDIT}\n{ADD} %s\n{START}",
+        "-ea SilentlyContinue",
+        "",
+    ),
+}
+
+
+@pytest.mark.sampled(2)
+@pytest.mark.parametrize(("script", "losing", "safe"), ROWS.values(), ids=ROWS)
+def test_only_the_safe_form_passes(script, losing, safe):
+    assert not check(script % losing).passed
+    assert check(script % safe).passed
+
+
+def test_a_batch_file_that_only_warns_about_a_start_does_not_pass():
+    start = "cluster res App /off /wait\ncluster res App /on /wait\nif errorlevel 1 %s\n"
+    text = start + r"reg add HKLM\SOFTWARE\App /v Port /d 1 /f"
+    results = [failsim.check_procedure("a.cmd", cluster(), text=text % then) for then in ("echo WARNING", "exit /b 1")]
+    assert [result.passed for result in results] == [None, True]
+
+
+def test_a_list_of_undo_blocks_is_judged_where_it_runs():
+    lines = STRICT, "$undo = @()", "try {", EDIT, f"$undo += {{ {UNDO} }}", PROBE
+    handler = "} catch { %s foreach ($step in $undo) { & $step }; throw }"
+    assert check(*lines, handler % "").passed
+    assert check(*lines, handler % f"{STOP};").passed is False
+
+
+@pytest.mark.ci
+def test_a_fix_does_not_remove_the_checkpoint_around_the_whole_change():
+    rollback = f"}} finally {{ if (-not $ok) {{ {STOP}; {UNDO}; {START} }} }}"
+    fix = check(STRICT, "$ok = $false", "try {", EDIT, "Start-Sleep 600", PROBE, "$ok = $true", rollback, fix=True).fix
+    assert "Remove-ClusterCheckpoint" not in fix.text
+    assert "would also be missing during 'Start-Sleep 600'" in fix.refusal
