@@ -64,6 +64,7 @@ def test_keywords_are_normalized_and_names_and_data_are_not(standard, typed):
         ("fault: heal", "fault: crash, node: Witness", "use 'fault: witness-offline'"),
         ("{roles: {", "{changes: lost, roles: {", "'writes: {edit: lost}'"),
         ("[N1, N2]", "[{name: N1, site: East}]", "Sites go under 'sites:"),
+        ("{roles: {", "{nodes: {N1: Quarantined}, roles: {", r"'events: \[1672\]'"),
         ("dynamic: false", "site: East", "to place the witness"),
         ("owner: N1", "failover_period: 90min", r"whole number \(its unit is 1h\)"),
         ("owner: N1", "priority: 0, properties: {Priority: 1000}", "unknown key 'priority'"),
@@ -80,7 +81,7 @@ def test_unclear_input_is_refused(standard, typed, says):
     [
         ("cluster", "same_subnet_threshold: 20", "SameSubnetThreshold: 20"),
         ("cluster", "QuarantineDuration: 2 hours", "QuarantineDuration: 7200"),
-        ("group", "failback: true, priority: High", "AutoFailbackType: 1, Priority: 3000"),
+        ("group", "failback: immediate, priority: High", "AutoFailbackType: 1, Priority: 3000"),
         ("group", "properties: {failoverperiod: 1d}, failback: no", "FailoverPeriod: 24, AutoFailbackType: 0"),
         ("resource", "restart_period: 15min", "RestartPeriod: 900000"),
     ],
@@ -156,3 +157,8 @@ def test_all_expects_a_value_on_every_node():
     document = {"Cluster": {"Nodes": ["N1", "N2"]}, "expect": {"registry": {"all": value}}}
     assert failsim.run(document | {"registry": {"All": value}}).passed
     assert failsim.run(document | {"registry": {"N1": value}}).passed is False
+
+
+def test_a_dependency_needs_no_brackets():
+    text = "cluster: {nodes: [A], groups: {G: {resources: {SQL Server: , Agent: {depends_on: %s}}}}}"
+    assert loads(text % "SQL Server").cluster == loads(text % "[SQL Server]").cluster

@@ -256,3 +256,10 @@ def test_a_remark_is_not_part_of_a_declared_key() -> None:
 
 def test_what_if_false_runs_a_cmdlet_of_the_ca() -> None:
     assert check("ps1", OFFLINE["ps1"].format("Add-CACrlDistributionPoint -Uri x -WhatIf:$false")).passed is False
+
+
+def test_a_declaring_comment_is_listed_as_an_assumption() -> None:
+    (assumed,) = (
+        each for each in check("ps1", f"# failsim: writes {KEY}\ntool").verdict.assumptions if "tool" in each.text
+    )
+    assert "declares that it changes only" in assumed.why

@@ -216,7 +216,7 @@ def _create_suite(file: str, text: str | None, name: str | None) -> None:
         click.echo(f"{resource.group} has no checkpoints, so only outages are tested.")
     if needs_operator(plan, resource.group):
         click.echo("There is no patch night, because the cluster does not state automatic failover for the group.")
-    click.echo("Each max_downtime is the simulated downtime plus 25%. Replace it with your own limit.")
+    click.echo("Each max_downtime is the simulated downtime plus 25%, rounded up. Replace it with your own limit.")
     click.echo(f"To test {resource.group}, run:\n  pytest")
 
 

@@ -68,7 +68,7 @@ class Expect(Frozen, kw_only=True):
     changes: Invariant | None = None
     roles: dict[str, ExpectedRole] = {}
     quorum: str | None = None  # kept or lost
-    nodes: dict[str, str] = {}  # Up, Down or Paused
+    nodes: dict[str, str] = {}  # Up, Down, Paused or Joining
 
     @property
     def has_availability(self) -> bool:

@@ -414,7 +414,7 @@ class Verdict:
                 advice = self._adviser(self, write)
             then = describe_next_step(self.reading, write, advice.commands)
             shell = advice.shell or self.command_writer.shell
-            self._advised[write] = structs.replace(advice, then=then, shell=shell)
+            self._advised[write] = structs.replace(advice, then=then or advice.then, shell=shell)
         return self._advised[write]
 
     def story(self, write: int, *, advice: bool = True) -> tuple[str, ...]:

@@ -477,7 +477,9 @@ EXPECT = _object(
             ),
             "the expected availability, by role name",
         ),
-        "nodes": _map(_words(["Up", "Down", "Paused"]), "the final state of the Cluster service, by node name"),
+        "nodes": _map(
+            _words(["Up", "Down", "Paused", "Joining"]), "the final state of the Cluster service, by node name"
+        ),
         "quorum": _words(["kept", "lost"], "whether the cluster keeps quorum for the whole run"),
     },
     what="the expected results; the scenario fails if one is not met",
@@ -585,6 +587,11 @@ _COMMON_MISTAKES = (
         EXPECT["properties"]["changes"],
         "lost|reverted",
         "to expect a loss, add 'as: edit' to the step that writes, and replace 'changes' with 'writes: {edit: lost}'",
+    ),
+    (
+        EXPECT["properties"]["nodes"]["additionalProperties"],
+        "quarantined",
+        "to expect a quarantine, write 'events: [1672]' under 'expect'",
     ),
     (
         CLUSTER["properties"]["nodes"]["items"],

@@ -61,7 +61,10 @@ Not every key can: `expect: kept` may be about the quorum or the writes, and `cl
 _PROPERTIES = ((CLUSTER, database.CLUSTER_COMMON), (GROUP, database.GROUP_COMMON), (RESOURCE, database.COMMON))
 """The common properties of each kind of object. They may be written beside `properties:` instead of under it."""
 
-_PRIORITIES = {"high": 3000, "medium": 2000, "low": 1000, "noautostart": 0}  # as in Failover Cluster Manager (fact 218)
+_NAMED_NUMBERS = {
+    "Priority": {"high": 3000, "medium": 2000, "low": 1000, "noautostart": 0},  # fact 218
+    "AutoFailbackType": {"allow": 1, "immediate": 1, "immediately": 1, "prevent": 0},  # fact 69
+}
 _BOOLEANS = {"true": True, "yes": True, "on": True, "false": False, "no": False, "off": False}
 _PRODUCT_WORDS = re.compile(r"(?i)microsoft|windows|win|ws|server|standard|datacenter|enterprise")
 # `N1` or `N1, N2`. A space may be a missing comma, and `none` or `all` is not meant as a name.
@@ -97,7 +100,8 @@ def normalize(item: YamlNode, described: Schema = SCENARIO, key: str = "") -> Ya
             result.value = _BOOLEANS.get(text.lower(), text)
         case str(text), {"integer": _} if re.fullmatch("[0-9]{1,10}", text):
             result.value = int(text)
-        case str(text), {"array": array} if array["items"] == WORD and _NAMES.fullmatch(text):
+        # A dependency's name can have spaces, because a misread one is reported as unknown.
+        case str(text), {"array": array} if key == "depends_on" or (array["items"] == WORD and _NAMES.fullmatch(text)):
             result.value = [YamlNode(name.strip(), item.line, item.column) for name in text.split(",")]
         case str(text), {"object": {"properties": known}}:
             for name in _MAIN_KEYS:
@@ -150,8 +154,8 @@ def _read_number(name: str, typed: str | bool) -> int | str | bool:
     word = _fold(str(typed))
     if database.LIMITS.get(name) == 1 and word in _BOOLEANS:
         return int(_BOOLEANS[word])
-    if name == "Priority":
-        return _PRIORITIES.get(word, typed)
+    if name in _NAMED_NUMBERS:
+        return _NAMED_NUMBERS[name].get(word, typed)
     with suppress(KeyError, ValueError):
         count, rest = divmod(parse_time(str(typed)), UNITS[database.TIME_UNITS[name]])
         return typed if rest else count

@@ -341,7 +341,11 @@ def _make_advice(case: LossCase, trial: _Trial, commands: tuple[str, ...]) -> Ad
     # Cluster commands work from any node, but registries and files are local to one.
     local = (line for line in lines if isinstance(line, Do) and isinstance(line.commands[0].request, RegistryRequest))
     node = next((line.node for line in local), None)
-    return Advice(commands=commands, node=node, fate=result.fate, costs=result.costs, extent=extent, tried=True)
+    advice = Advice(commands=commands, node=node, fate=result.fate, costs=result.costs, extent=extent, tried=True)
+    own = case.step.act.commands if isinstance(case.step.act, Do) else ()
+    if not all(isinstance(command.request, RegistryRequest) for command in own):
+        return replace(advice, then="it replaces the whole step, and leaves out its cluster commands")
+    return advice
 
 
 def _describe_extent(case: LossCase, lines: _Lines) -> str:

@@ -7,12 +7,14 @@ The cmdlets in `certutil_exe.CMDLET_VALUES` need no declaration.
 from failsim.commands import certutil_exe
 from failsim.commands.requests import Command, DeleteValue, SetValue, Shell, Target
 from failsim.commands.side_effects import command_name, is_declared_harmless
+from failsim.history.account import Entry, Status
+from failsim.registry import as_typed
 from failsim.registry.placeholders import PROGRAM_VALUE, unknown_text, unknown_value
 from failsim.registry.values import Type
 from failsim.scripts.accounting import list_marked_texts
 from failsim.scripts.environment import ScriptEnvironment
 from failsim.scripts.markers import find_declared_keys, parse_declared_key
-from failsim.scripts.protocol import Execute, Inputs, ShellRequest, Skipped
+from failsim.scripts.protocol import Execute, Inputs, Note, ShellRequest, Skipped
 from failsim.syntax import lazy_re as re
 
 _WORD = re.compile(r"""(?<!\S)["']([^"']+)["']|([^\s,"'()&]+)""")
@@ -47,6 +49,8 @@ def apply_declared_writes(text: str, surroundings: ScriptEnvironment, asked: She
 
     marked = list_marked_texts(asked.location, text, surroundings)
     keys = [key for source, line in marked for key in find_declared_keys(source).get(line, ())]
+    why = "a comment declares that it changes only " + " and ".join(as_typed(target.key) for target in keys)
+    notes = [Note(Entry(Status.ASSUMED, asked.location, asked.text, why))] if keys else []
     keys += find_declared_programs(asked.text, surroundings.inputs)
 
     label = f"line {asked.location.main_line}" + (f" on {asked.node}" if asked.node != surroundings.node else "")
@@ -59,4 +63,4 @@ def apply_declared_writes(text: str, surroundings: ScriptEnvironment, asked: She
         writes = [certutil_exe.parse(edit, surroundings.names, surroundings.registry)]
 
     place = asked.node, asked.job, asked.awaited, asked.location, asked.callers
-    return [Execute(Command(asked.text, Shell.REG, write), label, *place) for write in writes] or [asked]
+    return [*notes, *(Execute(Command(asked.text, Shell.REG, write), label, *place) for write in writes)] or [asked]
