@@ -73,3 +73,28 @@ def test_a_fix_does_not_remove_the_checkpoint_around_the_whole_change():
     fix = check(STRICT, "$ok = $false", "try {", EDIT, "Start-Sleep 600", PROBE, "$ok = $true", rollback, fix=True).fix
     assert "Remove-ClusterCheckpoint" not in fix.text
     assert "would also be missing during 'Start-Sleep 600'" in fix.refusal
+
+
+@pytest.mark.parametrize("use", ["'a' -replace 'a', $edit", "[regex]::Replace('a', 'a', $edit)"])
+def test_a_block_that_an_operator_or_method_may_run_prevents_a_pass(use):
+    handler = f"try {{ {PROBE} }} catch {{ & $edit; throw }}"
+    assert check(f"$edit = {{\n{EDIT}\n}}", UNDO, handler, STOP, f"$null = {use}", START).passed is None
+
+
+def test_a_silenced_new_item_is_no_hidden_failure():
+    key = r"HKLM:\SOFTWARE\App\New"
+    assert check(f"New-Item {key} -ErrorAction SilentlyContinue", f"Set-ItemProperty {key} Port 1").passed
+
+
+@pytest.mark.ci
+def test_a_rolling_change_may_undo_only_the_node_that_fails():
+    edit = f"Invoke-Command $node {{ {LOCAL} %d }}"
+    lines = "foreach ($node in 'A', 'B') {", edit % 3, f"try {{ {PROBE} }} catch {{", edit % 1, "throw } }"
+    assert check(STRICT, *lines).passed
+
+
+@pytest.mark.ci
+def test_a_rollback_under_a_removed_checkpoint_may_miss_the_passive_node():
+    loop = "foreach ($node in 'A', 'B') { Invoke-Command $node { %s }; %s }"
+    lines = "try {", loop % (EDIT, PROBE), "} catch {", loop % (UNDO, ""), "throw", f"}} finally {{ {ADD} }}"
+    assert check(STRICT, REMOVE.removesuffix(" -ea SilentlyContinue"), *lines).passed

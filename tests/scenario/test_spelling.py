@@ -162,3 +162,9 @@ def test_all_expects_a_value_on_every_node():
 def test_a_dependency_needs_no_brackets():
     text = "cluster: {nodes: [A], groups: {G: {resources: {SQL Server: , Agent: {depends_on: %s}}}}}"
     assert loads(text % "SQL Server").cluster == loads(text % "[SQL Server]").cluster
+
+
+def test_a_matrix_of_properties_says_that_it_replaces_one_that_stands_beside_them():
+    text = "cluster: {release: 2022, nodes: [A], same_subnet_threshold: 100}\n"
+    (variant,) = loads_variants(text + "matrix: {properties: [{QuarantineThreshold: 2}]}", "a.yaml", None, None)
+    assert "replace SameSubnetThreshold" in str(variant.remarks)

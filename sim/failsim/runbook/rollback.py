@@ -14,6 +14,7 @@ from failsim.history.account import Location
 from failsim.history.fates import Fate
 from failsim.judge.result import Result
 from failsim.judge.uncertainty import Rollback, Site
+from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.registry import Value
 from failsim.registry.placeholders import contains_unknown
 from failsim.runbook.case import Action, CheckedCase, to_action
@@ -60,7 +61,7 @@ def find_failing_rollbacks(sites: Container[Site], cases: Sequence[CheckedCase])
 
 
 def is_only_rolled_back(action: Action, sites: Container[Site], cases: Sequence[CheckedCase]) -> bool:
-    """Whether a change is kept in some case, and fails only where the rollback replaces it before it is saved.
+    """Whether a change is kept in some case, and fails only where the rollback then sets the same value back.
 
     That is no loss: the script no longer wants the change, and the rollback's own writes are judged separately.
     """
@@ -70,12 +71,40 @@ def is_only_rolled_back(action: Action, sites: Container[Site], cases: Sequence[
             if to_action(verdict, write) != action:
                 continue
             is_kept |= write.fate is Fate.KEPT
-            monitor = verdict.monitor
-            later = monitor.records[write.id].replaced
-            site = later and (monitor.locations.get(later.command), monitor.callers.get(later.command, ()))
-            if write.fails and site not in sites:
+            if write.fails and not _is_undone(verdict, write, sites):
                 return False
     return is_kept
+
+
+def _is_undone(verdict: Verdict, write: WriteVerdict, sites: Container[Site]) -> bool:
+    """Whether the rollback replaces a write, or sets its value on a node whose checkpoint then replaces it."""
+    monitor = verdict.monitor
+    record = monitor.records[write.id]
+    later = [record.replaced] if record.replaced else []
+    if write.fate is Fate.LOST:
+        place = write.key, write.value
+        kept = (other for other in verdict.writes if other.fate is Fate.KEPT and (other.key, other.value) == place)
+        later += [monitor.records[other.id].event for other in kept if other.id > write.id]
+    return any((monitor.locations.get(each.command), monitor.callers.get(each.command, ())) in sites for each in later)
+
+
+def is_rolling_undo(action: Action, cases: Sequence[CheckedCase]) -> bool:
+    """Whether a write misses nodes only because it undoes the round of a loop in which the script stops.
+
+    The same command then reaches the other nodes in other cases, and the operator sees that the rollout is incomplete.
+    """
+
+    def list_nodes(case: CheckedCase) -> set[str]:
+        same = (write for write in case.verdict.writes if to_action(case.verdict, write)[1:] == action[1:])
+        return {write.node for write in same}
+
+    failing = [case for case in cases if case.fails(action)]
+    if len(cases) == 1 or not all(
+        case.stopped and case.actions[action].outcome == Fate.UNPROTECTED for case in failing
+    ):
+        return False
+    reached = set().union(*map(list_nodes, cases))
+    return all(list_nodes(case) < reached for case in failing)
 
 
 def _is_decided_by_failures(action: Action, cases: Sequence[CheckedCase]) -> bool:

@@ -23,7 +23,13 @@ from failsim.judge.verdict import Verdict
 from failsim.results import Run
 from failsim.runbook import account, conditions
 from failsim.runbook.case import Action, CheckedCase, find_failing
-from failsim.runbook.rollback import find_failing_rollbacks, find_rollback_sites, is_only_rolled_back, judge_rollback
+from failsim.runbook.rollback import (
+    find_failing_rollbacks,
+    find_rollback_sites,
+    is_only_rolled_back,
+    is_rolling_undo,
+    judge_rollback,
+)
 from failsim.runbook.search import RunSettings, Searched
 from failsim.scenario.cases import ALL, FAILOVER, OTHERS, get_failing_node, with_case
 from failsim.scenario.model import Scenario
@@ -66,7 +72,8 @@ class Decision:
             for action, always in find_failing(cases).items()
             if not (sites and is_only_rolled_back(action, sites, cases))
         }
-        return failing | find_failing_rollbacks(sites, cases)
+        failing |= find_failing_rollbacks(sites, cases)
+        return {action: always for action, always in failing.items() if not is_rolling_undo(action, cases)}
 
     @cached_property
     def certain(self) -> list[Action]:

@@ -37,6 +37,12 @@ def expand_matrix(source: Source, document: YamlNode) -> dict[str, YamlNode]:
     if (count := prod(map(len, axes.values()))) > MAX_VARIANTS:
         raise source.fail(matrix, f"the matrix has {count} variants; remove values until it has at most {MAX_VARIANTS}")
 
+    # A property that was written beside `properties` is replaced with them, which its author may not expect.
+    for name, item in get_mapping_items(document.value["cluster"].get("properties")):
+        if any(name not in values.value for values in axes.get("properties", {}).values()):
+            problem = f"warning: the matrix's 'properties' replace {name}; to keep it, add it to each of their entries"
+            source.remark([str(source.fail(item, problem))])
+
     variants = {}
     for names in product(*axes.values()):
         cluster, variant = copy(document.value["cluster"]), copy(document)

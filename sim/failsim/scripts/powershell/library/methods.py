@@ -14,7 +14,7 @@ from typing import Any
 
 from failsim.commands import harmless_methods
 from failsim.scripts.powershell.library import conditions, external, host, modules, services
-from failsim.scripts.powershell.library.analysis import skipped
+from failsim.scripts.powershell.library.analysis import pipeline_coverage, skipped
 from failsim.scripts.powershell.library.providers import dotnet_registry, files
 from failsim.scripts.powershell.library.sql_server import smo, wmi
 from failsim.scripts.powershell.runtime import builtin_methods, members, opaque_types, process, statics, values
@@ -98,6 +98,9 @@ def call_method(
             argument.get(values.UNKNOWN_DETAILS) or argument if isinstance(argument, PSObject) else argument
             for argument in given
         ]
+
+    if low not in ("where", "foreach", "invoke", "invokereturnasis", *builtin_methods.MUTATING):
+        pipeline_coverage.record_callbacks(shell, given)
 
     kind = to_ps_string(of).lower().removeprefix("system.") if static and isinstance(of, TypeLiteral) else ""
     if (result := _result_without_running(shell, frame, of, name, given, kind, text)) is not _MUST_RUN:

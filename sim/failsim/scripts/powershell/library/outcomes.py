@@ -195,8 +195,9 @@ def _fail(shell: PSState, stage: PipelineStage, action: str) -> None:
     """Make a command fail without its effect. It counts as executed, because this case intends the failure."""
     stage.decided = stage.harmless = True
     shell.prove_stage(stage)
-    # Silencing an error is like an empty `catch`. But a checkpoint that stays shows when the script adds it back.
-    is_swallowed = action in _SILENT and stage.does != "Remove-ClusterCheckpoint"
+    # Silencing a cluster command is like an empty `catch`. But a checkpoint that stays shows when it is added back.
+    # For a registry cmdlet, silence is the usual way to say that the entry may exist already, or may be absent.
+    is_swallowed = action in _SILENT and "-Cluster" in stage.does and stage.does != "Remove-ClusterCheckpoint"
     if is_swallowed or (action != "ignore" and _is_recorded(shell)):
         questions.report_handler(stage.text)
     shell.complain(_make_error(stage.text), action)

@@ -12,7 +12,7 @@ from collections.abc import Callable
 from failsim.commands import harmless_methods
 from failsim.commands.reasons import condition_reason, stopped_reason
 from failsim.scripts.powershell.library import conditions, failover, host, methods, outcomes, validation
-from failsim.scripts.powershell.library.analysis import side_effects
+from failsim.scripts.powershell.library.analysis import pipeline_coverage, side_effects
 from failsim.scripts.powershell.library.analysis.skipped import find_unknown
 from failsim.scripts.powershell.library.analysis.traits import get_traits
 from failsim.scripts.powershell.library.sql_server import smo, smo_objects, wmi
@@ -243,6 +243,8 @@ def _apply_binary(shell: PSState, frame: CallFrame, op: ops.BinaryOp) -> None:
     right, left = frame.pop(), frame.pop()
     if isinstance(left, values.Date) and dates.is_time_of_day(right):
         shell.reads_time()
+    if op.operator.endswith(("replace", "split")):
+        pipeline_coverage.record_callbacks(shell, right)
 
     # An empty pipeline is `$null`, except for operators that enumerate it.
     if right is NOTHING:

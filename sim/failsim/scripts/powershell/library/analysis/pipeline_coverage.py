@@ -12,7 +12,7 @@ from failsim.scripts.powershell.runtime.binding import expand_arguments
 from failsim.scripts.powershell.runtime.compiler import Code
 from failsim.scripts.powershell.runtime.frames import Continuation, PipelineFrame, PipelineStage
 from failsim.scripts.powershell.runtime.state import PSState
-from failsim.scripts.powershell.runtime.values import Hashtable, ScriptBlock, unroll
+from failsim.scripts.powershell.runtime.values import Hashtable, PSValue, ScriptBlock, unroll
 from failsim.syntax import lazy_re as re
 from failsim.syntax.reason import Reason
 
@@ -77,6 +77,18 @@ def record_command_end(shell: PSState, stage: PipelineStage) -> None:
     shell.then(_finished, stage)
 
 
+def record_callbacks(shell: PSState, arguments: PSValue) -> None:
+    """Account for script blocks that a method or an operator may run without failsim."""
+    for block in unroll(arguments):
+        if isinstance(block, ScriptBlock):
+            _record_passed(shell, block.code)
+
+
+def _record_passed(shell: PSState, code: Code) -> None:
+    owner = shell.evidence_of(code.source)
+    owner.miss(code.whole.points & owner.suspects, Reason.of("block-not-run", passed=True))
+
+
 def _follows_state_filter(shell: PSState) -> bool:
     """Whether the current pipeline has found objects, and a test of their state has removed them all."""
     pipe = shell.innermost(PipelineFrame)
@@ -96,10 +108,10 @@ def _finished(shell: PSState, stage: PipelineStage) -> None:
         if is_cmdlet and not side_effects.can_cmdlet_change_state(stage.does):
             evidence.execute(point)
         for code in stage.waiting:
-            owner = shell.evidence_of(code.source)
-            owner.miss(code.whole.points & owner.suspects, Reason.of("block-not-run", passed=True))
+            _record_passed(shell, code)
             if stage.does in _RUNS_EACH_BLOCK and stage.call.location not in shell.passed_over:
                 # This cmdlet should have run the block, so even its harmless statements need evidence.
+                owner = shell.evidence_of(code.source)
                 owner.owed |= owner.source.inventory.owned[code.body]
     elif _follows_state_filter(shell):
         # States are simulated, so the real command gets no input either. Any other lack of input may mean that
