@@ -43,7 +43,8 @@ def test_the_handler_may_be_on_the_line_of_the_start():
 
 
 def test_such_a_start_does_not_count_if_a_literal_rules_out_the_write():
-    assert check("a.ps1", f"{STOP}\n{START}\nif (-not $? -and $false) {{\n{ADD} SafeMode }}\n{EDIT}").passed is True
+    other = EDIT.replace("App", "Other")
+    assert check("a.ps1", f"{other}\n{STOP}\n{START}\nif (-not $? -and $false) {{\n{ADD} SafeMode }}").passed is True
 
 
 def test_a_failed_start_counts_if_its_handler_passes_on_a_block_that_writes():

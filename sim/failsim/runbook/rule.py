@@ -243,9 +243,14 @@ class Decision:
 
     @property
     def may_be_lucky(self) -> bool:
-        """Whether it finds no problem in one timing, although a case that writes leaves timing or destination open."""
+        """Whether it finds no problem in one timing, although a case that writes leaves timing or destination open.
+
+        A loss that needs an assumed failure does not count, because another timing may lose the change without one.
+        """
         is_open = any(case.run.monitor.has_open_timing and case.writes for case in self.cases)
-        return is_open and self.check is None and self.finds_no_problem
+        failing = [case for case in self.cases if case.failure_by_subject]
+        needs_failure = bool(failing) and not self.certain and all(case.is_trial for case in failing)
+        return is_open and self.check is None and (self.finds_no_problem or needs_failure)
 
     @property
     def only_stops(self) -> bool:
