@@ -1,5 +1,6 @@
 """Child processes and guards. Real targets are only scripts and loopback servers that a test creates."""
 
+import asyncio
 import os
 import socket
 import subprocess
@@ -78,6 +79,7 @@ asyncio.run(main())
         ("run(['orders-tool'])", "orders-tool.exe"),
         ("os.system('cmd /c orders-tool')", "orders-tool"),
         ("check_output('powershell Get-ClusterGroup')", "has output that failsim does not know"),
+        ("call('powershell exit (Get-Random)')", "exit code that failsim does not know"),
         ("run('powershell Start-Sleep 5', timeout=1)", "is killed"),
         ("run('cmd', input=b'exit 1')", "standard input"),
         ("os.system('echo a > a.txt')", "writes a simulated file"),
@@ -103,6 +105,14 @@ assert check_output(['Tool', 'a', 'b'], text=True) == 'a+b' and os.system('other
 assert check_output([{sys.executable!r}, '-Sc', 'print(1)'], timeout=60).strip() == b'1'
 """
     assert run(text, stand_ins={"tool.exe": "+".join, "other.exe": 4}, allow=[sys.executable]).result().passed
+
+
+def test_asyncio_starts_a_real_child_outside_a_program():
+    async def main():
+        return await (await asyncio.create_subprocess_exec(sys.executable, "-Sc", "raise SystemExit(5)")).wait()
+
+    with failsim.Simulation(CLUSTER).on("NODE1"):
+        assert asyncio.run(main()) == 5
 
 
 @pytest.mark.parametrize(("allow", "passes"), [("127.0.0.1", True), ("127.0.0.1:{}", True), ("127.0.0.1:1", False)])
