@@ -37,6 +37,16 @@ ROWS = {
         "Write-Host stopped",
     ),
     "a default node": (f"{OWNER}\nInvoke-Command $node {{ {EDIT} }}", "$node = 'B'", "$node = $null; throw"),
+    "a default node as output": (
+        f"$node = try {{ (Get-ClusterGroup G -ea Stop).OwnerNode.Name }} catch {{ %s }}\nicm $node {{ {EDIT} }}",
+        "'B'",
+        "throw",
+    ),
+    "a second session": (
+        f"$s = New-PSSession A -ea Ignore\nif (-not $s) {{ %s }}\nInvoke-Command -Session $s {{ {EDIT} }}",
+        "$s = New-PSSession B",
+        "throw",
+    ),
     "a silenced move": (f"Move-ClusterGroup G -Node B -ea %s\nInvoke-Command B {{ {EDIT} }}", "Ignore", "Stop"),
     "silenced checkpoint commands": (
         f"{STOP}\n{REMOVE}\n{EDIT}\n{ADD} %s\n{START}",
@@ -98,3 +108,9 @@ def test_a_rollback_under_a_removed_checkpoint_may_miss_the_passive_node():
     loop = "foreach ($node in 'A', 'B') { Invoke-Command $node { %s }; %s }"
     lines = "try {", loop % (EDIT, PROBE), "} catch {", loop % (UNDO, ""), "throw", f"}} finally {{ {ADD} }}"
     assert check(STRICT, REMOVE.removesuffix(" -ea SilentlyContinue"), *lines).passed
+
+
+def test_a_session_that_fails_to_open_makes_its_commands_fail():
+    call = f"$s = New-PSSession A; Invoke-Command -Session $s {{ {EDIT} }}"
+    assert check(call, "$s | Remove-PSSession").passed
+    assert check(f"try {{ {call} }} finally {{ if ($s) {{ Remove-PSSession $s }} }}").passed

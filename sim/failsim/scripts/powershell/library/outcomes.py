@@ -234,14 +234,19 @@ def decide_simulated_cmdlet(shell: PSState, stage: PipelineStage) -> bool:
 
 
 def decide_connection(shell: PSState, stage: PipelineStage, node: str | None) -> bool:
-    """Return whether a cmdlet fails to connect to another node, which may well be up. Raises Unwind."""
-    if node == shell.here:
+    """Return whether a cmdlet fails to connect to another node, or to open any session. Raises Unwind."""
+    if node == shell.here and stage.does != "New-PSSession":
         return False
     if not questions.ask_access_failure(shell.location(), stage.text, node):
         report_if_seen(shell)
         return False
     _fail(shell, stage, stage.action)
     return True
+
+
+def reject_argument(shell: PSState, stage: PipelineStage) -> None:
+    """Fail a cmdlet whose argument an assumed failure has left empty. Any handler catches that. Raises Unwind."""
+    _fail(shell, stage, "stop" if has_handler(shell) else "")
 
 
 def decide_simulated_method(shell: PSState, text: str) -> bool:
@@ -276,10 +281,13 @@ def reaches_rollback(shell: PSState) -> bool:
 
 
 def decide_query(shell: PSState, stage: PipelineStage) -> bool:
-    """Return whether a query of the cluster fails. It may if a handler then sets a variable, such as a default node."""
-    traits = get_traits(shell)
-    handlers = (node for frame in shell.frames if type(frame) is CallFrame for node in _list_handlers(frame))
-    has_fallback = any(map(traits.is_relevant, traits.of(handlers).assigns))
+    """Return whether a query of the cluster fails. It may if a handler supplies a value, such as a default node."""
+    traits, frames = get_traits(shell), [frame for frame in shell.frames if type(frame) is CallFrame]
+    handlers = (node for frame in frames for node in _list_handlers(frame))
+    # The output of a `try` statement may be collected, as in `$node = try { ... } catch { 'NODE1' }`.
+    guards = ((frame, block) for frame in frames for block in frame.open if isinstance(block, GuardBlock))
+    outputs = (frame.outs[block.output_depth - 1] for frame, block in guards if block.kind == "try")
+    has_fallback = any(map(traits.is_relevant, traits.of(handlers).assigns)) or any(out is not None for out in outputs)
     if not (has_fallback and _find_route(shell, stage)[1] and ask(shell, stage.text, is_caught=True, is_trial=True)):
         return False
     _fail(shell, stage, "stop")

@@ -36,7 +36,7 @@ from failsim.scripts.powershell.runtime.values import (
     to_ps_string,
 )
 from failsim.scripts.protocol import Execute, ParallelCopy, Query, Skipped
-from failsim.scripts.questions import ask_access_failure
+from failsim.scripts.questions import ask_access_failure, has_assumed_failure
 from failsim.syntax import lazy_re as re
 from failsim.syntax.reason import Reason, unsupported
 from failsim.windows.windows_defaults import UNSUPPORTED_32_BIT
@@ -113,6 +113,11 @@ def invoke_command(shell: PSState, stage: frames.PipelineStage, item: PSValue) -
         block = modules.script(shell, stage.get_text("FilePath"), stage.line, ".ps1")
     machines = [(name, number) for name, number in _list_machines(stage) if name.strip()]
     is_remote = "ComputerName" in stage.given or "Session" in stage.given
+    if isinstance(block, ScriptBlock) and "Session" in stage.given and not machines and has_assumed_failure():
+        why = Reason("its session could not be opened", code=STOPPED)
+        pipeline_coverage.record_unrun_blocks(shell, stage, (block.code,), why)
+        outcomes.reject_argument(shell, stage)
+        return
     if not isinstance(block, ScriptBlock) or (is_remote and not machines):
         what = "Invoke-Command has no script block or script file that failsim can read"
         if isinstance(block, ScriptBlock):
