@@ -199,9 +199,3 @@ def test_an_assumption_cites_the_line_in_the_file(step: str, line: int) -> None:
 def test_isolating_a_node_says_that_it_still_serves_clients() -> None:
     document = {"cluster": {"release": 2022, "nodes": ["A", "B"]}, "steps": [{"fault": "partition", "node": "A"}]}
     assert "still reach their clients" in json.dumps(failsim.run(document).to_json())
-
-
-@pytest.mark.parametrize(("quorum", "is_noted"), [({}, True), ({"quorum": "NodeAndDiskMajority"}, False)])
-def test_a_crash_says_that_the_witness_is_assumed(quorum, is_noted) -> None:
-    document = {"cluster": {"release": 2022, "nodes": ["A", "B"], **quorum}, "steps": [{"fault": "crash", "node": "A"}]}
-    assert ("has a disk witness" in json.dumps(failsim.run(document).to_json())) is is_noted

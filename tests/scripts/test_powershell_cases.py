@@ -293,6 +293,7 @@ FALLIBLE = [
     "try { Start-Job { Write-Error a } | Receive-Job -Wait -ErrorAction Stop } catch { HANDLER }",
     f"$job = Start-Job {{ {COPY} -ErrorAction Stop }} | Wait-Job; if ($job.State -eq 'Failed') {{ HANDLER }}",
     "try { Invoke-Command WEB7 { Get-Process } -ErrorAction Stop } catch { HANDLER }",
+    "try { 'a' | Out-File D:\\a.log -Append } catch { HANDLER }",
 ]
 
 
@@ -306,7 +307,6 @@ def test_a_failure_reaches_the_handler(text):
 @pytest.mark.parametrize(
     "text",
     [
-        "try { 'a' | Out-File D:\\a.log -Append } catch { LOSE }",
         f"try {{ Invoke-Command NODE2 {{ {COPY} }} }} catch {{ LOSE }}",
         f"try {{ Invoke-Command NODE1 {{ {COPY} -EA SilentlyContinue }} -EA Stop }} catch {{ LOSE }}",
     ],

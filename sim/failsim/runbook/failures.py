@@ -70,7 +70,9 @@ class Tally:
             reacts = False
         self._has_reaction[trial] = reacts or self._has_reaction.get(trial, False)
         if reacts:
-            case = self._evaluate(answers, True)
+            # The restarts of a failing resource have many timings, and this one already shows that a change is lost.
+            if not trial.is_plain_start or (acts and self._unreached):
+                case = self._evaluate(answers, True)
             if not acts and _is_reported_gap(case, control, trial.text):
                 self.gaps.append(trial)
             else:

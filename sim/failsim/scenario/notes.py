@@ -237,11 +237,6 @@ def list_notes(origin: Origin, plan: ClusterPlan) -> Iterator[ScenarioNote]:
         )
         yield ScenarioNote(ASSUMED_SETTING, "quorum.witness", 0, text)
 
-    is_unstated = plan.profile is Profile.WSFC and "quorum" not in stated and origin.scripts is not None
-    if is_unstated and stated & _SILENT_FAULTS and plan.quorum.has_witness:
-        text = "Assumed: the cluster has a disk witness. If it has none, add 'quorum: NodeMajority' under 'cluster:'."
-        yield ScenarioNote(ASSUMED_SETTING, "quorum", 0, text)
-
     if _may_witness_return(stated, plan):
         text = (
             "Assumed: a failed witness that is reachable again gives its vote as soon as quorum needs it. A real "

@@ -113,8 +113,8 @@ def invoke_command(shell: PSState, stage: frames.PipelineStage, item: PSValue) -
         block = modules.script(shell, stage.get_text("FilePath"), stage.line, ".ps1")
     machines = [(name, number) for name, number in _list_machines(stage) if name.strip()]
     is_remote = "ComputerName" in stage.given or "Session" in stage.given
-    if isinstance(block, ScriptBlock) and "Session" in stage.given and not machines and has_assumed_failure():
-        why = Reason("its session could not be opened", code=STOPPED)
+    if isinstance(block, ScriptBlock) and is_remote and not machines and has_assumed_failure():
+        why = Reason("an earlier failure leaves it without a session or computer", code=STOPPED)
         pipeline_coverage.record_unrun_blocks(shell, stage, (block.code,), why)
         outcomes.reject_argument(shell, stage)
         return
