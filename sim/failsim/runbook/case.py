@@ -193,9 +193,11 @@ class CheckedCase:
             if failure.write is None and subject in self.failure_by_subject:
                 yield Action(subject, failure.location), ActionResult(True, failure.why, "")
 
-    def writes_after_start(self, resource: str) -> bool:
-        """Whether the script writes to the registry after the resource has begun to start."""
-        has_started = False
+    def writes_after_start(self, start: Question) -> bool:
+        """Whether the default timing asks about a start, and has a write after that resource has begun to start."""
+        if start not in self.run.monitor.questions:
+            return False
+        has_started, resource = False, start.text
         for event in self.run.history:
             if has_started and isinstance(event, Write):
                 return True

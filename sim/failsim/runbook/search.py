@@ -248,7 +248,7 @@ class CaseSearch:
         settled = pending.settled
         for question in case.questions:
             is_trial = question.is_trial or question.kind is QuestionKind.START
-            if question.name in settled or (question.is_plain_start and not case.writes_after_start(question.text)):
+            if question.name in settled or (question.is_plain_start and not case.writes_after_start(question)):
                 continue
             if question.name in isolated:
                 settled = settled.union(isolated)
