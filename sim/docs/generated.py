@@ -68,7 +68,7 @@ def language() -> str:
         "",
         "In the table, `NAME` is a name that you choose, and `[]` is an item of a list. A time is written as `250ms`, "
         "`10s`, `2min`, `1h`, `3d` or `1min30s`. Other clear spellings also work, such as `8 hours`, `1 year` "
-        "(365 days), `Windows Server 2022`, and keywords in any letter case. A common property can stand beside "
+        "(365 days), `Windows Server 2022`, and keywords in any letter case. A common property can be written outside "
         "`properties`, and take a time or a word: `restart_period: 15min`, `priority: High`, `failback: true`. "
         "Under `expect`, the name `all` stands for every role, resource or node.",
         "",
