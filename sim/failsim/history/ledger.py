@@ -95,8 +95,8 @@ _MUTABLE_TYPES = frozenset({dict, set, Place})
 class Ledger:
     """The writes in effect in every place. All events enter through `take`, which adds their provenance."""
 
-    SHARED = frozenset({"setup", "_guids"})
-    """The tables that are replaced and never changed, so that copies share them."""
+    SHARED = frozenset({"setup", "_guids", "notes_of_copies"})
+    """The tables that copies share. The first two are replaced and never changed."""
 
     # The ledger itself uses none of the fields from here to `__init__`. The driver keeps them here for the judge and
     # the reports. Each is replaced and never changed in place, so a copy of the ledger can share it.
@@ -168,6 +168,7 @@ class Ledger:
 
     def __init__(self, begin: events.Begin) -> None:
         self.begin = begin
+        self.notes_of_copies: dict[ScenarioNote, None] = {}  # includes those of the runs that a search drops
         self.is_disturbed = begin.expect.accepts_rejections
         is_observed = begin.expect.in_steps or begin.expect.resources or begin.expect.nodes
         self.observed = ObservedState(begin) if is_observed else None
@@ -229,6 +230,12 @@ class Ledger:
             self.observed.observe(event)
         handler = _HANDLERS.get(type(event))
         return event if handler is None else handler(self, event)
+
+    def add_note(self, note: ScenarioNote) -> None:
+        """Take a warning about the run, or an assumption that it has used."""
+        if note not in self.scenario_notes:
+            self.scenario_notes += (note,)
+            self.notes_of_copies[note] = None
 
     def note(self, entry: Entry) -> None:
         """Take an entry of the account. Only a ledger that judges keeps it."""

@@ -38,13 +38,21 @@ NODES_NOT_UP = "These nodes were not up when collected, but are simulated as up"
 _REPLICAS = "sql_server.replicas"
 
 
-class ScenarioNote(Frozen):
-    """A warning, an assumption or a hint. `key`: its setting or step. `text`: the whole line that reports show."""
+class ScenarioNote(Frozen, omit_defaults=True):
+    """A warning, an assumption or a hint. `key`: its setting or step. `text`: the whole line that reports show.
+
+    `brief`: the short line that default output shows for an assumption. Without one, the assumption is only counted.
+    """
 
     code: str
     key: str
     line: int
     text: str
+    brief: str = ""
+
+    @property
+    def is_assumption(self) -> bool:
+        return self.code == ASSUMED_SETTING
 
     @property
     def is_warning(self) -> bool:
@@ -72,6 +80,15 @@ def select_warnings(*notes: ScenarioNote) -> tuple[ScenarioNote, ...]:
     """Return the distinct warnings among the notes, except those that another of the notes accepts."""
     accepted = list_accepted(notes)
     return tuple(dict.fromkeys(note for note in notes if note.is_warning and note.code not in accepted))
+
+
+def select_assumptions(*notes: ScenarioNote) -> tuple[ScenarioNote, ...]:
+    """Return each assumption among the notes once, with its short line if any of the notes has one."""
+    by_text: dict[str, ScenarioNote] = {}
+    for note in notes:
+        if note.is_assumption and (note.brief or note.text not in by_text):
+            by_text[note.text] = note
+    return tuple(by_text.values())
 
 
 def select_copy_warnings(notes: Iterable[ScenarioNote]) -> list[ScenarioNote]:

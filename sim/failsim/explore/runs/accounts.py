@@ -11,7 +11,7 @@ from collections.abc import Iterable
 from msgspec import Struct
 
 from failsim.history.account import NOT_UNDONE, Entry, Location, Status
-from failsim.history.notes import ScenarioNote, select_copy_warnings
+from failsim.history.notes import ScenarioNote, select_assumptions, select_copy_warnings
 from failsim.history.questions import Question
 from failsim.history.temporary import TemporaryChange
 from failsim.json_types import JsonObject
@@ -25,7 +25,7 @@ class MergedAccounts(Struct):
     """The entries of all runs so far. `not_reached` is None until a run has ended.
 
     A search drops a run that arrives at a known state. That loses nothing, because everything except `not_reached` is
-    part of the state's key (`failsim.judge.state_key`).
+    part of the state's key (`failsim.judge.state_key`), or shared by all copies of a monitor (`assumed_settings`).
     """
 
     unresolved: dict[Entry, None] = {}
@@ -35,6 +35,7 @@ class MergedAccounts(Struct):
     warnings: dict[LocatedWarning, None] = {}
     questions: dict[Question, None] = {}
     failed_steps: dict[ScenarioNote, None] = {}
+    assumed_settings: dict[ScenarioNote, None] = {}
 
     def add(self, monitor: Monitor | None) -> None:
         """Include a run that has ended; None: one that failsim could not finish."""
@@ -46,6 +47,7 @@ class MergedAccounts(Struct):
 
         self.temporary |= dict.fromkeys(monitor.temporary)
         self.questions |= monitor.questions
+        self.assumed_settings |= dict.fromkeys(select_assumptions(*monitor.notes_of_copies))
         self.failed_steps |= dict.fromkeys(select_copy_warnings(monitor.scenario_notes))
         if not monitor.is_disturbed:
             self.failed_steps |= dict.fromkeys(list_failed_steps(monitor))
@@ -70,6 +72,7 @@ class MergedAccounts(Struct):
         self.warnings |= other.warnings
         self.questions |= other.questions
         self.failed_steps |= other.failed_steps
+        self.assumed_settings |= other.assumed_settings
 
         # A command counts as not reached only if no run reaches it.
         if self.not_reached is None:

@@ -16,7 +16,7 @@ from failsim.explore.runs.guided import make_guided_source
 from failsim.explore.runs.rerun import RunResult, make_token, run_scenario
 from failsim.history.account import Entry
 from failsim.history.fates import Cause, Fate
-from failsim.history.notes import IGNORED_SETTING, ScenarioNote, select_copy_warnings
+from failsim.history.notes import IGNORED_SETTING, ScenarioNote, select_assumptions, select_copy_warnings
 from failsim.json_types import Frozen
 from failsim.judge.availability import Availability, RoleAvailability
 from failsim.judge.outages.parts import FaultsAndEffect, describe_parts, separate_faults
@@ -63,7 +63,8 @@ class RunFigures(Frozen, array_like=True):
 
     `causes`: by role and cause, the number and total length of the outages. `lost`: the number of lost changes, by
     label or step. `fault_sets`: the faults behind the `problems`. `unlabeled`: see `list_unlabeled_losses`.
-    `warnings`: those about failed steps and commands that were not reached. Older journals lack these.
+    `warnings`: those about failed steps and commands that were not reached. `assumed_settings`: the assumptions
+    that the run used. Older journals lack these.
     """
 
     downtime: dict[str, int]
@@ -73,6 +74,7 @@ class RunFigures(Frozen, array_like=True):
     fault_sets: dict[str, FaultsAndEffect] = {}
     unlabeled: tuple[str, ...] = ()
     warnings: tuple[ScenarioNote, ...] = ()
+    assumed_settings: tuple[ScenarioNote, ...] = ()
 
 
 class SeedBatch(Frozen, array_like=True):
@@ -172,6 +174,7 @@ def _measure_run(verdict: Verdict) -> RunFigures:
                 )
             )
         ),
+        select_assumptions(*verdict.monitor.notes_of_copies),
     )
 
 
