@@ -19,12 +19,14 @@ from msgspec.structs import asdict, replace
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.profile import Profile
 from failsim.driver.core.choices import PinnedSource
+from failsim.driver.run import make_choice_source
 from failsim.explore import lossmap
 from failsim.explore.blame import SCHEDULES, Cure, blame_all
 from failsim.explore.chance import find_chances
 from failsim.explore.check import check as run_check
 from failsim.explore.checker.search import AT_MOST
 from failsim.explore.danger.search import locate_danger
+from failsim.explore.deciding import find_deciding
 from failsim.explore.list_order import note_list_order
 from failsim.explore.repair.adviser import Adviser
 from failsim.explore.runs.alternatives import judge_run
@@ -310,6 +312,8 @@ def _run_shown_case(
         uncertainty=judge_run(result, scenario, chosen, until),
     )
     shown.find_chances = partial(find_chances, scenario, result, chosen, until)
+    examples = [source or make_choice_source(scenario, seed)]
+    shown.find_deciding = partial(find_deciding, scenario, examples, chosen, until, only_run=result)
     return shown, scenario
 
 
@@ -343,7 +347,7 @@ def replay(token: str, scenario: ScenarioOrPath | None = None) -> Run:
     result = replay_recipe(recipe, scenario)
 
     simulated = _with_profile(scenario, recipe.profile)
-    return Run(
+    shown = Run(
         history=result.history,
         replay=partial(pack_token, scenario, result, seed=recipe.seed, policy=recipe.policy, until=recipe.until),
         file=scenario.file,
@@ -352,6 +356,10 @@ def replay(token: str, scenario: ScenarioOrPath | None = None) -> Run:
         monitor=result.monitor,
         uncertainty=judge_run(result, simulated, recipe.policy, recipe.until),
     )
+    shown.find_deciding = partial(
+        find_deciding, simulated, [result.taken], recipe.policy, recipe.until, only_run=result
+    )
+    return shown
 
 
 def blame(

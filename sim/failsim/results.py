@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING
 
 from failsim.explore import check, lossmap, sweep
 from failsim.explore.chance import Chance
+from failsim.history.notes import ScenarioNote
 from failsim.json_types import JsonObject
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import RESULT_WORDS, format_count
@@ -29,6 +30,12 @@ class Run(Verdict):
     """The result of one run."""
 
     find_chances: Callable[[], tuple[Chance, ...]] = tuple
+    find_deciding: Callable[[], tuple[ScenarioNote, ...]] = tuple
+
+    @cached_property
+    def deciding(self) -> tuple[ScenarioNote, ...]:
+        """The assumed settings whose alternative changes the result. Finding them repeats the run."""
+        return self.find_deciding()
 
     @cached_property
     def chances(self) -> tuple[Chance, ...]:

@@ -104,6 +104,13 @@ class Design(Frozen, dict=True):
         }
         return [name for name, each in plan.resources.items() if each.group in roles and each.type in ENGINES]
 
+    @cached_property
+    def at_rest(self) -> Scenario:
+        """The cluster and its registries, without steps, faults, expectations or an operator."""
+        whole = self.scenario
+        origin = replace(whole.origin, step_settings=())
+        return Scenario(title=whole.title, cluster=whole.cluster, registry=whole.registry, origin=origin)
+
     @property
     def notes(self) -> list[ScenarioNote]:
         """The settings of the cluster that are ignored or assumed. The table covers the release and disks' sites."""

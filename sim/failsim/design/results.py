@@ -4,15 +4,19 @@ from collections.abc import Hashable, Iterable, Iterator, Sequence
 from enum import StrEnum
 from functools import cached_property
 
+from failsim.design.examples import Example, find_deciding_in, run_example
 from failsim.design.failures import Combination, Kind, Order, is_accepted, list_components
 from failsim.design.model import Design
-from failsim.history.notes import notes_to_json
+from failsim.history.notes import ScenarioNote, notes_to_json
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.outages import Obstacle
 from failsim.judge.outages.parts import Part, Phrase
 from failsim.syntax.yaml_writer import write
 
 SUMMARY = {"one_node": Order.SINGLE, "one_then_another": Order.THEN, "two_at_once": Order.TOGETHER}
+
+EFFORT = 100
+"""The limit on examples, multiplied by the nodes and resources. Every kind of single failure has one in any case."""
 
 
 class Survives(StrEnum):
@@ -148,6 +152,27 @@ class Survival(Frozen, dict=True):
             name: worst([cell.survives for cell in of_nodes if cell.combination.order is order] or [untried])
             for name, order in SUMMARY.items()
         }
+
+    @cached_property
+    def _examples(self) -> list[Example]:
+        """Runs of the first cells, and of the worst cell of each kind of single failure."""
+        plan = self.design.scenario.cluster
+        combinations = [] if self.is_interrupted else [cell.combination for cell in self.cells]
+        singles = {(each.kinds, each.failures[0].kind): each for each in combinations[::-1] if len(each.failures) == 1}
+        first = combinations[: EFFORT // (len(plan.nodes) + len(plan.resources))]
+        return [run_example(self.design, each) for each in dict.fromkeys((*first, *singles.values()))]
+
+    @cached_property
+    def notes(self) -> tuple[ScenarioNote, ...]:
+        """The notes of the design, and those that runs of its failures record."""
+        recorded = (note for example in self._examples for note in example.run.monitor.scenario_notes)
+        return tuple(dict.fromkeys((*self.design.notes, *(note for note in recorded if not note.is_warning))))
+
+    @cached_property
+    def deciding(self) -> tuple[ScenarioNote, ...]:
+        """The assumed settings whose alternative changes a `yes` or a `no`, in a sample of the failures."""
+        definite = {cell.combination for cell in self.cells if cell.survives in (Survives.YES, Survives.NO)}
+        return find_deciding_in(example for example in self._examples if example.combination in definite)
 
     @property
     def is_complete(self) -> bool:

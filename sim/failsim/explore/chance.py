@@ -4,7 +4,7 @@ Method:   the run is repeated with one of these choices changed at a time, up to
 Holds:    every reported choice has a run in which other expectations fail. An empty result proves nothing.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from enum import StrEnum
 from itertools import islice
 
@@ -62,11 +62,14 @@ class Chance(Frozen):
         return {"kind": str(self.kind), **example}
 
     def __str__(self) -> str:
-        outcome = f"this expectation fails: {self.failures[0]}" if self.failures else "every expectation is met"
         return (
-            f"This result depends on {_QUESTIONS[self.kind]}. If {self.departure}, {outcome}. "
+            f"This result depends on {_QUESTIONS[self.kind]}. If {self.departure}, {describe_outcome(self.failures)}. "
             "Use 'failsim check' to test every possibility."
         )
+
+
+def describe_outcome(failures: Sequence[str]) -> str:
+    return f"this expectation fails: {failures[0]}" if failures else "every expectation is met"
 
 
 def find_chances(scenario: Scenario, result: RunResult, policy: Policy | None, until: int | None) -> tuple[Chance, ...]:

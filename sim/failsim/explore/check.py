@@ -17,7 +17,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
-from functools import cache, partial
+from functools import cache, cached_property, partial
 from typing import Self
 
 from msgspec.structs import replace
@@ -25,7 +25,7 @@ from msgspec.structs import replace
 from failsim.checkpoint.policy import Policy
 from failsim.commands.requests import OnGroup, OnNode, OnResource
 from failsim.driver.core.choices import PinnedSource, default_choice
-from failsim.driver.run import RunError
+from failsim.driver.run import RunError, make_choice_source
 from failsim.explore.checker import strategy
 from failsim.explore.checker.assumptions import initial_assumptions
 from failsim.explore.checker.availability import (
@@ -57,6 +57,7 @@ from failsim.explore.checker.slicing_replay import confirm_outcomes
 from failsim.explore.checker.strategy import CheckJob, OutcomeCallback, PartialSearch, RunCache, StartMerging
 from failsim.explore.checker.tally import ExampleSchedule, OutcomeCount, Tally
 from failsim.explore.danger.result import Danger, SearchHints
+from failsim.explore.deciding import find_deciding, read_examples
 from failsim.explore.runs.accounts import LocatedWarning, describe_unresolved, distinct_entries, entries_to_json
 from failsim.explore.runs.alternatives import list_variants, summarize_run
 from failsim.explore.runs.deviations import describe_deviations
@@ -176,6 +177,21 @@ class Check(Frozen, kw_only=True, dict=True):
     strict_failures: tuple[str, ...] = ()
     danger: Danger | None = None
     hints: SearchHints = SearchHints()
+    policy: Policy | None = None
+    until: int | None = None
+
+    @cached_property
+    def deciding(self) -> tuple[ScenarioNote, ...]:
+        """The assumed settings whose alternative changes the result of a failing, worst or random timing."""
+        if self.interrupted or not self.schedules:
+            return ()
+        scenario = replace(self.scenario, failure_rates=())
+        fates = (shown for writes in self.writes.values() for shown in writes.fates.values())
+        worst = (each.run.replay for each in self.danger.worst.values()) if self.danger else ()
+        tokens = (*(shown.replay for shown in (*self.failing.values(), *fates)), *worst)
+        seeded = (make_choice_source(scenario, seed) for seed in (None, 0, 1, 2))
+        examples = (*read_examples(scenario, tokens), *self.hints.worst, *seeded)
+        return find_deciding(scenario, examples, self.policy, self.until, scope=" in a sample of timings")
 
     @property
     def complete(self) -> bool:
@@ -753,6 +769,8 @@ def _build_result(
         run_warnings=tuple(sorted(accounts.failed_steps, key=lambda note: (len(note.key), note.text))),
         questions=tuple(accounts.questions),
         covers=() if unfinished else part.covers,
+        policy=work.policy,
+        until=work.until,
     )
 
 

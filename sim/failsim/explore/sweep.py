@@ -14,7 +14,7 @@ from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import FIRST_COMPLETED, BrokenExecutor, Executor, Future, wait
 from contextlib import nullcontext
-from functools import cache, partial
+from functools import cache, cached_property, partial
 from hashlib import sha256
 from itertools import islice
 from math import ceil
@@ -27,7 +27,9 @@ from msgspec.structs import replace
 from failsim import __version__
 from failsim.checkpoint.policy import Policy
 from failsim.driver.core.witness_holder import is_holder_drawn
+from failsim.driver.run import make_choice_source
 from failsim.explore.checker.vote_reduction import may_be_drawn
+from failsim.explore.deciding import find_deciding, read_examples
 from failsim.explore.runs.accounts import describe_unresolved, distinct_entries, entries_to_json
 from failsim.explore.runs.executors import POLL_SECONDS, DaskExecutor, cpu_count, process_pool
 from failsim.explore.runs.model_identity import model_digest
@@ -176,7 +178,7 @@ class SweptAvailability(Frozen):
     lost_changes: dict[str, Estimate] = {}
 
 
-class Sweep(Frozen, kw_only=True):
+class Sweep(Frozen, kw_only=True, dict=True):
     """The result of running a scenario with seeds 0 to N-1.
 
     `guided`: the runs favored rare outcomes, so the shares are not probabilities. `left`: a line for each command that
@@ -203,6 +205,18 @@ class Sweep(Frozen, kw_only=True):
     unlabeled: dict[str, Share] = {}
     run_warnings: tuple[ScenarioNote, ...] = ()
     strict_failures: tuple[str, ...] = ()
+    policy: Policy | None = None
+    until: int | None = None
+
+    @cached_property
+    def deciding(self) -> tuple[ScenarioNote, ...]:
+        """The assumed settings whose alternative changes the result of a failing, worst or early run."""
+        fates = (share.replay for writes in self.writes.values() for share in writes.fates.values())
+        worst = (role.worst_replay for role in self.availability.roles.values())
+        tokens = (*(share.replay for share in self.failing.values()), *worst, *fates)
+        seeded = (make_choice_source(self.scenario, seed) for seed in range(min(self.seeds, 3)))
+        examples = (*read_examples(self.scenario, tokens), *seeded)
+        return find_deciding(self.scenario, examples, self.policy, self.until, scope=" in a sample of runs")
 
     @property
     def failures(self) -> tuple[str, ...]:
@@ -478,6 +492,8 @@ def _summarize(work: SweepJob, seeds: int, batches: list[SeedBatch], *, outdated
         availability=_summarize_availability(work, runs, make_token),
         unlabeled=_count_unlabeled_losses(runs, make_token),
         outdated=outdated,
+        policy=work.policy,
+        until=work.until,
         run_warnings=_collect_warnings(work, list(runs.values())),
     )
 

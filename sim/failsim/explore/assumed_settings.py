@@ -1,0 +1,127 @@
+"""The settings that a scenario leaves to an assumption, each with other values that a real cluster can have."""
+
+from collections.abc import Iterable, Iterator
+
+from msgspec.structs import replace
+
+from failsim.cluster.components import health
+from failsim.cluster.components.critical_pause import ACTION, find_pause_limits
+from failsim.cluster.generation import MINUTE, SECOND
+from failsim.cluster.plan import ClusterPlan, ResourceType
+from failsim.cluster.profile import GENERATIONS, Profile, timing
+from failsim.cluster.properties import with_profile
+from failsim.cluster.votes import Model
+from failsim.history.events import AnyEvent, CriticalPause, Fault, GroupIsolated, NodeState, Power
+from failsim.history.faults import FaultKind, Impact, kinds_with
+from failsim.history.notes import summarize_names
+from failsim.json_types import Frozen
+from failsim.registry import Value
+from failsim.scenario.model import Scenario
+
+HEARTBEATS = "timing.heartbeats_missed"
+
+_SILENT_FAULTS = {*kinds_with(Impact.SPLITS_NODES), *kinds_with(Impact.HALTS_NODE), FaultKind.STOP_SERVICE}
+
+
+class AssumedSetting(Frozen):
+    """`key`: that of its note. `assumed`: what is simulated. `setting`: what to write to settle it.
+
+    `alternatives`: the cluster with each other value, by a phrase that starts a sentence.
+    """
+
+    key: str
+    assumed: str
+    setting: str
+    alternatives: dict[str, ClusterPlan]
+
+
+def list_assumed_settings(scenario: Scenario, events: Iterable[AnyEvent]) -> Iterator[AssumedSetting]:
+    """Yield the assumed settings that can affect a run with these events."""
+    plan, origin = scenario.cluster, scenario.origin
+    seen: set[object] = {event.fault if isinstance(event, Fault) else type(event) for event in events}
+
+    if _has_default_release(scenario):
+        name = "NT 4.0 to Server 2003" if plan.profile is Profile.NT4 else f"Server {plan.release}"
+        others = {"On Server 2022": with_profile(replace(plan, release="2022"), Profile.WSFC)}
+        yield AssumedSetting("release", f"the cluster runs {name}", "'release' under 'cluster:'", others)
+
+    is_declared = plan.stated_quorum.model or (plan.stated_quorum.witness and plan.quorum.has_witness)
+    if plan.profile is Profile.WSFC and not is_declared and seen & {NodeState, *FaultKind}:
+        yield _vary_witness(plan)
+
+    if plan.since("2019") and "heartbeats_missed" not in plan.timing.stated and seen & {Power, *_SILENT_FAULTS}:
+        assumed = f"a node is removed after {plan.timing.counts['heartbeats_missed']} missed heartbeats"
+        others = {"With 30": _with_timing(plan, heartbeats_missed=30)}  # fact 211
+        yield AssumedSetting(HEARTBEATS, assumed, "'heartbeats_missed' under 'timing:' (SameSubnetThreshold)", others)
+
+    if "node_boot" not in plan.timing.stated and seen & {Power, FaultKind.BOOT}:
+        assumed = "a restart takes 2 minutes" if Power in seen else "a node boots in 1 minute"
+        others = {
+            "With 10 minutes": _with_timing(plan, node_boot=10 * MINUTE),
+            "With 30 seconds": _with_timing(plan, node_boot=30 * SECOND),
+        }
+        yield AssumedSetting("timing.node_boot", assumed, "'node_boot' under 'timing:'", others)
+
+    if GroupIsolated in seen and plan.isolated_vms_run and "isolated_vms_run" not in dict(origin.settings):
+        assumed = "virtual machines keep running on an isolated node"
+        others = {"If they stop": replace(plan, isolated_vms_run=False)}
+        yield AssumedSetting("isolated_vms_run", assumed, "'isolated_vms_run' under 'cluster:'", others)
+
+    yield from _list_assumed_parameters(plan, seen)
+
+
+def _has_default_release(scenario: Scenario) -> bool:
+    plan = scenario.cluster
+    if scenario.origin.release or scenario.generation or plan.collected:
+        return False
+    return scenario.origin.is_default or plan.release == GENERATIONS[Profile.WSFC].release
+
+
+def _vary_witness(plan: ClusterPlan) -> AssumedSetting:
+    if plan.quorum.has_witness:
+        witness, phrase, model = "a disk witness", "Without a witness", Model.NODE_MAJORITY
+    else:
+        witness, phrase, model = "no witness", "With a file share witness", Model.NODE_AND_SHARE
+    other = replace(plan, stated_quorum=replace(plan.stated_quorum, model=model))
+    return AssumedSetting("quorum.model", f"the cluster has {witness}", "'model' under 'quorum:'", {phrase: other})
+
+
+def _list_assumed_parameters(plan: ClusterPlan, seen: set[object]) -> Iterator[AssumedSetting]:
+    """Yield the assumed private properties. All resources that lack one get the same other value."""
+    instances = [
+        name
+        for name in plan.resources
+        if health.has_health_check(plan, name) and not health.is_group(plan, name)
+        if health.HEALTH_CHECK not in health.read_settings(plan, name)
+    ]
+    if instances and seen & {FaultKind.HANG, FaultKind.FREEZE}:
+        defaults = health.OTHER_INSTANCE_DEFAULT, health.DEFAULTS[health.HEALTH_CHECK]
+        values = {f"With {number}": Value.dword(number) for number in defaults}
+        yield _vary_parameter(plan, health.HEALTH_CHECK, "HealthCheckTimeout of {} is a default", instances, values)
+
+    machines = (name for name in find_pause_limits(plan) if plan.resources[name].type is ResourceType.VIRTUAL_MACHINE)
+    unstated = [name for name in machines if ACTION not in plan.resources[name].properties]
+    if unstated and CriticalPause in seen:
+        values = {"Without a pause": Value.sz("None")}
+        yield _vary_parameter(plan, ACTION, "a loss of storage pauses {}", unstated, values)
+
+    addresses = [name for name, networks in plan.address_networks.items() if len(networks) > 1]
+    if addresses and seen & _SILENT_FAULTS:
+        values = {f"If it needs only {network}": Value.sz(network) for network in plan.client_networks}
+        yield _vary_parameter(plan, "parameters.Network", "{} needs every client network", addresses, values)
+
+
+def _vary_parameter(
+    plan: ClusterPlan, key: str, template: str, resources: list[str], values: dict[str, Value]
+) -> AssumedSetting:
+    parameter, others = key.removeprefix("parameters."), {}
+    for phrase, value in values.items():
+        planned = (plan.resources[name] for name in resources)
+        changed = {each.name: replace(each, properties=each.properties | {parameter: value}) for each in planned}
+        others[phrase] = replace(plan, resources=plan.resources | changed)
+    setting = f"'{parameter}' under the resource's 'parameters:'"
+    return AssumedSetting(key, template.format(summarize_names(resources)), setting, others)
+
+
+def _with_timing(plan: ClusterPlan, **stated: int) -> ClusterPlan:
+    return replace(plan, timing=timing(plan.profile, plan.release, {**plan.timing.stated, **stated}))

@@ -1,0 +1,113 @@
+"""Which assumed settings decide a result. `chance` asks the same about the choices within a run.
+
+Method:   runs are repeated with one of `assumed_settings` changed at a time. A search repeats only its examples.
+Holds:    every reported setting has a run with another result, or its note says that it was not tested.
+          Without expectations, the result is the fates of the writes, and whether roles and quorum come back.
+Limits:   other values, combinations of settings, and the other timings of a search are not tried.
+"""
+
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
+from itertools import islice
+
+from msgspec.structs import replace
+
+from failsim.checkpoint.policy import Policy
+from failsim.cluster.plan import ClusterPlan
+from failsim.driver.core.choices import ChoiceSource, PinnedSource
+from failsim.driver.run import RunError
+from failsim.explore.assumed_settings import AssumedSetting, list_assumed_settings
+from failsim.explore.chance import describe_outcome
+from failsim.explore.runs.rerun import RunResult, run_scenario
+from failsim.explore.runs.token import decode_token
+from failsim.history.notes import ASSUMED_SETTING, ScenarioNote
+from failsim.judge.verdict import Verdict
+from failsim.scenario.model import Scenario
+
+MAX_EXAMPLES, MAX_EVENTS = 8, 1_000
+"""A search repeats at most this many examples, and no more once they have this many events."""
+
+
+def find_deciding(
+    scenario: Scenario,
+    examples: Iterable[Mapping[str, int] | ChoiceSource],
+    policy: Policy | None = None,
+    until: int | None = None,
+    *,
+    only_run: RunResult | None = None,
+    skipped: Container[str] = (),
+    scope: str = "",
+) -> tuple[ScenarioNote, ...]:
+    """Return a note for each assumed setting that changes the result of these runs, of which failing ones come first.
+
+    `only_run`: the run of the only example, if it is known. `skipped`: keys not to try. `scope`: follows the effect.
+    """
+    sources, stated = [], []
+    for example in islice(examples, MAX_EXAMPLES):
+        sources.append(PinnedSource({**scenario.choices, **example}) if isinstance(example, Mapping) else example)
+        stated.append((only_run or run_scenario(scenario, policy=policy, until=until, source=sources[-1])).verdict())
+        if sum(len(run.history) for run in stated) >= MAX_EVENTS:
+            break
+
+    def compare(plan: ClusterPlan) -> str:
+        if scenario.applications:
+            raise RunError(scenario.recording_note)
+        changed = replace(scenario, cluster=plan)
+        others = [run_scenario(changed, policy=policy, until=until, source=source).verdict() for source in sources]
+        effect = _compare_verdicts(stated, others, scope)
+        return effect if effect or scenario.expect.stated else _compare_endings(stated, others, scope)
+
+    notes = []
+    for setting in list_assumed_settings(scenario, (event for run in stated for event in run.history)):
+        if setting.key not in skipped and (effect := _find_effect(setting, compare)):
+            text = f"Assumed: {setting.assumed}. {effect}. Set {setting.setting}."
+            notes.append(ScenarioNote(ASSUMED_SETTING, setting.key, 0, text, brief=text))
+    return tuple(notes)
+
+
+def read_examples(scenario: Scenario, tokens: Iterable[str]) -> Iterator[Mapping[str, int]]:
+    """Yield the choices of each distinct replay token."""
+    return (decode_token(token, scenario).choices for token in dict.fromkeys(tokens) if token)
+
+
+def _find_effect(setting: AssumedSetting, compare: Callable[[ClusterPlan], str]) -> str:
+    for phrase, plan in setting.alternatives.items():
+        try:
+            effect = compare(plan)
+        except RunError as error:
+            effect = f"the result is unknown: {error}"
+        if effect:
+            return f"{phrase}, {effect}"
+    return ""
+
+
+def _compare_verdicts(stated: Sequence[Verdict], others: Sequence[Verdict], scope: str) -> str:
+    """Describe the worst verdict of the other runs, if it is not that of the stated ones."""
+    before, after = (min(runs, key=lambda run: (False, None, True).index(run.passed)) for runs in (stated, others))
+    if before.passed is after.passed:
+        return ""
+    if after.passed is None:
+        return f"the result is inconclusive{scope}"
+    return describe_outcome([failure.key for failure in after.failed] or after.failures) + (
+        scope if after.passed else ""
+    )
+
+
+def _compare_endings(stated: Sequence[Verdict], others: Sequence[Verdict], scope: str) -> str:
+    """Describe the first way in which a run ends differently."""
+    for before, after in zip(map(_describe_ending, stated), map(_describe_ending, others), strict=True):
+        for subject in before | after:
+            if before.get(subject) != after.get(subject):
+                return f"{subject} {after.get(subject, 'does not exist')}{scope}"
+    return ""
+
+
+def _describe_ending(run: Verdict) -> dict[str, str]:
+    """Return what became of each role, of quorum, and of each step's writes."""
+    found = run.availability
+    ending = {name: "is online" if role.online else "stays down" for name, role in found.roles.items()}
+    ending["the cluster"] = "loses quorum" if any(loss.end is None for loss in found.quorum_losses) else "has quorum"
+
+    fates: dict[str, set[str]] = {}
+    for write in run.monitor.courses:
+        fates.setdefault(run.name_source(write), set()).add(run.judged(write).fate)
+    return ending | {f"the write of '{name}'": f"is {' and '.join(sorted(each))}" for name, each in fates.items()}
