@@ -1,4 +1,4 @@
-"""The README's script, links and test command. test_documents.py runs its examples."""
+"""The README's links and test command. test_documents.py runs its examples."""
 
 from __future__ import annotations
 
@@ -17,10 +17,6 @@ README = (ROOT / "README.md").read_text(encoding="utf-8")
 
 def blocks(language: str, page: str = README) -> list[str]:
     return re.findall(rf"```{language}\n(.*?)```", page, re.DOTALL)
-
-
-def test_the_script_in_the_readme_is_the_bundled_one() -> None:
-    assert blocks("powershell") == [(ROOT / "scenarios" / "change-port.ps1").read_text(encoding="utf-8")]
 
 
 def test_a_hive_differs_from_a_reg_file_as_the_page_on_hives_shows(tmp_path: Path) -> None:

@@ -42,6 +42,6 @@ def test_a_question_page_gives_the_same_facts(opened):
 
 def test_the_scenarios_of_the_lesson_plan_simulate_a_current_release():
     plan = (ROOT / "sim" / "docs" / "how-to" / "lesson-plan.md").read_text(encoding="utf-8")
-    names = re.findall(r"^- `([\w-]+)`:", plan, re.MULTILINE)
+    names = re.findall(r"`([\w-]+)`", plan.partition("Good examples")[2].partition(".")[0])
     assert {verdict_of(name).begin.release for name in names} == {"2022"}
     assert not any(verdict_of(name).scenario_notes for name in names)  # a page would open with them
