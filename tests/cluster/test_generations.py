@@ -283,8 +283,9 @@ def test_vote_of_a_witness_before_its_retry_is_a_stated_assumption(outage: str, 
         "  quorum: {model: NodeAndFileShareMajority, witness: '\\\\FS\\W'}\n"
         f"steps: [{outage}, {{at: 12min, fault: crash, node: B}}]\nexpect: {{quorum: kept}}"
     )
-    assert failsim.run(loaded).passed is is_noted
-    assert any("a failed witness" in note.text for note in loaded.notes) is is_noted
+    result = failsim.run(loaded)
+    assert result.passed is is_noted
+    assert any("a failed witness" in note.brief for note in result.scenario_notes) is is_noted
 
 
 def test_history_shows_the_retry_of_a_witness() -> None:

@@ -1,7 +1,5 @@
 """A network or an adapter is unavailable: heartbeats, the path to the witness, and addresses (fact 231)."""
 
-import json
-
 import pytest
 
 import failsim
@@ -36,7 +34,7 @@ def find_host(*steps, **cluster):
 
 
 def find_note(key, *steps, **cluster):
-    notes = failsim.loads(json.dumps(scenario(*steps, **cluster))).notes
+    notes = failsim.run(scenario(*steps, **cluster)).scenario_notes
     return next((note.text for note in notes if note.key == key), "")
 
 

@@ -173,7 +173,7 @@ def test_virtual_machine_outlives_a_short_partition():
     ],
 )
 def test_result_states_that_an_isolated_virtual_machine_is_assumed_to_run(resources, step, settings, is_noted):
-    notes = load(resources, step, **settings).notes
+    notes = failsim.run(load(resources, step, **settings)).scenario_notes
     assert any("isolated_vms_run" in each.text for each in notes) is is_noted
 
 

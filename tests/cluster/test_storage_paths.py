@@ -1,7 +1,5 @@
 """Storage that depends on networks, and virtual machines that pause without it (facts 232 to 234)."""
 
-import json
-
 import pytest
 
 import failsim
@@ -31,7 +29,7 @@ def run_role(*steps, **settings):
 
 
 def read_notes(*steps, **settings):
-    return " ".join(note.text for note in failsim.loads(json.dumps(scenario(*steps, **settings))).notes)
+    return " ".join(note.text for note in failsim.run(scenario(*steps, **settings)).scenario_notes)
 
 
 @pytest.mark.parametrize(

@@ -6,7 +6,6 @@ import pytest
 
 import failsim
 from failsim.history.events import Completed
-from failsim.scenario.loader import loads
 
 KEY = r"HKLM\SOFTWARE\Orders"
 
@@ -72,7 +71,7 @@ def test_share_fails_with_its_node_or_is_said_to_be_outside(server: str, is_outs
     sim.fault("crash", node="A")
     sim.advance("2min")
     assert sim.role("Orders").online == is_outside
-    assert any(note.key == "quorum.witness" for note in loads(sim.to_yaml()).notes) == is_outside
+    assert any(note.key == "quorum.witness" for note in sim.result().scenario_notes) == is_outside
 
 
 @pytest.mark.parametrize("boots", [False, True])

@@ -87,7 +87,7 @@ def test_run_says_that_an_assumption_decided(lasts, node, kinds):
 @pytest.mark.parametrize(("fault", "is_noted"), [("fail", True), ("unavailable", True), ("hang", False)])
 def test_database_health_is_noted(fault, is_noted):
     scenario = load(group(), f"at: 10s, fault: {fault}, resource: Pay")
-    assert any("DB_FAILOVER" in note.text for note in list_notes(scenario.origin, scenario.cluster)) == is_noted
+    assert any("DB_FAILOVER" in note.text for note in failsim.run(scenario).scenario_notes) == is_noted
 
 
 def test_end_of_a_hang_does_not_revive_a_dead_process():

@@ -86,7 +86,7 @@ def test_the_search_keeps_the_roles_on_unavailable_storage() -> None:
 
 @pytest.mark.parametrize(("target", "is_noted"), [({"resource": "Web"}, False), ({"network": "Public"}, True)])
 def test_heartbeats_are_an_assumption_only_for_a_network(target: dict[str, str], is_noted: bool) -> None:
-    notes = as_scenario(document({"fault": "unavailable", **target})).notes
+    notes = failsim.run(document({"fault": "unavailable", **target})).scenario_notes
     assert any("missed heartbeats" in note.text for note in notes) is is_noted
 
 

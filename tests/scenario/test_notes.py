@@ -167,8 +167,8 @@ def test_the_page_has_the_notes() -> None:
 
 def test_notes_follow_a_profile_override() -> None:
     loaded = as_scenario(scenario("2022-share"))
-    assert [note.code for note in loaded.notes] == ["assumed-setting"] * 3  # heartbeats, witness server, clients
-    assert [each.key for each in loaded.under(Profile.NT4).notes] == ["between", "release", "quorum"]
+    assert not loaded.notes
+    assert [each.key for each in loaded.under(Profile.NT4).notes] == ["release", "quorum"]
     assert "release" not in [each.key for each in failsim.loads(TEXT).under(Profile.WSFC).notes]
 
 

@@ -277,6 +277,7 @@ def _configure(world: World, scenario: Scenario) -> None:
     ledger.suppressions, ledger.initial_votes = scenario.suppressions, world.cluster.votes.held
     ledger.property_defaults = scenario.cluster.defaults or None
     ledger.scenario_notes, ledger.script_lines = scenario.notes, scenario.script_lines
+    ledger.stated_settings = scenario.origin.settings
     ledger.outside_hosts = {
         number: step.act.node
         for number, step in enumerate(scenario.steps, 1)

@@ -104,6 +104,7 @@ class Ledger:
     """The findings that a procedure's comments accept. Only a ledger that judges reads them."""
 
     scenario_notes: tuple[ScenarioNote, ...] = ()
+    stated_settings: tuple[tuple[str, int], ...] = ()
     script_lines: Mapping[int, tuple[int, int | None]] = {}
     initial_votes: tuple[frozenset[str], bool] | None = None
     """What reports need and no event records. See `Scenario.notes`, `Scenario.script_lines` and `events.Votes`."""
@@ -233,8 +234,11 @@ class Ledger:
 
     def add_note(self, note: ScenarioNote) -> None:
         """Take a warning about the run, or an assumption that it has used."""
-        if note not in self.scenario_notes:
-            self.scenario_notes += (note,)
+        if note in self.scenario_notes:
+            return
+        others = [known for known in self.scenario_notes if known.text != note.text]
+        if note.brief or len(others) == len(self.scenario_notes):  # once it has mattered, it keeps its short line
+            self.scenario_notes = (*others, note)
             self.notes_of_copies[note] = None
 
     def note(self, entry: Entry) -> None:

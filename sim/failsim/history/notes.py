@@ -55,6 +55,11 @@ class ScenarioNote(Frozen, omit_defaults=True):
         return self.code == ASSUMED_SETTING
 
     @property
+    def counted(self) -> "ScenarioNote":
+        """The same note without its short line."""
+        return ScenarioNote(self.code, self.key, self.line, self.text)
+
+    @property
     def is_warning(self) -> bool:
         return self.code in WARNING_CODES
 
@@ -92,8 +97,8 @@ def select_assumptions(*notes: ScenarioNote) -> tuple[ScenarioNote, ...]:
 
 
 def select_copy_warnings(notes: Iterable[ScenarioNote]) -> list[ScenarioNote]:
-    """Return the warnings about copies that lack writes. A search reports them if any timing has them."""
-    return [note for note in notes if note.code in (POSSIBLE_DATA_LOSS, RESYNCHRONIZING)]
+    """Return the warnings about stale copies and dangerous settings. A search reports them if any run has them."""
+    return [note for note in notes if note.code in (POSSIBLE_DATA_LOSS, RESYNCHRONIZING, RISKY_SETTING)]
 
 
 def warn_of_forced_failover(group: str, node: str) -> ScenarioNote:
@@ -121,7 +126,7 @@ def list_replica_notes(history: Iterable[AnyEvent]) -> Iterator[ScenarioNote]:
                     yield warn_of_forced_failover(group, str(node))
             case DataMovement(group=group, suspended=False) if forced_to.get(group) not in (None, event.node):
                 text = f"Assumed: {group} has only the databases that the commands resume. Each one must be resumed."
-                yield ScenarioNote(ASSUMED_SETTING, _REPLICAS, 0, text)
+                yield ScenarioNote(ASSUMED_SETTING, _REPLICAS, 0, text, brief=text)
             case Command(error=error) if error and error.name == Win32.HOST_NODE_NOT_RESOURCE_OWNER.title:
                 text = (
                     "Note: a planned failover needs synchronous commit on both replicas, and a target that is "

@@ -1,8 +1,6 @@
 """The settings that a profile, release or quorum model ignores, and where a scenario file states them.
 
 A setting is named by its path below `cluster:` (`quorum.witness`), or by a key and value of a step (`fault: crash`).
-`for: crash` stands for a crash with a duration, and `network: partition` for a partition of a named network.
-`fail of pay` stands for the fault `fail` of the resource Pay.
 """
 
 from collections.abc import Callable, Iterator
@@ -12,13 +10,13 @@ from msgspec.structs import replace
 
 from failsim.cluster import quarantine
 from failsim.cluster.components import health
-from failsim.cluster.components.critical_pause import ACTION, check_pause_setting, find_pause_limits
+from failsim.cluster.components.critical_pause import check_pause_setting
 from failsim.cluster.components.ignored import is_ignored
 from failsim.cluster.plan import ClusterPlan, ResourceType
 from failsim.cluster.profile import Profile, shortest
-from failsim.cluster.properties import SINCE, has_property, isolation_period
+from failsim.cluster.properties import SINCE, has_property
 from failsim.cluster.votes import Model
-from failsim.history.faults import Impact, kinds_with
+from failsim.history import assumptions
 from failsim.history.notes import (
     AMBIGUOUS_INPUT,
     ASSUMED_SETTING,
@@ -49,21 +47,6 @@ _ANY_WITNESS_FAULTS = ("fault: witness-offline", "fault: witness-online")
 _SETS_QUORUM = "set-clusterquorum"
 _DISK_FAULTS = ("fault: quorum-write-error", "fault: quorum-slow", "fault: ignore-reservations")
 _QUORUM_LOG = ("timing.database_checkpoint", "timing.quorum_log_size", "file: quolog.log", "file: chk.tmp")
-# Faults that can separate running nodes. `unavailable` does that only if it names a network.
-_SPLITTING_FAULTS = {
-    f"network: {kind}" if kind == "unavailable" else f"fault: {kind}" for kind in kinds_with(Impact.SPLITS_NODES)
-}
-# Faults that other nodes notice only by missing heartbeats.
-_SILENT_FAULTS = _SPLITTING_FAULTS | {f"fault: {kind}" for kind in kinds_with(Impact.HALTS_NODE)}
-# Faults that take a node out of the cluster while its virtual machines can keep running.
-_ISOLATING_FAULTS = _SPLITTING_FAULTS | {"fault: stop-service"}
-# Settings that end an outage of the witness, and those that end an outage of its site.
-_WITNESS_RETURNS = frozenset(
-    key for kind in ("share", "quorum", "witness") for key in (f"fault: {kind}-online", f"for: {kind}-offline")
-)
-_SITE_RETURNS = frozenset(
-    ("fault: boot", "fault: heal", "fault: thaw", *(fault.replace("fault", "for") for fault in _SILENT_FAULTS))
-)
 _ARBITRATION = ("timing.reservation_renewal", "timing.arbitration_wait")
 
 
@@ -197,27 +180,8 @@ def _fault_settings(steps: list[YamlNode]) -> Iterator[tuple[str, int]]:
         for key, item in step.items():
             if key in ("fault", "file"):
                 yield f"{key}: {item.value}".lower(), item.line
-            elif key == "site":
-                yield key, item.line
             elif _SETS_QUORUM in str(item.data()).lower():
                 yield _SETS_QUORUM, item.line
-        if (fault := step.get("fault")) and (step.get("for") or step.get("repair")):
-            yield f"for: {fault.value}".lower(), fault.line
-        if fault and (resource := step.get("resource")):
-            yield f"{fault.value} of {resource.value}".lower(), fault.line
-        if fault and step.get("network"):
-            yield f"network: {fault.value}".lower(), fault.line
-
-
-def _may_witness_return(stated: set[str], plan: ClusterPlan) -> bool:
-    """Return whether a fault of the witness, or of its site, can end."""
-    if not plan.quorum.has_witness or plan.profile is Profile.NT4:
-        return False
-    if plan.quorum.model.is_share and stated >= {"network: unavailable", "for: unavailable"}:
-        return True
-    if (plan.witness_host or plan.witness_storage) and stated & {"for: unavailable", *_SITE_RETURNS}:
-        return True
-    return bool(stated & _WITNESS_RETURNS or ("sites.witness" in stated and stated & _SITE_RETURNS))
 
 
 def list_notes(origin: Origin, plan: ClusterPlan) -> Iterator[ScenarioNote]:
@@ -230,67 +194,22 @@ def list_notes(origin: Origin, plan: ClusterPlan) -> Iterator[ScenarioNote]:
             remedy = f"Collect the cluster again when they are up, or set 'accept_warnings: [{IGNORED_STATE}]'."
             yield ScenarioNote(IGNORED_STATE, "assumed", line, f"Warning: {text} {remedy}")
         else:
-            yield ScenarioNote(ASSUMED_SETTING, "assumed", line, f"Note: {text}")
+            yield ScenarioNote(ASSUMED_SETTING, "assumed", line, f"Note: {text}", f"Note: {text}")
 
-    stated = {key for key, _ in (*origin.settings, *origin.step_settings)}
-    may_isolate_vm = stated & _ISOLATING_FAULTS and any(isolation_period(plan, group) for group in plan.groups)
-    if may_isolate_vm and "isolated_vms_run" not in stated:
-        text = (
-            "Assumed: virtual machines keep running on an isolated node, which is not counted as downtime. Set "
-            "'isolated_vms_run' under 'cluster:' to false if the node then loses their storage, or to true if not."
-        )
-        yield ScenarioNote(ASSUMED_SETTING, "isolated_vms_run", 0, text)
+    for name, storage in plan.storage.items():
+        if storage.replication == "asynchronous":
+            yield assumptions.ASYNCHRONOUS_COPY.note(name)
 
-    if stated & _SILENT_FAULTS and plan.since("2019") and "heartbeats_missed" not in plan.timing.stated:
-        text = (
-            f"Assumed: a node is removed after {plan.timing.counts['heartbeats_missed']} missed heartbeats. Clusters "
-            "differ: set 'heartbeats_missed' under 'timing:' to the value of (Get-Cluster).SameSubnetThreshold. "
-            "A step that sets this property overrides it."
-        )
-        if plan.fault_domains:
-            text += " Between sites, 'CrossSiteThreshold' under 'properties:' applies instead."
-        yield ScenarioNote(ASSUMED_SETTING, "timing.heartbeats_missed", 0, text)
-
-    if stated & {"fault: hang", "fault: freeze"}:
-        yield from _list_health_notes(plan)
-
-    if stated & _SILENT_FAULTS and plan.witness_server and not plan.witness_host:
-        text = (
-            f"Assumed: the witness's server, {plan.witness_server}, is outside the cluster. If that is an alias or "
-            "address of a node, use the node's name instead."
-        )
-        yield ScenarioNote(ASSUMED_SETTING, "quorum.witness", 0, text)
-
-    if _may_witness_return(stated, plan):
-        text = (
-            "Assumed: a failed witness that is reachable again gives its vote as soon as quorum needs it. A real "
-            "cluster may lose quorum until the witness is retried. To test that, extend the witness's outage."
-        )
-        yield ScenarioNote(ASSUMED_SETTING, "timing.witness_restart", 0, text)
-
-    may_lose_site = bool(stated & {"site", "fault: partition"})
-    may_lose_network = bool(stated & {"network: unavailable", "network: partition"})
-    yield from list_outage_notes(
-        plan, of_site=may_lose_site, of_network=may_lose_network, of_path="fault: unavailable" in stated
-    )
-    if plan.sites and plan.unplaced_storage and may_lose_site:
-        text = (
-            f"Assumed: storage {summarize_names(plan.unplaced_storage)} stays reachable from every site, and fails "
-            "with none. To say where it is, set its 'sites' under 'cluster: storage:'."
-        )
-        yield ScenarioNote(ASSUMED_SETTING, "storage.sites", 0, text)
-
-    yield from (ScenarioNote(ASSUMED_SETTING, "storage", 0, text) for text in _list_storage_assumptions(plan))
-    yield from _list_pool_warnings(plan)
-    yield from _list_network_notes(stated, plan)
-    yield from _list_group_notes(stated, plan)
+    yield from list_risky_settings(plan)
+    yield from _list_group_notes(plan)
     yield from _list_ignored_settings(origin, plan)
     yield from _list_ignored_properties(plan)
-    yield from _list_ambiguous_input(origin, stated, plan)
+    yield from _list_ambiguous_input(origin, plan)
     yield from (accept_warning(code, line) for code, line in origin.accepted)
 
 
-def _list_ambiguous_input(origin: Origin, stated: set[str], plan: ClusterPlan) -> Iterator[ScenarioNote]:
+def _list_ambiguous_input(origin: Origin, plan: ClusterPlan) -> Iterator[ScenarioNote]:
+    stated = dict((*origin.settings, *origin.step_settings))
     for key, line, problem, file in origin.warnings:
         if key != DISK_LOSS or (key in stated and plan.all_storage):
             text = f"{_locate(file or origin.file, line)}: {problem}."
@@ -301,126 +220,54 @@ def _locate(file: str, line: int) -> str:
     return f"{file}:{line}" if file else f"line {line}"
 
 
-def _find_unstored_machines(plan: ClusterPlan) -> list[str]:
+def list_unstored_machines(plan: ClusterPlan) -> list[str]:
     machines = (name for name, resource in plan.resources.items() if resource.type is ResourceType.VIRTUAL_MACHINE)
     return [name for name in machines if name not in plan.storage_of]
 
 
-def list_outage_notes(
-    plan: ClusterPlan, *, of_site: bool, of_network: bool, of_path: bool = False
-) -> Iterator[ScenarioNote]:
-    """Yield what is assumed about storage and placement when a site, a network or a disk path is lost."""
-    if of_site or of_path:
-        yield from _list_pause_notes(plan)
-
-    machines = _find_unstored_machines(plan)
+def list_outage_notes(plan: ClusterPlan, *, of_site: bool, of_network: bool) -> Iterator[ScenarioNote]:
+    """Yield what is assumed about storage when a site or a network is lost."""
+    machines = list_unstored_machines(plan)
     if of_site and plan.sites and machines:
-        text = (
-            f"Assumed: the storage of {summarize_names(machines)} does not depend on any site. If it is in one site, "
-            "losing that site stops the role. Declare it under 'cluster: storage:' with 'holds' and 'sites'."
-        )
-        yield ScenarioNote(ASSUMED_SETTING, "storage.holds", 0, text)
-
+        yield assumptions.VM_STORAGE.note(*machines)
+    if of_site and plan.sites and plan.unplaced_storage:
+        yield assumptions.UNPLACED_STORAGE.note(*plan.unplaced_storage)
     direct = [name for name, storage in plan.all_storage.items() if not (storage.networks or storage.pool)]
     if of_network and (machines or direct):
-        text = (
-            f"Assumed: storage does not depend on the network that fails ({summarize_names([*direct, *machines])}). "
-            "For iSCSI or SMB, set its 'networks' under 'cluster: storage:'."
-        )
-        yield ScenarioNote(ASSUMED_SETTING, "storage", 0, text)
-
-    if of_network and plan.fault_domains and plan.address_networks:
-        text = "Assumed: a role that has failed on every node of its site tries another site."
-        yield ScenarioNote(ASSUMED_SETTING, "site_aware", 0, text)
-
-
-def _list_storage_assumptions(plan: ClusterPlan) -> Iterator[str]:
-    for name, storage in plan.storage.items():
-        if storage.pool:
-            yield (
-                f"Assumed: pool {name} has equal nodes, including paused ones, and three-way mirrors (two-way on two "
-                "nodes)."
-            )
-        if storage.replication == "asynchronous":
-            yield (
-                f"Assumed: a command that starts or moves a role switches {name} to the asynchronous copy in that "
-                "site. This can lose data. Draining a node does not switch it."
-            )
-
-    if plan.storage and (unlisted := _find_unstored_machines(plan)):
-        yield f"Assumed: no storage holds {summarize_names(unlisted)}. If one does, add it to that storage's 'holds'."
-    has_disk = plan.quorum.has_witness and not plan.quorum.model.is_share
-    if plan.storage and has_disk and not (plan.witness_storage or _has_pool(plan)):
-        yield "Assumed: the quorum disk is on separate storage. If it is not, add 'witness' to the storage's 'holds'."
-
-
-def _has_pool(plan: ClusterPlan) -> bool:
-    return any(storage.pool for storage in plan.storage.values())
-
-
-def _list_pool_warnings(plan: ClusterPlan) -> Iterator[ScenarioNote]:
-    """Yield a warning for an unsupported witness (fact 234)."""
-    if _has_pool(plan) and plan.quorum.has_witness and not plan.quorum.model.is_share:
-        why = "" if plan.stated_quorum.model else " by default"
-        text = (
-            f"Warning: Storage Spaces Direct does not support a disk witness, but one is simulated{why}. Under "
-            "'quorum:', set 'model' to NodeAndFileShareMajority or CloudWitness, or NodeMajority for no witness."
-        )
-        yield ScenarioNote(RISKY_SETTING, "quorum.model", 0, text)
-
-
-def _list_pause_notes(plan: ClusterPlan) -> Iterator[ScenarioNote]:
-    machines = (name for name in find_pause_limits(plan) if plan.resources[name].type is ResourceType.VIRTUAL_MACHINE)
-    unstated = [name for name in machines if ACTION not in plan.resources[name].properties]
-    if unstated:
-        text = (
-            f"Assumed: a loss of storage pauses {summarize_names(unstated)}; redirected I/O is not simulated. Set "
-            f"'{ACTION}' under 'parameters:' to Pause, or to None for a standard file server or a pass-through disk."
-        )
-        yield ScenarioNote(ASSUMED_SETTING, ACTION, 0, text)
-
-
-def _list_network_notes(stated: set[str], plan: ClusterPlan) -> Iterator[ScenarioNote]:
-    """Yield what is assumed about the networks through which clients reach the roles."""
-    addresses = plan.address_networks
-    if unknown := [name for name, networks in addresses.items() if len(networks) > 1]:
-        text = (
-            f"Assumed: the loss of any client or mixed network fails {summarize_names(unknown)}. To say which "
-            "network an address is on, set 'parameters: {Network: NAME}' to a name from 'networks'."
-        )
-        yield ScenarioNote(ASSUMED_SETTING, "parameters.Network", 0, text)
-
-    if "network: unavailable" in stated:
-        yield from list_client_notes(plan)
-
-    if "fault: partition" in stated:
-        text = (
-            "Assumed: both sides of a partition still reach their clients and gateway. To disconnect a node from "
-            "them, give its role an IP address, and use 'fault: unavailable' with 'network' and 'node'."
-        )
-        yield ScenarioNote(ASSUMED_SETTING, "between", 0, text)
+        yield assumptions.STORAGE_NETWORK.note(*direct, *machines)
 
 
 def list_client_notes(plan: ClusterPlan) -> Iterator[ScenarioNote]:
-    """Yield a note for the roles that have no address."""
+    """Yield what is assumed about the roles that have no address."""
     roles = [name for name, group in plan.groups.items() if plan.address_networks.keys().isdisjoint(group.resources)]
     machines = {each.group for each in plan.resources.values() if each.type is ResourceType.VIRTUAL_MACHINE}
-    if (guests := [name for name in roles if name in machines]) and plan.declared_networks:
-        text = (
-            f"Assumed: clients reach the virtual machines of {summarize_names(guests)} over any client or mixed "
-            "network. Declare a separate virtual switch as a network with 'role: client'."
-        )
-        if plan.since("2012 R2"):  # fact 235
-            text += " Live migration (Protected network) is not simulated, and can end a real outage sooner."
-        yield ScenarioNote(ASSUMED_SETTING, "networks", 0, text)
+    if plan.declared_networks and (guests := [name for name in roles if name in machines]):
+        yield assumptions.VM_NETWORK.note(*guests)
+    if plan.declared_networks and (others := [name for name in roles if name not in machines]):
+        yield assumptions.NO_ADDRESS.note(*others)
 
-    roles = [name for name in roles if name not in machines]
-    if roles and plan.declared_networks:
+
+def list_risky_settings(plan: ClusterPlan) -> Iterator[ScenarioNote]:
+    """Yield a warning for each dangerous setting, in a file or after a command (facts 223, 234)."""
+    has_pool = any(storage.pool for storage in plan.storage.values())
+    if has_pool and plan.quorum.has_witness and not plan.quorum.model.is_share:
+        why = "" if plan.stated_quorum.model else " by default"
         text = (
-            f"Assumed: clients need no network to reach {summarize_names(roles)}. For a role to fail with a network, "
-            "give it a resource of type 'IP Address'."
+            f"Storage Spaces Direct does not support a disk witness, but one is simulated{why}. Under "
+            "'quorum:', set 'model' to NodeAndFileShareMajority or CloudWitness, or NodeMajority for no witness."
         )
-        yield ScenarioNote(ASSUMED_SETTING, "networks", 0, text)
+        yield make_warning(RISKY_SETTING, "quorum.model", text)
+
+    # The defaults of early releases break this rule too, so it applies only if one of the values is set.
+    silence = shortest(plan.timing["heartbeat"]) * plan.timing.counts["heartbeats_missed"]
+    default = health.DEFAULTS[health.LEASE] if plan.timing.stated.keys() & {"heartbeat", "heartbeats_missed"} else 0
+    for name in filter(partial(health.is_group, plan), plan.resources):
+        if health.read_settings(plan, name).get(health.LEASE, default) * 1000 > 2 * silence:
+            text = (
+                f"half of the LeaseTimeout of {name} exceeds SameSubnetThreshold times SameSubnetDelay. "
+                "Two primary replicas can then overlap, which is not simulated. Raise SameSubnetThreshold first."
+            )
+            yield make_warning(RISKY_SETTING, health.LEASE, text)
 
 
 def _list_ignored_properties(plan: ClusterPlan) -> Iterator[ScenarioNote]:
@@ -451,15 +298,9 @@ def list_registry_notes(registry: dict[str, KeyTree]) -> Iterator[ScenarioNote]:
                 yield ScenarioNote(IGNORED_SETTING, "registry", 0, text)
 
 
-def _list_group_notes(stated: set[str], plan: ClusterPlan) -> Iterator[ScenarioNote]:
+def _list_group_notes(plan: ClusterPlan) -> Iterator[ScenarioNote]:
     """Yield what is not simulated about each availability group."""
     for name in filter(partial(health.is_group, plan), plan.resources):
-        if stated & {f"fail of {name.lower()}", f"unavailable of {name.lower()}", "fault: disk-loss"}:
-            text = (
-                f"Assumed: the fault affects all of {name}. Database-level health (DB_FAILOVER) is not simulated: "
-                "if only a database or its files fail, a real group may not fail over."
-            )
-            yield ScenarioNote(ASSUMED_SETTING, "db_failover", 0, text)
         if name not in plan.availability_groups:
             text = (
                 f"Warning: the replicas of {name} are not simulated, because its instance is unknown. A real group can "
@@ -475,30 +316,6 @@ def list_version_notes(plan: ClusterPlan, registry: KeyTree) -> Iterator[Scenari
         if why := sql.check_automatic_replicas(plan.replica_modes.get(sql.group, {})):
             text = f"Warning: {why}, but more are simulated. Give the others 'failover: manual' under 'replicas:'."
             yield ScenarioNote(RISKY_SETTING, "sql_server.replicas", 0, text)
-
-
-def _list_health_notes(plan: ClusterPlan) -> Iterator[ScenarioNote]:
-    """Yield what is assumed about a stall of each SQL Server resource."""
-    for name in filter(partial(health.has_health_check, plan), plan.resources):
-        if health.is_group(plan, name):
-            text = (
-                f"Assumed: a stalled replica of {name} is no longer synchronized after 10 s. Commits that wait for it "
-                "until then are not counted as downtime."
-            )
-            yield ScenarioNote(ASSUMED_SETTING, "session_timeout", 0, text)
-            silence = shortest(plan.timing["heartbeat"]) * plan.timing.counts["heartbeats_missed"]
-            if health.read_settings(plan, name).get(health.LEASE, 0) * 1000 > 2 * silence:
-                text = (
-                    f"Warning: half of the LeaseTimeout of {name} exceeds SameSubnetThreshold times SameSubnetDelay. "
-                    "Two primary replicas can then overlap, which is not simulated."
-                )
-                yield ScenarioNote(RISKY_SETTING, health.LEASE, 0, text)
-        elif health.HEALTH_CHECK not in health.read_settings(plan, name):
-            text = (
-                f"Assumed: unless a step sets it, HealthCheckTimeout of {name} is 30000 or 60000; Microsoft gives both "
-                "defaults. Set the number under the resource's 'parameters:'."
-            )
-            yield ScenarioNote(ASSUMED_SETTING, health.HEALTH_CHECK, 0, text)
 
 
 def _list_ignored_settings(origin: Origin, plan: ClusterPlan) -> Iterator[ScenarioNote]:

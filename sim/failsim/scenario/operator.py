@@ -48,7 +48,7 @@ def list_operator_notes(operator: Operator, plan: ClusterPlan) -> Iterator[Scena
         f"{'forces a failover if needed' if operator.forces_failover else 'makes only failovers that lose no data'}, "
         f"{'forces' if operator.forces_quorum else 'never forces'} quorum, and moves no role back."
     )
-    yield ScenarioNote(ASSUMED_SETTING, "operator", 0, text)
+    yield ScenarioNote(ASSUMED_SETTING, "operator", 0, text, brief=text)
     if operator.forces_failover or operator.forces_quorum:
         text = "Warning: what 'may_force' allows can lose committed data. Uptime does not measure that loss."
         yield ScenarioNote(POSSIBLE_DATA_LOSS, "operator", 0, text)

@@ -44,4 +44,5 @@ def test_the_scenarios_of_the_lesson_plan_simulate_a_current_release():
     plan = (ROOT / "sim" / "docs" / "how-to" / "lesson-plan.md").read_text(encoding="utf-8")
     names = re.findall(r"`([\w-]+)`", plan.partition("Good examples")[2].partition(".")[0])
     assert {verdict_of(name).begin.release for name in names} == {"2022"}
-    assert not any(verdict_of(name).scenario_notes for name in names)  # a page would open with them
+    notes = [note for name in names for note in verdict_of(name).scenario_notes]
+    assert all(note.is_assumption and not note.brief for note in notes)  # a page would open with them

@@ -12,17 +12,18 @@ from msgspec.structs import replace
 from failsim.checkpoint.effects import Op
 from failsim.cluster.application import check_service_disabled, first_unmet_need
 from failsim.cluster.components.blockers import find_blocker, find_unavailable
-from failsim.cluster.components.critical_pause import find_pause_limits
+from failsim.cluster.components.critical_pause import ACTION, find_pause_limits
 from failsim.cluster.effects import Operation, StartProcess, StopProcess, TerminateProcess
 from failsim.cluster.generation import SECOND
 from failsim.cluster.plan import ResourceType
 from failsim.cluster.properties import resource_property
 from failsim.cluster.state import Process, State
+from failsim.driver.core.assumptions import record
 from failsim.driver.core.pending_effects import PendingEffect, RunningOperation, require_host
 from failsim.driver.core.world import BlockersPossible, CompletionHandlers, EffectHandlers, Listeners, World
 from failsim.driver.handlers.start_failures import ask_whether_start_fails, is_assumed_to_fail, stop_saving
 from failsim.driver.handlers.varied_times import draw_pending_time, extend_pending_time
-from failsim.history import events
+from failsim.history import assumptions, events
 from failsim.history.resource_types import service_of
 from failsim.json_types import Frozen
 from failsim.scenario.times import MAX_TIME
@@ -157,6 +158,9 @@ def end_blocked_processes(world: World, because: tuple[int, ...] = ()) -> None:
             refuse_blocked(world, world.cluster.owner(name), name, because)
         if world.plan.resources[name].type is ResourceType.VIRTUAL_MACHINE:
             _update_client_access(world, name, because)
+            path = "storage", world.plan.storage_of.get(name), world.cluster.owner(name)
+            if path in world.cluster.unavailable and (*path[:2], None) not in world.cluster.unavailable:
+                record(world, assumptions.NO_REDIRECTION.note())
 
 
 def _update_client_access(world: World, name: str, because: tuple[int, ...]) -> None:
@@ -185,6 +189,9 @@ def _update_pause(world: World, name: str, minutes: int, because: tuple[int, ...
 
     fields = {"resource": name, "minutes": minutes, "blocker": blocker}
     if is_paused and not was_paused:
+        planned = world.plan.resources[name]
+        if planned.type is ResourceType.VIRTUAL_MACHINE and ACTION not in planned.properties:
+            record(world, assumptions.PAUSE.note())
         paused = world.emit(events.CriticalPause, node, because, state="paused", **fields)
         world.start(AwaitStorage(None, name, minutes), (paused,))
     elif was_paused and not is_paused:

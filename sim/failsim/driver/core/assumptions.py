@@ -1,0 +1,153 @@
+"""Records the assumptions that a run uses, and decides whether each can change its result.
+
+Holds:    this only reads the state, never the time, and makes no choice. So it changes no history and no search.
+"""
+
+import re
+from collections import Counter
+from collections.abc import Iterator
+
+from failsim.cluster.components import health
+from failsim.cluster.components.interfaces import has_lost_paths
+from failsim.cluster.plan import ClusterPlan, ResourceType, per_plan
+from failsim.cluster.state import ClusterState
+from failsim.driver.core.world import World
+from failsim.history import assumptions
+from failsim.history.faults import Impact, kinds_with
+from failsim.history.notes import ScenarioNote
+from failsim.scenario.model import Fault, FaultKind
+from failsim.scenario.notes import list_client_notes, list_outage_notes, list_unstored_machines
+from failsim.sql_server.instance import find_instances
+
+_SILENT_FAULTS = kinds_with(Impact.SPLITS_NODES | Impact.HALTS_NODE)
+"""The faults that other nodes notice only by missing heartbeats. `unavailable` is one only if it names a network."""
+
+
+def record(world: World, *notes: ScenarioNote) -> None:
+    for note in notes:
+        world.recorder.ledger.add_note(note)
+
+
+def list_for_fault(plan: ClusterPlan, fault: Fault) -> Iterator[ScenarioNote]:
+    """Yield what is assumed about the effects of a fault that starts now."""
+    if fault.kind in _SILENT_FAULTS and not (fault.storage or fault.resource):
+        if plan.since("2019") and "heartbeats_missed" not in plan.timing.stated:
+            yield assumptions.HEARTBEATS.note(str(plan.timing.counts["heartbeats_missed"]))
+        if plan.witness_server and not plan.witness_host:  # a node is recognized by its name, but not by its address
+            is_address = plan.witness_server.replace(".", "").isdecimal()
+            yield assumptions.WITNESS_SERVER.note(plan.witness_server, matters=is_address)
+        if not fault.network and (fault.site or fault.between):
+            yield from _list_for_sites(plan)
+
+    if fault.kind is FaultKind.PARTITION:
+        yield assumptions.PARTITION.note(matters=fault.network in plan.client_networks)
+    if fault.network and fault.kind in (FaultKind.PARTITION, FaultKind.UNAVAILABLE):
+        yield from _list_for_network(plan, fault, fault.network)
+    elif fault.storage:
+        yield from _list_for_storage(plan, fault)
+    elif fault.kind in (FaultKind.FAIL, FaultKind.UNAVAILABLE, FaultKind.DISK_LOSS):
+        hit = (name for name in plan.resources if fault.resource in (name, None))
+        yield from (assumptions.DATABASE_HEALTH.note(name) for name in hit if health.is_group(plan, name))
+
+
+@per_plan
+def _list_for_sites(plan: ClusterPlan) -> list[ScenarioNote]:
+    return list(list_outage_notes(plan, of_site=True, of_network=False))
+
+
+def _list_for_network(plan: ClusterPlan, fault: Fault, network: str) -> Iterator[ScenarioNote]:
+    is_unused = network not in (*plan.client_networks, *plan.internal_networks)
+    is_for_storage = is_unused or re.search(r"(?i)iscsi|smb|stor|csv|\bsan", network)
+    for note in list_outage_notes(plan, of_site=False, of_network=True):
+        yield note if is_for_storage else note.counted
+
+    if unknown := [name for name, networks in plan.address_networks.items() if len(networks) > 1]:
+        yield assumptions.ADDRESS_NETWORK.note(*unknown)
+    if fault.kind is FaultKind.UNAVAILABLE and network in plan.client_networks:
+        yield from list_client_notes(plan)
+
+
+def _list_for_storage(plan: ClusterPlan, fault: Fault) -> Iterator[ScenarioNote]:
+    if machines := list_unstored_machines(plan):
+        yield assumptions.VM_STORAGE.note(*machines)
+    storage, has_disk = plan.storage.get(str(fault.storage)), plan.quorum.has_witness and not plan.quorum.model.is_share
+    if storage and has_disk and not (plan.witness_storage or storage.pool):
+        yield assumptions.SEPARATE_QUORUM_DISK.note()
+
+
+def list_for_stop(world: World, node: str, surviving: tuple[str, ...]) -> Iterator[ScenarioNote]:
+    """Yield what is assumed when a node's Cluster service stops. `surviving`: its roles that keep running."""
+    plan = world.plan
+    if world.cluster.counts_votes and plan.stated_quorum.model is None:
+        yield assumptions.QUORUM_MODEL.note(plan.quorum.model)
+    if surviving and assumptions.ISOLATED_VM.key not in dict(world.recorder.ledger.stated_settings):
+        yield assumptions.ISOLATED_VM.note()
+    for name, storage in plan.storage.items():
+        if storage.pool:  # every kind of mirror tolerates the loss of one node
+            left = len(set(world.cluster.members()) - {node})
+            yield assumptions.POOL.note(name, matters=1 < left < len(plan.nodes) - 1)
+
+
+def list_for_witness(cluster: ClusterState, node: str) -> Iterator[ScenarioNote]:
+    """Yield what is assumed when the node takes the witness, or leads a new view."""
+    has_failed = cluster.counts_votes and cluster.plan.quorum.has_witness and not cluster.witness_online
+    if has_failed and cluster.is_up(node) and cluster.reaches_witness(node):
+        yield assumptions.WITNESS_RETURN.note(matters=not cluster.votes.suffice(cluster.touched(node), witness=False))
+
+
+def list_for_view(cluster: ClusterState, members: tuple[str, ...]) -> Iterator[ScenarioNote]:
+    """Yield what is assumed when these nodes are about to become the members."""
+    if not members:
+        return
+    plan, first = cluster.plan, members[0]
+    yield from list_for_witness(cluster, first)
+    were_absent = all(cluster.nodes[node].view.epoch < cluster.view.epoch for node in members)
+    if were_absent and plan.quorum.model.is_share and not cluster.has_forced(members):
+        yield assumptions.ABSENT_NODE.note()
+
+    if cluster.cuts and len(members) == 1:
+        if has_lost_paths(tuple(plan.networks), first, cluster.unavailable):
+            if plan.quorum.has_witness and not plan.quorum.model.is_share:
+                yield assumptions.DISCONNECTED_OWNER.note()
+        elif plan.address_networks and not (plan.sites or cluster.unavailable):
+            yield assumptions.PARTITION.note()
+
+
+def list_for_move(world: World, group: str, node: str) -> Iterator[ScenarioNote]:
+    """Yield what is assumed when a role is about to move to another node."""
+    plan, seen = world.plan, world.cluster.groups[group]
+    names = plan.groups[group].resources
+    if plan.sites.get(node) != plan.sites.get(seen.owner):
+        yield from _list_for_other_site(plan, names, node)
+        if seen.owner in seen.failed_on:
+            yield assumptions.OTHER_SITE.note()
+
+    roles, most = _count_machines(plan)
+    if group in roles:
+        hosted = sum(world.cluster.groups[role].owner == node for role in roles)
+        yield assumptions.CAPACITY.note(matters=hosted >= most)
+
+    is_sql = any(plan.resources[name].type is ResourceType.SQL_SERVER for name in names)
+    if is_sql and plan.storage_of.keys().isdisjoint(names):
+        registry = world.machines[seen.owner].registry.root
+        instances = (each for each in find_instances(plan, registry) if each.group == group and each.id)
+        roots = [root for each in instances if (root := registry.value_at(each.root / "Setup", "SQLDataRoot"))]
+        if not any(re.match(r"(?i)\\\\|.:\\ClusterStorage", str(root.plain())) for root in roots):
+            yield assumptions.NO_DISK.note(matters=bool(roots or plan.storage_of))  # or the file just omits all disks
+
+
+def _list_for_other_site(plan: ClusterPlan, resources: tuple[str, ...], node: str) -> Iterator[ScenarioNote]:
+    yield from _list_for_sites(plan)
+    for name in resources:
+        if name in plan.address_networks and name not in plan.alternatives:
+            yield assumptions.STRETCHED_SUBNET.note()
+        storage = plan.storage.get(plan.storage_of.get(name, ""))
+        if storage and storage.sites and plan.sites.get(node) not in storage.sites:
+            yield assumptions.REMOTE_STORAGE.note(plan.storage_of[name])
+
+
+@per_plan
+def _count_machines(plan: ClusterPlan) -> tuple[set[str], int]:
+    """Return the roles of virtual machines, and how many of them the fullest host has at the start."""
+    roles = {each.group for each in plan.resources.values() if each.type is ResourceType.VIRTUAL_MACHINE}
+    return roles, max(Counter(map(plan.first_owner, roles)).values(), default=0)

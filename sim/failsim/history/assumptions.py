@@ -1,0 +1,183 @@
+"""The catalog of assumptions. `failsim.driver.core.assumptions` records them where a run uses them.
+
+An assumption has no short line if a search covers its alternative, or if `failsim.explore.deciding` tries it.
+"""
+
+from failsim.history.notes import ASSUMED_SETTING, ScenarioNote, summarize_names
+from failsim.json_types import Frozen
+
+
+class Assumption(Frozen):
+    """`key`: the related setting. `text`: the full text, with `{}` for its subjects. `brief`: the short line."""
+
+    key: str
+    text: str
+    brief: str = ""
+
+    def note(self, *subjects: str, matters: bool = True) -> ScenarioNote:
+        """`matters`: the run has met the situation in a way that can change its result."""
+        text = self.text.format(summarize_names(subjects))
+        brief = f"Assumed: {self.brief}." if matters and self.brief else ""
+        return ScenarioNote(ASSUMED_SETTING, self.key, 0, f"Assumed: {text}", brief)
+
+
+# --- membership and quorum ----------------------------------------------------------------------------------------
+
+HEARTBEATS = Assumption(
+    "timing.heartbeats_missed",
+    "a node is removed after {} missed heartbeats. Clusters differ: set 'heartbeats_missed' under 'timing:' to the "
+    "value of (Get-Cluster).SameSubnetThreshold. Between sites, 'CrossSiteThreshold' under 'properties:' applies.",
+)
+QUORUM_MODEL = Assumption("quorum.model", "the quorum model is {}. If it is not, set 'model' under 'quorum:'.")
+WITNESS_SERVER = Assumption(
+    "quorum.witness",
+    "the witness's server, {}, is outside the cluster. If that is an alias or address of a node, use the node's name "
+    "instead.",
+    "the witness's server is outside the cluster",
+)
+WITNESS_RETURN = Assumption(
+    "timing.witness_restart",
+    "a failed witness that is reachable again gives its vote as soon as quorum needs it. A real cluster may lose "
+    "quorum until the witness is retried. To test that, extend the witness's outage.",
+    "a failed witness votes again at once, without waiting for its retry",
+)
+ABSENT_NODE = Assumption(
+    "quorum.stale_node",
+    "a node that was absent can form the cluster with a file share or cloud witness, unless a step changed the "
+    "configuration meanwhile. A real node may log event 1561 and need forced quorum.",
+    "a node that was absent can form the cluster without forced quorum",
+)
+DISCONNECTED_OWNER = Assumption(
+    "quorum.witness_owner",
+    "the owner of the quorum disk keeps the cluster when all of its network adapters fail. A real cluster may fail "
+    "over instead.",
+    "the quorum disk's owner keeps the cluster without any network",
+)
+
+# --- networks -----------------------------------------------------------------------------------------------------
+
+PARTITION = Assumption(
+    "between",
+    "both sides of a partition still reach their clients and gateway. To disconnect a node from them, give its role "
+    "an IP address, and use 'fault: unavailable' with 'network' and 'node'.",
+    "both sides of a partition still reach their clients",
+)
+ADDRESS_NETWORK = Assumption(
+    "parameters.Network",
+    "the loss of any client or mixed network fails {}. To say which network an address is on, set "
+    "'parameters: {{Network: NAME}}' to a name from 'networks'.",
+)
+NO_ADDRESS = Assumption(
+    "networks",
+    "clients need no network to reach {}. For a role to fail with a network, give it a resource of type 'IP Address'.",
+    "a role without an IP Address resource needs no network",
+)
+VM_NETWORK = Assumption(  # fact 235
+    "networks",
+    "clients reach the virtual machines of {} over any client or mixed network. Declare a separate virtual switch as "
+    "a network with 'role: client'. Live migration (Protected network, from Server 2012 R2 on) is not simulated, and "
+    "can end a real outage sooner.",
+    "virtual machines use any client network, and are not live-migrated",
+)
+STRETCHED_SUBNET = Assumption(  # fact 219
+    "sites",
+    "an IP address comes online in another site, which needs a stretched subnet. Otherwise, give its role an address "
+    "in each site, with an OR dependency.",
+    "an IP address can move between sites, which needs a stretched subnet",
+)
+OTHER_SITE = Assumption(
+    "site_aware",
+    "a role that has failed on every node of its site tries another site.",
+    "a role that has failed on every node of its site tries another site",
+)
+
+# --- storage ------------------------------------------------------------------------------------------------------
+
+UNPLACED_STORAGE = Assumption(
+    "storage.sites",
+    "storage {} stays reachable from every site, and fails with none. To say where it is, set its 'sites' under "
+    "'cluster: storage:'.",
+    "storage without 'sites' stays reachable from every site",
+)
+REMOTE_STORAGE = Assumption(
+    "storage.remote",
+    "a node can use storage {} from another site. If it cannot, limit the 'possible_owners' of the resources on it.",
+    "a node can use storage that is in another site",
+)
+VM_STORAGE = Assumption(
+    "storage.holds",
+    "no storage holds {}, so it does not depend on any site or array. Declare its storage under 'cluster: storage:' "
+    "with 'holds' and 'sites'.",
+    "a virtual machine that no storage 'holds' never loses its storage",
+)
+STORAGE_NETWORK = Assumption(
+    "storage",
+    "storage does not depend on the network that fails ({}). For iSCSI or SMB, set its 'networks' under "
+    "'cluster: storage:'.",
+    "storage without 'networks' does not depend on the network that fails",
+)
+SEPARATE_QUORUM_DISK = Assumption(
+    "storage",
+    "the quorum disk is on separate storage. If it is not, add 'witness' to the storage's 'holds'.",
+    "the quorum disk is on separate storage",
+)
+POOL = Assumption(
+    "storage",
+    "pool {} has equal nodes, including paused ones, and three-way mirrors (two-way on two nodes).",
+    "the pool has equal nodes and three-way mirrors",
+)
+ASYNCHRONOUS_COPY = Assumption(
+    "storage",
+    "a command that starts or moves a role switches {} to the asynchronous copy in that site. This can lose data. "
+    "Draining a node does not switch it.",
+)
+
+# --- virtual machines ---------------------------------------------------------------------------------------------
+
+ISOLATED_VM = Assumption(
+    "isolated_vms_run",
+    "virtual machines keep running on an isolated node, which is not counted as downtime. Set 'isolated_vms_run' "
+    "under 'cluster:' to false if the node then loses their storage, or to true if not.",
+)
+PAUSE = Assumption(
+    "AutomaticCriticalErrorAction",
+    "a loss of storage pauses a virtual machine. Set 'AutomaticCriticalErrorAction' under its 'parameters:' to Pause, "
+    "or to None for a standard file server or a pass-through disk.",
+)
+NO_REDIRECTION = Assumption(
+    "redirected_io",
+    "a virtual machine needs its own node's path to storage; redirected I/O is not simulated. On a Cluster Shared "
+    "Volume, it can keep running.",
+    "a node that loses its path to storage does not use redirected I/O",
+)
+CAPACITY = Assumption(
+    "capacity",
+    "a host has enough memory for every virtual machine that moves to it. Capacity is not simulated.",
+    "the remaining hosts have enough memory for the virtual machines",
+)
+
+# --- SQL Server ---------------------------------------------------------------------------------------------------
+
+HEALTH_CHECK = Assumption(
+    "HealthCheckTimeout",
+    "HealthCheckTimeout of {} is 30000 or 60000; Microsoft gives both defaults. Set the number under the resource's "
+    "'parameters:'.",
+)
+SESSION_TIMEOUT = Assumption(
+    "session_timeout",
+    "a stalled or unreachable replica is no longer synchronized after 10 s. Commits that wait for it until then are "
+    "not counted as downtime.",
+    "commits that wait 10 s for a silent replica do not count as downtime",
+)
+DATABASE_HEALTH = Assumption(
+    "db_failover",
+    "the fault affects all of {}. Database-level health (DB_FAILOVER) is not simulated: if only a database or its "
+    "files fail, a real group may not fail over.",
+    "the whole availability group fails, not one database (DB_FAILOVER)",
+)
+NO_DISK = Assumption(
+    "sql_server.disks",
+    "SQL Server finds its data on another node, although its role has no disk. That needs a file share or a Cluster "
+    "Shared Volume. Otherwise, add the disk to the role.",
+    "SQL Server finds its data after a move, although its role has no disk",
+)

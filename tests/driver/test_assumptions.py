@@ -1,0 +1,71 @@
+"""A run records the assumptions that it uses, and shows only those that can change its result."""
+
+import pytest
+
+import failsim
+
+SHARE = "quorum: {model: NodeAndFileShareMajority, witness: '\\\\FILES\\W'}"
+PAIR, SITES = f"nodes: [A, B], {SHARE}", f"sites: {{East: [A], West: [B]}}, {SHARE}"
+CRASH, MOVE, CUT = "{fault: crash, node: A}", "{do: Move-ClusterGroup R -Node B}", "{fault: partition, node: B}"
+GROUP = f"{PAIR}, sql_server: {{version: 2019, availability_group: Pay, automatic_failover: true}}"
+DISKLESS = f"{PAIR}, sql_server: {{version: 2022, network_name: SQL, role: R, disks: [], data_root: '%s'}}"
+
+
+def role(kind):
+    return f"groups: {{R: {{resources: {{X: {{type: {kind}}}}}}}}}"
+
+
+def machines(*owners):
+    groups = (f"R{n}: {{owner: {at}, resources: {{M{n}: {{type: Virtual Machine}}}}}}" for n, at in enumerate(owners))
+    return f"{PAIR}, groups: {{{', '.join(groups)}}}"
+
+
+def load(cluster, steps, section="steps"):
+    return failsim.loads(f"cluster: {{release: 2022, {cluster}}}\n{section}: [{steps}]")
+
+
+def list_shown(result):
+    return [note.key for note in result.scenario_notes if note.brief or note.is_warning]
+
+
+@pytest.mark.parametrize(
+    ("cluster", "steps", "shown"),
+    [
+        (machines("A", "B"), CRASH, ["capacity"]),
+        (machines("A", "A"), CRASH, []),
+        (f"{SITES}, {role('IP Address')}", MOVE, ["sites"]),
+        (f"{PAIR}, {role('IP Address')}", CRASH, []),
+        (f"{PAIR}, {role('IP Address')}", CUT, ["between"]),
+        (f"{SITES}, {role('Physical Disk')}", MOVE, ["storage.sites"]),
+        (f"{SITES}, {role('Physical Disk')}, storage: {{S: {{holds: [X], sites: [East]}}}}", MOVE, ["storage.remote"]),
+        (
+            f"{PAIR}, {role('Virtual Machine')}, storage: {{S: {{holds: [X]}}}}",
+            "{fault: unavailable, storage: S, node: A, for: 1min}",
+            ["redirected_io"],
+        ),
+        (DISKLESS % "E:\\", MOVE, ["sql_server.disks"]),
+        (DISKLESS % "C:\\ClusterStorage\\Volume1", MOVE, []),
+        (GROUP, CUT, ["session_timeout"]),
+        (PAIR, "{fault: share-offline, for: 10min}, {at: 12min, fault: crash, node: A}", ["timing.witness_restart"]),
+        (PAIR, "{fault: share-offline, for: 10min}, {at: 1h, fault: crash, node: A}", []),
+        (PAIR, "{fault: crash, node: A, for: 1h}, {at: 30min, fault: crash, node: B}", ["quorum.stale_node"]),
+        (PAIR, "{fault: crash, node: A, for: 1h}", []),
+        (
+            "nodes: [A, B], quorum: {model: DiskOnly}, networks: {LAN: {role: mixed}}",
+            "{fault: unavailable, network: LAN, node: A}",
+            ["quorum.witness_owner"],
+        ),
+        (GROUP, "{do: Get-ClusterResource Pay | Set-ClusterParameter LeaseTimeout 100000}", ["LeaseTimeout"]),
+        (GROUP, "{script: (Get-Cluster).SameSubnetThreshold = 5}", ["LeaseTimeout"]),
+        (GROUP, "{script: (Get-Cluster).SameSubnetThreshold = 30}", []),
+    ],
+)
+def test_a_run_shows_what_it_meets(cluster, steps, shown):
+    assert list_shown(failsim.run(load(cluster, steps))) == shown
+
+
+def test_searches_report_what_only_some_runs_meet():
+    scenario = load(machines("A", "B"), CRASH, "may")
+    assert list_shown(failsim.check(scenario, jobs=1)) == ["capacity"]
+    assert list_shown(failsim.sweep(scenario, seeds=8, jobs=1)) == ["capacity"]
+    assert failsim.run(scenario).scenario_notes == ()
