@@ -29,6 +29,7 @@ from failsim.judge.wording import format_count, format_line_ranges, inflect, sum
 from failsim.report.entry_text import describe_hint
 from failsim.syntax.quoting import TargetShell
 
+_FOUND_ON = ", found on "
 _INPUTS = {ARGUMENTS: "you run the script with these arguments", CALL: "you load the script, and then run"}
 
 
@@ -56,15 +57,19 @@ def describe_entry(entry: Entry) -> str:
     return f"{entry.text} ({entry.why})" + (f"; {describe_hint([entry])}" if entry.remedy else "")
 
 
-def merge_unfinished(failures: Iterable[str]) -> dict[int, str]:
-    """The failures to show, by index. Steps that did not complete in the same runs share the line of the first."""
+def merge_failures(failures: Iterable[str]) -> dict[int, str]:
+    """The failures to show, by index.
+
+    Steps that did not complete in the same runs share the line of the first, as do the wrong owners of one role.
+    """
     alike: dict[object, list[tuple[int, str]]] = {}
     for index, failure in enumerate(failures):
         _, is_unfinished, runs = failure.partition(NEVER_COMPLETED)
-        alike.setdefault(runs if is_unfinished else index, []).append((index, failure))
+        alike.setdefault(runs if is_unfinished else failure.partition(_FOUND_ON)[0], []).append((index, failure))
 
     shown = {}
-    for (index, failure), *later in alike.values():
+    for (index, first), *later in alike.values():
+        failure = " or on ".join((first, *(line.partition(_FOUND_ON)[2] for _, line in later if _FOUND_ON in line)))
         wording = f"never completed, nor did {format_count(len(later), 'later step')}" if later else NEVER_COMPLETED
         # The line counts from the start of the step's own text, so line 1 would be mistaken for that of the file.
         shown[index] = failure.replace(f", line 1) {NEVER_COMPLETED}", f") {wording}").replace(NEVER_COMPLETED, wording)

@@ -13,7 +13,7 @@ from failsim.history.expect import Expect
 from failsim.json_types import JsonObject
 from failsim.judge.verdict import Verdict, WriteGroup
 from failsim.judge.wording import DEFAULT_TIMING, describe_choice, format_count, format_seconds
-from failsim.report.account import merge_unfinished
+from failsim.report.account import merge_failures
 from failsim.report.availability.run import describe_availability
 from failsim.report.console import exploration_summary
 from failsim.report.console.exploration_summary import fate_style, is_expected_loss
@@ -183,7 +183,7 @@ def _explain(verdict: Verdict, label: str, out: Console) -> None:
 def _show_outcome(document: Document, replay: ReplayFunction, tokens: ReplayPrinter, out: Console) -> None:
     """Print the failures with a counterexample, what was not checked, and the assumptions."""
     failures = document["failures"]
-    for failure in merge_unfinished(failures).values():
+    for failure in merge_failures(failures).values():
         is_example = failure.startswith("roles: ") and " of downtime, found " in failure and failure.endswith(" s")
         example = " in one run; other timings may be worse" if is_example else ""
         print_paragraph(out, f"{choose_symbols(out)['bad']} {failure}{example}", style="bold red", hang=2)

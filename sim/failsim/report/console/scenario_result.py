@@ -80,7 +80,7 @@ def show_batch_result(out: Console, passed: bool | None, summary: str, invalid: 
 
 
 def _details(verdict: Verdict, out: Console, *, indent: int) -> None:
-    for failure in account.merge_unfinished(verdict.failures).values():
+    for failure in account.merge_failures(verdict.failures).values():
         print_paragraph(out, f"Not as expected: {failure}", style="bold red", indent=indent, hang=2)
     for line in map(use_step_keys, verdict.undecided):
         print_paragraph(out, line, style="yellow", indent=indent, hang=2)

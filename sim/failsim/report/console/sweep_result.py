@@ -8,7 +8,7 @@ from rich.table import Column, Table
 from failsim.history.expect import Expect
 from failsim.json_types import JsonObject
 from failsim.judge.wording import format_count
-from failsim.report.account import merge_unfinished
+from failsim.report.account import merge_failures
 from failsim.report.availability.uptime import tabulate_uptime
 from failsim.report.console import exploration_summary
 from failsim.report.console.summary import ReplayPrinter
@@ -51,7 +51,7 @@ def show_sweep(
             out.print()
     if not is_estimate:
         exploration_summary.show_availability(document, tokens, out)
-    for index, failure in merge_unfinished(document["failures"]).items():
+    for index, failure in merge_failures(document["failures"]).items():
         print_paragraph(out, f"{choose_symbols(out)['bad']} {failure}", style="bold red", hang=2)
         if index < len(replays):  # a warning has none
             tokens.show(replays[index], indent=2)

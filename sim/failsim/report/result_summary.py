@@ -1,0 +1,262 @@
+"""The summary of a result, which the terminal, pytest, JUnit, Markdown, pages and notebooks all render.
+
+Holds:    every note is either shown or counted. A warning is always shown, as is an assumption with a `brief`.
+"""
+
+from collections.abc import Collection, Iterable, Iterator, Mapping
+from typing import Any, Self
+
+from msgspec import convert, to_builtins
+from msgspec.structs import replace
+
+from failsim.history.account import (
+    CONDITIONAL,
+    DISPUTED,
+    FAILURE_RATES,
+    GUESSED,
+    NOTHING_CHECKED,
+    UNNOTICED_FAULT,
+    Location,
+)
+from failsim.history.expect import Expect
+from failsim.history.notes import ASSUMED_SETTING, SCRIPT_ERROR, ScenarioNote, select_assumptions
+from failsim.json_types import Frozen, JsonObject
+from failsim.judge.result import fail_warnings
+from failsim.judge.verdict import Verdict
+from failsim.judge.warnings import describe_losses, drop_repeated_advice
+from failsim.judge.wording import RESULT_WORDS, format_count, inflect, summarize_names
+from failsim.report.account import describe_failing_warnings, format_assumptions, merge_failures
+from failsim.report.entry_text import use_step_keys
+from failsim.report.runbook.result_lines import get_run_result, summarize_scenario
+from failsim.syntax.quoting import quote_path
+
+Document = Mapping[str, Any]
+
+DEFAULT_END = "each run ends 60 s after the last step, or later if the cluster is still busy"
+_DEFAULT_TIMERS = "Assumed: durations are defaults, unless you set measured ones under 'timing:'."
+_ONLY_STEPS = "Assumed: only the faults in the steps happen. Use 'may:' to add faults at any moment."
+
+
+class Summary(Frozen):
+    """A verdict, with everything that its reader must know.
+
+    `unresolved`: why it is incomplete. `shown`: the assumptions and hints that can change it. `counted`: the others.
+    """
+
+    passed: bool | None = None
+    reason: str = ""
+    failures: tuple[str, ...] = ()
+    unresolved: tuple[str, ...] = ()
+    warnings: tuple[ScenarioNote, ...] = ()
+    shown: tuple[ScenarioNote, ...] = ()
+    counted: tuple[ScenarioNote, ...] = ()
+    next_step: str = ""
+
+    @property
+    def headline(self) -> str:
+        return f"{RESULT_WORDS[self.passed]}: {self.reason}"
+
+    def with_notes(self, notes: Iterable[ScenarioNote], deciding: Collection[ScenarioNote] = ()) -> Self:
+        """Sort the notes into warnings, shown and counted. A deciding one replaces the others on its setting."""
+        notes, decided = list(dict.fromkeys(notes)), {note.key for note in deciding}
+        others = [note for note in notes if not note.is_warning and note.key not in decided]
+        assumed = select_assumptions(*others, *deciding)
+        return replace(
+            self,
+            warnings=tuple(note for note in notes if note.is_warning),
+            shown=(*(note for note in others if not note.is_assumption), *(note for note in assumed if note.brief)),
+            counted=tuple(note for note in assumed if not note.brief),
+        )
+
+    def list_notes(self, *, verbose: bool = False) -> list[str]:
+        """The lines for the assumptions, then for the warnings. `verbose`: all of them, in full."""
+        notes = (*(self.counted if verbose else ()), *self.shown, *self.warnings)
+        lines = (note.text if verbose else note.brief or note.text for note in notes)
+        return drop_repeated_advice(list(dict.fromkeys(lines)))
+
+    def describe_counted(self) -> str:
+        """Such as `4 assumptions`, or empty if all are shown."""
+        more = "more " if any(note.is_assumption for note in self.shown) else ""
+        return format_count(len(self.counted), f"{more}assumption") if self.counted else ""
+
+    def to_json(self) -> JsonObject:
+        fields = to_builtins(self).items()
+        return {name: list(value) if isinstance(value, tuple) else value for name, value in fields}
+
+
+def _assume(key: str, text: str, *, is_shown: bool = True) -> ScenarioNote:
+    return ScenarioNote(ASSUMED_SETTING, key, 0, text, text if is_shown else "")
+
+
+def _list_timer_notes(expect: Expect, recovering: Collection[str]) -> Iterator[ScenarioNote]:
+    """The timers can decide a result only through a limit, other than zero, on a role that recovers from an outage."""
+    if recovering:
+        has_limit = any(role.max_downtime for name, role in expect.roles.items() if name in recovering)
+        yield _assume("timing", _DEFAULT_TIMERS, is_shown=has_limit)
+
+
+def _suggest_next_step(failures: Collection[str], file: str) -> str:
+    """Return what to do about failed expectations. The explanation of a write already ends with its fix."""
+    if file and any(failure.startswith("quorum: expected kept") for failure in failures):
+        return f"To find a design that keeps quorum, run: failsim survive {quote_path(file)}"
+    if any(failure.startswith(("roles: ", "resources: ", "nodes: ")) for failure in failures):
+        return "Change the cluster or the steps, or 'expect:' if this result is acceptable."
+    return ""
+
+
+# --- one run ------------------------------------------------------------------------------------------------------
+
+
+def summarize_run(verdict: Verdict) -> Summary:
+    """Summarize a run. For a `Run`, this tries its other chances and assumed settings."""
+    expect, roles = verdict.begin.expect, verdict.availability.roles
+    notes = [
+        *(note for note in verdict.scenario_notes if not note.is_warning),
+        *(() if verdict.strict_failures else verdict.all_warnings),
+        *_list_timer_notes(expect, [name for name, role in roles.items() if role.outages and role.online]),
+        *(_assume("steps", line) for line in format_assumptions(verdict.assumptions)),
+        *(_assume("choices", str(chance)) for chance in getattr(verdict, "chances", ())),
+    ]
+    return Summary(
+        passed=get_run_result(verdict),
+        reason=summarize_scenario(verdict),
+        failures=tuple(merge_failures(verdict.failures).values()),
+        unresolved=tuple(map(use_step_keys, verdict.undecided)),
+        next_step=_suggest_next_step(verdict.failures, verdict.file),
+    ).with_notes(notes, getattr(verdict, "deciding", ()))
+
+
+# --- a check, a sweep or a map ------------------------------------------------------------------------------------
+
+
+def summarize_search(
+    document: Document, expect: Expect | None = None, deciding: Collection[ScenarioNote] = ()
+) -> Summary:
+    """Summarize the JSON document of a search. Without `expect`, the reason for a pass has no details."""
+    warnings = [ScenarioNote(**note) for note in document.get("all_warnings", ())]
+    strict = sum(line in document["failures"] for line in fail_warnings(warnings))
+    failures = tuple(merge_failures(document["failures"]).values())
+    next_step = _suggest_next_step(failures, document.get("file", ""))
+
+    if document["passed"]:
+        reason = _explain_pass(document, expect)
+        if "seeds" in document and expect and expect.stated and not document.get("availability", {}).get("rates"):
+            next_step = "A sweep tests a sample of timings. Use 'failsim check' to test all of them."
+    elif document["passed"] is None:
+        reason = _explain_inconclusive(document, warnings)
+    else:
+        unmet = len(failures) - strict
+        clauses = [f"{format_count(unmet, 'expectation')} can fail"] if unmet else []
+        clauses += [describe_failing_warnings(strict)] if strict else []
+        reason = f"{'; '.join(clauses)}."
+
+    summary = Summary(document["passed"], reason, failures, tuple(_list_unresolved(document)), next_step=next_step)
+    return summary.with_notes([*_list_search_notes(document, expect), *(() if strict else warnings)], deciding)
+
+
+def get_summary(document: Document, expect: Expect | None = None) -> Summary:
+    """Return the summary in the document of a search, or make one if it has none."""
+    return convert(document["summary"], Summary) if "summary" in document else summarize_search(document, expect)
+
+
+def add_summary(document: Document, expect: Expect, deciding: Collection[ScenarioNote] = ()) -> JsonObject:
+    return {**document, "summary": summarize_search(document, expect, deciding).to_json()}
+
+
+def fates_by_label(document: Document) -> dict[str, list[str]]:
+    """The fates that each label has anywhere in a search, without duplicates."""
+    fates = {label: list(writes["fates"]) for label, writes in document.get("writes", {}).items()}
+    for region in document.get("regions", ()):
+        for label, fate in region["fates"].items():
+            if fate not in fates.setdefault(label, []):
+                fates[label].append(fate)
+    return fates
+
+
+def _get_roles(document: Document) -> Document:
+    roles: Document = document.get("availability", {}).get("roles", {})
+    return roles
+
+
+def _list_search_notes(document: Document, expect: Expect | None) -> Iterator[ScenarioNote]:
+    recorded = (ScenarioNote(**note) for note in document.get("scenario_notes", ()))
+    yield from (note for note in recorded if not note.is_warning)
+
+    for title, key in (("Never reached", "not_reached"), ("Assumed", "assumptions")):
+        for entry in document.get(key, ()):
+            location = Location(entry.get("called_line", entry["line"]), entry.get("called_file", ""))
+            where = f"{location}: " if entry["line"] else ""
+            yield _assume("steps", f"{title}: {where}{entry['text']} ({entry['why']})")
+
+    # A check knows that a role has no downtime only if it has a bound.
+    recovering = [
+        name
+        for name, role in _get_roles(document).items()
+        if (role["downtime"]["maximum"] if "seeds" in document else role.get("downtime_bound") != 0)
+        and role.get("comes_back", {}).get("always") is not False
+    ]
+    yield from _list_timer_notes(expect or Expect(), recovering)
+
+    if bounds := document.get("bounds"):
+        if not bounds["may"]:
+            yield _assume("may", _ONLY_STEPS, is_shown=False)
+        if bounds.get("until", 0) is None:
+            yield _assume("until", f"Assumed: {DEFAULT_END}.", is_shown=False)
+
+
+def _list_unresolved(document: Document) -> Iterator[str]:
+    """Yield why a result is incomplete, and how to resolve each command that was not analyzed."""
+    left = document.get("left", ())
+    yield from (f"Inconclusive: {line}" for line in left)
+    for remedy in dict.fromkeys(entry.get("remedy") for entry in document.get("passed_over", ())):
+        if remedy and not any(remedy in line for line in left):
+            yield f"To resolve: {use_step_keys(remedy)}"
+
+
+def _explain_pass(document: Document, expect: Expect | None) -> str:
+    """A pass can include losses: those that `expect:` asks for, and those that it does not mention."""
+    scope = f"in {format_count(document['seeds'], 'run')}" if "seeds" in document else "with any possible timing"
+    if expect is None:
+        return f"no failure {scope}."
+    if not expect.stated:
+        return "the scenario has no 'expect:' section, so no outcome counts as a failure."
+
+    losses = describe_losses(fates_by_label(document))
+    others = [*(loss for label, loss in losses.items() if label not in expect.writes), *document.get("unlabeled", ())]
+    if others and expect.changes is None:
+        return f"no failure {scope}, but {'; '.join(others)}, which 'expect:' does not cover."
+    expected = [loss for label, loss in losses.items() if label in expect.writes]
+    expected += [f"{name} is down at the end" for name, role in expect.roles.items() if role.online is False]
+    expected += ["quorum is lost"] if expect.quorum == "lost" else []
+    if expected:
+        return f"{'; '.join(expected)}, as expected. No failure {scope}."
+
+    roles = _get_roles(document)
+    if roles and all(role.get("downtime_bound") == 0 for role in roles.values()):
+        return f"{summarize_names(list(roles))} {inflect(len(roles), 'stays', 'stay')} online {scope}."
+    return f"no failure {scope}."
+
+
+def _explain_inconclusive(document: Document, warnings: Iterable[ScenarioNote]) -> str:
+    """The last line of an inconclusive result. `passed_over` lists what could not be analyzed."""
+    if document.get("outdated"):
+        return "the stored runs have no failure, but they are outdated."
+    entries = document.get("passed_over", ())
+    codes = {entry.get("code") for entry in entries}
+    if FAILURE_RATES in codes:
+        return "no failure was found, but this check does not cover 'failure_rates'."
+    if DISPUTED in codes:
+        return "the result depends on checkpoints that are not known."
+    if CONDITIONAL in codes:
+        return "the procedure fails in some cases."
+    if codes == {GUESSED}:
+        return "no loss found, but the cluster is a guess."
+    if codes == {NOTHING_CHECKED} and any(note.code == SCRIPT_ERROR for note in warnings):
+        return "no failure was found, but a script ends with an error."
+    if UNNOTICED_FAULT in codes:
+        return "no failure was found, but a run ends too early to confirm that quorum is kept."
+
+    reasons = [f"{format_count(len(entries), 'command')} could not be analyzed"] if entries else []
+    if len(document["left"]) > len(entries):
+        reasons.append("not every timing was checked")
+    return f"no failure was found, but {' and '.join(reasons)}."
