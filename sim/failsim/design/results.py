@@ -7,7 +7,7 @@ from functools import cached_property
 from failsim.design.examples import Example, find_deciding_in, run_example
 from failsim.design.failures import Combination, Kind, Order, is_accepted, list_components
 from failsim.design.model import Design
-from failsim.history.notes import ScenarioNote, notes_to_json
+from failsim.history.notes import ScenarioNote, merge_notes, notes_to_json, select_assumptions
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.outages import Obstacle
 from failsim.judge.outages.parts import Part, Phrase
@@ -165,8 +165,8 @@ class Survival(Frozen, dict=True):
     @cached_property
     def notes(self) -> tuple[ScenarioNote, ...]:
         """The notes of the design, and those that runs of its failures record."""
-        recorded = (note for example in self._examples for note in example.run.monitor.scenario_notes)
-        return tuple(dict.fromkeys((*self.design.notes, *(note for note in recorded if not note.is_warning))))
+        recorded = (note for example in self._examples for note in example.run.verdict().scenario_notes)
+        return merge_notes(*self.design.notes, *select_assumptions(*recorded))
 
     @cached_property
     def deciding(self) -> tuple[ScenarioNote, ...]:

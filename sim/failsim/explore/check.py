@@ -78,7 +78,14 @@ from failsim.explore.runs.token import decode_token
 from failsim.explore.samples import Samples
 from failsim.history.account import RATES_NOT_COVERED, Entry
 from failsim.history.fates import Fate
-from failsim.history.notes import INEFFECTIVE_FAULT, ScenarioNote, notes_to_json, select_warnings
+from failsim.history.notes import (
+    INEFFECTIVE_FAULT,
+    ScenarioNote,
+    merge_notes,
+    notes_to_json,
+    select_assumptions,
+    select_warnings,
+)
 from failsim.history.questions import Question
 from failsim.history.temporary import TemporaryChange
 from failsim.json_types import Frozen, JsonObject
@@ -179,6 +186,12 @@ class Check(Frozen, kw_only=True, dict=True):
     hints: SearchHints = SearchHints()
     policy: Policy | None = None
     until: int | None = None
+    assumed_settings: tuple[ScenarioNote, ...] = ()
+
+    @property
+    def scenario_notes(self) -> tuple[ScenarioNote, ...]:
+        """The notes about the scenario, and the assumptions that any timing uses."""
+        return merge_notes(*self.scenario.search_notes, *self.fault_notes, *self.assumed_settings)
 
     @cached_property
     def deciding(self) -> tuple[ScenarioNote, ...]:
@@ -275,7 +288,7 @@ class Check(Frozen, kw_only=True, dict=True):
             "availability": self.availability and self.availability.to_json(),
             **entries_to_json(passed_over=self.unresolved, not_reached=self.not_reached, assumptions=self.assumptions),
             **self.uncertainty.to_json(),
-            **notes_to_json((*self.scenario.search_notes, *self.fault_notes), self.all_warnings),
+            **notes_to_json(self.scenario_notes, self.all_warnings),
         }
         if self.danger:
             document["danger"] = self.danger.to_json()
@@ -419,6 +432,7 @@ def _with_warnings(checked: Check, default: Verdict) -> Check:
     unreached = list_unreached(default.monitor, checked.not_reached)
     return replace(
         checked,
+        assumed_settings=select_assumptions(*notes, *checked.assumed_settings),
         fault_notes=tuple(note for note in notes if note.code == INEFFECTIVE_FAULT),
         run_warnings=(*select_warnings(*notes), *examples, *checked.run_warnings, *unreached),
     )
@@ -771,6 +785,7 @@ def _build_result(
         covers=() if unfinished else part.covers,
         policy=work.policy,
         until=work.until,
+        assumed_settings=tuple(sorted(accounts.assumed_settings, key=lambda note: (note.text, note.brief))),
     )
 
 

@@ -20,6 +20,7 @@ from failsim.explore.chance import describe_outcome
 from failsim.explore.runs.rerun import RunResult, run_scenario
 from failsim.explore.runs.token import decode_token
 from failsim.history.notes import ASSUMED_SETTING, ScenarioNote
+from failsim.judge.expectations import NEVER_COMPLETED, Subject
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
 
@@ -87,9 +88,13 @@ def _compare_verdicts(stated: Sequence[Verdict], others: Sequence[Verdict], scop
         return ""
     if after.passed is None:
         return f"the result is inconclusive{scope}"
-    return describe_outcome([failure.key for failure in after.failed] or after.failures) + (
-        scope if after.passed else ""
-    )
+    if after.passed:
+        return describe_outcome(()) + scope
+    for failure in after.failed:
+        if failure.why.endswith(NEVER_COMPLETED):
+            return f"the run ends before {failure.key.removesuffix(NEVER_COMPLETED)}completes"
+    lines = [failure.key if failure.subject is Subject.ROLES else str(failure) for failure in after.failed]
+    return describe_outcome(lines or after.failures)
 
 
 def _compare_endings(stated: Sequence[Verdict], others: Sequence[Verdict], scope: str) -> str:

@@ -62,7 +62,15 @@ from failsim.explore.sampling.uptime import (
 from failsim.history.account import Entry, Status
 from failsim.history.events import AnyEvent
 from failsim.history.facts import facts_digest
-from failsim.history.notes import FEW_OUTAGES, ScenarioNote, make_warning, notes_to_json, select_warnings
+from failsim.history.notes import (
+    FEW_OUTAGES,
+    ScenarioNote,
+    make_warning,
+    merge_notes,
+    notes_to_json,
+    select_assumptions,
+    select_warnings,
+)
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.outages.parts import FaultsAndEffect
 from failsim.judge.result import decide, fail_warnings, warn_of_truth_test
@@ -207,6 +215,12 @@ class Sweep(Frozen, kw_only=True, dict=True):
     strict_failures: tuple[str, ...] = ()
     policy: Policy | None = None
     until: int | None = None
+    assumed_settings: tuple[ScenarioNote, ...] = ()
+
+    @property
+    def scenario_notes(self) -> tuple[ScenarioNote, ...]:
+        """The notes about the scenario, and the assumptions that any run uses."""
+        return merge_notes(*self.scenario.search_notes, *self.assumed_settings)
 
     @cached_property
     def deciding(self) -> tuple[ScenarioNote, ...]:
@@ -261,7 +275,7 @@ class Sweep(Frozen, kw_only=True, dict=True):
             **({"left": list(self.left)} if self.left else {}),
             **({"folder_note": self.folder_note, "outdated": self.outdated} if self.folder_note else {}),
             **entries_to_json(passed_over=self.unresolved, assumptions=self.assumptions),
-            **notes_to_json(self.scenario.search_notes, self.all_warnings),
+            **notes_to_json(self.scenario_notes, self.all_warnings),
             "writes": {
                 label: {"fates": self._shares_to_json(swept.fates), "causes": self._shares_to_json(swept.causes)}
                 for label, swept in self.writes.items()
@@ -492,6 +506,7 @@ def _summarize(work: SweepJob, seeds: int, batches: list[SeedBatch], *, outdated
         availability=_summarize_availability(work, runs, make_token),
         unlabeled=_count_unlabeled_losses(runs, make_token),
         outdated=outdated,
+        assumed_settings=select_assumptions(*(note for seed in sorted(runs) for note in runs[seed].assumed_settings)),
         policy=work.policy,
         until=work.until,
         run_warnings=_collect_warnings(work, list(runs.values())),

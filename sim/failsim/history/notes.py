@@ -96,6 +96,11 @@ def select_assumptions(*notes: ScenarioNote) -> tuple[ScenarioNote, ...]:
     return tuple(by_text.values())
 
 
+def merge_notes(*notes: ScenarioNote) -> tuple[ScenarioNote, ...]:
+    """Return each of the notes once, with the assumptions last."""
+    return *dict.fromkeys(note for note in notes if not note.is_assumption), *select_assumptions(*notes)
+
+
 def select_copy_warnings(notes: Iterable[ScenarioNote]) -> list[ScenarioNote]:
     """Return the warnings about stale copies and dangerous settings. A search reports them if any run has them."""
     return [note for note in notes if note.code in (POSSIBLE_DATA_LOSS, RESYNCHRONIZING, RISKY_SETTING)]
