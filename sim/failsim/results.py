@@ -100,8 +100,9 @@ class Check(check.Check, kw_only=True):
 
     def _repr_html_(self) -> str:
         from failsim.report.notebook import render_check as shown  # noqa: PLC0415 - for notebooks
+        from failsim.report.result_summary import add_summary  # noqa: PLC0415
 
-        return shown(self.to_json())
+        return shown(add_summary(self.to_json(), self.scenario.expect, self.deciding))
 
 
 class Sweep(sweep.Sweep, kw_only=True):
@@ -128,8 +129,9 @@ class Sweep(sweep.Sweep, kw_only=True):
 
     def _repr_html_(self) -> str:
         from failsim.report.notebook import render_sweep as shown  # noqa: PLC0415 - for notebooks
+        from failsim.report.result_summary import add_summary  # noqa: PLC0415
 
-        return shown(self.to_json())
+        return shown(add_summary(self.to_json(), self.scenario.expect, self.deciding))
 
 
 class LossMap(lossmap.LossMap, kw_only=True):
@@ -164,8 +166,9 @@ class LossMap(lossmap.LossMap, kw_only=True):
 
     def _repr_html_(self) -> str:
         from failsim.report.notebook import render_loss_map as shown  # noqa: PLC0415 - for notebooks
+        from failsim.report.result_summary import add_summary  # noqa: PLC0415
 
-        return shown(self._named())
+        return shown(add_summary(self._named(), self.scenario.expect))
 
     def _shown(self, write: str | None) -> str:
         labels = list(dict.fromkeys(label for part in self.parts for label, _ in part.fates))

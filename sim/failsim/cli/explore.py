@@ -24,26 +24,28 @@ from failsim.explore.runs.executors import dask_executor as on_dask
 from failsim.explore.runs.outcome import Outcome
 from failsim.explore.sampling.journal import JournalError
 from failsim.explore.sweep import SweepError
+from failsim.json_types import JsonObject
 from failsim.judge.result import decide, exit_code
 from failsim.judge.wording import format_count
 from failsim.limits.time_limit import Limits, check_within
 from failsim.report.availability.explored import describe_explored
 from failsim.report.availability.sweep_rows import list_sweep_rows
 from failsim.report.console.blame_result import find_masked_writes, show_blame
-from failsim.report.console.check_result import EVERY_TIMING, show_check
-from failsim.report.console.exploration_summary import show_conclusion
-from failsim.report.console.lossmap import fates_by_label, show_map
+from failsim.report.console.check_result import show_check
+from failsim.report.console.lossmap import show_map
 from failsim.report.console.progress import progress_bar, search_progress
+from failsim.report.console.summary import show_summary
 from failsim.report.console.sweep_result import show_sweep
 from failsim.report.console.terminal import console
 from failsim.report.csv_text import to_csv
 from failsim.report.page import exploration
+from failsim.report.result_summary import add_summary, get_summary
 from failsim.scenario.model import Fault, Scenario
 
 LONG_SEARCH = 1_000
 """This many branches take several seconds."""
 
-verbose_option = options.flag("--verbose", help="Also print long replay tokens.")
+verbose_option = options.flag("--verbose", help="Show every assumption, and long replay tokens.")
 
 
 @options.command(
@@ -114,7 +116,7 @@ def sweep(
         print_stderr(f"{found.file}: interrupted after {done:,} of {seeds:,} runs; {advice}")
         return 130
 
-    document = result.to_json()
+    document = add_summary(result.to_json(), found.expect, result.deciding)
     if page is not None:
         _write_page(page, document, found)
     if csv is not None:
@@ -239,13 +241,14 @@ def check(
         result = None if result is None else result.as_strict()
         drawing = None if drawing is None else drawing.as_strict()
     outcomes = [outcome for outcome in (result, drawing) if outcome is not None]
+    with exit_on_run_error(found):
+        document = _to_json(found, outcomes)
     if as_json:
-        document, *maps = (outcome.to_json() for outcome in outcomes)
-        print_result({**document, "map": maps[0]} if maps else document)
+        print_result(document)
     else:
-        _show(found, result, drawing, verbose=verbose)
+        _show(found, document, drawing, verbose=verbose)
     if page is not None and result is not None:
-        _write_page(page, result.to_json(), found, None if drawing is None else drawing.to_json())
+        _write_page(page, document, found, document.get("map"))
 
     # After a complete search, Ctrl-C stops only the work on details, unless other searches are still to come.
     is_last = not (windows or found.has_open_cases or is_one_of_several())
@@ -324,26 +327,32 @@ def _compute_map(
         fail(f"{scenario.file}: {error}")
 
 
-def _show(scenario: Scenario, result: Check | None, drawing: LossMap | None, *, verbose: bool) -> None:
-    """Print the map, the check, or both. The last line is about both, like the exit code."""
+def _to_json(scenario: Scenario, outcomes: list[Check | LossMap]) -> JsonObject:
+    """Return the document of a check, a map, or both. Its summary is about both, like the exit code."""
+    first, last = outcomes[0], outcomes[-1]
+    document = first.to_json() | ({} if last is first else {"map": last.to_json()})
+    is_map_worse = exit_code(first.passed, last.passed) != exit_code(first.passed)
+    worse = {key: document["map"][key] for key in ("passed", "failures", "left") if is_map_worse}
+    deciding = first.deciding if isinstance(first, Check) and not first.interrupted else ()
+    return add_summary(document | worse, scenario.expect, deciding) | document
+
+
+def _show(scenario: Scenario, document: JsonObject, drawing: LossMap | None, *, verbose: bool) -> None:
+    """Print the map, the check, or both."""
     out, expect = console(), scenario.expect
-    mapped = None if drawing is None else drawing.to_json()
     if drawing is not None and drawing.parts:
         cells = drawing.cells(max(20, min(60, out.width - 4)), 24)
         show_map(drawing.to_json(), cells, expect, out, overlapping=drawing.overlapping)
-    if result is not None:
-        document = result.to_json()
-        if mapped is not None:
-            out.print()
-            # If the map has the worse result, it supplies the conclusion.
-            if exit_code(result.passed, mapped["passed"]) != exit_code(result.passed):
-                document |= {key: mapped[key] for key in ("passed", "failures", "left")}
-        has_commands = not all(isinstance(step.act, Fault) for step in scenario.steps)
-        show_check(
-            document, lambda token: api.replay(token, scenario), out, expect, verbose=verbose, has_commands=has_commands
-        )
-    elif mapped is not None:
-        show_conclusion(mapped, fates_by_label(mapped), expect, EVERY_TIMING, out)
+    if "regions" in document:
+        show_summary(get_summary(document), out, verbose=verbose)
+        return
+
+    if drawing is not None:
+        out.print()
+    has_commands = not all(isinstance(step.act, Fault) for step in scenario.steps)
+    show_check(
+        document, lambda token: api.replay(token, scenario), out, expect, verbose=verbose, has_commands=has_commands
+    )
 
 
 def _write_page(

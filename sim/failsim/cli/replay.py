@@ -13,6 +13,7 @@ from failsim.explore.runs.rerun import has_scenario_changed, load_recipe_scenari
 from failsim.explore.runs.token import TokenError, decode_token
 from failsim.explore.shrinker.target import ShrinkError
 from failsim.judge.verdict import Verdict
+from failsim.report.result_summary import summarize_run
 from failsim.syntax.yaml_document import ScenarioError
 
 
@@ -30,7 +31,7 @@ from failsim.syntax.yaml_document import ScenarioError
     "--write", metavar="LABEL", help="With --shrink: the label or ID of the change whose outcome must be preserved."
 )
 @output_file("--out", replaces=SCENARIOS, help="With --shrink: write the scenario to FILE, and show its run.")
-@options.flag("--verbose", help="Also show membership and witness events.")
+@options.flag("--verbose", help="Show every event and assumption.")
 def replay(
     token: str,
     scenario: str | None,
@@ -74,7 +75,7 @@ def replay(
     if history is not None:
         write_history(history, verdict)
     if as_json:
-        echo_json(verdict.to_json())
+        echo_json(verdict.to_json() | {"summary": summarize_run(verdict).to_json()})
     elif not shrink or out is not None or verdict.diverged is not None:
         print_verdict(verdict, verbose=verbose)
     return exit_code_for_runs([verdict])

@@ -21,6 +21,7 @@ from failsim.json_types import JsonObject
 from failsim.report.console.scenario_result import show_scenario, show_scenario_summary, show_total
 from failsim.report.console.terminal import console
 from failsim.report.page import page as render_page
+from failsim.report.result_summary import summarize_run
 from failsim.results import Run
 from failsim.scenario.discovery import has_events
 from failsim.scenario.model import Scenario
@@ -45,7 +46,7 @@ To create scenario tests for it, run: failsim init {0} --suite"""
 @options.profile
 @options.until
 @options.strict
-@options.flag("--verbose", help="Also show membership events, deciding assumptions and replay tokens.")
+@options.flag("--verbose", help="Show every event and assumption, and replay tokens.")
 @options.flag("--naive", help="Simulate every heartbeat and poll individually (slower, same result).")
 @options.flag("--json", "as_json", help="Print the result as JSON (a list for several scenarios).")
 @options.flag("--guess", help="For training: show the commands, then wait for Enter to show the result.")
@@ -105,7 +106,7 @@ def run(
                 verdicts.append(result.as_strict() if strict else result)
                 reported.append(judge_scenario(scenario, result, check=False, strict=strict))
                 if several and not as_json:
-                    show_scenario_summary(verdicts[-1], console(), map(str, verdicts[-1].chances))
+                    show_scenario_summary(verdicts[-1], console())
 
     if images is not None:
         _write_images(images, loaded[0], **settings)
@@ -119,10 +120,10 @@ def run(
         output.write(page, render_page(reported[0]).encode("ascii"))
 
     if as_json:
-        documents = [_with_chances(verdict) for verdict in verdicts]
+        documents = [_to_json(verdict) for verdict in verdicts]
         output.echo_json(documents if several else documents[0])
     elif several:
-        show_total(verdicts, console(), _note_other_timings(loaded), batch.invalid)
+        show_total(verdicts, console(), _note_other_timings(loaded), batch.invalid, verbose=verbose)
     elif guess and not output.prompt_for_guess(verdicts[0]):
         return 0
     else:
@@ -148,19 +149,19 @@ def _require_empty_folder(path: str | None) -> None:
 
 def _show_run(path: str, scenario: Scenario, run: Run, *, verbose: bool, **settings: Any) -> None:
     """Print the timeline and the result of the only scenario, with notes. `settings`: those of `api.run`."""
-    notes = [] if run.chances else _note_other_timings([scenario])
+    notes = [] if run.chances or run.failures else _note_other_timings([scenario])
     if verbose:
         notes += list_run_dependencies(scenario, run, partial(api.run, **settings))
     if not has_events(scenario):
         notes[:0] = NO_STEPS.format(quote_path(path)).splitlines()
 
     shows_token = verbose or settings["seed"] is not None
-    show_scenario(run, console(), verbose=verbose, notes=notes, token=shows_token, chances=map(str, run.chances))
+    show_scenario(run, console(), verbose=verbose, notes=notes, token=shows_token)
 
 
-def _with_chances(run: Run) -> JsonObject:
+def _to_json(run: Run) -> JsonObject:
     chances = [chance.to_json() for chance in run.chances]
-    return run.to_json() | ({"chances": chances} if chances else {})
+    return run.to_json() | ({"chances": chances} if chances else {}) | {"summary": summarize_run(run).to_json()}
 
 
 def _note_other_timings(scenarios: Sequence[Scenario]) -> list[str]:
@@ -169,7 +170,7 @@ def _note_other_timings(scenarios: Sequence[Scenario]) -> list[str]:
     if not varying:
         return []
     if len(scenarios) == 1:
-        return ["This run used one of several possible timings. Use 'failsim check' to test all of them."]
+        return ["This is one of several possible timings. Use 'failsim check' to test them all."]
     return [f"Other timings are possible in {len(varying)} of these scenarios. Use 'failsim check' to test them."]
 
 

@@ -10,8 +10,8 @@ import pytest
 
 from failsim.files.scenario_files import is_yaml
 from failsim.harness.observers import OBSERVERS
-from failsim.pytest_plugin.items import NOTED, FailsimItem, is_enabled, near
-from failsim.pytest_plugin.notes import summarize_notes
+from failsim.pytest_plugin.items import FailsimItem, is_enabled, near
+from failsim.pytest_plugin.notes import list_properties, summarize_notes
 from failsim.pytest_plugin.runbooks import SUPPRESSED, RunbookFile
 from failsim.pytest_plugin.scenarios import ONCE, UPDATED, ScenarioFile
 from failsim.pytest_plugin.selection import SELECTION, Selection
@@ -74,7 +74,7 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: p
             f"failsim: scenarios that ran with only one of their possible timings: {once}; "
             "use --failsim-check to check every timing"
         )
-    lines = list(summarize_notes((value for name, value in properties if name == NOTED), config.option.verbose))
+    lines = list(summarize_notes(properties, verbose=config.option.verbose > 0))
     # In a project without scenarios, all YAML files belong to other tools.
     if any(is_yaml(Path(report.fspath)) and "failsim" in report.keywords for report in (*passed, *failed)):
         lines += config.stash[SELECTION].describe_skipped()
@@ -139,8 +139,7 @@ class Failsim:
         how.setdefault("strict", self._strict)
         verdict = run(self.load(scenario) if isinstance(scenario, str | Path) else scenario, **how)
         self._runs.append(verdict)
-        notes = (*verdict.chances, *(warning.text for warning in verdict.all_warnings))
-        self._properties += [(NOTED, f"{verdict.file or verdict.begin.scenario}: {note}") for note in notes]
+        self._properties += list_properties(verdict)
         return verdict
 
 

@@ -1,34 +1,46 @@
 """The notes of all tests, each stated once at the end of the run. PYTEST_DONT_REWRITE"""
 
-import re
-from collections.abc import Iterable, Iterator
+from __future__ import annotations
 
-MAX_QUIET_ASSUMPTIONS = 3
+from collections.abc import Iterator, Sequence
+from typing import TYPE_CHECKING
+
+from failsim.pytest_plugin.items import NOTED
+
+if TYPE_CHECKING:
+    from failsim.judge.verdict import Verdict
+
+DECIDING, COUNTED = "failsim deciding assumption", "failsim other assumption"
 
 
-def summarize_notes(notes: Iterable[str], verbosity: int) -> Iterator[str]:
-    """Merge equal notes of the form `FILE: TEXT`, the most common first.
+def list_properties(verdict: Verdict, *, verbose: bool = False) -> Iterator[tuple[str, str]]:
+    """Yield the notes of a run as properties of its test, in the form `FILE: TEXT`."""
+    from failsim.gate.scenario_tests import TIMINGS  # noqa: PLC0415 - who has no scenarios imports nothing
+    from failsim.history.notes import DEFAULT_RELEASE  # noqa: PLC0415
+    from failsim.report.result_summary import is_specific, summarize_run  # noqa: PLC0415
 
-    Unless pytest is verbose, only the first sentence of an assumption is shown. If it is quiet, the less common
-    assumptions are only counted. Warnings are never shortened.
-    """
-    files_of: dict[str, set[str]] = {}
-    is_shortened = False
-    for note in dict.fromkeys(notes):
+    summary, file = summarize_run(verdict), verdict.file or verdict.begin.scenario
+    yield from ((COUNTED, f"{file}: {note.text}") for note in summary.counted)
+    for note in (*summary.shown, *summary.warnings):
+        if note.code not in (TIMINGS, DEFAULT_RELEASE):
+            text = note.text if verbose else note.brief or note.text
+            yield DECIDING if is_specific(note) else NOTED, f"{file}: {text}"
+
+
+def summarize_notes(properties: Sequence[tuple[str, str]], *, verbose: bool) -> Iterator[str]:
+    """Merge equal notes, the most common first. A deciding assumption comes last, and names all of its files."""
+    for kind in (COUNTED, NOTED, DECIDING) if verbose else (NOTED, DECIDING):
+        for text, files in _group_by_text(properties, kind):
+            names_all = verbose or kind == DECIDING or len(files) == 1
+            where = ", ".join(files) if names_all else f"{files[0]} and {len(files) - 1} more"
+            yield from [f"{where}: {text}"] if text else files
+    if not verbose and (counted := _group_by_text(properties, COUNTED)):
+        yield f"assumptions not shown: {len(counted)}; use -vv to list them"
+
+
+def _group_by_text(properties: Sequence[tuple[str, str]], kind: str) -> list[tuple[str, list[str]]]:
+    files_of: dict[str, list[str]] = {}
+    for note in sorted({value for name, value in properties if name == kind}):
         file, _, text = note.partition(": ")
-        if not text:
-            yield note
-            continue
-        if verbosity <= 0 and (sentence := re.fullmatch(r"(Assumed: .*?\.) [A-Z].*\.", text)):
-            text, is_shortened = sentence[1], True
-        files_of.setdefault(text, set()).add(file)
-
-    texts = sorted(files_of, key=lambda text: (-len(files_of[text]), min(files_of[text])))
-    omitted = [text for text in texts if verbosity < 0 and text.startswith("Assumed: ")][MAX_QUIET_ASSUMPTIONS:]
-    for text in texts:
-        files = sorted(files_of[text])
-        where = ", ".join(files) if verbosity > 0 or len(files) == 1 else f"{files[0]} and {len(files) - 1} more"
-        if text not in omitted:
-            yield f"{where}: {text}"
-    if omitted or is_shortened:
-        yield "use -vv to see the assumptions in full" + (f", and {len(omitted)} more" if omitted else "")
+        files_of.setdefault(text, []).append(file)
+    return sorted(files_of.items(), key=lambda item: -len(item[1]))

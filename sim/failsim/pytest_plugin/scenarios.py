@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from failsim.pytest_plugin.items import NOTED, FailsimItem, OutcomeError, is_enabled, near, readable
+from failsim.pytest_plugin.notes import list_properties
 from failsim.pytest_plugin.selection import SELECTION
 from failsim.syntax.quoting import quote_path
 
@@ -66,15 +67,13 @@ class ScenarioItem(FailsimItem):
         """Run it. Raises OutcomeError."""
         from failsim.api import run  # noqa: PLC0415
         from failsim.gate.scenario_tests import judge_scenario  # noqa: PLC0415
-        from failsim.report.account import notes  # noqa: PLC0415
         from failsim.report.failure_text import render_golden  # noqa: PLC0415
 
         verdict = run(self.scenario)
         check, strict = is_enabled(self.config, "check"), is_enabled(self.config, "strict")
         result = judge_scenario(self.scenario, verdict, check=check, strict=strict)
-        noted = [line for line in notes(result) if line != result.describe_timings()]  # the summary counts these
         self.user_properties += [(NOTED, line) for line in self.scenario.remarks]
-        self.user_properties += [(NOTED, f"{verdict.file}: {line}") for line in noted]
+        self.user_properties += list_properties(result, verbose=self.config.option.verbose > 0)
         if not verdict.begin.expect.stated and not self.golden.exists():
             said = f"{verdict.file} has no expectations; add 'expect:', or save its result with --failsim-update"
             self.warn(pytest.PytestWarning(said))
@@ -82,7 +81,6 @@ class ScenarioItem(FailsimItem):
         _require_pass(result, is_other_timing=result.history is not verdict.history)
         if result.has_untried_timings:
             self.user_properties.append((ONCE, verdict.file))
-            self.user_properties += [(NOTED, f"{verdict.file}: {chance}") for chance in result.chances]
 
         actual = render_golden(verdict)
         if self.config.getoption("failsim_update"):
@@ -144,7 +142,7 @@ def _require_pass(result: ReportedRun, *, is_other_timing: bool) -> None:
         hint = f"To repeat this run: failsim replay {result.replay}"
         raise OutcomeError(f"fails for some timings: {result.failures[0]}", [*story, hint])
     hint = f"For the full timeline: failsim run {quote_path(result.file)}"
-    raise OutcomeError(result.failures[0], [*story, *map(str, result.chances), hint])
+    raise OutcomeError(result.failures[0], [*story, hint])
 
 
 def _locate_golden(node: ScenarioFile | ScenarioItem, variant: str = "") -> Path:

@@ -5,8 +5,7 @@ entry without a line number is about the whole run. An owner condition says that
 """
 
 from collections import Counter
-from collections.abc import Iterable, Mapping
-from typing import Any
+from collections.abc import Iterable
 
 from msgspec.structs import replace
 
@@ -20,10 +19,9 @@ from failsim.history.account import (
     Entry,
     Location,
 )
-from failsim.history.notes import DEFAULT_RELEASE, ScenarioNote
+from failsim.history.expect import Expect
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.expectations import NEVER_COMPLETED
-from failsim.judge.result import fail_warnings
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import format_count, format_line_ranges, inflect, summarize_names
 from failsim.report.entry_text import describe_hint
@@ -57,13 +55,13 @@ def describe_entry(entry: Entry) -> str:
     return f"{entry.text} ({entry.why})" + (f"; {describe_hint([entry])}" if entry.remedy else "")
 
 
-def merge_failures(failures: Iterable[str]) -> dict[int, str]:
+def merge_failures(failures: Iterable[str], expect: Expect) -> dict[int, str]:
     """The failures to show, by index.
 
     Steps that did not complete in the same runs share the line of the first, as do the wrong owners of one role.
     """
     alike: dict[object, list[tuple[int, str]]] = {}
-    for index, failure in enumerate(failures):
+    for index, failure in enumerate(_name_misplaced_role(line, expect) for line in failures):
         _, is_unfinished, runs = failure.partition(NEVER_COMPLETED)
         alike.setdefault(runs if is_unfinished else failure.partition(_FOUND_ON)[0], []).append((index, failure))
 
@@ -74,6 +72,14 @@ def merge_failures(failures: Iterable[str]) -> dict[int, str]:
         # The line counts from the start of the step's own text, so line 1 would be mistaken for that of the file.
         shown[index] = failure.replace(f", line 1) {NEVER_COMPLETED}", f") {wording}").replace(NEVER_COMPLETED, wording)
     return shown
+
+
+def _name_misplaced_role(failure: str, expect: Expect) -> str:
+    """Name the role instead of its first resource, which JSON and golden verdicts have always named."""
+    for role, resources in expect.role_states.items():
+        if failure.startswith(tuple(f"resources: {name}: expected on " for name in resources)):
+            return f"roles: {role}{failure[failure.index(': expected on ') :]}"
+    return failure
 
 
 def format_assumptions(entries: Iterable[Entry]) -> list[str]:
@@ -110,33 +116,6 @@ def _describe_alike(entries: list[Entry]) -> str:
     others = len({entry.why for entry in entries}) - 1
     also = f" (as {inflect(others, 'is', 'are')} {format_count(others, 'other key')})" if others else ""
     return f"{where}: {first.why}{also}; to check with its real content, {first.remedy}"
-
-
-def notes(verdict: Verdict) -> list[str]:
-    """The part of the account that does not change the result: warnings, then assumptions."""
-    shown = (note.text for note in list_run_notes(verdict) if note.code != DEFAULT_RELEASE)
-    return [*shown, *format_assumptions(verdict.assumptions)]
-
-
-def list_run_notes(verdict: Verdict) -> list[ScenarioNote]:
-    """The notes of a run, then its warnings, unless `--strict` has made them failures."""
-    others = [note for note in verdict.scenario_notes if not note.is_warning]
-    return others if verdict.strict_failures else [*others, *verdict.all_warnings]
-
-
-def list_search_notes(document: Mapping[str, Any]) -> list[ScenarioNote]:
-    """The same as `list_run_notes`, from the JSON document of a check, a sweep or a map."""
-    others = (ScenarioNote(**note) for note in document.get("scenario_notes", ()))
-    warnings = [] if count_failing_warnings(document) else _read_warnings(document)
-    return [*(note for note in others if not note.is_warning), *warnings]
-
-
-def _read_warnings(document: Mapping[str, Any]) -> list[ScenarioNote]:
-    return [ScenarioNote(**note) for note in document.get("all_warnings", ())]
-
-
-def count_failing_warnings(document: Mapping[str, Any]) -> int:
-    return sum(line in document["failures"] for line in fail_warnings(_read_warnings(document)))
 
 
 def describe_failing_warnings(count: int) -> str:

@@ -12,9 +12,9 @@ from xml.etree import ElementTree
 from failsim.judge.expectations import Subject
 from failsim.judge.verdict import Verdict
 from failsim.log_text import blank_unprintable
-from failsim.report.account import notes
 from failsim.report.availability.run import report_availability
 from failsim.report.failure_text import explain_failures
+from failsim.report.result_summary import summarize_run
 from failsim.scenario.matrix import stem_with_variant
 
 HEADER = '<?xml version="1.0" encoding="UTF-8"?>'
@@ -65,7 +65,10 @@ def _suite(verdict: Verdict) -> ElementTree.Element:
             message = sanitize_xml("; ".join(failures))
             failure = ElementTree.SubElement(case, "failure", type="expectation", message=message)
             failure.text = sanitize_xml("\n".join(explain_failures(verdict, failures)))
-    output = (*notes(verdict), *map(blank_unprintable, report_availability(verdict.availability)))
+    output = (
+        *summarize_run(verdict).list_notes(verbose=True),
+        *map(blank_unprintable, report_availability(verdict.availability)),
+    )
     ElementTree.SubElement(suite, "system-out").text = sanitize_xml("\n".join(output))
     return suite
 

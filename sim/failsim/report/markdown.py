@@ -10,11 +10,11 @@ from collections.abc import Iterator
 
 from failsim.judge.outages.stops import find_settled_end
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.judge.wording import format_clock, format_release
+from failsim.judge.wording import RESULT_WORDS, format_clock, format_release
 from failsim.log_text import blank_unprintable
 from failsim.report import account
 from failsim.report.availability.run import report_availability
-from failsim.report.console.exploration_summary import is_expected_loss
+from failsim.report.result_summary import Summary, summarize_run
 
 # A character that Markdown may interpret. A backslash is one only before ASCII punctuation, so `HKLM\SOFTWARE` stays.
 _SPECIAL = re.compile(r"([`*_\[\]<>|~#&$]|\\(?=[!-/:-@\[-`{-~]))")
@@ -57,10 +57,8 @@ def _longest_run(text: str) -> int:
 
 
 def _lines(verdict: Verdict) -> Iterator[str]:
-    begin = verdict.begin
-    yield from (f"# {escape_markdown(begin.scenario)}", "", *_outcome(verdict), "")
-    for note in account.notes(verdict):
-        yield from (escape_markdown(note), "")
+    begin, summary = verdict.begin, summarize_run(verdict)
+    yield from (f"# {escape_markdown(begin.scenario)}", "", *_outcome(summary))
     seed = "" if begin.seed is None else f", seed {begin.seed}"
     where = f"{inline_code(verdict.file)}: " if verdict.file else ""
     settings = f"{format_release(begin)}, policy {begin.policy}{seed}"
@@ -76,28 +74,17 @@ def _lines(verdict: Verdict) -> Iterator[str]:
     for line in report_availability(verdict.availability):
         indent = "  " if line.startswith(" ") else ""
         yield f"{indent}- {escape_markdown(line)}"
+    if summary.counted:
+        yield from ("", "## Other assumptions", "", *(f"- {escape_markdown(note.text)}" for note in summary.counted))
     yield from ("", *_end(verdict))
 
 
-def _outcome(verdict: Verdict) -> Iterator[str]:
-    if not verdict.passed:
-        yield from ("**FAIL:**" if verdict.passed is False else "**INCONCLUSIVE:**", "")
-        yield from (f"- {escape_markdown(failure)}" for failure in (*verdict.failures, *verdict.undecided))
-        return
-    expect = verdict.begin.expect
-    lost = dict.fromkeys(
-        f"{format_write_name(each)} is {each.fate}" for each in verdict.told if _is_expected_loss(verdict, each)
-    )
-    if not expect.stated:
-        yield "**PASS:** the scenario has no `expect:` section, so no outcome counts as a failure."
-    elif lost:
-        yield f"**PASS:** {escape_markdown('; '.join(lost))}, as expected."
-    else:
-        yield "**PASS:** the run meets the expectations."
-
-
-def _is_expected_loss(verdict: Verdict, write: WriteVerdict) -> bool:
-    return is_expected_loss(verdict.begin.expect, write.label or "", write.fate, [write.cause] if write.cause else [])
+def _outcome(summary: Summary) -> Iterator[str]:
+    yield from (f"**{RESULT_WORDS[summary.passed]}:** {escape_markdown(summary.reason)}", "")
+    if problems := (*summary.failures, *summary.unresolved):
+        yield from (*(f"- {escape_markdown(problem)}" for problem in problems), "")
+    for line in filter(None, (summary.next_step, *(note.text for note in (*summary.shown, *summary.warnings)))):
+        yield from (escape_markdown(line), "")
 
 
 def _write(write: WriteVerdict) -> Iterator[str]:

@@ -7,10 +7,8 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from failsim.history.fates import Fate
-from failsim.history.notes import ScenarioNote
 from failsim.judge.verdict import Verdict, WriteGroup, WriteVerdict
-from failsim.judge.wording import format_clock, format_release
-from failsim.report.account import list_run_notes, list_search_notes
+from failsim.judge.wording import RESULT_WORDS, format_clock, format_release
 from failsim.report.availability.explored import describe_explored
 from failsim.report.availability.run import describe_availability
 from failsim.report.colors import COLOURS
@@ -18,6 +16,7 @@ from failsim.report.console.check_result import describe_bounds, summarize_fates
 from failsim.report.console.sweep_result import percent
 from failsim.report.notebook_html import escape_text, render_table
 from failsim.report.regions import describe_region
+from failsim.report.result_summary import DEFAULT_END, Summary, get_summary, summarize_run
 
 Document = Mapping[str, Any]
 
@@ -39,7 +38,7 @@ def render_run(verdict: Verdict) -> str:
     anomalies = [f"{each.kind} at {format_clock(each.at)}: {each.detail}" for each in verdict.anomalies]
     parts += [f"<p>{escape_text(line)}</p>" for line in anomalies[:MAX_ITEMS]]
     parts += [f"<p>{escape_text(line)}</p>" for line in describe_availability(verdict.availability)]
-    parts += _results(verdict.failures, verdict.undecided, list_run_notes(verdict))
+    parts += _results(summarize_run(verdict))
     return "\n".join(parts)
 
 
@@ -47,7 +46,7 @@ def render_check(document: Document) -> str:
     """Render each fate with its number of schedules and its simplest example."""
     every = "complete" if document["complete"] else "incomplete"
     parts = [_title(document["scenario"], f"Timings checked: {document['schedules']:,} ({every} search)")]
-    parts += [_list(describe_bounds(dict(document["bounds"])))]
+    parts += [_list(line for line in describe_bounds(dict(document["bounds"])) if line != DEFAULT_END)]
     for label, writes in document["writes"].items():
         summary = summarize_fates(writes, complete=document["complete"])
         parts.append(f"<p><b>{escape_text(label)}</b> {escape_text(summary)}</p>")
@@ -57,9 +56,7 @@ def render_check(document: Document) -> str:
         )
         parts += [render_table(("result", "timings", "simplest example"), rows)] if writes["fates"] else []
     parts.append(_list(line.text for line in describe_explored(document)))
-    parts += _results(document["failures"], document["left"], list_search_notes(document))
-    if document["passed"] and document["expected"]:
-        parts.append("<p><b>PASS</b>: the result is as expected for every possible timing.</p>")
+    parts += _results(get_summary(document))
     return "\n".join(parts)
 
 
@@ -78,7 +75,7 @@ def render_sweep(document: Document) -> str:
         causes = ", ".join(f"{cause} {share['count']:,}" for cause, share in swept["causes"].items())
         parts += [f"<p>Causes: {escape_text(causes)}</p>"] if causes else []
     parts.append(_list(line.text for line in describe_explored(document)))
-    parts += _results(document["failures"], document.get("left", ()), list_search_notes(document))
+    parts += _results(get_summary(document))
     return "\n".join(parts)
 
 
@@ -96,7 +93,7 @@ def render_loss_map(document: Document) -> str:
     parts.append(render_table(("result", "when"), rows))
     if len(regions) > MAX_ITEMS:
         parts.append(f"<p>and {len(regions) - MAX_ITEMS} more</p>")
-    parts += _results(document["failures"], document["left"], list_search_notes(document))
+    parts += _results(get_summary(document))
     return "\n".join(parts)
 
 
@@ -119,10 +116,12 @@ def _title(title: str, settings: str) -> str:
     return f"<p><b>{escape_text(title)}</b><br>{escape_text(settings)}</p>"
 
 
-def _results(failures: Iterable[str], undecided: Iterable[str], notes: Iterable[ScenarioNote]) -> list[str]:
-    warnings = (note.message for note in notes if note.is_warning)
-    lines = {"Warning": warnings, "FAIL": failures, "INCONCLUSIVE": undecided}
-    return [f"<p><b>{word}</b>: {escape_text(line)}</p>" for word, some in lines.items() for line in some]
+def _results(summary: Summary) -> list[str]:
+    parts = [f"<p><b>{RESULT_WORDS[summary.passed]}</b>: {escape_text(summary.reason)}</p>"]
+    parts.append(_list((*summary.failures, *summary.unresolved, *summary.list_notes())))
+    if counted := _list(note.text for note in summary.counted):
+        parts.append(f"<details><summary>{summary.describe_counted()}</summary>{counted}</details>")
+    return parts
 
 
 def _fate(fate: str) -> str:

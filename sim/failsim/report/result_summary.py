@@ -33,7 +33,8 @@ from failsim.syntax.quoting import quote_path
 Document = Mapping[str, Any]
 
 DEFAULT_END = "each run ends 60 s after the last step, or later if the cluster is still busy"
-_DEFAULT_TIMERS = "Assumed: durations are defaults, unless you set measured ones under 'timing:'."
+_TIMERS = "Assumed: durations are simulated from the cluster's timers. Set measured ones under 'timing:'."
+_TIMERS_BRIEF = "Assumed: default durations, except for those that you set under 'timing:'."
 _ONLY_STEPS = "Assumed: only the faults in the steps happen. Use 'may:' to add faults at any moment."
 
 
@@ -84,6 +85,11 @@ class Summary(Frozen):
         return {name: list(value) if isinstance(value, tuple) else value for name, value in fields}
 
 
+def is_specific(note: ScenarioNote) -> bool:
+    """Whether an assumption is always shown in full, as a deciding one is. A report on many files names each file."""
+    return note.brief == note.text
+
+
 def _assume(key: str, text: str, *, is_shown: bool = True) -> ScenarioNote:
     return ScenarioNote(ASSUMED_SETTING, key, 0, text, text if is_shown else "")
 
@@ -92,7 +98,7 @@ def _list_timer_notes(expect: Expect, recovering: Collection[str]) -> Iterator[S
     """The timers can decide a result only through a limit, other than zero, on a role that recovers from an outage."""
     if recovering:
         has_limit = any(role.max_downtime for name, role in expect.roles.items() if name in recovering)
-        yield _assume("timing", _DEFAULT_TIMERS, is_shown=has_limit)
+        yield ScenarioNote(ASSUMED_SETTING, "timing", 0, _TIMERS, _TIMERS_BRIEF if has_limit else "")
 
 
 def _suggest_next_step(failures: Collection[str], file: str) -> str:
@@ -120,7 +126,7 @@ def summarize_run(verdict: Verdict) -> Summary:
     return Summary(
         passed=get_run_result(verdict),
         reason=summarize_scenario(verdict),
-        failures=tuple(merge_failures(verdict.failures).values()),
+        failures=tuple(merge_failures(verdict.failures, expect).values()),
         unresolved=tuple(map(use_step_keys, verdict.undecided)),
         next_step=_suggest_next_step(verdict.failures, verdict.file),
     ).with_notes(notes, getattr(verdict, "deciding", ()))
@@ -135,7 +141,7 @@ def summarize_search(
     """Summarize the JSON document of a search. Without `expect`, the reason for a pass has no details."""
     warnings = [ScenarioNote(**note) for note in document.get("all_warnings", ())]
     strict = sum(line in document["failures"] for line in fail_warnings(warnings))
-    failures = tuple(merge_failures(document["failures"]).values())
+    failures = tuple(merge_failures(document["failures"], expect or Expect()).values())
     next_step = _suggest_next_step(failures, document.get("file", ""))
 
     if document["passed"]:

@@ -7,7 +7,6 @@ from typing import Any, NamedTuple
 
 from failsim.judge.wording import format_clock, format_count, format_seconds
 from failsim.report.availability.fault_sets import group_by_faults
-from failsim.report.availability.run import TIMERS
 from failsim.report.availability.uptime import INDEPENDENCE, NO_OPERATOR, describe_lost_changes, describe_uptime
 
 Document = Mapping[str, Any]
@@ -105,8 +104,6 @@ def _describe_sweep(availability: Document, seeds: int) -> Iterator[Availability
         yield AvailabilityLine(INDEPENDENCE)
     if left_out := availability.get("left_out"):
         yield AvailabilityLine(f"Left out, because they have no failure rate: {', '.join(left_out)}.")
-    if any(role["downtime"]["maximum"] for role in availability["roles"].values()):
-        yield AvailabilityLine(TIMERS)
     if availability["runs"] < seeds:
         yield AvailabilityLine(
             f"Availability is missing for {seeds - availability['runs']:,} of {format_count(seeds, 'run')}, "
@@ -149,6 +146,8 @@ def _describe_check(availability: Document, worst: Document, *, is_complete: boo
             unproven.append(name)
         elif not role["comes_back"]["always"]:
             yield disproof(f"{name} can be down at the end", role["comes_back"])
+        elif role.get("downtime_bound") == 0:
+            yield AvailabilityLine(f"{name} has no downtime")
         elif "downtime_bound" in role:
             bound = format_seconds(role["downtime_bound"])
             yield AvailabilityLine(f"{name} always comes back, with at most {bound} of downtime")
@@ -164,6 +163,3 @@ def _describe_check(availability: Document, worst: Document, *, is_complete: boo
     if unproven:
         needed = "'online: true' for the role under 'expect: roles:'" if is_complete else "a complete check"
         yield AvailabilityLine(f"Not proven to always come back: {', '.join(unproven)}. That needs {needed}.")
-    has_downtime = any(each["downtime"] for each in worst.values())
-    if has_downtime or any(role.get("downtime_bound") for role in availability["roles"].values()):
-        yield AvailabilityLine(TIMERS)

@@ -13,8 +13,6 @@ from failsim.judge.wording import format_clock, format_count, inflect, summarize
 MAX_OUTAGES = 5
 """Only this many outages of a role are listed: the longest."""
 
-TIMERS = "Durations are simulated from the cluster's timers, which you can set under 'timing:'."
-
 
 def describe_availability(found: Availability) -> list[str]:
     """A line for each role with outages, followed by indented lines if it has several. Then the quarantines."""
@@ -26,8 +24,7 @@ def describe_availability(found: Availability) -> list[str]:
 
     if not any(outage.cause is OutageCause.QUORUM_LOST for role in alike for outage in role.outages):
         lines += [f"The cluster was down {_describe(loss)}" for loss in found.quorum_losses[:MAX_OUTAGES]]
-    lines += _describe_quarantines(found.quarantines)
-    return [*lines, TIMERS] if lines else []
+    return [*lines, *_describe_quarantines(found.quarantines)]
 
 
 def describe_totals(found: Availability) -> str:

@@ -6,25 +6,23 @@ from the default timing. `bounds` says what the check varies: time ranges (`wind
 
 from collections.abc import Callable, Iterator
 
+from msgspec.structs import replace
 from rich.console import Console
 
-from failsim.history.account import Location
 from failsim.history.expect import Expect
 from failsim.json_types import JsonObject
 from failsim.judge.verdict import Verdict, WriteGroup
 from failsim.judge.wording import DEFAULT_TIMING, describe_choice, format_count, format_seconds
-from failsim.report.account import merge_failures
 from failsim.report.availability.run import describe_availability
 from failsim.report.console import exploration_summary
 from failsim.report.console.exploration_summary import fate_style, is_expected_loss
-from failsim.report.console.summary import ReplayPrinter
+from failsim.report.console.summary import ReplayPrinter, show_summary
 from failsim.report.console.terminal import choose_symbols, print_item, print_paragraph, print_warning, show_command
+from failsim.report.result_summary import DEFAULT_END, get_summary
 
 Document = JsonObject
 ReplayFunction = Callable[[str], Verdict]
 """A callback that returns the verdict for a replay token."""
-
-EVERY_TIMING = "with any possible timing"
 
 
 def show_check(
@@ -41,12 +39,15 @@ def show_check(
     file = f"{document['file']}: " if document["file"] else ""
     print_paragraph(out, f"{file}{format_count(document['schedules'], 'timing')} checked", style="dim")
     for line in describe_bounds(document["bounds"]):
-        print_item(out, line, style="dim")
+        if line != DEFAULT_END:  # the summary counts it
+            print_item(out, line, style="dim")
 
     tokens = ReplayPrinter(out, verbose=verbose)
-    for label in document["writes"]:
-        out.print()
-        _show_label(label, document, expect, replay, tokens, out)
+    for label, writes in document["writes"].items():
+        # In a test of availability, a label can just name a step, such as a reboot.
+        if writes["fates"] or verbose or label in expect.writes or not expect.depends_on_delays:
+            out.print()
+            _show_label(label, document, expect, replay, tokens, out)
     _show_unlabeled(document, tokens, out)
 
     shows_nothing = not (document["writes"] or expect.depends_on_delays or "unlabeled" in document)
@@ -56,10 +57,13 @@ def show_check(
         print_paragraph(out, "No registry change was made." if document.get("changes") else unlabeled, style="yellow")
     out.print()
     exploration_summary.show_availability(document, tokens, out)
-    _show_outcome(document, replay, tokens, out)
+    summary = get_summary(document, expect)
+    _show_failures(summary.failures, document, replay, tokens, out)
 
-    fates = {label: writes["fates"] for label, writes in document["writes"].items()}
-    exploration_summary.show_conclusion(document, fates, expect, EVERY_TIMING, out)
+    unfinished = len(document["left"]) > len(document.get("passed_over", ()))  # no search resolves a command
+    if unfinished and (ways := list(suggest_smaller_search(document["bounds"]))):
+        summary = replace(summary, next_step=f"To make the check finish, {', or '.join(ways)}.")
+    show_summary(summary, out, verbose=verbose)
 
 
 def describe_bounds(within: Document) -> Iterator[str]:
@@ -86,7 +90,7 @@ def describe_bounds(within: Document) -> Iterator[str]:
     if "until" in within:
         until = within["until"]
         if until is None:
-            yield "each run ends 60 s after the last step, or later if the cluster is still busy"
+            yield DEFAULT_END
         else:
             yield f"each run ends at {until:g} s"
 
@@ -180,15 +184,16 @@ def _explain(verdict: Verdict, label: str, out: Console) -> None:
             show_command(out, line, indent=6)
 
 
-def _show_outcome(document: Document, replay: ReplayFunction, tokens: ReplayPrinter, out: Console) -> None:
-    """Print the failures with a counterexample, what was not checked, and the assumptions."""
-    failures = document["failures"]
-    for failure in merge_failures(failures).values():
+def _show_failures(
+    failures: tuple[str, ...], document: Document, replay: ReplayFunction, tokens: ReplayPrinter, out: Console
+) -> None:
+    """Print the failures with a counterexample."""
+    for failure in failures:
         is_example = failure.startswith("roles: ") and " of downtime, found " in failure and failure.endswith(" s")
         example = " in one run; other timings may be worse" if is_example else ""
         print_paragraph(out, f"{choose_symbols(out)['bad']} {failure}{example}", style="bold red", hang=2)
 
-    if document["counterexample"] and failures[0].startswith(("roles: ", "quorum: ", "step ")):
+    if document["counterexample"] and failures[0].startswith(("roles: ", "resources: ", "quorum: ", "step ")):
         example_run = replay(document["counterexample"])
         for timed in (each for each in example_run.failed if each.at is not None):
             print_item(out, f"For example, {timed}")
@@ -197,21 +202,3 @@ def _show_outcome(document: Document, replay: ReplayFunction, tokens: ReplayPrin
         for line in describe_availability(example_run.availability):
             print_paragraph(out, line.strip(), indent=4 if line.startswith(" ") else 2, hang=2)
     tokens.show(document["counterexample"] or "", indent=2)
-
-    exploration_summary.show_incomplete(document, out)
-    unfinished = len(document["left"]) > len(document.get("passed_over", ()))  # no search resolves a command
-    if unfinished and (ways := list(suggest_smaller_search(document["bounds"]))):
-        print_warning(out, f"To make the check finish, {', or '.join(ways)}.")
-
-    for title, key in (("Never reached", "not_reached"), ("Assumed", "assumptions")):
-        for entry in document.get(key, ()):
-            where = f"{_format_location(entry)}: " if entry["line"] else ""
-            print_warning(out, f"{title}: {where}{entry['text']} ({entry['why']})")
-    if document["passed"] and document["expected"] and not document["bounds"]["may"]:
-        hint = "Only faults listed in the steps were simulated. Use 'may:' to add faults at any moment."
-        print_paragraph(out, hint, hang=2)
-
-
-def _format_location(entry: Document) -> str:
-    called = "called_file" in entry
-    return str(Location(entry["called_line"], entry["called_file"]) if called else Location(entry["line"]))

@@ -12,9 +12,10 @@ from failsim.history.expect import Expect
 from failsim.history.fates import Fate
 from failsim.json_types import JsonObject
 from failsim.judge.wording import format_seconds
-from failsim.report.console.exploration_summary import is_expected_loss, show_incomplete
+from failsim.report.console.exploration_summary import is_expected_loss
 from failsim.report.console.terminal import STYLES, choose_symbols, print_item, print_paragraph
 from failsim.report.regions import ANYWHERE, describe_region
+from failsim.report.result_summary import fates_by_label, get_summary
 
 Document = JsonObject
 Cells = Sequence[Sequence[set[tuple[tuple[str, str], ...]]]]
@@ -38,7 +39,7 @@ MAX_REGIONS = 12
 
 
 def show_map(document: Document, cells: Cells, expect: Expect, out: Console, *, overlapping: bool) -> None:
-    """Print each label's map, the regions, and any failures or reasons why the map is incomplete."""
+    """Print each label's map, the regions, and any failures."""
     print_paragraph(out, document["scenario"], style="bold")
     for direction, (name, (low, high)) in zip(DIRECTIONS, document["windows"].items(), strict=False):
         window = f"{document['axes'][name]['name']}, {format_seconds(low)} to {format_seconds(high)}"
@@ -57,19 +58,8 @@ def show_map(document: Document, cells: Cells, expect: Expect, out: Console, *, 
     if overlapping:
         note = "Some regions overlap. There, the outcome also depends on a timing that is not mapped."
         print_paragraph(out, note, style="dim")
-    for failure in document["failures"]:
+    for failure in get_summary(document, expect).failures:
         print_paragraph(out, f"{choose_symbols(out)['bad']} {failure}", style="bold red", hang=2)
-    show_incomplete(document, out)
-
-
-def fates_by_label(document: Document) -> dict[str, list[str]]:
-    """The fates that each label has anywhere on the map, without duplicates."""
-    fates: dict[str, list[str]] = {}
-    for region in document["regions"]:
-        for label, fate in region["fates"].items():
-            if fate not in fates.setdefault(label, []):
-                fates[label].append(fate)
-    return fates
 
 
 def _get_fates(cell: set[tuple[tuple[str, str], ...]], label: str) -> set[str]:

@@ -1,10 +1,11 @@
-"""The end of a result in the terminal: replay tokens, and the last line with PASS, FAIL or INCONCLUSIVE."""
+"""The end of a result in the terminal: replay tokens, notes, and the last line with PASS, FAIL or INCONCLUSIVE."""
 
 from rich.console import Console
 from rich.text import Text
 
 from failsim.judge.wording import RESULT_WORDS
-from failsim.report.console.terminal import make_printable, print_paragraph, show_command
+from failsim.report.console.terminal import make_printable, print_paragraph, print_warning, show_command
+from failsim.report.result_summary import Summary
 
 STYLES = {True: "bold green", False: "bold red", None: "bold yellow"}
 
@@ -12,6 +13,24 @@ STYLES = {True: "bold green", False: "bold red", None: "bold yellow"}
 def show_last_line(out: Console, passed: bool | None, text: str) -> None:
     """Print `PASS: text`, `FAIL: text` or `INCONCLUSIVE: text`. It is never wrapped, so it stays the last line."""
     out.print(Text(make_printable(f"{RESULT_WORDS[passed]}: {text}", out), style=STYLES[passed]), soft_wrap=True)
+
+
+def show_notes(summary: Summary, out: Console, *, verbose: bool = False) -> None:
+    """Print the assumptions that matter and the warnings, and count the other assumptions."""
+    for line in summary.list_notes(verbose=verbose):
+        print_warning(out, line)
+    if summary.counted and not verbose:
+        print_paragraph(out, f"{summary.describe_counted()} (--verbose)", style="dim")
+
+
+def show_summary(summary: Summary, out: Console, *, verbose: bool = False) -> None:
+    """Print everything after the failures, which each command prints with its own examples."""
+    for line in summary.unresolved:
+        print_warning(out, line)
+    if summary.next_step:
+        print_paragraph(out, summary.next_step, hang=2)
+    show_notes(summary, out, verbose=verbose)
+    show_last_line(out, summary.passed, summary.reason)
 
 
 class ReplayPrinter:

@@ -2,17 +2,20 @@
 
 from collections.abc import Mapping, Sequence
 
+from msgspec.structs import replace
 from rich.console import Console
 from rich.table import Column, Table
 
 from failsim.history.expect import Expect
+from failsim.history.notes import FEW_OUTAGES
 from failsim.json_types import JsonObject
 from failsim.judge.wording import format_count
 from failsim.report.account import merge_failures
 from failsim.report.availability.uptime import tabulate_uptime
 from failsim.report.console import exploration_summary
-from failsim.report.console.summary import ReplayPrinter
-from failsim.report.console.terminal import choose_symbols, make_printable, print_item, print_paragraph, print_warning
+from failsim.report.console.summary import ReplayPrinter, show_summary
+from failsim.report.console.terminal import choose_symbols, make_printable, print_item, print_paragraph
+from failsim.report.result_summary import get_summary
 
 Document = JsonObject
 
@@ -25,12 +28,15 @@ def show_sweep(
     print_paragraph(out, document["scenario"], style="bold")
     file = f"{document['file']}: " if document["file"] else ""
     guided = "guided toward rare outcomes, so the percentages are not probabilities"
-    drawn = guided if document["guided"] else "with random timing; 95% confidence intervals in brackets"
+    is_estimate = bool(tabulate_uptime(document))
+    has_intervals = is_estimate or any(document.get(key) for key in ("writes", "unlabeled", "anomalies"))
+    intervals = "; 95% confidence intervals in brackets" if has_intervals else ""
+    drawn = guided if document["guided"] else f"with random timing{intervals}"
     print_paragraph(out, f"{file}{runs} {drawn}", style="dim")
     if "folder_note" in document:
         print_paragraph(out, document["folder_note"], style="yellow")
     out.print()
-    tokens, is_estimate = ReplayPrinter(out, verbose=verbose), bool(tabulate_uptime(document))
+    tokens = ReplayPrinter(out, verbose=verbose)
     if is_estimate:
         exploration_summary.show_availability(document, tokens, out)
     for label, swept in document["writes"].items():
@@ -51,17 +57,14 @@ def show_sweep(
             out.print()
     if not is_estimate:
         exploration_summary.show_availability(document, tokens, out)
-    for index, failure in merge_failures(document["failures"]).items():
+    for index, failure in merge_failures(document["failures"], expect).items():
         print_paragraph(out, f"{choose_symbols(out)['bad']} {failure}", style="bold red", hang=2)
         if index < len(replays):  # a warning has none
             tokens.show(replays[index], indent=2)
-    exploration_summary.show_incomplete(document, out)
-    for entry in document.get("assumptions", ()):
-        print_warning(out, f"Assumed: {entry['text']} ({entry['why']})")
-    if document["passed"] and expect.stated:
-        print_paragraph(out, "A sweep tests a sample of timings. Use 'failsim check' to test all of them.", style="dim")
-    fates = {label: swept["fates"] for label, swept in document["writes"].items()}
-    exploration_summary.show_conclusion(document, fates, expect, f"in {runs}", out)
+
+    summary = get_summary(document, expect)
+    warnings = tuple(note for note in summary.warnings if note.code != FEW_OUTAGES)  # shown beside its estimate
+    show_summary(replace(summary, warnings=warnings), out, verbose=verbose)
 
 
 def show_uptime_table(documents: Mapping[str, Document], out: Console) -> None:

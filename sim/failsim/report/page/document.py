@@ -19,7 +19,6 @@ from failsim.judge.outages.stops import find_settled_end
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_clock, format_release
 from failsim.registry.unknown_text import show_unknown
-from failsim.report.account import list_run_notes, list_search_notes
 from failsim.report.availability.compared import tabulate_availability
 from failsim.report.evidence import list_evidence
 from failsim.report.page.escaping import escape_html, escape_invisible
@@ -30,6 +29,7 @@ from failsim.report.page.lanes import lanes
 from failsim.report.page.registries import registries
 from failsim.report.page.write_data import stories
 from failsim.report.quorum import name_witness
+from failsim.report.result_summary import get_summary, summarize_run
 from failsim.report.timeline import find_computer, list_outages
 
 SCRIPTS = (
@@ -96,7 +96,7 @@ def exploration(
         "exploration": build_exploration_data(document, loss_map, list(runs)),
         "runs": [_run("", verdict) for verdict in runs.values()],
     }
-    notes = (note.text for note in list_search_notes(document))
+    notes = get_summary(document).list_notes()
     return _document(document["scenario"], content, _paragraphs(notes))
 
 
@@ -105,7 +105,7 @@ def _availability(verdict: Verdict) -> dict[str, str]:
 
 
 def _notes(*verdicts: Verdict) -> str:
-    return _paragraphs(note.text for verdict in verdicts for note in list_run_notes(verdict))
+    return _paragraphs(line for verdict in verdicts for line in summarize_run(verdict).list_notes())
 
 
 def _paragraphs(notes: Iterable[str]) -> str:

@@ -13,8 +13,6 @@ TERMS = {
 }
 """The parts of the legend, each by the text in a row that needs it."""
 
-LEGEND = " ".join(TERMS.values())
-
 
 class Entry(NamedTuple):
     """`answer` is `yes`, `no`, `chance`, `inconclusive`, or empty if the design has no such failure."""
