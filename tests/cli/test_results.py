@@ -164,7 +164,7 @@ def test_the_timeline_is_optional_and_membership_needs_verbose():
     for command in (("runbook", "a.ps1", "--cluster", "cluster.yaml", "--timeline"), ("run", "a.yaml")):
         plain, verbose = call(*command).stdout, call(*command, "--verbose").stdout
         assert "checkpoint restored" in plain
-        assert [(word in plain, word in verbose) for word in ("witness", "members", "(version")] == [(False, True)] * 3
+        assert [(word in plain, word in verbose) for word in ("Pending", "members", "(version")] == [(False, True)] * 3
 
 
 def test_a_narrow_cp1252_console_wraps_neither_findings_nor_commands(monkeypatch):

@@ -46,9 +46,9 @@ def printed(verdict: Verdict, width: int = 400) -> str:
             "E1 crashed",
         ),
         ("12-forced-quorum", "checkpoint rolled back to the copy on W1", "E1 and E2 crashed"),
-        ("13-rolling-patch", "time NODE1 NODE2 cluster", "> NODE1 starts again"),
+        ("13-rolling-patch", "NODE1 node Paused, back in the cluster", "> NODE1 starts again"),
         ("14-failed-rollback", "Spooler tried to start on NODE2", "came online"),
-        ("14-failed-rollback", "reverted a change at 120.1 s and the start failed again", "profile wsfc"),
+        ("14-failed-rollback", "reverted a change at 2 min 0.1 s and the start failed again", "profile wsfc"),
         (
             "14-failed-rollback",
             "Remove-ClusterCheckpoint -Force -ResourceName",
@@ -63,7 +63,7 @@ def test_a_lesson_says_what_happened(name: str, expected: str, wrong: str) -> No
 
 
 def test_a_restarted_node_starts_in_its_own_lane() -> None:
-    assert "NODE1: NODE1 starts again" in printed(failsim.run(scenario("13-rolling-patch")), width=60)
+    assert "NODE1: node Paused, back in the cluster" in printed(failsim.run(scenario("13-rolling-patch")), width=60)
 
 
 @pytest.mark.parametrize(

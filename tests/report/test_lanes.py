@@ -40,11 +40,12 @@ def test_a_resource_is_shown_only_while_it_exists() -> None:
 def test_an_outage_shows_the_witness_the_votes_and_the_downtime() -> None:
     verdict = verdict_of("10-site-outage")
     expected = [
+        (0, 20, "5 of 5 votes (E1, E2, W1, W2, the witness)"),
         (0, 20, "owned by E1"),
-        (0, 47, "5 votes, 3 needed (E1, E2, W1, W2, witness)"),
+        (20, 47, "3 of 5 votes (W1, W2, the witness)"),
         (20, 47, "no owner"),
         (20, 48, "down for 28 s (node-down)"),
-        (47, 180, "3 votes, 2 needed (W1, W2, witness)"),
+        (47, 180, "3 of 3 votes (W1, W2, the witness)"),
         (47, 180, "owned by W1"),
     ]
     data = timeline(verdict)

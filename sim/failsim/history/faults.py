@@ -4,6 +4,7 @@ Never:    a default in `FaultSpec`. The search skips what no fault can affect, s
 Checked:  `tests/laws/test_fault_kinds.py` compares each declaration with what the fault does.
 """
 
+from collections.abc import Mapping
 from enum import Flag, StrEnum, auto
 
 from failsim.json_types import Frozen
@@ -170,6 +171,25 @@ FAULT_SPECS: dict[str, FaultSpec] = {
         TARGET, "resource? storage? network? node? for?", Impact.ENDS_PROCESS | _SPLIT | _WITNESS, None, "", live=False
     ),
 }
+
+
+_PARAMETER_PHRASES = {
+    "owner_of": "(owner of {})",
+    "site": "(site {})",
+    "including": "(with {})",
+    "resource": "{}",
+    "between": "{}",
+}
+
+
+def describe_fault(kind: str, parameters: Mapping[str, str]) -> str:
+    """A fault or recovery in a timeline, such as `fault: crash for 5min` or `recovery: boot`."""
+    has_ended = "ended" in parameters
+    shown = (name for name in parameters if not has_ended or name not in ("ended", "for"))
+    text = " ".join([kind, *(_PARAMETER_PHRASES.get(name, name + " {}").format(parameters[name]) for name in shown)])
+    if has_ended:
+        return f"recovery: end of {text}"
+    return f"recovery: {text}" if any(spec.repair == kind for spec in FAULT_SPECS.values()) else f"fault: {text}"
 
 
 def kinds_with(impact: Impact) -> tuple[str, ...]:

@@ -1,5 +1,6 @@
 """Formatting that all explanations and reports share: times, counts, registry paths and lists of names."""
 
+import re
 from collections.abc import Iterable, Sequence
 
 from failsim.history import events
@@ -31,6 +32,27 @@ def format_clock(at: int) -> str:
     seconds = at / 1_000_000
     text = f"{seconds:.3f}".rstrip("0").rstrip(".")
     return f"{text} s"
+
+
+def format_elapsed(at: int) -> str:
+    """As `format_clock`, but in larger units from two minutes on: `1 h 5 min 0.5 s`. Not for JSON or golden files."""
+    if at < 120_000_000:
+        return format_clock(at)
+    parts, rest = [], round(at, -3)
+    for unit, seconds in (("d", 86_400), ("h", 3600), ("min", 60)):
+        count, rest = divmod(rest, seconds * 1_000_000)
+        if count:
+            parts.append(f"{count} {unit}")
+    return " ".join([*parts, format_clock(rest)] if rest else parts)
+
+
+def convert_long_times(sentence: str) -> str:
+    """Apply `format_elapsed` to a sentence that JSON has in seconds. Quoted data is left as it is."""
+
+    def convert(found: re.Match[str]) -> str:
+        return format_elapsed(round(float(found[1]) * 1_000_000)) if found[1] else found[0]
+
+    return re.sub(r'"[^"]*"|(?<= )(\d{3,12}(?:\.\d{1,3})?) s\b', convert, sentence)
 
 
 def format_seconds(time: float) -> str:

@@ -1,15 +1,18 @@
-"""The witness and the votes over time, in words, for the page's diagram and the timeline figure."""
+"""The witness and the votes over time, in words, for timelines, pages, figures and the playground."""
 
-from collections.abc import Collection, Iterator
+from collections.abc import Iterator
+from typing import NamedTuple
 
 from failsim.history import events
 from failsim.history.faults import Impact, kinds_with
 from failsim.history.resource_types import ResourceType
+from failsim.history.service_state import ServiceState
 from failsim.judge.history_index import HistoryIndex
-from failsim.judge.outages.stops import WITNESS, Stops, initial_voters
-from failsim.judge.wording import format_count
+from failsim.judge.outages.stops import QUORUM_LOST, WITNESS, Stops, initial_voters
+from failsim.judge.wording import format_count, summarize_names
 
 OFFLINE = "offline"
+NO_QUORUM = "no quorum"
 
 _WITNESS_NAMES = {
     "NodeMajority": "",
@@ -70,16 +73,56 @@ def _stops_witness(fault: events.Fault, begin: events.Begin) -> bool:
     return fault.fault == own_fault or is_in_failed_site or "including" in fault.parameters
 
 
-def list_votes(reading: HistoryIndex) -> Iterator[tuple[int, str]]:
-    """Yield positions in the history, each with the assigned votes from then on. A node that is down can have one."""
-    begin, assumed = reading.begin, initial_voters(reading.begin)
-    changes: dict[int, tuple[Collection[str], bool]] = {
-        0: reading.ledger.initial_votes or (assumed, WITNESS in assumed)
-    }
-    for index, event in enumerate(reading.history):
-        if isinstance(event, events.Votes):
-            changes[index] = event.nodes, event.witness
+class VoteCount(NamedTuple):
+    """The nodes and the witness that have a vote, and those of them that are available."""
 
-    for index, (nodes, has_witness) in changes.items():
-        voters = [node for node in begin.nodes if node in nodes] + ["witness"] * has_witness
-        yield index, f"{format_count(len(voters), 'vote')}, {len(voters) // 2 + 1} needed ({', '.join(voters)})"
+    voters: tuple[str, ...]
+    available: tuple[str, ...]
+    has_members: bool
+
+    @property
+    def has_majority(self) -> bool:
+        return 2 * len(self.available) > len(self.voters)
+
+    def describe(self) -> str:
+        """A phrase such as `2 of 3 votes (N2 and the witness)`."""
+        names = f" ({summarize_names(self.available)})" if self.available else ""
+        return f"{len(self.available)} of {format_count(len(self.voters), 'vote')}{names}"
+
+
+def count_votes(reading: HistoryIndex) -> Iterator[VoteCount]:
+    """Yield the votes after each event: those of the running members or, without any, of the nodes that wait."""
+    begin, assumed = reading.begin, initial_voters(reading.begin)
+    nodes, has_witness = reading.ledger.initial_votes or (assumed, WITNESS in assumed)
+    state, view = ServiceState(begin), begin.nodes
+    waiting: set[str | None] = set()
+
+    for index, witness in list_witness_states(reading):
+        event = reading.history[index]
+        state.take(event, ())
+        match event:
+            case events.Votes():
+                nodes, has_witness = event.nodes, event.witness
+            case events.View():
+                view = event.members
+            case events.NodeState():
+                previous = reading.history[index - 1]
+                has_lost_quorum = isinstance(previous, events.EventLog) and previous.event_id == QUORUM_LOST
+                is_waiting = event.state == "Joining" or has_lost_quorum
+                waiting = waiting | {event.node} if is_waiting else waiting - {event.node}
+            case events.Power(on=False) | events.Fault(fault="crash" | "disk-loss" | "stop-service"):
+                waiting.discard(event.node)
+
+        members = (state.members - state.frozen).intersection(view)
+        present = {*(members or waiting), *[WITNESS] * (witness != OFFLINE)}
+        voters = (*(node for node in begin.nodes if node in nodes), *[WITNESS] * has_witness)
+        yield VoteCount(voters, tuple(voter for voter in voters if voter in present), bool(members))
+
+
+def list_votes(reading: HistoryIndex) -> Iterator[tuple[int, str]]:
+    """Yield positions in the history, each with the available votes from then on."""
+    for index, count in enumerate(count_votes(reading)):
+        if count.has_members:
+            yield index, count.describe()
+        else:  # nodes that wait can have enough votes between them, and yet be cut off from each other
+            yield index, NO_QUORUM if count.has_majority else f"{NO_QUORUM}: {count.describe()}"

@@ -1,4 +1,4 @@
-"""Prints a verdict in the terminal: a timeline with a lane for each node and the quorum disk, then each write.
+"""Prints a verdict in the terminal: a timeline, then each write.
 
 The output fits any width from 40 columns, and falls back to ASCII if the encoding lacks a character. It is colored
 only if rich detects a terminal and NO_COLOR is not set.
@@ -17,16 +17,26 @@ from rich.text import Text
 from failsim.history import events
 from failsim.history.events import AnyEvent, Change
 from failsim.history.fates import Fate
+from failsim.history.faults import describe_fault
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.explain import describe_bad_value
 from failsim.judge.outages.stops import Stops, find_settled_end
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.judge.wording import MAX_LISTED, format_clock, format_count, format_release, summarize_names
+from failsim.judge.wording import (
+    MAX_LISTED,
+    convert_long_times,
+    format_clock,
+    format_count,
+    format_elapsed,
+    format_release,
+    summarize_names,
+)
 from failsim.log_text import find_command_breaks, make_log_safe
 from failsim.registry import KeyPath
 from failsim.registry.unknown_text import show_unknown
 from failsim.report import account
 from failsim.report.availability.run import describe_availability
+from failsim.report.console.story import Row, condense, reword_events
 from failsim.syntax import lazy_re as re
 
 STYLES = {
@@ -44,9 +54,7 @@ QUORUM, SHARED = "quorum disk", "cluster"
 """The name of the lane for events without a node: the disk, or the cluster if quorum is vote-based."""
 NO_NODE = ""
 NARROW = 64
-"""Below this many columns, the timeline is a list instead of lanes."""
-
-_FAULT_TARGETS = {"owner_of": "(owner of {})", "site": "(site {})", "ended": "(ended)", "including": "(with {})"}
+"""Below this many columns, the timeline has no columns."""
 
 MAX_CELL_LENGTH = 1_000
 """The timeline shows this many characters of a command or value."""
@@ -94,16 +102,16 @@ def show_run(verdict: Verdict, out: Console, *, verbose: bool = False) -> None:
 
     for anomaly in verdict.anomalies:
         node = f" on {anomaly.node}" if anomaly.node else ""
-        text = f"Anomaly ({anomaly.kind}) at {format_clock(anomaly.at)}{node}: {anomaly.detail}"
+        text = f"Anomaly ({anomaly.kind}) at {format_elapsed(anomaly.at)}{node}: {anomaly.detail}"
         print_warning(out, text)
     for (name, traceback), at in verdict.tracebacks.items():
-        print_paragraph(out, f"The application of {name} failed at {format_clock(at)}:", style="red")
+        print_paragraph(out, f"The application of {name} failed at {format_elapsed(at)}:", style="red")
         for line in traceback.splitlines():
             out.print(make_printable(f"  {line}", out), markup=False, highlight=False, soft_wrap=True)
     for line in describe_end_state(verdict):
         print_warning(out, line)
     for line in describe_availability(verdict.availability):
-        print_paragraph(out, line.lstrip(), indent=2 if line.startswith(" ") else 0, hang=2)
+        print_paragraph(out, convert_long_times(line.lstrip()), indent=2 if line.startswith(" ") else 0, hang=2)
 
 
 def describe_end_state(verdict: Verdict) -> Iterator[str]:
@@ -125,8 +133,8 @@ def format_subtitle(verdict: Verdict) -> str:
     settings = f"{format_release(begin)}{policy}{seed}"
     nodes = format_count(len(begin.nodes), "node")
     settled = find_settled_end(verdict.history)
-    idle = f", then idle until {format_clock(verdict.ended_at)}" if settled < verdict.ended_at else ""
-    return f"{file}{nodes}, {settings}, {format_clock(settled)} simulated{idle}"
+    idle = f", then idle until {format_elapsed(verdict.ended_at)}" if settled < verdict.ended_at else ""
+    return f"{file}{nodes}, {settings}, {format_elapsed(settled)} simulated{idle}"
 
 
 def show_conditions(conditions: Iterable[OwnerCondition], out: Console, *, passed: bool = True) -> None:
@@ -238,7 +246,7 @@ def _show_write(write: WriteVerdict, name: str, out: Console) -> None:
     head = Text.assemble((f"{sign['dot']} ", style), (make_printable(name, out), "bold"), " ", (fate, style))
     out.print(head, soft_wrap=True)
     for sentence in write.why:
-        print_item(out, f"{sign['bullet']} {sentence}")
+        print_item(out, f"{sign['bullet']} {convert_long_times(sentence)}")
     if write.advice or write.fate not in (Fate.LOST, Fate.STRANDED):  # their explanation ends with the fix
         show_advice(write, out, indent=4)
     out.print()
@@ -256,41 +264,56 @@ def show_advice(write: WriteVerdict, out: Console, *, indent: int = 2) -> None:
 
 # --- the timeline -----------------------------------------------------------------------------------------------
 
-_Row = tuple[int, str, str, str]
-"""A row's time, lane, text and style."""
+_STATE_EVENTS = events.Fault, events.NodeState, events.EventLog, events.GroupOwner
 
 _Description = tuple[str, str, str | None]
 """An event's text, style and lane. The lane is None for that of the event's node, and `NO_NODE` for the shared one."""
 
 
 def show_timeline(verdict: Verdict, out: Console, *, verbose: bool = False) -> None:
-    """Print the events in a lane for each node and the quorum disk, or as a list if the terminal is narrow.
-
-    `verbose` adds membership and witness events, and the version numbers of checkpoints.
-    """
+    """Print the story of a run as a list. `verbose` prints every event, in a lane for each node if they fit."""
     shared = SHARED if verdict.begin.profile == "wsfc" else QUORUM
-    rows = [
-        (at, lane or shared, show_unknown(text), style)
-        for at, lane, text, style in _list_rows(verdict, verbose=verbose)
-    ]
+    rows = []
+    for row in _list_rows(verdict, verbose=verbose):
+        text = show_unknown(row.text)
+        text = text if len(text) <= MAX_CELL_LENGTH else f"{text[:MAX_CELL_LENGTH]} ..."
+        rows.append(row._replace(lane=row.lane or shared, text=text))
     if not rows:
         return
 
     # A computer outside the cluster gets a lane only if it has a row.
-    computers = (lane for _, lane, *_ in rows if lane in verdict.begin.registry)
+    computers = (row.lane for row in rows if row.lane in verdict.begin.registry)
     lanes = [*dict.fromkeys((*verdict.begin.nodes, *computers)), shared]
-    if out.width < max(NARROW, 12 + 16 * len(lanes)):
-        for at, lane, text, style in rows:
-            print_paragraph(out, f"{format_clock(at)} {lane}: {text}", style=style, hang=4)
-        return
+    if verbose and out.width >= max(NARROW, 12 + 16 * len(lanes)):
+        _show_lanes(rows, lanes, out)
+    else:
+        _show_list(rows if verbose else condense(rows), out)
 
+
+def _show_list(rows: list[Row], out: Console) -> None:
+    times = [format_elapsed(row.at) for row in rows]
+    lanes = [make_printable(row.lane, out) for row in rows]
+    time_width, lane_width = max(map(len, times)), max(map(len, lanes))
+
+    for row, lane, time, previous in zip(rows, lanes, times, ["", *times], strict=False):
+        margin = f"{'' if time == previous else time:>{time_width}}  {lane:{lane_width}}  "
+        if out.width < max(NARROW, 2 * len(margin)):
+            print_paragraph(out, f"{time} {row.lane}: {row.text}", style=row.style, hang=4)
+            continue
+        indent = " " * (len(margin) + 2)
+        for line in _fold_text(make_printable(row.text, out), out.width - len(indent)):
+            out.print(Text.assemble((margin, "dim"), (line, row.style)), soft_wrap=True)
+            margin = indent
+
+
+def _show_lanes(rows: list[Row], lanes: list[str], out: Console) -> None:
     from rich.table import Table  # noqa: PLC0415 - a runbook shows no timeline by default
 
     time_width = max(len("time"), *(len(format_clock(at)) for at, *_ in rows))
     available = out.width - time_width - 2 * len(lanes)  # each lane has a blank on either side
     width = ceil(available / len(lanes))
     widths = dict.fromkeys(lanes, width)
-    widths[shared] = available - width * (len(lanes) - 1)  # the last lane takes what is left
+    widths[lanes[-1]] = available - width * (len(lanes) - 1)  # the last lane takes what is left
 
     table = Table(box=None, padding=(0, 1), pad_edge=False, show_edge=False, expand=False)
     table.add_column("time", justify="right", style="dim", no_wrap=True, width=time_width)
@@ -299,13 +322,10 @@ def show_timeline(verdict: Verdict, out: Console, *, verbose: bool = False) -> N
 
     previous = None
     bar = choose_symbols(out)["bar"]
-    for at, lane, text, style in rows:
+    for at, lane, text, style, *_ in rows:
         cells = [Text(bar, style="dim") for _ in lanes]
         if lane in lanes:
-            shown = text if len(text) <= MAX_CELL_LENGTH else f"{text[:MAX_CELL_LENGTH]} ..."
-            cells[lanes.index(lane)] = Text(
-                "\n".join(_fold_text(make_printable(shown, out), widths[lane])), style=style
-            )
+            cells[lanes.index(lane)] = Text("\n".join(_fold_text(make_printable(text, out), widths[lane])), style=style)
         table.add_row("" if at == previous else format_clock(at), *cells)
         previous = at
 
@@ -315,7 +335,7 @@ def show_timeline(verdict: Verdict, out: Console, *, verbose: bool = False) -> N
         out.print(row, soft_wrap=True)
 
 
-def _list_rows(verdict: Verdict, *, verbose: bool) -> Iterator[_Row]:
+def _list_rows(verdict: Verdict, *, verbose: bool) -> Iterator[Row]:
     """Yield a row for each displayed event, and for each line of a query's output. The shared lane is `NO_NODE`."""
     history = verdict.history
     writes = [event for event in history if isinstance(event, events.Write)]
@@ -326,8 +346,13 @@ def _list_rows(verdict: Verdict, *, verbose: bool) -> Iterator[_Row]:
     with_effects = {cause for event in history for cause in event.because} | {write.command for write in writes}
     group_sizes = Counter(_get_write_group(write, fates) for write in writes)
     shown_groups = set()
+    reworded = {} if verbose else reword_events(verdict.reading)
 
     for event in history:
+        if event.id in reworded:
+            yield from filter(None, [reworded[event.id]])
+            continue
+
         own_lane = event.node or NO_NODE
         description = _describe(event, fates) or _describe_checkpoint(event, suffixes, names, verbose=verbose)
         if verbose and not description:
@@ -344,7 +369,7 @@ def _list_rows(verdict: Verdict, *, verbose: bool) -> Iterator[_Row]:
             text += f" and {group_sizes[group] - 1:,} more"
         if event.id in votes:
             text = f"{votes[event.id]}; {text}"
-        yield event.at, own_lane if lane is None else lane, text, style
+        yield Row(event.at, own_lane if lane is None else lane, text, style, is_state=isinstance(event, _STATE_EVENTS))
 
         # A successful command without effects is a query, so show its output.
         if isinstance(event, events.Command) and event.status == 0 and event.id not in with_effects:
@@ -352,7 +377,7 @@ def _list_rows(verdict: Verdict, *, verbose: bool) -> Iterator[_Row]:
             if len(output) > MAX_LISTED:
                 output[MAX_LISTED:] = [f"and {len(output) - MAX_LISTED:,} more lines"]
             for line in output:
-                yield event.at, own_lane, line, "dim"
+                yield Row(event.at, own_lane, line, "dim")
 
 
 def _key_suffixes(checkpoints: Collection[tuple[str, KeyPath]]) -> dict[tuple[str, KeyPath], str]:
@@ -410,8 +435,7 @@ def _describe(event: AnyEvent, fates: dict[int, Fate]) -> _Description | None:
             state = "its last state on disk" if to == "flush" else "its initial state"
             return f"registry reverts to {state}", "red", None
         case events.Fault(fault=fault, parameters=parameters):
-            details = (_FAULT_TARGETS.get(name, "{}").format(value) for name, value in parameters.items())
-            return " ".join(("fault:", fault, *details)).rstrip(), "bold yellow", None
+            return describe_fault(fault, parameters), "bold yellow", None
         case events.NodeState(state=state):
             return f"node {state}", "yellow", None
         case events.QuorumForced(by_command=by_command):
@@ -450,7 +474,8 @@ def _describe_checkpoint(
             return f"{resource}: checkpoint save failed, {event.error.name}", "red", NO_NODE
         case events.Restored(resource=resource, version=version, undone=undone):
             restored = f"checkpoint{suffixes[resource, event.key]} restored{format_version(version)}"
-            return f"{resource}: {restored}{list_names(', reverts ', undone)}", "bold red" if undone else "blue", None
+            effect = list_names(", reverts ", undone) or list_names(" with ", event.writes)
+            return f"{resource}: {restored}{effect}", "bold red" if undone else "blue", None
         case events.RestoreFailed(resource=resource):
             return f"{resource}: checkpoint restore failed, {event.error.name}", "red", None
         case events.Merged(resource=resource, changes=changes):

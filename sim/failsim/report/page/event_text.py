@@ -6,6 +6,7 @@ from msgspec.structs import asdict
 
 from failsim.history import events
 from failsim.history.events import AnyEvent, Change
+from failsim.history.faults import describe_fault
 from failsim.judge.explain import describe_bad_value
 from failsim.judge.wording import inflect
 from failsim.registry import as_typed
@@ -50,7 +51,7 @@ _TEMPLATES: dict[type, str] = {
         "{resource}: the restore fails with {error.name} ({error.number}); the local key is unchanged"
     ),
     events.ResourceState: "{resource} is {state}",
-    events.ProcessStarted: "The {resource} process starts and reads this node's registry",
+    events.ProcessStarted: "{resource} starts",
     events.ResourceCreated: "{resource} is created in {group}",
     events.DataMovement: "data movement for its replica of {group} is suspended or resumed",
     events.ForcedFailover: "a forced failover makes it the primary replica of {group}",
@@ -99,18 +100,23 @@ def describe_event(event: AnyEvent, witness: str = "quorum disk") -> str:
         case events.ProcessEnded(blocker=events.Blocker()):
             return f"{event.resource} cannot run: {event.blocker}"
         case events.ProcessEnded(resource=resource, traceback=traceback) if traceback:
-            return f"The {resource} process crashes: {traceback}"
+            return f"{resource} crashes: {traceback}"
         case events.ProcessEnded(resource=resource, reason=reason, misfit=misfit):
-            ends = {"stopped": "stops", "died": "crashes", "killed": "is killed", "terminated": "is terminated"}[reason]
+            ends = {
+                "stopped": "stops",
+                "died": "crashes",
+                "killed": "stops with its node or Cluster service",
+                "terminated": "is terminated",
+            }[reason]
             because = "" if misfit is None else f" because of {describe_bad_value(misfit)}"
-            return f"The {resource} process {ends}{because}"
+            return f"{resource} {ends}{because}"
         case events.PassedOver(step=0):
             return f"'{event.text}' cannot be confirmed: {event.why}"
         case events.PassedOver():
             return f"Line {event.line} is skipped ({event.why}): {event.text}"
         case events.Fault(fault=fault, parameters=parameters):
-            named = ", ".join(f"{name} {value}" for name, value in parameters.items())
-            return f"Fault: {fault} ({named})" if named else f"Fault: {fault}"
+            text = describe_fault(fault, parameters)
+            return text[0].upper() + text[1:]
         case events.End(reason=reason):
             return "The simulation is interrupted" if reason == "interrupted" else "The simulation ends"
         case _:

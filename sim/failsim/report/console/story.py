@@ -1,0 +1,222 @@
+"""Shortens a timeline to its story: steps, faults, roles, quorum, and the saves and restores that decide a write.
+
+An event keeps its row unless a rule here omits or rewords it, so a new kind of event is never hidden.
+"""
+
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import groupby, pairwise
+from typing import NamedTuple
+
+from failsim.history import events
+from failsim.history.service_state import ObservedState
+from failsim.judge.history_index import HistoryIndex
+from failsim.judge.outages.stops import QUORUM_LOST
+from failsim.judge.wording import format_count, format_elapsed, summarize_names
+from failsim.report.quorum import count_votes, involves_votes
+
+LONG_WAIT = 30_000_000
+"""A pending state is shown if it lasts longer than this many microseconds."""
+
+MAX_PERIOD = 40
+"""The most rows in a sequence that is recognized as repeating."""
+
+MIN_FOLDED = 4
+"""Fewer repeated rows than this are easier to read than a count."""
+
+_REDUNDANT_LOG_EVENTS = (1069, 1135, 1205)  # a resource has failed, a node was removed, a role has failed
+
+
+class Row(NamedTuple):
+    """A line of a timeline. `subject`: the role or resource before the text. `is_state`: it may share a line."""
+
+    at: int
+    lane: str
+    text: str
+    style: str = ""
+    subject: str = ""
+    is_state: bool = False
+
+
+_Rewording = Iterator[tuple[int, Row | None]]
+
+
+def reword_events(reading: HistoryIndex) -> dict[int, Row | None]:
+    """Return the rows that replace the detailed ones, by event ID. None omits the event."""
+    rules = _reword_roles, _reword_nodes, _reword_quorum, _omit_routine_checkpoints
+    return dict(change for rule in rules for change in rule(reading))
+
+
+def _reword_roles(reading: HistoryIndex) -> _Rewording:
+    """Give one row to the resources of a role that reach the same state in turn, and name the role if all do."""
+    state = ObservedState(reading.begin)
+    owners = {name: group.owner for name, group in reading.begin.groups.items()}
+    series: dict[str, list[events.ResourceState]] = {}  # by role: the events that its latest row stands for
+    notable = set(_list_notable_waits(reading))
+    checkpointed = {resource for resource, _ in reading.checkpoints if reading.writes}
+
+    for event in reading.history:
+        state.observe(event)
+        match event:
+            case events.Write() | events.Fault():
+                series.clear()  # the state at this moment can decide the result
+            case events.GroupOwner(group=role, owner=owner):
+                for earlier in series.pop(role, ()):
+                    if (earlier.at, earlier.state) == (event.at, "Offline"):
+                        yield earlier.id, None
+                if owners.get(role, owner) != owner:
+                    yield event.id, Row(event.at, owner, f"moved from {owners[role]} to {owner}", "", role, True)
+                owners[role] = owner
+            case events.ResourceState() if event.state.endswith("Pending") and event.id not in notable:
+                yield event.id, None
+            case events.ResourceState(resource=resource, node=str(node)):
+                role = state.role_of[resource]
+                alike = [each for each in series.get(role, ()) if (each.state, each.node) == (event.state, node)]
+                if not alike or any(each.resource == resource for each in alike):
+                    alike = []
+                else:
+                    yield alike[-1].id, None
+                series[role] = [*alike, event]
+
+                names = [each.resource for each in series[role]]
+                is_the_story = event.state == "Failed" or (len(names) == 1 and resource in checkpointed)
+                is_whole_role = state.counting[role] == set(names) and not is_the_story
+                subject = role if is_whole_role else summarize_names(names)
+                style = {"Online": "green", "Failed": "red"}.get(event.state, "")
+                yield event.id, Row(event.at, node, event.state, style, subject, True)
+
+
+def _list_notable_waits(reading: HistoryIndex) -> Iterator[int]:
+    """Yield the IDs of the pending states that are long, never end, or include a write to the resource's key."""
+    pending: dict[str, events.ResourceState] = {}
+    for event in reading.history:
+        if isinstance(event, events.ResourceState):
+            if (start := pending.pop(event.resource, None)) and event.at - start.at > LONG_WAIT:
+                yield start.id
+            if event.state.endswith("Pending"):
+                pending[event.resource] = event
+        elif isinstance(event, events.Write) and pending:
+            covering = {span.resource for span in reading.spans if span.physical.covers(event.key)}
+            yield from (start.id for name, start in pending.items() if name in covering)
+    yield from (start.id for start in pending.values())
+
+
+def _reword_nodes(reading: HistoryIndex) -> _Rewording:
+    """Omit the stages of a node's return, and a pause or resumption, which its command already shows."""
+    members = "Up", "Paused"
+    for node, states in reading.nodes.items():
+        for (before, old), (index, new) in pairwise(states.changes(-1)):
+            event = reading.history[index]
+            if old in members and new in members:
+                yield event.id, None
+            elif old == "Joining" and new in members:
+                if event.at - reading.history[before].at <= LONG_WAIT:
+                    yield reading.history[before].id, None
+                yield event.id, Row(event.at, node, f"node {new}, back in the cluster", "green", is_state=True)
+
+    changes = {(event.at, event.node) for event in reading.history if isinstance(event, events.NodeState)}
+    for event in reading.history:
+        if isinstance(event, events.Power) and (event.at, event.node) in changes:
+            yield event.id, None
+
+
+def _reword_quorum(reading: HistoryIndex) -> _Rewording:
+    """Show the votes with which the cluster survives a loss or forms again, and the text of unusual log entries."""
+    counts = list(count_votes(reading)) if involves_votes(reading) else []
+    members = reading.begin.nodes
+    for index, event in enumerate(reading.history):
+        match event:
+            case events.View():
+                if counts and counts[index].has_majority and event.members and set(members) - set(event.members):
+                    yield event.id, Row(event.at, "", f"quorum with {counts[index].describe()}")
+                members = event.members
+            case events.EventLog(event_id=number) if number in _REDUNDANT_LOG_EVENTS:
+                yield event.id, None
+            case events.EventLog(event_id=number) if number != QUORUM_LOST and event.stamp == event.at:
+                first_sentence = event.text.partition(". ")[0].rstrip(".")
+                yield event.id, Row(event.at, event.node or "", f"event {number}: {first_sentence}", "yellow")
+
+
+def _omit_routine_checkpoints(reading: HistoryIndex) -> _Rewording:
+    """Omit the saves that store the same writes as before, and the restores that change no write."""
+    stored: dict[object, tuple[int, ...]] = {}
+    present: dict[str | None, set[int]] = defaultdict(set)  # the writes in each node's registry
+    for event in reading.history:
+        match event:
+            case events.Write():
+                present[event.node].add(event.write)
+            case events.HiveReverted():
+                present[event.node].difference_update(event.undone)
+            case events.ImageDamaged():
+                stored.pop((event.resource, event.key), None)
+            case events.Saved(resource=resource, key=key):
+                if event.writes == stored.get((resource, key), ()) and event.trigger is not events.Trigger.FORCED:
+                    yield event.id, None
+                stored[resource, key] = event.writes
+            case events.Restored():
+                if not event.undone and present[event.node].issuperset(event.writes):
+                    yield event.id, None
+                present[event.node] = present[event.node].union(event.writes).difference(event.undone)
+
+
+def condense(rows: Iterable[Row]) -> list[Row]:
+    """Join simultaneous changes of state, and replace each repetition with one row."""
+    joined: list[Row] = []
+    for (_, is_state), group in groupby(rows, key=lambda row: (row.at, row.is_state)):
+        simultaneous = list(group)
+        joined += _join_states(simultaneous) if is_state else simultaneous
+    return list(_fold_repetitions(joined))
+
+
+def _join_states(rows: Iterable[Row]) -> Iterator[Row]:
+    """Yield one row for each node, or for several nodes with the same changes."""
+    by_lane: dict[str, dict[str, list[Row]]] = {}
+    for row in rows:
+        changes = by_lane.setdefault(row.lane, {})
+        if row in changes.get(row.text, ()):
+            changes[row.text] = changes.pop(row.text)  # the last phrase must be the final state
+        else:
+            changes.setdefault(row.text, []).append(row)
+
+    by_text: dict[str, list[Row]] = {}
+    for changes in by_lane.values():
+        phrases = (
+            f"{summarize_names([row.subject for row in alike if row.subject])} {text}".lstrip()
+            for text, alike in changes.items()
+        )
+        by_text.setdefault("; ".join(phrases), []).append(next(iter(changes.values()))[0])
+
+    for text, alike in by_text.items():
+        first, lanes = alike[0], [row.lane for row in alike]
+        if len(lanes) == 1:
+            yield Row(first.at, first.lane, text, first.style)
+        else:
+            yield Row(first.at, f"{len(lanes)} nodes", f"{summarize_names(lanes)}: {text}", first.style)
+
+
+def _fold_repetitions(rows: Sequence[Row]) -> Iterator[Row]:
+    """Keep the first round of each repeating sequence of rows, and count the other rounds."""
+    keys = [(row.lane, row.text, row.style) for row in rows]
+
+    def count_repeated(start: int, period: int) -> int:
+        end = start + period
+        while keys[end : end + period] == keys[start : start + period]:
+            end += period
+        return end - start - period
+
+    start = 0
+    while start < len(rows):
+        saved = {period: count_repeated(start, period) for period in range(1, MAX_PERIOD + 1)}
+        period = max(saved, key=saved.__getitem__)
+        if saved[period] < MIN_FOLDED:
+            yield rows[start]
+            start += 1
+            continue
+
+        repeat, end = start + period, start + period + saved[period]
+        first_round = list(_fold_repetitions(rows[start:repeat]))
+        yield from first_round
+        what = "entry repeats" if period == 1 else f"{len(first_round)} entries repeat"
+        times = format_count(saved[period] // period, "time")
+        yield Row(rows[repeat].at, "...", f"last {what} {times}, until {format_elapsed(rows[end - 1].at)}", "dim")
+        start = end
