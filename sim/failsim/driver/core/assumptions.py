@@ -23,7 +23,7 @@ _SILENT_FAULTS = kinds_with(Impact.SPLITS_NODES | Impact.HALTS_NODE)
 """The faults that other nodes notice only by missing heartbeats. `unavailable` is one only if it names a network."""
 
 
-def record(world: World, *notes: ScenarioNote) -> None:
+def add_notes(world: World, *notes: ScenarioNote) -> None:
     for note in notes:
         world.recorder.ledger.add_note(note)
 

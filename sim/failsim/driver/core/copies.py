@@ -26,7 +26,7 @@ from failsim.cluster.components.copies import (
 from failsim.cluster.effects import Operation, Sleep
 from failsim.cluster.generation import SECOND
 from failsim.cluster.state import with_group
-from failsim.driver.core.assumptions import record
+from failsim.driver.core.assumptions import add_notes
 from failsim.driver.core.pending_effects import PendingEffect, RunningOperation
 from failsim.driver.core.world import CompletionHandlers, CopiesAffected, EffectHandlers, Listeners, World
 from failsim.history import assumptions, events, notes
@@ -96,7 +96,7 @@ def _watch(world: World, copy: Copy) -> None:
     for wait in needed:
         world.start(wait, ())
     if needed and isinstance(copy, Replica):
-        record(world, assumptions.SESSION_TIMEOUT.note())
+        add_notes(world, assumptions.SESSION_TIMEOUT.note())
 
 
 def _find_expired(world: World, waits: list[AwaitCopy]) -> dict[str, bool]:
@@ -154,7 +154,7 @@ def force_storage(world: World, node: str, resources: Collection[str]) -> None:
         name = world.plan.storage_of[held]
         if not storage.reaches_data(before, node, held) and storage.reaches_data(world.cluster, node, held):
             text = f"a command forces storage {name} online on {node} from a copy that is behind, which can lose data."
-            record(world, notes.make_warning(notes.POSSIBLE_DATA_LOSS, "storage", text))
+            add_notes(world, notes.make_warning(notes.POSSIBLE_DATA_LOSS, "storage", text))
         _warn_of_local_copy(world, SiteCopy(name, world.plan.sites.get(node, "")))
 
 
@@ -166,7 +166,7 @@ def _warn_of_local_copy(world: World, copy: SiteCopy) -> None:
             f"a command starts a role in {copy.place}, whose copy of {copy.name} is behind. That fails unless the "
             "node can use the other site's copy. With Storage Replica, wait until the copy has resynchronized."
         )
-        record(world, notes.make_warning(notes.RESYNCHRONIZING, "storage", text))
+        add_notes(world, notes.make_warning(notes.RESYNCHRONIZING, "storage", text))
 
 
 def warn_if_recent(world: World, copy: Copy) -> None:
@@ -177,7 +177,7 @@ def warn_if_recent(world: World, copy: Copy) -> None:
             f"{copy.place}'s copy of {copy.name} is needed within 5 minutes of reconnecting, and may still be "
             "resynchronizing. Wait longer, or set 'replica_synchronization' under 'timing:' to the time that it takes."
         )
-        record(world, notes.make_warning(notes.RESYNCHRONIZING, "timing.replica_synchronization", text))
+        add_notes(world, notes.make_warning(notes.RESYNCHRONIZING, "timing.replica_synchronization", text))
 
 
 def _is_recent(world: World, copy: Copy) -> bool:

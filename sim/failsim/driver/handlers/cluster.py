@@ -10,7 +10,7 @@ from failsim.cluster.group import MoveGroup
 from failsim.cluster.node import LeaveCluster
 from failsim.cluster.resource import TakeOffline
 from failsim.cluster.state import ClusterState, State, with_group, with_node, with_resources
-from failsim.driver.core.assumptions import list_for_move, record
+from failsim.driver.core.assumptions import add_notes, list_for_move
 from failsim.driver.core.copies import force_storage
 from failsim.driver.core.pending_effects import IN_FLIGHT, PendingEffect, RunningOperation
 from failsim.driver.core.witness_holder import CORE_GROUP, choose_next_holder
@@ -146,7 +146,7 @@ def _set_owner(world: World, running: RunningOperation, effect: effects.SetOwner
         force_storage(world, effect.owner, names)
     cluster = with_group(world.cluster, effect.group, owner=effect.owner, moving=False, attended=False, forced_to=None)
     if world.cluster.groups[effect.group].owner != effect.owner:
-        record(world, *list_for_move(world, effect.group, effect.owner))
+        add_notes(world, *list_for_move(world, effect.group, effect.owner))
         world.report(running, events.GroupOwner, effect.owner, group=effect.group, owner=effect.owner)
         failed = [name for name in names if cluster.resources[name].failures]
         cluster = with_resources(cluster, failed, failures=())

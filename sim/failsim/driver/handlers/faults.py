@@ -15,7 +15,7 @@ from failsim.cluster.node import Boot, StartService
 from failsim.cluster.plan import StoragePlan
 from failsim.cluster.profile import Span, Window
 from failsim.cluster.state import Mode, NodeStatus, with_group, with_node
-from failsim.driver.core.assumptions import list_for_fault, record
+from failsim.driver.core.assumptions import add_notes, list_for_fault
 from failsim.driver.core.component_state import list_networks, update_components
 from failsim.driver.core.world import World
 from failsim.driver.handlers import joining, membership, nodes, processes, stalls
@@ -69,7 +69,7 @@ def _takes_witness(world: World, fault: Fault) -> bool:
 
 def record_fault(world: World, fault: Fault, by: int) -> int:
     """Record that the fault is in effect, and return the id of the event."""
-    record(world, *list_for_fault(world.plan, fault))
+    add_notes(world, *list_for_fault(world.plan, fault))
     recorded = _parameters(fault, by) | ({"including": "the witness"} if _takes_witness(world, fault) else {})
     return world.emit(events.Fault, fault.node, fault=fault.kind, parameters=recorded)
 

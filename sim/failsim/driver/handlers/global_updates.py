@@ -20,7 +20,7 @@ from failsim.cluster.global_update import CompleteUpdate, GlobalUpdate, apply_up
 from failsim.cluster.quorum import in_majority
 from failsim.cluster.reconfiguration import ConfigChange, with_properties
 from failsim.commands.requests import SetParameters
-from failsim.driver.core.assumptions import record
+from failsim.driver.core.assumptions import add_notes
 from failsim.driver.core.databases import ActiveUpdate, AwaitListing, UpdatePurpose
 from failsim.driver.core.outcomes import Edit
 from failsim.driver.core.pending_effects import PendingEffect, RunningOperation, due_order, require_host
@@ -183,7 +183,7 @@ def _commit(world: World, ticket: int, purpose: UpdatePurpose, underway: ActiveU
             cluster_changes.apply_change(world, change, sender, (purpose.command,))
             databases.known = databases.known | world.plan.resources
     if purpose.request is not None:
-        record(world, *list_risky_settings(world.plan))
+        add_notes(world, *list_risky_settings(world.plan))
     if world.cluster.counts_votes:
         world.changed(state.with_new_revision(world.cluster, nodes))
     if underway.logged:

@@ -20,7 +20,7 @@ from failsim.cluster.profile import Window
 from failsim.cluster.quorum import QuorumStatus, quorum_status
 from failsim.cluster.reservation import DiskReservation, defend, preempt, register
 from failsim.cluster.state import ClusterState, Mode, NodeStatus, Stage, with_node
-from failsim.driver.core.assumptions import list_for_view, list_for_witness, record
+from failsim.driver.core.assumptions import add_notes, list_for_view, list_for_witness
 from failsim.driver.core.pending_effects import RunningOperation
 from failsim.driver.core.witness_holder import ANY_FAULT, may_holder_matter, with_core_group_on
 from failsim.driver.core.world import EffectHandlers, World
@@ -67,7 +67,7 @@ def begin(world: World) -> None:
 
 def install_view(world: World, cluster: ClusterState, because: tuple[int, ...]) -> int:
     """Install the cluster's new view and return the id of its event."""
-    record(world, *list_for_view(world.cluster, cluster.view.members))
+    add_notes(world, *list_for_view(world.cluster, cluster.view.members))
     old_votes, old_members = world.cluster.votes, world.cluster.view.members
     world.changed(cluster)
     view = world.cluster.view
@@ -116,7 +116,7 @@ def is_arbitration_sound(cluster: ClusterState) -> bool:
 
 def take_quorum(world: World, node: str, because: tuple[int, ...]) -> bool:
     """Make the node that holds the reservation the disk's owner. Return False if a rival claims the disk."""
-    record(world, *list_for_witness(world.cluster, node))
+    add_notes(world, *list_for_witness(world.cluster, node))
     old_owner = world.disk.owner
     # An old owner that is still up may save again. Keep its tenure, under which the store refuses those saves.
     changes_owner = old_owner != node and bool(old_owner) and not world.cluster.counts_votes

@@ -45,7 +45,7 @@ from failsim.cluster.state import (
     with_resources_reset,
 )
 from failsim.commands.requests import NodeVerb, OnNode, Shutdown
-from failsim.driver.core.assumptions import list_for_stop, record
+from failsim.driver.core.assumptions import add_notes, list_for_stop
 from failsim.driver.core.backend import UnreachableError
 from failsim.driver.core.pending_effects import RunningOperation
 from failsim.driver.core.recorder import to_history_error
@@ -80,7 +80,7 @@ def stop_service(world: World, node: str, because: tuple[int, ...], *, known: bo
 
     # End what runs on the node. The lazy flush belongs to its system, so it continues.
     surviving = isolation.find_surviving_groups(world, node) if has_power and not seen.shut_down else ()
-    record(world, *list_for_stop(world, node, surviving))
+    add_notes(world, *list_for_stop(world, node, surviving))
     if world.cluster.members() == (node,):
         isolation.end_unmonitored(world, (down,))
     if seen.frozen and node in world.late:

@@ -18,7 +18,7 @@ from failsim.cluster.generation import SECOND
 from failsim.cluster.plan import ResourceType
 from failsim.cluster.properties import resource_property
 from failsim.cluster.state import Process, State
-from failsim.driver.core.assumptions import record
+from failsim.driver.core.assumptions import add_notes
 from failsim.driver.core.pending_effects import PendingEffect, RunningOperation, require_host
 from failsim.driver.core.world import BlockersPossible, CompletionHandlers, EffectHandlers, Listeners, World
 from failsim.driver.handlers.start_failures import ask_whether_start_fails, is_assumed_to_fail, stop_saving
@@ -160,7 +160,7 @@ def end_blocked_processes(world: World, because: tuple[int, ...] = ()) -> None:
             _update_client_access(world, name, because)
             path = "storage", world.plan.storage_of.get(name), world.cluster.owner(name)
             if path in world.cluster.unavailable and (*path[:2], None) not in world.cluster.unavailable:
-                record(world, assumptions.NO_REDIRECTION.note())
+                add_notes(world, assumptions.NO_REDIRECTION.note())
 
 
 def _update_client_access(world: World, name: str, because: tuple[int, ...]) -> None:
@@ -191,7 +191,7 @@ def _update_pause(world: World, name: str, minutes: int, because: tuple[int, ...
     if is_paused and not was_paused:
         planned = world.plan.resources[name]
         if planned.type is ResourceType.VIRTUAL_MACHINE and ACTION not in planned.properties:
-            record(world, assumptions.PAUSE.note())
+            add_notes(world, assumptions.PAUSE.note())
         paused = world.emit(events.CriticalPause, node, because, state="paused", **fields)
         world.start(AwaitStorage(None, name, minutes), (paused,))
     elif was_paused and not is_paused:

@@ -7,6 +7,7 @@ from collections.abc import Iterable
 
 from failsim.cluster import state
 from failsim.cluster.components.copies import Replica, Resynchronize
+from failsim.driver.core.assumptions import add_notes
 from failsim.driver.core.copies import mark, warn_if_recent
 from failsim.driver.core.world import World
 from failsim.history import events
@@ -42,7 +43,7 @@ def change_primary(world: World, node: str, group: str, because: tuple[int, ...]
         _set_suspended(world, group, ((other, "") for other in world.plan.nodes if other != node))
         world.changed(state.with_group(world.cluster, group, resolving=False))
         if node != record.owner:
-            record(world, warn_of_forced_failover(group, node))
+            add_notes(world, warn_of_forced_failover(group, node))
     elif node != record.owner:
         for name in filter(world.plan.availability_groups.__contains__, world.plan.groups[group].resources):
             if world.cluster.synchronizes_at_once(node, name):

@@ -19,7 +19,7 @@ from failsim.cluster.generation import MILLISECOND
 from failsim.cluster.profile import Window
 from failsim.cluster.resource import PollResource
 from failsim.cluster.state import State
-from failsim.driver.core.assumptions import record
+from failsim.driver.core.assumptions import add_notes
 from failsim.driver.core.copies import SESSION_TIMEOUT
 from failsim.driver.core.pending_effects import PendingEffect, RunningOperation, require_host
 from failsim.driver.core.world import CompletionHandlers, EffectHandlers, World
@@ -142,7 +142,7 @@ def start_timeouts(world: World, name: str, because: tuple[int, ...], *, is_froz
     if reacts or is_group:
         value = max(settings[health.HEALTH_CHECK], health.MIN_HEALTH_CHECK)
         if not is_group and health.HEALTH_CHECK not in stated:
-            record(world, assumptions.HEALTH_CHECK.note(name))
+            add_notes(world, assumptions.HEALTH_CHECK.note(name))
             if world.choices.pick(f"health-default/{name}", 2):
                 value = health.OTHER_INSTANCE_DEFAULT
         silence = value * MILLISECOND * (3 if reacts else 5) // 3
@@ -174,7 +174,7 @@ def _lose_session(world: World, _: RunningOperation, pending: PendingEffect) -> 
     node, name = pending.effect.node, pending.effect.resource
     is_hung = processes.is_hung(world, node, name)
     if name in world.plan.resources and (is_hung or world.cluster.nodes[node].frozen):
-        record(world, assumptions.SESSION_TIMEOUT.note(matters=node != world.cluster.owner(name)))
+        add_notes(world, assumptions.SESSION_TIMEOUT.note(matters=node != world.cluster.owner(name)))
         if is_hung:
             replicas.set_engine(world, node, name, runs=False)
         replicas.disconnect_replica(world, node, name)
