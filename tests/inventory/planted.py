@@ -164,6 +164,11 @@ COMMAND_LINES = [
     Planted(APP, "OnError", "cmd /c notify $"),
     Planted(APP, "Jobs", "first.exe\nsecond.exe $", "multi"),
     Planted(APP, "Stored", "relay.exe sa $", "utf-16-le"),
+    Planted(rf"{SERVICE}\Joined", "ImagePath", r"C:\App\svc.exe -w$", given="Winter2026"),
+    Planted(APP, "Drive", r"net use Z: \\fs\x $"),
+    Planted(APP, "Report", "sqlplus scott/$"),
+    Planted(APP, "Sync", r"python C:\py\sync.py admin $"),
+    Planted(APP, "Nightly", r"C:\Java\bin\java -jar sync.jar admin $"),
     Planted(PARAMETER, "Launch", "relay.exe sa $"),
 ]
 """Passwords that are arguments without a label."""
@@ -171,6 +176,8 @@ COMMAND_LINES = [
 ORDINARY = [
     Planted(rf"{SERVICE}\Agent", "ImagePath", r'"C:\Program Files\MSSQL\Binn\SQLAGENT.EXE" -i CRM_2', "expand"),
     Planted(rf"{SERVICE}\Plain", "ImagePath", r"C:\Program Files\Relay\relay.exe /service %TEMP%\a.log", "expand"),
+    Planted(APP, "Worker", r"python C:\py\sync.py --utf8 -T3226"),
+    Planted(APP, "Product", "Java Runtime Environment"),
     Planted(APP, "Allowed", "first.exe\nsecond.exe", "multi"),
     Planted(APP, "Spool", "%SystemRoot%\\spool\\", "expand"),
     *(
