@@ -160,3 +160,9 @@ def test_a_snapshot_exists_for_every_event_in_any_order(monkeypatch):
     explainer = reasons.OutageExplainer(Stops(history), {})
     for event in (*history, *reversed(history)):
         assert explainer.snapshot(event).last == event
+
+
+def test_faults_before_the_outage_are_named_first():
+    steps = crash(10, "C"), {"at": "40s", "fault": "hang", "resource": "Svc"}, crash(41, "B")
+    reason = last_reason(run(*steps, quorum={"model": "NodeMajority", "dynamic": False}))
+    assert reason.startswith("C crashed at 10 s, then Svc hung at 40 s, then B crashed at 41 s, then lost quorum")

@@ -169,7 +169,26 @@ class Part(Frozen):
 
 
 def describe_parts(parts: Iterable[Part], *, with_times: bool = True) -> str:
-    return THEN.join(part.describe(with_times=with_times) for part in parts)
+    return THEN.join(part.describe(with_times=with_times) for part in _put_earlier_faults_first(list(parts)))
+
+
+def _put_earlier_faults_first(parts: list[Part]) -> list[Part]:
+    """A loss of quorum names every fault in effect, and some can be older than the start of the outage."""
+    start = min(_list_times(parts[:1]), default=0)
+    for index, part in enumerate(parts[1:], 1):
+        if part.kind is Phrase.FAULTS and any(time < start for time in _list_times([part])):
+            later = tuple(fault for fault in part.details if any(time > start for time in _list_times([fault])))
+            earlier = tuple(fault for fault in part.details if fault not in later)
+            rest = [replace(part, details=later)] if later else []
+            return [replace(part, details=earlier), *parts[:index], *rest, *parts[index + 1 :]]
+    return parts
+
+
+def _list_times(parts: Iterable[Part]) -> Iterator[int]:
+    for part in parts:
+        if part.at is not None:
+            yield part.at
+        yield from _list_times(part.details)
 
 
 def list_kinds(parts: Iterable[Part]) -> Iterator[Phrase]:
