@@ -9,6 +9,7 @@ CLUSTER = "cluster: {release: 2022, nodes: [N1, N2], %s}\n"
 RESOURCE = CLUSTER % "groups: {G: {resources: {R: {%s}}}}"
 WAIT = CLUSTER % "" + "steps: [{wait: '%s'}]"
 RATES = CLUSTER % "" + "failure_rates: [{fault: crash, node: N1, mtbf: '50,000 h', repair: 6m}]\nUntil: %s"
+DO = CLUSTER % "" + "steps: [{do: %s}]"
 NODES = "cluster: {nodes: %s}"
 
 
@@ -25,6 +26,11 @@ def list_warnings(scenario):
         (WAIT, "5s, 10s", "1min, 10s", "this sum"),
         (WAIT, "30s, 1min", "1 year 2 weeks 3 days", "this sum"),
         (WAIT, "1d, 1w", "1w, 1d", "this sum"),
+        (DO, "Restart-Computer", "Restart-Computer, on: N1", "acts on the first one"),
+        (DO, "Stop-Computer -Force", "Stop-Computer -ComputerName N2", "names no node"),
+        (DO, "shutdown /r /t 0", r"shutdown /r /m \\N2", "names no node"),
+        (DO, "[cluster node, net stop clussvc]", "cluster node", "names no node"),
+        (DO, "Suspend-ClusterNode -Drain", "Suspend-ClusterNode -Drain N2", "names no node"),
         (RATES, "6m", "6min", "months as days"),
         (RESOURCE, "restart_period: 15", "restart_period: 15ms", "read as 15ms"),
         (RESOURCE, "pending_timeout: '180'", "properties: {PendingTimeout: 180}", "read as 180ms"),

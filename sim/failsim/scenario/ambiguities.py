@@ -6,7 +6,7 @@ and each becomes a note with the code `ambiguous-input`. Each says how to write 
 
 from collections.abc import Iterator
 
-from failsim.scenario.loading.source import HKLM_PREFIX
+from failsim.scenario.loading.source import HKLM_PREFIX, as_item_list
 from failsim.scenario.times import parse_time
 from failsim.syntax import lazy_re as re
 from failsim.syntax.yaml_document import YamlNode, quoted
@@ -21,6 +21,19 @@ DISK_LOSS_PROBLEM = (
 _SEVERAL_NODES = re.compile(r"(?i)\w[\s,;/|&+]+\w|\d\.\.|^(.*\D)\d+-\1\d+$")
 # `2` or `N1-4`, which can be real names if there are others.
 _NODE_COUNT = re.compile(r"\d+|\D+0?1-\d+")
+# A command that takes a node out of service, with switches but without the name of a node.
+_STOPS_LOCAL_NODE = re.compile(
+    r"(?i)((Restart|Stop)-Computer|(Stop|Suspend)-ClusterNode|shutdown(\.exe)?"
+    r"|(net stop|sc(\.exe)? stop|(Stop|Restart)-Service( -Name)?) clussvc)(\s+([-/]\w+(:\$\w+)?|\d+))*\s*"
+)
+
+
+def check_default_node(step: YamlNode) -> None:
+    """Warn about a `do:` step that stops a node without saying which. The first node may not own the role."""
+    for line in () if step.get("on") else as_item_list(step.value["do"]):
+        if isinstance(line.value, str) and _STOPS_LOCAL_NODE.fullmatch(line.value):
+            problem = f"{quoted(line.value.strip())} names no node, so it acts on the first one"
+            step.warn("do", f"{problem}; add 'on: NODE' or 'on: {{owner_of: ROLE}}'")
 
 
 def check_time(item: YamlNode, key: str, typed: str, time: str) -> None:

@@ -155,6 +155,8 @@ def _warn_if_ambiguous(typed: YamlNode, item: YamlNode, described: Schema, key: 
             text = str(typed.value[item.keys["until"].value].value)
             if re.fullmatch(r"[\d.,\s]+m", text):
                 until.warn("until", f"{quoted(text)} is read as {until.value}; {suggest_time(text)}")
+        case {"do": _} if key in ("steps", "may"):
+            ambiguities.check_default_node(item)
         case "disk-loss" if key == "fault" and _fold(typed.value) == "diskloss":
             item.warn(ambiguities.DISK_LOSS, ambiguities.DISK_LOSS_PROBLEM)
         case str(time) if any(map(_is_time, list_alternatives(described))):
