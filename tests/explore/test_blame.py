@@ -9,9 +9,11 @@ import re
 from collections import Counter
 
 import pytest
+from click.testing import CliRunner
 from msgspec.structs import replace
 
 import failsim
+from failsim.cli import main
 from failsim.cluster.profile import Window
 from failsim.commands.requests import DeleteKey
 from failsim.explore.blame import Cure, blame, blame_all
@@ -85,6 +87,19 @@ def test_changing_the_node_is_preferred_to_changing_the_time() -> None:
     assert cure is not None
     assert (cure.change.node, cure.change.at, cure.change.size, cure.runs) == ("NODE1", None, 1, 1)
     assert cure.sentence == "if made on NODE1 instead of NODE2"
+
+
+def test_a_time_at_the_boundary_comes_with_the_safe_fix() -> None:
+    output = CliRunner().invoke(main, ["blame", str(ROOT / "scenarios" / "01-edit-while-offline.yaml")]).output
+    assert "no safety margin. Fix: make this change before 'Stop-ClusterResource" in " ".join(output.split())
+
+
+def test_a_failure_without_a_loss_does_not_look_like_a_pass(tmp_path) -> None:
+    file = tmp_path / "slow.yaml"
+    steps = "steps: [{fault: crash, node: N1}]\nexpect: {roles: {G: {max_downtime: 1s}}}"
+    file.write_text(WINDOW.partition("steps:")[0] + steps, encoding="utf-8")
+    output = " ".join(CliRunner().invoke(main, ["blame", str(file)]).output.split())
+    assert "but the scenario fails: roles: G: expected at most 1 s of downtime" in output
 
 
 def test_run_without_a_loss_gets_no_blame() -> None:

@@ -67,6 +67,7 @@ class Cure(Frozen, kw_only=True):
             "costs": list(self.costs),
             "node": change.node,
             "at": self.at / 1_000_000,
+            "retimed": change.at is not None,
             "before": list(change.before),
             "after": list(change.after),
             "policy": None if change.policy is None else str(change.policy),

@@ -17,6 +17,7 @@ from failsim.report.console.terminal import (
     print_item,
     print_paragraph,
     print_warning,
+    show_advice,
     show_command,
 )
 from failsim.report.entry_text import use_step_keys
@@ -31,7 +32,7 @@ def show_blame(verdict: Verdict, found: Mapping[str, JsonObject | None], out: Co
     for line in map(use_step_keys, verdict.undecided):
         print_warning(out, f"Inconclusive: {line}")
     if not (found or find_masked_writes(verdict) or verdict.unresolved):
-        print_paragraph(out, f"{sign['ok']} No write is lost or stranded.", style="green")
+        _show_no_loss(verdict, out)
     losses = [write for write in verdict.writes if write.fate in LOSS_FATES]
     for label, best in found.items():
         lost = next(write for write in losses if verdict.name_source(write.id) == label)
@@ -48,6 +49,20 @@ def show_blame(verdict: Verdict, found: Mapping[str, JsonObject | None], out: Co
             if best["smaller"]:
                 smaller = f"It would also have been kept {best['smaller']}, but that is not verified for every timing."
                 print_item(out, smaller, style="dim")
+            if best["retimed"]:
+                print_item(out, "Do not rely on that time: it has no safety margin.")
+                show_advice(lost, out)
+
+
+def _show_no_loss(verdict: Verdict, out: Console) -> None:
+    """Say that there is nothing to search for, without making a failed scenario look like a pass."""
+    if not verdict.failures:
+        print_paragraph(out, f"{choose_symbols(out)['ok']} No write is lost or stranded.", style="green")
+        return
+    print_paragraph(out, "No write is lost or stranded, but the scenario fails:", style="bold red")
+    for failure in verdict.failures:
+        print_item(out, failure)
+    print_paragraph(out, "'blame' fixes only lost writes. Use 'failsim run' to see the cause of this failure.")
 
 
 def find_masked_writes(verdict: Verdict) -> list[WriteVerdict]:
