@@ -21,7 +21,7 @@ from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.generation import SECOND
-from failsim.cluster.profile import Window
+from failsim.cluster.profile import shortest
 from failsim.driver.core.world import World
 from failsim.driver.run import ActiveRun
 from failsim.explore.check import Check, StopSearch, replay_examples
@@ -187,7 +187,7 @@ class _WindowSearch(RestartSearch):
 
         # Whether a step can follow its predecessor without any delay.
         delays = (step.when.delay for step in scenario.steps[1:] if isinstance(step.when, After))
-        self._reacts_at_once = 0 in (delay.low if isinstance(delay, Window) else delay for delay in delays)
+        self._reacts_at_once = 0 in map(shortest, delays)
 
     def _subtract(self, time: Instant, other: Instant) -> _Bounds:
         """Return the bounds of `time - other` in the current runs."""

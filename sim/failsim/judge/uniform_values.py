@@ -247,6 +247,5 @@ def _list_subkeys(database: KeyTree, name: str) -> list[str]:
 
 
 def _read_property(database: KeyTree, path: tuple[str, ...], name: str) -> object:
-    tree = database.at(KeyPath(("Cluster", *path)))
-    value = None if tree is None else tree.value(name)
+    value = database.value_at(KeyPath(("Cluster", *path)), name)
     return None if value is None else value.plain()

@@ -41,8 +41,7 @@ class Setting(Frozen):
 
     def read(self, root: KeyTree) -> Value | None:
         """Return the value from the tree of an instance's root key."""
-        key = root.at(KeyPath.parse(self.key))
-        return None if key is None else key.value(self.value)
+        return root.value_at(KeyPath.parse(self.key), self.value)
 
     def show(self, value: Value) -> str:
         """Return data in the words of the SQL Server tools."""

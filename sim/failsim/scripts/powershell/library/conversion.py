@@ -63,7 +63,7 @@ def _join_input(shell: PSState, stage: PipelineStage) -> str | None:
 
 def _import_csv(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Run `Import-Csv` on a file in the script's folder."""
-    path = stage.get("Path", stage.get("LiteralPath", values.nothing_to_null(item)))
+    path = stage.get_path(values.nothing_to_null(item))
     for name in unroll(path):
         text = files.read(shell, stage, to_ps_string(name))
         if isinstance(text, str):
@@ -159,7 +159,7 @@ def _end_string_data(shell: PSState, stage: PipelineStage) -> None:
 def _select_string(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Run `Select-String` on pipeline input or on files. `stage.kept` records that a line was selected."""
     lines = [stage.get("InputObject") if item is NOTHING else item]
-    if item is NOTHING and (paths := stage.get("Path", stage.get("LiteralPath"))) is not None:
+    if item is NOTHING and (paths := stage.get_path()) is not None:
         lines = []
         for path in unroll(paths):
             text = files.read(shell, stage, to_ps_string(path))

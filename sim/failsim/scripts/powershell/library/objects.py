@@ -8,6 +8,7 @@ Sources:  the cmdlets' documentation (Microsoft.PowerShell.Core and Utility).
 
 from typing import Any
 
+from failsim.commands.arguments import has_wildcards
 from failsim.scripts.powershell.library import conditions, methods
 from failsim.scripts.powershell.library.declared import Phase, Take, declare
 from failsim.scripts.powershell.runtime import builtin_methods, members, operators, values
@@ -73,7 +74,7 @@ def _is_method(name: str) -> bool:
 def _use_member(shell: PSState, stage: PipelineStage, item: PSValue, name: str) -> None:
     """Run `ForEach-Object NAME`, which reads a property or calls a method."""
     value = members.get(item, name)
-    if any(mark in name for mark in "*?["):
+    if has_wildcards(name):
         raise unsupported_error("a wildcard in a member name")
     if isinstance(item, PSObject) and not item.has(name):
         only_reads = item.kind == values.CUSTOM or not builtin_methods.may_be_changing_method(name)

@@ -3,6 +3,7 @@
 Sources:  the cmdlets' documentation (Microsoft.PowerShell.Core and Utility).
 """
 
+from failsim.commands.arguments import has_wildcards
 from failsim.commands.cmdlet_specs import ALIASES
 from failsim.commands.reasons import prefix_reason
 from failsim.registry import EMPTY
@@ -92,8 +93,8 @@ def _list_names(stage: PipelineStage) -> list[str]:
         options = " ".join(map(to_ps_string, (stage.unmodelled, given.get("Option"), given.get("Scope")))).lower()
     except values.UnknownValueError as error:
         raise ScriptError("NotFollowed", prefix_reason("the name of the variable", error.value.why)) from None
-    has_wildcards = stage.does not in _REMOVING and any(mark in name for name in names for mark in "*?[")
-    if "allscope" in options or "private" in options or has_wildcards or "Name" not in given:
+    is_pattern = stage.does not in _REMOVING and any(map(has_wildcards, names))
+    if "allscope" in options or "private" in options or is_pattern or "Name" not in given:
         raise unsupported_error(stage.does, " with these arguments")
     return [] if given.get("WhatIf") else names
 
@@ -140,7 +141,7 @@ def _set_strict_mode(shell: PSState, stage: PipelineStage, _: object) -> None:
 
 def _get_variable(shell: PSState, stage: PipelineStage, _: object) -> None:
     name = stage.get_text("Name")
-    if "Name" not in stage.given or any(mark in name for mark in "*?["):
+    if "Name" not in stage.given or has_wildcards(name):
         shell.emit(stage, Unknown("depends on the full list of variables, which is unknown"))
         return
     scope = _select_scope(shell, stage)

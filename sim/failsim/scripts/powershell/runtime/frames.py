@@ -153,6 +153,10 @@ class PipelineStage:
         """Return an argument as a string. Raises UnknownValueError."""
         return values.to_ps_string(self.get(name, default))
 
+    def get_path(self, default: PSValue = None) -> PSValue:
+        """Return the argument of `-Path` or `-LiteralPath`."""
+        return self.get("Path", self.get("LiteralPath", default))
+
     def get_list(self, name: str) -> list[PSValue]:
         """Return the elements of an argument; none if it is absent or `$null`."""
         return [] if self.given.get(name) is None else values.unroll(self.given[name])

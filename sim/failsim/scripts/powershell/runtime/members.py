@@ -220,8 +220,7 @@ def _get_from_elements(items: list[PSValue], name: str) -> PSValue:
         if isinstance(item, list):
             results += values.unroll(_get_from_elements(item, name))
         elif _may_have_property(item, name):
-            value = get(item, name)
-            results += value if isinstance(value, list) else [value]
+            results += values.as_list(get(item, name))
     return values.collected(results) if results else None
 
 

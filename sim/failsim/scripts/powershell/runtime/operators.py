@@ -32,6 +32,7 @@ from failsim.scripts.powershell.runtime.values import (
     UInt64,
     Unknown,
     UnknownValueError,
+    as_list,
     as_number,
     conversion_error,
     is_object,
@@ -104,9 +105,9 @@ def unary(operator: str, value: PSValue) -> PSValue:
         case "not":
             return not truth(value)
         case "join":
-            return "".join(map(to_ps_string, _as_list(value)))
+            return "".join(map(to_ps_string, as_list(value)))
         case "split":
-            return Array(word for item in _as_list(value) for word in to_ps_string(item).split())
+            return Array(word for item in as_list(value) for word in to_ps_string(item).split())
         case "bnot":
             if type(as_number(value)) in (Int64, values.UInt32, UInt64):
                 raise not_modelled_error(f"-bnot on a value of type [{values.type_name(value)}]")
@@ -114,10 +115,6 @@ def unary(operator: str, value: PSValue) -> PSValue:
         case "+":
             return add(0, value)
     return subtract(0, value)
-
-
-def _as_list(value: PSValue) -> list[PSValue]:
-    return value if isinstance(value, list) else [value]
 
 
 # --- arithmetic ---------------------------------------------------------------------------------------------
@@ -137,7 +134,7 @@ def add(left: PSValue, right: PSValue) -> PSValue:
             return joined
         case list():
             check_length(len(left))
-            return Array((*left, *_as_list(right)))
+            return Array((*left, *as_list(right)))
         case Hashtable():
             if not isinstance(right, Hashtable):
                 text = "A hash table can only be added to another hash table."
@@ -536,11 +533,11 @@ _COMPARE: dict[str, Callable[[PSValue, PSValue, bool], bool]] = {
 
 
 def _contains(left: PSValue, right: PSValue, cased: bool) -> bool:
-    return any(equal(item, right, cased) for item in _as_list(left))
+    return any(equal(item, right, cased) for item in as_list(left))
 
 
 def _replace(left: PSValue, right: PSValue, cased: bool) -> PSValue:
-    given = _as_list(right)
+    given = as_list(right)
     if len(given) > 2:
         raise ScriptError("BadReplaceArgument", "The -replace operator takes only a pattern and a replacement.")
     pattern = compile_regex(to_ps_string(given[0]) if given else "", cased)
@@ -577,7 +574,7 @@ def _expand_template(template: str, match: re.Match[str]) -> str:
 
 
 def _split(left: PSValue, right: PSValue, cased: bool) -> Array:
-    given = _as_list(right)
+    given = as_list(right)
     if not 0 < len(given) < 4 or given[2:] == [3]:  # 3 is SimpleMatch and RegexMatch at once
         raise ScriptError("BadOperatorArgument", "The -split operator takes a pattern, a count and compatible options.")
 
@@ -595,7 +592,7 @@ def _split(left: PSValue, right: PSValue, cased: bool) -> Array:
     pattern = re.escape(pattern) if "simplematch" in options else pattern
     regex = compile_regex(pattern, cased and "ignorecase" not in options)
     return Array(
-        (part for item in _as_list(left) for part in _split_text(regex, to_ps_string(item), max_parts)), "string"
+        (part for item in as_list(left) for part in _split_text(regex, to_ps_string(item), max_parts)), "string"
     )
 
 

@@ -875,7 +875,7 @@ class PSState:
 
 def _find_drive(stage: PipelineStage) -> str:
     """Return the drive of the files or certificates that a command lists, so that they are not taken for keys."""
-    path = stage.get("Path", stage.get("LiteralPath")) if stage.does.endswith("Item") else None
+    path = stage.get_path() if stage.does.endswith("Item") else None
     if stage.does == "Get-Acl":  # its arguments are not bound
         path = next((value for _, _, value, _ in stage.call.arguments if value is not None), None)
     text = path.begins if type(path) is Unknown else path

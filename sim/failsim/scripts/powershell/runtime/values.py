@@ -499,6 +499,11 @@ def has_member(value: object, name: str) -> TypeGuard[PSObject]:
     return isinstance(value, PSObject) and value.has(name)
 
 
+def as_list(value: PSValue) -> list[PSValue]:
+    """Return an array itself, or any other value as the only element. Unlike `unroll`, this keeps `NOTHING`."""
+    return value if isinstance(value, list) else [value]
+
+
 def unroll(value: PSValue) -> list[PSValue]:
     """Return the objects that a pipeline enumerates from a value."""
     if isinstance(value, list):
@@ -825,7 +830,7 @@ def _to_typed_array(name: str, value: PSValue) -> PSValue:
         return value
     if value is None:
         return None
-    items: list[PSValue] = value if isinstance(value, list) else [value]
+    items = as_list(value)
     if isinstance(value, str) and inner.lower() == "char":
         items = [Char(char) for char in value]
     return Array((convert(inner, item) for item in items), inner)

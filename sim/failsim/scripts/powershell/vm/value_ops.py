@@ -187,8 +187,7 @@ def _unpack(_: PSState, frame: CallFrame, op: ops.UnpackOp) -> None:
         frame.push(Unknown(value.why))
         return
 
-    items = value if isinstance(value, list) else [value]
-    rest = items[op.position :] or [None]
+    rest = values.as_list(value)[op.position :] or [None]
     frame.push(values.collected(rest) if op.last else rest[0])
 
 

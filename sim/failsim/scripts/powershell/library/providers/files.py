@@ -122,7 +122,7 @@ _OTHER_DRIVE = re.compile_nocase(r"(?:env|variable|function|alias|hklm|hkcu):|(?
 
 def _get_written_paths(stage: PipelineStage) -> list[str]:
     """Return the known paths that a cmdlet writes. Raises ScriptError for a path that is not a file."""
-    paths = unroll(stage.get("FilePath", stage.get("Path", stage.get("LiteralPath"))))
+    paths = unroll(stage.get("FilePath", stage.get_path()))
     if any(_OTHER_DRIVE.match(known_prefix(path)) for path in paths):
         raise ScriptError("NotFollowed", f"{stage.does} is supported only for files")
     return [] if stage.what_if else [to_ps_string(path) for path in paths if type(path) is not Unknown]
@@ -303,7 +303,7 @@ def _deserialize(data: Any) -> PSValue:
 
 def _import(shell: PSState, stage: PipelineStage, item: PSValue) -> None:
     """Run `Import-Clixml` on a file that was exported on this node."""
-    paths = stage.get("Path", stage.get("LiteralPath", values.nothing_to_null(item)))
+    paths = stage.get_path(values.nothing_to_null(item))
     for path in map(to_ps_string, unroll(paths)):
         file = shell.located.held(path, shell.disks, shell.here)
         if isinstance(file, WrittenFile) and file.objects:

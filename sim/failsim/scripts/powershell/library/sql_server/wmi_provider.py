@@ -146,8 +146,7 @@ def read_field(connection: Connection, field: Field) -> PSValue:
             text = whole if connection.has_more_parameters else ";".join(connection.startup_parameters())
             return from_data(whole if UNKNOWN_TEXT.search(text) else text, "StartupParameters")
         if field.setting is None:
-            key = connection.registry.at(SERVICES_KEY / field.service)
-            value = None if key is None else key.value("Start")
+            value = connection.registry.value_at(SERVICES_KEY / field.service, "Start")
         else:
             value = connection.read(field.setting)
     except ConnectError as error:
