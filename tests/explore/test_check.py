@@ -270,7 +270,9 @@ def test_cli_output_matches_the_result(capsys: pytest.CaptureFixture[str]) -> No
     file = str(ROOT / "scenarios" / "offline-edit.yaml")
     status, out, err = called(capsys, "check", file, "--json")
     assert (status, err) == (0, "")
-    assert json.loads(out) == failsim.check(failsim.load(file)).to_json()
+    document = json.loads(out)
+    assert document.pop("summary")["passed"] is document["passed"]
+    assert document == failsim.check(failsim.load(file)).to_json()
     status, out, _ = called(capsys, "check", file)
     assert status == 0
     assert "edit is always lost, as expected" in out

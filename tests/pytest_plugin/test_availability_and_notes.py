@@ -2,7 +2,7 @@
 
 import pytest
 
-from failsim.pytest_plugin.notes import summarize_notes
+from failsim.pytest_plugin.notes import COUNTED, DECIDING, NOTED, summarize_notes
 from tests.pytest_plugin.conftest import Project
 
 CRASH = """\
@@ -46,17 +46,20 @@ def test_a_longer_outage_differs_unless_the_golden_verdict_is_older(project: Pro
 def test_an_assumption_is_stated_once(project: Project, workers: tuple[str, ...]) -> None:
     for name in "abc":
         project.write(f"s/{name}.yaml", CRASH)
-    assert [line for line in project.run("s", *workers).outlines if "heartbeats" in line] == [
-        "failsim: s/a.yaml and 2 more: Assumed: a node is removed after 10 missed heartbeats."
-    ]
+    (line,) = (line for line in project.run("s", "-vv", *workers).outlines if "heartbeats" in line)
+    assert line.startswith("failsim: s/a.yaml, s/b.yaml, s/c.yaml: Assumed: a node is removed after 10 missed")
 
 
 def test_notes_without_a_file_stay_apart() -> None:
-    assert list(summarize_notes(["one", "two", "one"], 0)) == ["one", "two"]
+    assert list(summarize_notes([(NOTED, text) for text in ("one", "two", "one")], verbose=False)) == ["one", "two"]
 
 
-def test_verbosity_shortens_only_assumptions() -> None:
-    notes = [*(f"{name}: Assumed: {name}. Set it." for name in "abcde"), "f: Warning: one. Two."]
-    assert list(summarize_notes(reversed(notes), 1)) == notes
-    assert "e: Assumed: e." in summarize_notes(notes, 0)
-    assert list(summarize_notes(notes, -1))[3:] == [notes[-1], "use -vv to see the assumptions in full, and 2 more"]
+def test_a_deciding_assumption_names_every_file() -> None:
+    texts = {DECIDING: "It decides. Set it.", NOTED: "It may matter.", COUNTED: "It is harmless."}
+    notes = [(kind, f"{file}: {text}") for file in "abc" for kind, text in texts.items()]
+    assert list(summarize_notes(notes, verbose=False)) == [
+        "a and 2 more: It may matter.",
+        "a, b, c: It decides. Set it.",
+        "assumptions not shown: 1; use -vv to list them",
+    ]
+    assert list(summarize_notes(notes, verbose=True)) == [f"a, b, c: {text}" for text in reversed(texts.values())]

@@ -28,6 +28,7 @@ from failsim.judge.wording import RESULT_WORDS, format_count, inflect, summarize
 from failsim.report.account import describe_failing_warnings, format_assumptions, merge_failures
 from failsim.report.entry_text import use_step_keys
 from failsim.report.runbook.result_lines import get_run_result, summarize_scenario
+from failsim.report.runbook.skipped_lines import merge_skipped
 from failsim.syntax.quoting import quote_path
 
 Document = Mapping[str, Any]
@@ -35,6 +36,7 @@ Document = Mapping[str, Any]
 DEFAULT_END = "each run ends 60 s after the last step, or later if the cluster is still busy"
 _TIMERS = "Assumed: durations are simulated from the cluster's timers. Set measured ones under 'timing:'."
 _TIMERS_BRIEF = "Assumed: default durations, except for those that you set under 'timing:'."
+_RESTART = "before any later manual step"  # the end of the reason `assumed.restart`
 _ONLY_STEPS = "Assumed: only the faults in the steps happen. Use 'may:' to add faults at any moment."
 
 
@@ -94,6 +96,11 @@ def _assume(key: str, text: str, *, is_shown: bool = True) -> ScenarioNote:
     return ScenarioNote(ASSUMED_SETTING, key, 0, text, text if is_shown else "")
 
 
+def _assume_for_step(text: str) -> ScenarioNote:
+    """The length of a restart is only counted, because other lengths are tried."""
+    return _assume("timing.node_boot", text, is_shown=False) if _RESTART in text else _assume("steps", text)
+
+
 def _list_timer_notes(expect: Expect, recovering: Collection[str]) -> Iterator[ScenarioNote]:
     """The timers can decide a result only through a limit, other than zero, on a role that recovers from an outage."""
     if recovering:
@@ -105,6 +112,8 @@ def _suggest_next_step(failures: Collection[str], file: str) -> str:
     """Return what to do about failed expectations. The explanation of a write already ends with its fix."""
     if file and any(failure.startswith("quorum: expected kept") for failure in failures):
         return f"To find a design that keeps quorum, run: failsim survive {quote_path(file)}"
+    if failures and all(": expected on " in failure for failure in failures):
+        return "Check the role's preferred owners and failback, or add a step that moves it."
     if any(failure.startswith(("roles: ", "resources: ", "nodes: ")) for failure in failures):
         return "Change the cluster or the steps, or 'expect:' if this result is acceptable."
     return ""
@@ -116,20 +125,26 @@ def _suggest_next_step(failures: Collection[str], file: str) -> str:
 def summarize_run(verdict: Verdict) -> Summary:
     """Summarize a run. For a `Run`, this tries its other chances and assumed settings."""
     expect, roles = verdict.begin.expect, verdict.availability.roles
+    deciding, chances = getattr(verdict, "deciding", ()), getattr(verdict, "chances", ())
     notes = [
         *(note for note in verdict.scenario_notes if not note.is_warning),
         *(() if verdict.strict_failures else verdict.all_warnings),
         *_list_timer_notes(expect, [name for name, role in roles.items() if role.outages and role.online]),
-        *(_assume("steps", line) for line in format_assumptions(verdict.assumptions)),
-        *(_assume("choices", str(chance)) for chance in getattr(verdict, "chances", ())),
+        *(_assume_for_step(line) for line in format_assumptions(verdict.assumptions)),
+        *(
+            _assume("choices", str(each))
+            for each in chances
+            if all(note.key not in each.departure for note in deciding)
+        ),
     ]
+    undecided = merge_skipped(verdict.undecided, (entry.to_json() for entry in verdict.unresolved))
     return Summary(
         passed=get_run_result(verdict),
         reason=summarize_scenario(verdict),
         failures=tuple(merge_failures(verdict.failures, expect).values()),
-        unresolved=tuple(map(use_step_keys, verdict.undecided)),
+        unresolved=tuple(map(use_step_keys, undecided)),
         next_step=_suggest_next_step(verdict.failures, verdict.file),
-    ).with_notes(notes, getattr(verdict, "deciding", ()))
+    ).with_notes(notes, deciding)
 
 
 # --- a check, a sweep or a map ------------------------------------------------------------------------------------
@@ -192,7 +207,7 @@ def _list_search_notes(document: Document, expect: Expect | None) -> Iterator[Sc
         for entry in document.get(key, ()):
             location = Location(entry.get("called_line", entry["line"]), entry.get("called_file", ""))
             where = f"{location}: " if entry["line"] else ""
-            yield _assume("steps", f"{title}: {where}{entry['text']} ({entry['why']})")
+            yield _assume_for_step(f"{title}: {where}{entry['text']} ({entry['why']})")
 
     # A check knows that a role has no downtime only if it has a bound.
     recovering = [
@@ -212,7 +227,7 @@ def _list_search_notes(document: Document, expect: Expect | None) -> Iterator[Sc
 
 def _list_unresolved(document: Document) -> Iterator[str]:
     """Yield why a result is incomplete, and how to resolve each command that was not analyzed."""
-    left = document.get("left", ())
+    left = merge_skipped(document.get("left", ()), document.get("passed_over", ()))
     yield from (f"Inconclusive: {line}" for line in left)
     for remedy in dict.fromkeys(entry.get("remedy") for entry in document.get("passed_over", ())):
         if remedy and not any(remedy in line for line in left):

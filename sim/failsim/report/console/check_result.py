@@ -12,7 +12,8 @@ from rich.console import Console
 from failsim.history.expect import Expect
 from failsim.json_types import JsonObject
 from failsim.judge.verdict import Verdict, WriteGroup
-from failsim.judge.wording import DEFAULT_TIMING, describe_choice, format_count, format_seconds
+from failsim.judge.wording import DEFAULT_TIMING, convert_long_times, describe_choice, format_count, format_seconds
+from failsim.report.availability.explored import describe_explored
 from failsim.report.availability.run import describe_availability
 from failsim.report.console import exploration_summary
 from failsim.report.console.exploration_summary import fate_style, is_expected_loss
@@ -199,6 +200,8 @@ def _show_failures(
             print_item(out, f"For example, {timed}")
         if (holder := example_run.begin.quorum_owner) != example_run.begin.nodes[0]:
             print_item(out, f"In this run, {holder} holds the witness at the start.")
+        explained = {line.text.partition(": ")[2] + "." for line in describe_explored(document)}
         for line in describe_availability(example_run.availability):
-            print_paragraph(out, line.strip(), indent=4 if line.startswith(" ") else 2, hang=2)
+            if line.partition(" to the end of the run: ")[2] not in explained:
+                print_paragraph(out, convert_long_times(line.strip()), indent=4 if line.startswith(" ") else 2, hang=2)
     tokens.show(document["counterexample"] or "", indent=2)

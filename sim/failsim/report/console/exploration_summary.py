@@ -7,6 +7,7 @@ from rich.console import Console
 
 from failsim.history.expect import Expect
 from failsim.history.fates import Fate
+from failsim.judge.wording import convert_long_times
 from failsim.report.availability.explored import describe_explored
 from failsim.report.console.summary import ReplayPrinter
 from failsim.report.console.terminal import STYLES, choose_symbols, print_paragraph
@@ -35,9 +36,12 @@ def is_expected_loss(expect: Expect, label: str, fate: str, causes: Collection[s
 def show_availability(document: Document, tokens: ReplayPrinter, out: Console) -> None:
     """Print what happens to each role and to quorum, followed by an empty line."""
     lines, arrow = describe_explored(document), choose_symbols(out)["arrow"]
+    previous = ""
     for line in lines:
-        style = "yellow" if line.is_problem else ""
-        print_paragraph(out, line.text, style=style, indent=2 if line.is_detail else 0, hang=2)
+        what, _, reason = line.text.partition(": ")
+        text = f"{what}, for the same reason" if line.is_problem and reason and reason == previous else line.text
+        previous, style = reason, "yellow" if line.is_problem else ""
+        print_paragraph(out, convert_long_times(text), style=style, indent=2 if line.is_detail else 0, hang=2)
         for departure in line.departures:
             print_paragraph(out, f"{arrow} {departure}", indent=4, hang=len(arrow) + 1)
         if line.is_problem and "seeds" not in document:  # a sweep names the seed instead

@@ -9,6 +9,7 @@ from rich.console import Console
 from failsim.history.notes import ACCEPTED_WARNING, DEFAULT_RELEASE, IGNORED_SETTING, RISKY_SETTING, ScenarioNote
 from failsim.judge.result import combine_results
 from failsim.judge.verdict import Verdict
+from failsim.judge.wording import convert_long_times
 from failsim.report.console.summary import STYLES, ReplayPrinter, show_last_line, show_notes, show_summary
 from failsim.report.console.terminal import print_item, print_paragraph, show_run
 from failsim.report.result_summary import Summary, is_specific, summarize_run
@@ -44,7 +45,7 @@ def show_scenario_summary(verdict: Verdict, out: Console) -> None:
     """Print the result of one of several scenarios, with the notes that are its own."""
     summary = summarize_run(verdict)
     style = STYLES[summary.passed].removeprefix("bold ")
-    print_paragraph(out, f"{verdict.file}: {summary.headline}", style=style, hang=4)
+    print_paragraph(out, f"{verdict.file}: {convert_long_times(summary.headline)}", style=style, hang=4)
     _show_failures(summary, out, indent=2)
     own = (note.text for note in (*summary.shown, *summary.warnings) if not _is_shared(note))
     for line in (*summary.unresolved, *own):

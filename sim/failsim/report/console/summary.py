@@ -3,7 +3,7 @@
 from rich.console import Console
 from rich.text import Text
 
-from failsim.judge.wording import RESULT_WORDS
+from failsim.judge.wording import RESULT_WORDS, convert_long_times
 from failsim.report.console.terminal import make_printable, print_paragraph, print_warning, show_command
 from failsim.report.result_summary import Summary
 
@@ -30,7 +30,7 @@ def show_summary(summary: Summary, out: Console, *, verbose: bool = False) -> No
     if summary.next_step:
         print_paragraph(out, summary.next_step, hang=2)
     show_notes(summary, out, verbose=verbose)
-    show_last_line(out, summary.passed, summary.reason)
+    show_last_line(out, summary.passed, convert_long_times(summary.reason))
 
 
 class ReplayPrinter:

@@ -1,0 +1,1 @@
+Set-ItemProperty HKLM:\SOFTWARE\Acme\Db Port 1500
