@@ -54,6 +54,7 @@ from failsim.syntax.yaml_document import ScenarioError, suggest_closest
 )
 @click.argument("clusters", nargs=-1, required=True, metavar="CLUSTER...", callback=options.expand_paths)
 @options.flag("--all", "full", help="Show every pair of failures, and every registry difference.")
+@options.flag("--verbose", help="Show every assumption in full.")
 @click.option(
     "--require",
     "classes",
@@ -97,6 +98,7 @@ from failsim.syntax.yaml_document import ScenarioError, suggest_closest
 def survive(
     clusters: tuple[str, ...],
     full: bool,
+    verbose: bool,
     classes: tuple[str, ...],
     max_downtime: int | None,
     redundant: tuple[str, ...],
@@ -159,7 +161,7 @@ def survive(
     conclusion = _conclude(results, classes, max_downtime)
     improves = suggests and len(results) == 1 and may_improve(results[0])
     find_suggestions = cache(lambda: reviews.suggest(results[0]) if improves else [])
-    table = build_table(results, full=full)
+    table = build_table(results, full=full, verbose=verbose)
     try:
         if as_json:
             echo_json([_to_json(result, find_suggestions(), classes, max_downtime) for result in results])
@@ -176,7 +178,7 @@ def survive(
         if csv is not None:
             write(csv, to_csv(list_csv_rows(results)))
         if page or figure:
-            table = build_table(results, find_suggestions(), full=full)
+            table = build_table(results, find_suggestions(), full=full, verbose=True)
         if page is not None:
             write(page, render_survival_page(table, conclusion, map(build_diagram, results)).encode("ascii"))
         if figure is not None:
@@ -347,6 +349,7 @@ def _to_json(
         **result.to_json(),
         "registry": describe_setting_changes(result.design),
         "assumptions": list(list_assumptions(result.design)),
+        "deciding_assumptions": [note.text for note in result.deciding],
         "left_out": list(list_left_out(result)),
         "hints": list(list_hints(result)),
         "suggestions": msgspec.to_builtins(suggestions),

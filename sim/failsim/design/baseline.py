@@ -49,7 +49,8 @@ def compare(new: Survival, old: Survival) -> Comparison:
     differences += _compare_data_loss(new.design, old.design, counterparts)
     differences.sort(key=lambda difference: (difference.trade_off, list(Change).index(difference.change)))
 
-    known = {note.text for note in old.design.notes}
+    known = {note.brief or note.text for note in old.notes}
+    shown = (note.brief if note.is_assumption else note.text for note in new.notes)
     untried = find_untried_adapter(new.design)
     notes = {
         "Not compared, because it is not tried": [f"the loss of an owner's adapter for {untried}"] if untried else [],
@@ -58,7 +59,7 @@ def compare(new: Survival, old: Survival) -> Comparison:
         "Checkpoints not compared, because the baseline's are unknown": [
             each.resource for each in old.design.scenario.unknown_checkpoints
         ],
-        "Settings": [note.text for note in new.design.notes if note.text not in known],
+        "Settings": [line for line in dict.fromkeys(shown) if line and line not in known],
     }
     for heading, name in counterparts.list_changes():
         notes.setdefault(heading, []).append(name)

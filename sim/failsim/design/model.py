@@ -15,6 +15,7 @@ from failsim.cluster.network import WITNESS
 from failsim.cluster.plan import ResourceType
 from failsim.cluster.profile import Profile
 from failsim.explore.shrink import read_document
+from failsim.history.assumptions import WITNESS_SERVER
 from failsim.history.notes import DEFAULT_RELEASE, ScenarioNote
 from failsim.json_types import Frozen
 from failsim.scenario.loader import NO_FILE, of_document
@@ -22,7 +23,6 @@ from failsim.scenario.loading.sites import Sites, load_sites
 from failsim.scenario.loading.source import Source
 from failsim.scenario.loading.sql_server import expand_sql_server
 from failsim.scenario.model import Scenario
-from failsim.scenario.notes import list_client_notes, list_outage_notes
 from failsim.scenario.operator import UNUSED
 from failsim.syntax.yaml_document import ScenarioError, to_yaml_node
 
@@ -113,15 +113,13 @@ class Design(Frozen, dict=True):
 
     @property
     def notes(self) -> list[ScenarioNote]:
-        """The settings of the cluster that are ignored or assumed. The table covers the release and disks' sites."""
-        scenario = self.scenario
-        notes = replace(scenario, operator=None, origin=replace(scenario.origin, step_settings=())).notes
-        notes += (UNUSED,) if scenario.operator else ()
-        notes += tuple(list_client_notes(scenario.cluster))
-        notes += tuple(
-            list_outage_notes(scenario.cluster, of_site=True, of_network=bool(scenario.cluster.declared_networks))
-        )
-        return [note for note in notes if note.code != DEFAULT_RELEASE and note.key != "storage.sites"]
+        """The notes about the cluster's settings. `Survival.notes` adds what the runs assume."""
+        plan, notes = self.scenario.cluster, [note for note in self.at_rest.notes if note.code != DEFAULT_RELEASE]
+        if self.scenario.operator:
+            notes.append(UNUSED)
+        if plan.witness_server and not plan.witness_host:  # it decides whether the witness is a failure of its own
+            notes.append(WITNESS_SERVER.note(plan.witness_server))
+        return notes
 
     @cached_property
     def roles(self) -> tuple[str, ...]:

@@ -166,7 +166,9 @@ class Survival(Frozen, dict=True):
     def notes(self) -> tuple[ScenarioNote, ...]:
         """The notes of the design, and those that runs of its failures record."""
         recorded = (note for example in self._examples for note in example.run.verdict().scenario_notes)
-        return merge_notes(*self.design.notes, *select_assumptions(*recorded))
+        # The table has the release, and makes an answer inconclusive if it needs the site of a disk.
+        others = (note for note in recorded if note.key not in ("release", "storage.sites"))
+        return merge_notes(*self.design.notes, *select_assumptions(*others))
 
     @cached_property
     def deciding(self) -> tuple[ScenarioNote, ...]:
@@ -227,5 +229,5 @@ class Survival(Frozen, dict=True):
             "cells": [cell.to_json() for cell in self.cells],
             "accepted": self.accepted,
             "excluded_roles": list(self.design.excluded_roles),
-            **notes_to_json(self.design.notes),
+            **notes_to_json(self.notes),
         }

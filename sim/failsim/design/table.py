@@ -13,10 +13,12 @@ from failsim.design.requirements import is_restricted
 from failsim.design.results import Cell, Survival, Survives, worst
 from failsim.design.settings import describe_setting_changes
 from failsim.design.suggestions import Suggestion
+from failsim.history.notes import ASSUMED_SETTING, ScenarioNote
 from failsim.history.replica_modes import Failover
 from failsim.judge.outages.parts import describe_parts
 from failsim.judge.wording import format_count, join_with_and, summarize_names
 from failsim.report import csv_text
+from failsim.report.result_summary import Summary
 from failsim.report.survival.table import OTHER_CHANGES, TERMS, Entry, SurvivalTable
 from failsim.scenario.left_out import list_undeclared
 from failsim.scenario.starter import list_default_design
@@ -27,7 +29,9 @@ MAX_PAIRS, MAX_SETTINGS, MAX_NAMES = 6, 3, 4
 SUFFIXES = {Kind.RESOURCE: " (restart)", Kind.LOCAL: " (local)"}
 
 
-def build_table(results: Sequence[Survival], suggestions: Sequence[Suggestion] = (), *, full: bool) -> SurvivalTable:
+def build_table(
+    results: Sequence[Survival], suggestions: Sequence[Suggestion] = (), *, full: bool, verbose: bool = False
+) -> SurvivalTable:
     """Return the table. The short form has only the pairs that are worse than their single failures."""
     groups = _group_failures(results, full=full)
     singles = sum(len(group[0].failures) == 1 for group in groups)
@@ -52,16 +56,15 @@ def build_table(results: Sequence[Survival], suggestions: Sequence[Suggestion] =
         is_shared = all(other.scenario.registry == design.scenario.registry for other in designs)
         settings += [line if is_shared else f"{name}: {line}" for line in lines]
 
-    notes = _merge(note.text for design in designs for note in design.notes)
+    notes = _list_notes(results, verbose=verbose)
     assumed = [text.removeprefix("Assumed: ") for text in notes if text.startswith("Assumed: ")]
-    general = " ".join(_merge(line for design in designs for line in list_assumptions(design)))
     sections = {
         "Designs": [f"{design.name}: {', '.join(list_features(design))}" for design in designs],
         "Why not": [f"[{number}] {reason}" for reason, number in reasons.items()],
         "Registry": _merge(settings),
         OTHER_CHANGES: [each.describe() for each in suggestions if each.change != conclusions[0].change],
         "Settings": [text for text in notes if not text.startswith("Assumed: ")],
-        "Assumed": [*(text[0].upper() + text[1:] for text in assumed), general],
+        "Assumed": [text[0].upper() + text[1:] for text in assumed],
         "Left out": [join_with_and(_merge(item for result in results for item in list_left_out(result))) + "."],
         "Hint": _merge(hint for result in results for hint in list_hints(result)),
     }
@@ -199,10 +202,29 @@ def _describe_cause(cell: Cell, roles: list[str]) -> str:
     return f"only {summarize_names(roles)}: {reason}" if len(roles) < len(cell.answers) else reason
 
 
-def list_assumptions(design: Design) -> Iterator[str]:
-    plan = design.scenario.cluster
+def _list_notes(results: Sequence[Survival], *, verbose: bool) -> list[str]:
+    """Return the warnings, the assumptions that matter, and a count of the others."""
+    notes = [note for result in results for note in result.notes]
+    for result in results:
+        defaults = set(_list_defaults(result.design))
+        for line in list_assumptions(result.design):
+            text = f"Assumed: {line}"
+            notes.append(ScenarioNote(ASSUMED_SETTING, "cluster", 0, text, "" if line in defaults else text))
+
+    summary = Summary().with_notes(notes, [note for result in results for note in result.deciding])
+    lines = summary.list_notes(verbose=verbose)
+    return lines if verbose else [*lines, f"Assumed: {summary.describe_counted()} (--verbose)"]
+
+
+def _list_defaults(design: Design) -> Iterator[str]:
     yield "Nothing is repaired. Roles begin on their owners. Timings that the cluster does not set are defaults."
     yield from list_default_design(design.scenario)
+
+
+def list_assumptions(design: Design) -> Iterator[str]:
+    """Yield what the review itself assumes."""
+    plan = design.scenario.cluster
+    yield from _list_defaults(design)
     if design.sites and design.has_unplaced_witness:
         yield "A witness that is in no site stays reachable from every site."
     if plan.profile is Profile.NT4:
