@@ -124,6 +124,7 @@ SEARCHES: dict[str, Search] = {
         "A shrunk outage keeps its cause",
         "tests.explore.test_shrink_outages:test_a_random_failure_keeps_its_expectation_cause_and_release",
     ),
+    "assumptions": Search("An assumption is shown if it changes the result", "tests.laws.deciding:check_seed"),
     "import": Search(
         "An edit that an imported cluster keeps is kept on the original",
         "tests.inventory.test_promises:test_edit_kept_on_the_imported_cluster_is_kept_on_the_original",

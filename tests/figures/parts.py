@@ -52,6 +52,7 @@ PARTS = {
     **sample("names", 300_000, 300),
     **sample("settings", 300_000, 300),
     **sample("reordering", 300_000, 40),
+    **sample("assumptions", 7_800_000, 300),
     **sample("exports", 500, 200),
     "tests": Part("Time and number of the quick tests", "suite:quick_tests", {}),
     "mutations": Part(
