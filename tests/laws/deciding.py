@@ -134,7 +134,6 @@ def check_seed(seed: int, tmp_path: Path) -> Counter[str]:
     with redirect_stdout(io.StringIO()) as output, suppress(SystemExit):
         main(["run", str(file), *([] if timing is None else ["--seed", str(timing)])])
     text = " ".join(output.getvalue().split())
-    text = " ".join(n.text for n in _run(document, timing).deciding)  # TMP
 
     shown = {key for key, _ in alternatives if f"Set '{key}' under" in text}
     assert shown == deciding, f"{sorted(deciding)} decide, but {sorted(shown)} are shown: {json.dumps(document)}"

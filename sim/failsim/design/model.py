@@ -117,8 +117,10 @@ class Design(Frozen, dict=True):
         plan, notes = self.scenario.cluster, [note for note in self.at_rest.notes if note.code != DEFAULT_RELEASE]
         if self.scenario.operator:
             notes.append(UNUSED)
-        if plan.witness_server and not plan.witness_host:  # it decides whether the witness is a failure of its own
-            notes.append(WITNESS_SERVER.note(plan.witness_server))
+        if plan.witness_server and not plan.witness_host:
+            # A larger cluster in one site survives the loss of a node together with the witness.
+            voters = len(plan.nodes) - len(plan.quorum.without_vote)
+            notes.append(WITNESS_SERVER.note(plan.witness_server, matters=voters <= 2 or bool(plan.sites)))
         return notes
 
     @cached_property

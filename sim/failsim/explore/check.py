@@ -57,7 +57,7 @@ from failsim.explore.checker.slicing_replay import confirm_outcomes
 from failsim.explore.checker.strategy import CheckJob, OutcomeCallback, PartialSearch, RunCache, StartMerging
 from failsim.explore.checker.tally import ExampleSchedule, OutcomeCount, Tally
 from failsim.explore.danger.result import Danger, SearchHints
-from failsim.explore.deciding import find_deciding, read_examples
+from failsim.explore.deciding import Timing, find_deciding, read_examples
 from failsim.explore.runs.accounts import LocatedWarning, describe_unresolved, distinct_entries, entries_to_json
 from failsim.explore.runs.alternatives import list_variants, summarize_run
 from failsim.explore.runs.deviations import describe_deviations
@@ -203,7 +203,7 @@ class Check(Frozen, kw_only=True, dict=True):
         worst = (each.run.replay for each in self.danger.worst.values()) if self.danger else ()
         tokens = (*(shown.replay for shown in (*self.failing.values(), *fates)), *worst)
         seeded = (make_choice_source(scenario, seed) for seed in (None, 0, 1, 2))
-        examples = (*read_examples(scenario, tokens), *self.hints.worst, *seeded)
+        examples: list[Timing] = [*read_examples(scenario, tokens), *self.hints.worst, *seeded]
         return find_deciding(scenario, examples, self.policy, self.until, scope=" in a sample of timings")
 
     @property

@@ -24,13 +24,16 @@ from failsim.judge.expectations import NEVER_COMPLETED, Subject
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
 
+Timing = Mapping[str, int] | ChoiceSource
+"""The choices of one run."""
+
 MAX_EXAMPLES, MAX_EVENTS = 8, 1_000
 """A search repeats at most this many examples, and no more once they have this many events."""
 
 
 def find_deciding(
     scenario: Scenario,
-    examples: Iterable[Mapping[str, int] | ChoiceSource],
+    examples: Iterable[Timing],
     policy: Policy | None = None,
     until: int | None = None,
     *,

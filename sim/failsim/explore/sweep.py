@@ -29,7 +29,7 @@ from failsim.checkpoint.policy import Policy
 from failsim.driver.core.witness_holder import is_holder_drawn
 from failsim.driver.run import make_choice_source
 from failsim.explore.checker.vote_reduction import may_be_drawn
-from failsim.explore.deciding import find_deciding, read_examples
+from failsim.explore.deciding import Timing, find_deciding, read_examples
 from failsim.explore.runs.accounts import describe_unresolved, distinct_entries, entries_to_json
 from failsim.explore.runs.executors import POLL_SECONDS, DaskExecutor, cpu_count, process_pool
 from failsim.explore.runs.model_identity import model_digest
@@ -229,7 +229,7 @@ class Sweep(Frozen, kw_only=True, dict=True):
         worst = (role.worst_replay for role in self.availability.roles.values())
         tokens = (*(share.replay for share in self.failing.values()), *worst, *fates)
         seeded = (make_choice_source(self.scenario, seed) for seed in range(min(self.seeds, 3)))
-        examples = (*read_examples(self.scenario, tokens), *seeded)
+        examples: list[Timing] = [*read_examples(self.scenario, tokens), *seeded]
         return find_deciding(self.scenario, examples, self.policy, self.until, scope=" in a sample of runs")
 
     @property

@@ -26,6 +26,8 @@ class ReportedRun(Run):
         self._is_large = len(scenario.cluster.groups) > _MAX_SEARCHED_ROLES
         if self._is_large:
             self.find_chances = tuple
+        vars(self).pop("deciding", None)
+        self.find_deciding = lambda: (run if check is None else check).deciding
 
     @property
     def failure_lines(self) -> tuple[str, ...]:
