@@ -41,15 +41,15 @@ def test_a_role_leaves_a_site_after_failing_on_every_node(owner, properties):
     [{"fault": "unavailable", "network": "East"}, {"fault": "crash", "site": "East"}, {"fault": "crash", "node": "A"}],
 )
 def test_an_outage_states_what_storage_does_not_depend_on(tmp_path, step):
-    text = output(tmp_path, "run", {"cluster": CLUSTER | NETWORKS | MACHINE, "steps": [step]})
+    text = output(tmp_path, "run", {"cluster": CLUSTER | NETWORKS | MACHINE, "steps": [step]}, "--verbose")
     assert ("storage does not depend on the network" in text) == ("network" in step)
-    assert ("storage of VM does not depend on any site" in text) == ("site" in step)
+    assert ("no storage holds VM" in text) == ("site" in step)
 
 
 def test_survive_names_undeclared_storage(tmp_path):
     cluster = CLUSTER | MACHINE | {"sites": {"East": ["A"], "West": ["C"]}}
     text = output(tmp_path, "survive", {"cluster": cluster}, "--require", "single")
-    assert "Assumed: The storage of VM does not depend on any site" in text
+    assert "virtual machine that no storage 'holds'" in text
     assert text.count("Assumed:") == 1
 
 

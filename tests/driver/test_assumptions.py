@@ -64,8 +64,15 @@ def test_a_run_shows_what_it_meets(cluster, steps, shown):
     assert list_shown(failsim.run(load(cluster, steps))) == shown
 
 
-def test_searches_report_what_only_some_runs_meet():
-    scenario = load(machines("A", "B"), CRASH, "may")
-    assert list_shown(failsim.check(scenario, jobs=1)) == ["capacity"]
-    assert list_shown(failsim.sweep(scenario, seeds=8, jobs=1)) == ["capacity"]
+@pytest.mark.parametrize(
+    ("cluster", "key"),
+    [
+        (machines("A", "B"), "capacity"),
+        (SITES + ", groups: {Q: {resources: {Y: {}}}, R: {resources: {X: {type: IP Address}}}}", "sites"),  # sliced
+    ],
+)
+def test_searches_report_what_only_some_runs_meet(cluster, key):
+    scenario = load(cluster, CRASH, "may")
+    assert list_shown(failsim.check(scenario, jobs=1)) == [key]
+    assert list_shown(failsim.sweep(scenario, seeds=8, jobs=1)) == [key]
     assert failsim.run(scenario).scenario_notes == ()
