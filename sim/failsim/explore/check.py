@@ -526,8 +526,6 @@ def _with_availability(
         for failure, example in search.failures().items()
     }
     availability = search.result()
-    # The search for writes may have left out roles.
-    notes = (note for run in (*search.worst.values(), *search.examples.values()) for note in run.monitor.scenario_notes)
     if checked.unresolved:
         # A command that was not analyzed could do anything, so keep only what a run has shown.
         availability = availability.proven_in(None)
@@ -538,7 +536,7 @@ def _with_availability(
         failing=checked.failing | failing,
         unfinished=unfinished,
         covers=(),  # the reductions do not preserve outages
-        assumed_settings=select_assumptions(*checked.assumed_settings, *notes),
+        assumed_settings=select_assumptions(*checked.assumed_settings, *search.notes),  # a slice leaves out roles
         hints=SearchHints(branches, search.bounds, tuple(run.taken for run in search.worst.values())),
         availability=availability if scenario.case is None else None,  # one case does not stand for the others
     )

@@ -45,6 +45,7 @@ from failsim.explore.runs.deviations import describe_deviations
 from failsim.explore.runs.endings import Endings
 from failsim.explore.runs.outcome import QUORUM, describe_problems
 from failsim.explore.runs.rerun import RunResult, make_token
+from failsim.history.notes import ScenarioNote
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.availability import Availability
 from failsim.judge.expectations import Failure, availability_failures
@@ -123,6 +124,7 @@ class AvailabilitySearch:
     `PathSearch`. `is_finished`: there can be no other problem. `merges_at`: the branches at which merging starts.
     `bounds`: each role's largest downtime, or more. `worst`: the run with its largest downtime so far. `endings`: if
     set, merging fills it. `seeks_worst`: whether to spend some time on closing the gap between those two.
+    `notes`: those that any path or run has recorded.
     """
 
     def __init__(self, work: CheckJob, merges_at: int = MANY) -> None:
@@ -134,6 +136,7 @@ class AvailabilitySearch:
         self.worst: dict[str, RunResult] = {}
         self.endings: Endings | None = None
         self.seeks_worst = True
+        self.notes: dict[ScenarioNote, None] = {}
         self._reached: dict[str, int] = {}  # the downtimes in `worst`
         self._sought: Collection[str] = ()  # the roles whose worst run is being searched for
         self._search = work.search()
@@ -174,6 +177,7 @@ class AvailabilitySearch:
 
     def add_run(self, result: RunResult) -> None:
         """Keep a concrete run as the example of its new problems."""
+        self.notes |= result.monitor.notes_of_copies
         availability = result.verdict().availability
         for aspect in list_aspects(self.expect, availability):
             self.examples.setdefault(aspect, result)
@@ -189,6 +193,7 @@ class AvailabilitySearch:
         if leaf.broken:
             raise leaf.broken
         assert isinstance(monitor, AvailabilityMonitor)
+        self.notes |= monitor.notes_of_copies
 
         def is_known(zone: Zone) -> bool:
             worst = monitor.availability(zone)
@@ -231,6 +236,7 @@ class AvailabilitySearch:
         for _ in merged.follow():
             branches += 1
             working()
+        self.notes |= merged.notes
         if merged.reasons:
             return None
         if self.endings is not None:

@@ -24,6 +24,7 @@ from failsim.explore.runs.endings import Endings
 from failsim.explore.runs.outcome import QUORUM, describe_problems
 from failsim.history.events import AnyEvent, Begin
 from failsim.history.expect import Expect
+from failsim.history.notes import ScenarioNote
 from failsim.history.service_state import ServiceState
 from failsim.judge.availability import Availability, RoleAvailability
 from failsim.judge.expectations import availability_failures
@@ -108,11 +109,13 @@ class AvailabilityMerging(MergingSearch):
         self.monitor, self._endings = search.monitor, endings
         self.path.is_maintenance = search.path.is_maintenance
         self.bounds: dict[str, int] = {}
+        self.notes: dict[ScenarioNote, None] = {}
 
     def _ended(self, run: ActiveRun) -> None:
         run.end()
         if not self._is_redundant(run):
             monitor = get_monitor(run.world)
+            self.notes |= monitor.notes_of_copies
             self._note_end(monitor.availability(self.path.region.zone))
             if self._endings is not None:
                 self._endings.add(monitor)
