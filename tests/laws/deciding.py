@@ -31,9 +31,10 @@ ALTERNATIVES = {
 def make_scenario(random: Random) -> dict:
     nodes = ["A", "B", "C", "D"][: random.randint(2, 4)]
     name, kind = random.choice([("VM", "Virtual Machine"), ("SQL", "SQL Server"), ("IP", "IP Address")])
-    resources = {name: {"type": kind, "checkpoints": [r"SOFTWARE\App"]}} | (
-        {"Disk": {"type": "Physical Disk"}} if name == "IP" else {}
-    )
+    # A virtual machine with a checkpoint would never keep running on an isolated node.
+    resources = {name: {"type": kind, "checkpoints": [] if name == "VM" else [r"SOFTWARE\App"]}}
+    if name == "IP":
+        resources["Disk"] = {"type": "Physical Disk"}
     cluster = {
         "nodes": nodes,
         "networks": {"Public": {"role": "mixed"}, "Backup": {"role": random.choice(["mixed", "client"])}},

@@ -9,9 +9,9 @@ from failsim.cluster.components.critical_pause import ACTION, find_pause_limits
 from failsim.cluster.generation import MINUTE, SECOND
 from failsim.cluster.plan import ClusterPlan, ResourceType
 from failsim.cluster.profile import GENERATIONS, Profile, timing
-from failsim.cluster.properties import with_profile
+from failsim.cluster.properties import isolation_period, with_profile
 from failsim.cluster.votes import Model
-from failsim.history.events import AnyEvent, CriticalPause, Fault, GroupIsolated, NodeState, Power
+from failsim.history.events import AnyEvent, CriticalPause, Fault, NodeState, Power
 from failsim.history.faults import FaultKind, Impact, kinds_with
 from failsim.history.notes import summarize_names
 from failsim.json_types import Frozen
@@ -62,7 +62,8 @@ def list_assumed_settings(scenario: Scenario, events: Iterable[AnyEvent]) -> Ite
         }
         yield AssumedSetting("timing.node_boot", assumed, "'node_boot' under 'timing:'", others)
 
-    if GroupIsolated in seen and plan.isolated_vms_run and "isolated_vms_run" not in dict(origin.settings):
+    may_isolate = NodeState in seen and any(isolation_period(plan, group) for group in plan.groups)
+    if may_isolate and plan.isolated_vms_run and "isolated_vms_run" not in dict(origin.settings):
         assumed = "virtual machines keep running on an isolated node"
         others = {"If they stop": replace(plan, isolated_vms_run=False)}
         yield AssumedSetting("isolated_vms_run", assumed, "'isolated_vms_run' under 'cluster:'", others)
