@@ -62,7 +62,7 @@ def test_an_unlisted_witness_points_to_its_fault(step):
 @pytest.mark.parametrize("witness", [DISK, SHARE, CLOUD])
 @pytest.mark.parametrize(("state", "command"), [("Online", STOP), ("Offline", START)])
 def test_reports_show_a_stopped_witness(witness, state, command):
-    first, *_, last = (text for _, text in list_witness_states(failsim.run(load(witness, state, command)).reading))
+    first, *_, last = (text for _, text in list_witness_states(failsim.run(load(witness, state, command)).history))
     assert (first == OFFLINE, last == OFFLINE) == (command == START, command == STOP)
 
 

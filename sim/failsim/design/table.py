@@ -56,7 +56,10 @@ def build_table(
         is_shared = all(other.scenario.registry == design.scenario.registry for other in designs)
         settings += [line if is_shared else f"{name}: {line}" for line in lines]
 
-    notes = _list_notes(results, verbose=verbose)
+    summary = _summarize_notes(results)
+    notes = summary.list_notes(verbose=verbose)
+    if not verbose:
+        notes.append(f"Assumed: {summary.describe_counted()} (--verbose)")
     assumed = [text.removeprefix("Assumed: ") for text in notes if text.startswith("Assumed: ")]
     sections = {
         "Designs": [f"{design.name}: {', '.join(list_features(design))}" for design in designs],
@@ -74,6 +77,7 @@ def build_table(
         _write_caption(results, rows, sum(map(len, hidden)), full=full),
         {heading: lines for heading, lines in sections.items() if lines},
         tuple(conclusion.text for conclusion in conclusions),
+        summary,
     )
 
 
@@ -202,8 +206,7 @@ def _describe_cause(cell: Cell, roles: list[str]) -> str:
     return f"only {summarize_names(roles)}: {reason}" if len(roles) < len(cell.answers) else reason
 
 
-def _list_notes(results: Sequence[Survival], *, verbose: bool) -> list[str]:
-    """Return the warnings, the assumptions that matter, and a count of the others."""
+def _summarize_notes(results: Sequence[Survival]) -> Summary:
     notes = [note for result in results for note in result.notes]
     for result in results:
         defaults = set(_list_defaults(result.design))
@@ -211,9 +214,7 @@ def _list_notes(results: Sequence[Survival], *, verbose: bool) -> list[str]:
             text = f"Assumed: {line}"
             notes.append(ScenarioNote(ASSUMED_SETTING, "cluster", 0, text, "" if line in defaults else text))
 
-    summary = Summary().with_notes(notes, [note for result in results for note in result.deciding])
-    lines = summary.list_notes(verbose=verbose)
-    return lines if verbose else [*lines, f"Assumed: {summary.describe_counted()} (--verbose)"]
+    return Summary().with_notes(notes, [note for result in results for note in result.deciding])
 
 
 def _list_defaults(design: Design) -> Iterator[str]:

@@ -6,9 +6,10 @@ from msgspec.structs import replace
 
 from failsim.history import events
 from failsim.judge.availability import derive_availability
-from failsim.judge.outages.stops import WITNESS, Stops, initial_voters
+from failsim.judge.outages.stops import WITNESS, Stops
 from failsim.playground.actions import NODES, ROLE
 from failsim.playground.messages import EventKind, Frame, Quorum
+from failsim.report.quorum import count_votes
 
 OUTDATED = 1561
 """The event of a node whose cluster database is older than the file share witness says (fact 44)."""
@@ -18,20 +19,20 @@ class VoteCounter:
     """Follows a history. The vote counts and the outages are those that `failsim run` reports."""
 
     def __init__(self, history: Sequence[events.AnyEvent], checkpoint: str | None) -> None:
-        stops = Stops(history)
-        self.losses = stops.vote_counts
+        self.losses = Stops(history).vote_counts
+        self.counts = list(count_votes(history))
         self.outages = derive_availability(history, ()).roles[ROLE].outages
-        self.voters = initial_voters(stops.begin)
+        self.voters = self.counts[0].voters
         self.witness = True if WITNESS in self.voters else None
         self.copies: dict[str, str | None] = dict.fromkeys(NODES, checkpoint)
         self.has_forced_old_copy = False
 
     def take(self, event: events.AnyEvent, checkpoint: str | None) -> tuple[EventKind, str] | None:
         """Return the kind and the sentence of the event's frame, if it concerns quorum."""
-        node = event.node or ""
+        node, count = event.node or "", self.counts[event.id - 1]
         match event:
             case events.Votes():
-                self.voters = (*event.nodes, WITNESS) if event.witness else event.nodes
+                self.voters = count.voters
                 return "note", f"The vote now belongs to {' and '.join(self.voters)}."
             case events.Fault(fault="share-offline" | "share-online"):
                 self.witness = event.fault == "share-online"
@@ -52,10 +53,8 @@ class VoteCounter:
                     self.has_forced_old_copy = False
                     return "revert", f"{node} joins, so the forced checkpoint, {checkpoint}, overwrites your {old}."
                 return "copied", f"{node} joins, so the cluster's checkpoint, {checkpoint}, replaces its own, {old}."
-            case events.View(members=[survivor]):
-                held = sum(voter in (survivor, WITNESS) for voter in self.voters)
-                if 2 * held > len(self.voters) and self.witness is not False:
-                    return "quorum", f"{survivor} has quorum: {held} of {len(self.voters)} votes."
+            case events.View(members=[survivor]) if count.has_majority:
+                return "quorum", f"{survivor} has quorum: {len(count.available)} of {len(count.voters)} votes."
         return None
 
     def describe(self, time: int, members: Collection[str], checkpoint: str | None) -> Quorum:

@@ -1,6 +1,6 @@
 """The witness and the votes over time, in words, for timelines, pages, figures and the playground."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from failsim.history import events
@@ -38,14 +38,14 @@ def involves_votes(reading: HistoryIndex) -> bool:
     return has_votes(reading.begin) and any(isinstance(event, kinds) for event in reading.history)
 
 
-def list_witness_states(reading: HistoryIndex) -> Iterator[tuple[int, str]]:
+def list_witness_states(history: Sequence[events.AnyEvent]) -> Iterator[tuple[int, str]]:
     """Yield positions in the history, each with the witness's state from then on."""
-    stops = Stops(reading.history)
-    owner: str | None = reading.begin.quorum_owner
+    stops = Stops(history)
+    owner: str | None = stops.begin.quorum_owner
     restarted = 0  # a share on a clustered file server can return before the node that served it
-    resource = _find_witness_resource(reading.begin)
-    is_stopped = resource is not None and reading.begin.resources[resource].state != "Online"
-    for index, event in enumerate(reading.history):
+    resource = _find_witness_resource(stops.begin)
+    is_stopped = resource is not None and stops.begin.resources[resource].state != "Online"
+    for index, event in enumerate(history):
         if isinstance(event, events.QuorumOwner):
             owner = event.owner
         elif isinstance(event, events.WitnessRestarted):
@@ -53,7 +53,7 @@ def list_witness_states(reading: HistoryIndex) -> Iterator[tuple[int, str]]:
         elif isinstance(event, events.ResourceState) and event.resource == resource:
             is_stopped = event.state != "Online"
         faults = (fault for fault in stops.faults_at(event) if fault.id > restarted)
-        if is_stopped or any(_stops_witness(fault, reading.begin) for fault in faults):
+        if is_stopped or any(_stops_witness(fault, stops.begin) for fault in faults):
             yield index, OFFLINE
         else:
             yield index, f"owned by {owner}" if owner else "no owner"
@@ -90,15 +90,19 @@ class VoteCount(NamedTuple):
         return f"{len(self.available)} of {format_count(len(self.voters), 'vote')}{names}"
 
 
-def count_votes(reading: HistoryIndex) -> Iterator[VoteCount]:
+def count_votes(
+    history: Sequence[events.AnyEvent], initial: tuple[frozenset[str], bool] | None = None
+) -> Iterator[VoteCount]:
     """Yield the votes after each event: those of the running members or, without any, of the nodes that wait."""
-    begin, assumed = reading.begin, initial_voters(reading.begin)
-    nodes, has_witness = reading.ledger.initial_votes or (assumed, WITNESS in assumed)
+    begin = history[0]
+    assert isinstance(begin, events.Begin)
+    assumed = initial_voters(begin)
+    nodes, has_witness = initial or (assumed, WITNESS in assumed)
     state, view = ServiceState(begin), begin.nodes
     waiting: set[str | None] = set()
 
-    for index, witness in list_witness_states(reading):
-        event = reading.history[index]
+    for index, witness in list_witness_states(history):
+        event = history[index]
         state.take(event, ())
         match event:
             case events.Votes():
@@ -106,7 +110,7 @@ def count_votes(reading: HistoryIndex) -> Iterator[VoteCount]:
             case events.View():
                 view = event.members
             case events.NodeState():
-                previous = reading.history[index - 1]
+                previous = history[index - 1]
                 has_lost_quorum = isinstance(previous, events.EventLog) and previous.event_id == QUORUM_LOST
                 is_waiting = event.state == "Joining" or has_lost_quorum
                 waiting = waiting | {event.node} if is_waiting else waiting - {event.node}
@@ -121,7 +125,9 @@ def count_votes(reading: HistoryIndex) -> Iterator[VoteCount]:
 
 def list_votes(reading: HistoryIndex) -> Iterator[tuple[int, str]]:
     """Yield positions in the history, each with the available votes from then on."""
-    for index, count in enumerate(count_votes(reading)):
+    for index, count in enumerate(count_votes(reading.history, reading.ledger.initial_votes)):
+        if index and any(later.at == reading.history[index].at for later in reading.history[index + 1 : index + 2]):
+            continue  # only the last count of an instant takes any time
         if count.has_members:
             yield index, count.describe()
         else:  # nodes that wait can have enough votes between them, and yet be cut off from each other

@@ -21,7 +21,7 @@ from failsim.json_types import Frozen
 from failsim.judge.history_index import HistoryIndex
 from failsim.judge.outages.stops import find_settled_end
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.judge.wording import format_clock
+from failsim.judge.wording import format_elapsed
 from failsim.registry import EMPTY, KeyPath, Value, physical
 from failsim.report.quorum import involves_votes, list_votes, list_witness_states, name_witness
 
@@ -139,7 +139,7 @@ def timeline(verdict: Verdict) -> Timeline:
 
 def list_quorum_rows(reading: HistoryIndex) -> dict[str, list[RowChange]]:
     """Return the rows of the witness, if there is one, and of the votes, by label. Empty if they explain nothing."""
-    rows = {name_witness(reading.begin): list_witness_states(reading), VOTES: list_votes(reading)}
+    rows = {name_witness(reading.begin): list_witness_states(reading.history), VOTES: list_votes(reading)}
     return {
         label: [RowChange(*next(run)) for _, run in groupby(changes, key=lambda change: change[1])]
         for label, changes in rows.items()
@@ -157,7 +157,7 @@ def list_outages(verdict: Verdict) -> Iterator[TimelineSpan]:
     }
     for subject, outages in by_subject.items():
         for outage in outages:
-            period = "to the end" if outage.end is None else f"for {format_clock(outage.length)}"
+            period = "to the end" if outage.end is None else f"for {format_elapsed(outage.length)}"
             yield TimelineSpan(
                 ("", subject), f"down {period} ({outage.cause})", outage.start, outage.start + outage.length
             )

@@ -97,7 +97,7 @@ def test_check_page_shows_whether_each_write_depends_on_timing(opened: Opened) -
     there = opened(exploration(checked(), {"b": failsim.run(scenario("offline-edit"))}))
     assert said(there, ".exploration .fates") == "edit depends on the timing: kept, lost"
     assert "14 timings (complete search)" in said(there, ".exploration")
-    assert "PASS: the result is as expected for every possible timing" in said(there, ".exploration")
+    assert said(there, ".answer .expected h2").startswith("PASS: ")
     rows = there.locator(".outcomes tbody tr")
     assert [" ".join(text.split()) for text in rows.all_inner_texts()] == [
         "kept the default timing 11",
@@ -113,8 +113,8 @@ def test_incomplete_check_shows_the_remaining_work(opened: Opened) -> None:
     text = said(there, ".exploration")
     assert "edit is kept in the timings checked" in text
     assert "(incomplete search)" in text
-    assert "Inconclusive: 7 forks" in text
-    assert "PASS" not in text
+    assert "Inconclusive: 7 forks" in said(there, ".answer")
+    assert "PASS" not in said(there, "body")
     document["writes"]["edit"]["fates"] = {}
     text = said(opened(exploration(document, {})), ".exploration")
     assert "edit made no registry change in the timings checked" in text
@@ -122,8 +122,8 @@ def test_incomplete_check_shows_the_remaining_work(opened: Opened) -> None:
 
 def test_no_success_is_claimed_without_expectations(opened: Opened) -> None:
     there = opened(exploration(checked(expected=False), {}))
-    assert "has no expectations" in said(there, ".exploration")
-    assert "PASS" not in said(there, ".exploration")
+    assert "has no expectations" in said(there, ".answer")
+    assert "PASS" not in said(there, "body")
 
 
 def test_the_counterexample_opens(opened: Opened) -> None:

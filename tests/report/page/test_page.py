@@ -160,7 +160,7 @@ def test_print_layout_is_white_and_complete(opened: Opened) -> None:
     few = lines.count()
     there.evaluate("() => { window.dispatchEvent(new Event('beforeprint')); }")
     assert lines.count() == int(there.locator("[data-part=count]").inner_text().split()[0])
-    assert moment.inner_text() == "at 361.1 s"
+    assert moment.inner_text() == "at 6 min 1.1 s"
     assert there.locator("html").get_attribute("data-theme") == "light"
     there.evaluate("() => { window.dispatchEvent(new Event('afterprint')); }")
     assert lines.count() <= few

@@ -63,8 +63,14 @@ def test_loss_is_stated_with_its_values(opened: Opened) -> None:
 
 def test_kept_change_does_not_lead_a_failed_run(opened: Opened) -> None:
     there = opened(page(failsim.run(scenario("offline-edit"), policy="merge")))
-    assert there.locator(".lead").inner_text().startswith("Not as expected: ")
+    assert there.locator(".answer h2").inner_text().startswith("FAIL: ")
+    assert "kept" not in there.locator(".lead").inner_text()
     assert there.locator(".summary .hypothetical").is_visible()
+
+
+def test_the_result_comes_before_the_folded_assumptions() -> None:
+    body = page(verdict_of("08-witness-vote")).partition("</header>")[2]
+    assert body.index("<h2>PASS: ") < body.index('<details class="note">') < body.index("<main")
 
 
 def test_checkpoint_lane_has_the_stored_values() -> None:

@@ -29,6 +29,7 @@ from failsim.judge.wording import (
     format_count,
     format_elapsed,
     format_release,
+    inflect,
     summarize_names,
 )
 from failsim.log_text import find_command_breaks, make_log_safe
@@ -115,13 +116,16 @@ def show_run(verdict: Verdict, out: Console, *, verbose: bool = False) -> None:
 
 
 def describe_end_state(verdict: Verdict) -> Iterator[str]:
-    """A sentence for each resource that is not online at the end, with the registry value that stops its process."""
+    """Name the resources that are not online at the end, by state, with the registry value that stops a process."""
     misfits = {event.resource: event.misfit for event in verdict.history if isinstance(event, events.ProcessEnded)}
+    alike: dict[tuple[str, str], list[str]] = {}
     for name, resource in verdict.resources.items():
         if resource["state"] != "Online":
             misfit = misfits.get(name)
             why = "" if misfit is None else f" Its process crashes: {describe_bad_value(misfit)}."
-            yield f"{name} is {resource['state']} at the end.{why}"
+            alike.setdefault((resource["state"], why), []).append(name)
+    for (state, why), names in alike.items():
+        yield f"{summarize_names(names)} {inflect(len(names), 'is', 'are')} {state} at the end.{why}"
 
 
 def format_subtitle(verdict: Verdict) -> str:

@@ -26,7 +26,7 @@ from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import format_clock
 from failsim.report.colors import AMBER, BLUE, COLOURS, FAINT, GREEN, PALE, SKY, VERMILLION
 from failsim.report.figures.canvas import as_png, as_svg, drawn, into, saved, shown, style, symbol, wrapped
-from failsim.report.quorum import OFFLINE
+from failsim.report.quorum import NO_QUORUM, OFFLINE
 from failsim.report.timeline import DAMAGED, Arrow, Mark, Timeline, TimelineSpan, WriteLifetime
 from failsim.report.timeline import timeline as data_of
 
@@ -292,9 +292,10 @@ def _draw_rows(data: Timeline, layout: _Layout, ax: Axes) -> None:
 
     for span in data.quorum:
         y = layout.rows[span.row]
-        _draw_box(ax, span, y, DOWN if span.what == OFFLINE else {"facecolor": "white", "edgecolor": "#8C8C8C"})
+        is_down = span.what.startswith((OFFLINE, NO_QUORUM))
+        _draw_box(ax, span, y, DOWN if is_down else {"facecolor": "white", "edgecolor": "#8C8C8C"})
         brief = span.what.split(" (")[0].removeprefix("owned by ")
-        _draw_fitting_text(ax, span, y, span.what, brief, brief.split(",")[0])
+        _draw_fitting_text(ax, span, y, span.what, brief, brief.split(":")[0].removesuffix(" votes"))
 
     for span in data.outages:
         y = layout.rows[span.row]

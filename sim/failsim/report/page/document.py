@@ -7,20 +7,22 @@ one function, so they share a private scope.
 import json
 import re
 from base64 import b64encode
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from functools import cache
 from hashlib import sha256
 from importlib.resources import files
 from pathlib import Path
 from typing import Any
 
+from failsim.history.fates import Fate
 from failsim.json_types import JsonObject
 from failsim.judge.outages.stops import find_settled_end
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import format_clock, format_release
+from failsim.judge.wording import format_elapsed, format_release
 from failsim.registry.unknown_text import show_unknown
 from failsim.report.availability.compared import tabulate_availability
 from failsim.report.evidence import list_evidence
+from failsim.report.page.answer import render_answer, render_notes
 from failsim.report.page.escaping import escape_html, escape_invisible
 from failsim.report.page.event_text import EventGroup, describe_event, event_group
 from failsim.report.page.exploration import build_exploration_data
@@ -29,7 +31,7 @@ from failsim.report.page.lanes import lanes
 from failsim.report.page.registries import registries
 from failsim.report.page.write_data import stories
 from failsim.report.quorum import name_witness
-from failsim.report.result_summary import get_summary, summarize_run
+from failsim.report.result_summary import Summary, fates_by_label, get_summary, summarize_run
 from failsim.report.timeline import find_computer, list_outages
 
 SCRIPTS = (
@@ -52,6 +54,8 @@ SCRIPTS = (
     "main",
 )
 
+LOSSES = (Fate.LOST, Fate.STRANDED)
+
 TITLE = '<h1 data-part="title"></h1>'
 """The default headline. The page's script fills in the scenario's title."""
 
@@ -65,9 +69,12 @@ def page(verdict: Verdict, *, guess: bool = False, before: str = "", heading: st
     content = {"title": escape_invisible(title), "guess": guess, "runs": [_run("", verdict)]}
     if guess:
         content["evidence"] = list(map(escape_invisible, list_evidence(verdict)))
-    # Warnings would give away the answer, and a procedure's page lists its own.
-    notes = _paragraphs(note.text for note in verdict.scenario_notes) if guess or heading != TITLE else _notes(verdict)
-    return _document("What happens to the change?" if guess else title, content, before + notes, heading)
+        assumed = Summary().with_notes(verdict.scenario_notes)  # other warnings would give away the answer
+        return _document("What happens to the change?", content, before + _render_aside(assumed), heading)
+    if heading == TITLE:  # any other headline states the result itself
+        has_loss = any(write.fate in LOSSES for write in verdict.writes)
+        before += render_answer(summarize_run(verdict), has_loss=has_loss, has_expectations=verdict.begin.expect.stated)
+    return _document(title, content, before, heading)
 
 
 def comparison(verdicts: Mapping[str, Verdict], *, title: str = "", before: str = "", **assets: str) -> str:
@@ -79,9 +86,10 @@ def comparison(verdicts: Mapping[str, Verdict], *, title: str = "", before: str 
         raise ValueError(f"a comparison needs two or more runs with different names, found {len(verdicts)}")
     title = title or next(iter(verdicts.values())).begin.scenario
     runs = [{**_run(name, verdict), "availability": _availability(verdict)} for name, verdict in verdicts.items()]
-    return _document(
-        title, {"title": escape_invisible(title), "runs": runs}, before + _notes(*verdicts.values()), **assets
-    )
+    summaries = map(summarize_run, verdicts.values())
+    notes = Summary().with_notes(note for each in summaries for note in (*each.shown, *each.warnings, *each.counted))
+    content = {"title": escape_invisible(title), "runs": runs}
+    return _document(title, content, before + _render_aside(notes), **assets)
 
 
 def exploration(
@@ -96,20 +104,17 @@ def exploration(
         "exploration": build_exploration_data(document, loss_map, list(runs)),
         "runs": [_run("", verdict) for verdict in runs.values()],
     }
-    notes = get_summary(document).list_notes()
-    return _document(document["scenario"], content, _paragraphs(notes))
+    has_loss = any(fate in LOSSES for fates in fates_by_label(document).values() for fate in fates)
+    answer = render_answer(get_summary(document), has_loss=has_loss, has_expectations=document["expected"])
+    return _document(document["scenario"], content, answer)
 
 
 def _availability(verdict: Verdict) -> dict[str, str]:
     return {escape_invisible(heading): text for heading, text in tabulate_availability(verdict).items()}
 
 
-def _notes(*verdicts: Verdict) -> str:
-    return _paragraphs(line for verdict in verdicts for line in summarize_run(verdict).list_notes())
-
-
-def _paragraphs(notes: Iterable[str]) -> str:
-    found = "".join(f'<p class="note">{escape_html(text)}</p>\n' for text in dict.fromkeys(notes))
+def _render_aside(summary: Summary) -> str:
+    found = render_notes(summary)
     return found and f'<aside aria-label="Notes">{found}</aside>\n'
 
 
@@ -126,7 +131,7 @@ def _run(name: str, verdict: Verdict) -> JsonObject:
         "file": escape_invisible(verdict.file),
         "settings": _settings(verdict),
         "policy": escape_invisible(verdict.begin.policy),
-        "ended": format_clock(find_settled_end(verdict.history)),
+        "ended": format_elapsed(find_settled_end(verdict.history)),
         "events": _events(verdict),
         "picture": lanes(verdict.reading, list_outages(verdict)),
         "registries": registries(verdict.reading),

@@ -10,6 +10,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from failsim.json_types import JsonObject
+from failsim.judge.wording import convert_long_times
 from failsim.report.availability.charts import chart_downtime
 from failsim.report.availability.explored import describe_explored
 from failsim.report.console.check_result import describe_bounds, summarize_fates
@@ -31,14 +32,10 @@ def build_exploration_data(document: Document, loss_map: Document | None, runs: 
     body = _swept(document) if "seeds" in document else _checked(document)
     return {
         **body,
-        "left": [escape_invisible(line) for line in document.get("left", ())],
-        "passed": document["passed"],
-        "expected": document["expected"],
-        "failures": [escape_invisible(line) for line in document["failures"]],
         "counterexample": numbers.get(document.get("counterexample") or ""),
         "availability": [
             {
-                "text": escape_invisible("; ".join((text, *departures))),
+                "text": escape_invisible("; ".join((convert_long_times(text), *departures))),
                 "run": numbers.get(replay),
                 "problem": problem,
                 "detail": detail,

@@ -6,12 +6,12 @@ Holds:    plain HTML that is readable where scripts are blocked, as in Jenkins. 
 from collections.abc import Mapping, Sequence
 from urllib.parse import quote
 
-from failsim.history.fates import Fate
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import inflect
+from failsim.judge.wording import convert_long_times, inflect
 from failsim.report.failure_text import summarize_writes
-from failsim.report.page.document import fill_template, read_asset
+from failsim.report.page.document import LOSSES, fill_template, read_asset
 from failsim.report.page.escaping import escape_html
+from failsim.report.result_summary import is_specific, summarize_run
 
 
 def index(verdicts: Mapping[str, Verdict], reports: Mapping[str, Sequence[str]]) -> str:
@@ -35,7 +35,7 @@ def _row(page: str, verdict: Verdict, others: Sequence[str]) -> str:
         f'<tr><td class="outcome {outcome}">{word}</td>'
         f'<th scope="row">{_link(page, verdict.begin.scenario)}'
         f'<span class="note">{escape_html(verdict.file)}</span></th>'
-        f"<td><bdi>{escape_html(_sentence(verdict))}</bdi></td><td>{' '.join(others)}</td></tr>"
+        f"<td><bdi>{escape_html(convert_long_times(_sentence(verdict)))}</bdi></td><td>{' '.join(others)}</td></tr>"
     )
 
 
@@ -47,15 +47,17 @@ def _outcome(verdict: Verdict) -> tuple[str, str]:
         return "", "INCONCLUSIVE"
     if not verdict.begin.expect.stated:
         return "", "no expectations"
-    losses = [str(fate) for fate in (Fate.LOST, Fate.STRANDED) if any(write.fate is fate for write in verdict.writes)]
+    losses = [str(fate) for fate in LOSSES if any(write.fate is fate for write in verdict.writes)]
     return ("expected", f"PASS: {' and '.join(losses)}, as expected") if losses else ("passed", "PASS")
 
 
 def _sentence(verdict: Verdict) -> str:
-    """Return the first failure, reason for an inconclusive result or warning, or else a summary of the writes."""
-    problems = verdict.failures or verdict.undecided or [warning.text for warning in verdict.all_warnings]
+    """Return the first failure, doubt, warning or assumption that matters, or else the writes or the reason."""
+    summary = summarize_run(verdict)
+    notes = (*summary.warnings, *filter(is_specific, summary.shown))
+    problems = summary.failures or summary.unresolved or [note.text for note in notes]
     if not problems:
-        return summarize_writes(verdict)
+        return summarize_writes(verdict) if verdict.writes else summary.reason
     first, *more = problems
     return f"{first}; and {len(more)} more" if more else first
 

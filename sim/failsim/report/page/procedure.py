@@ -25,7 +25,9 @@ from failsim.registry.unlisted import CONTENTS, VALUES
 from failsim.report import account
 from failsim.report.entry_text import describe_hint
 from failsim.report.page import document
+from failsim.report.page.answer import render_notes
 from failsim.report.page.escaping import escape_html
+from failsim.report.result_summary import Summary
 from failsim.report.runbook.acceptance import Acceptance
 from failsim.report.runbook.changes import describe_values, is_rollback, select_writes
 from failsim.report.runbook.findings import FAILED, NOT_RUN, TOLERATED, WARNING, LineFinding
@@ -117,7 +119,10 @@ def render_procedure_page(
         where = f"{inflect(len(talk), 'line', 'lines')} {', '.join(map(str, talk))}"
         rests_on.append(f"Text on {where} was ignored as commentary. Check that it does not describe an action.")
     items = "".join(f"<li>{_text(assumption)}</li>" for assumption in rests_on)
-    parts.append(f'<section class="panel"><h2>Assumptions and scope</h2><ul class="why">{items}</ul></section>\n')
+    notes = render_notes(Summary().with_notes(verdict.scenario_notes))
+    parts.append(
+        f'<section class="panel"><h2>Assumptions and scope</h2><ul class="why">{items}</ul>{notes}</section>\n'
+    )
 
     return document.page(
         verdict,

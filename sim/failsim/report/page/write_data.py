@@ -9,7 +9,7 @@ from collections import Counter
 
 from failsim.json_types import JsonObject
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.judge.wording import format_clock
+from failsim.judge.wording import convert_long_times, format_elapsed
 from failsim.report.availability.run import describe_availability
 from failsim.report.page.escaping import escape_invisible
 from failsim.report.page.interned import InternTable
@@ -35,15 +35,19 @@ def stories(verdict: Verdict) -> JsonObject:
         "kinds": [[escape_invisible(label), fate, cause] for label, fate, cause in kinds.all()],
         "stories": {str(write.id): _story(write) for write in _writes_to_explain(writes)},
         "anomalies": [
-            {"kind": str(each.kind), "event": _event_at(verdict, each.at), "at": format_clock(each.at),
+            {"kind": str(each.kind), "event": _event_at(verdict, each.at), "at": format_elapsed(each.at),
              "node": escape_invisible(each.node or ""), "detail": escape_invisible(each.detail)}
             for each in verdict.anomalies
         ],
-        "outages": [escape_invisible(line) for line in describe_availability(verdict.availability)],
-        "failures": [escape_invisible(failure) for failure in verdict.failures],
+        "outages": [_format(line) for line in describe_availability(verdict.availability)],
+        "failures": [_format(failure) for failure in verdict.failures],
         **({"undecided": True} if verdict.undecided else {}),
         "expected": verdict.begin.expect != type(verdict.begin.expect)(),
     }  # fmt: skip
+
+
+def _format(sentence: str) -> str:
+    return escape_invisible(convert_long_times(sentence))
 
 
 def _name(write: WriteVerdict, shared: Counter[str | None]) -> str:
@@ -70,7 +74,7 @@ def _writes_to_explain(writes: tuple[WriteVerdict, ...]) -> list[WriteVerdict]:
 
 def _story(write: WriteVerdict) -> JsonObject:
     return {
-        "why": [escape_invisible(sentence) for sentence in write.why],
+        "why": [_format(sentence) for sentence in write.why],
         "advice": [escape_invisible(line) for line in write.advice],
         "heading": escape_invisible(write.advised.heading(write.fate)),
         "command": escape_invisible(write.command),

@@ -6,6 +6,7 @@ import msgspec
 
 from failsim.json_types import JsonObject
 from failsim.judge.wording import RESULT_WORDS
+from failsim.report.page.answer import render_list, render_notes
 from failsim.report.page.document import embed_json, fill_template, read_asset
 from failsim.report.page.escaping import escape_html
 from failsim.report.survival.table import SurvivalTable
@@ -22,10 +23,11 @@ def render_survival_page(
     for label, entries in table.rows:
         cells = "".join(f'<td class="{each.answer}">{each.text}</td>' for each in entries)
         rows.append(f'<tr><th scope="row">{escape_html(label)}</th>{cells}</tr>\n')
-    sections = []
-    for heading, lines in table.sections.items():
-        items = "".join(f"<li>{escape_html(line)}</li>" for line in lines)
-        sections.append(f'<section><h2>{heading}</h2><ul class="why">{items}</ul></section>\n')
+    sections = [
+        f"<section><h2>{heading}</h2>{render_list(lines)}</section>\n"
+        for heading, lines in table.sections.items()
+        if heading not in ("Settings", "Assumed")
+    ]
     headline = ""
     if result is not None:
         word = RESULT_WORDS[result[0]]
@@ -37,6 +39,7 @@ def render_survival_page(
         title="Failover cluster design review",
         headline=headline,
         conclusions="".join(map(_render_conclusion, table.designs, table.conclusions)),
+        notes=render_notes(table.notes),
         designs="".join(f'<th scope="col">{escape_html(name)}</th>' for name in table.designs),
         rows="".join(rows),
         caption=escape_html(table.caption),

@@ -2,6 +2,8 @@
 
 from typing import NamedTuple
 
+from failsim.report.result_summary import Summary
+
 BEST_CHANGE, OTHER_CHANGES = "Best change", "Other changes"
 
 TERMS = {
@@ -32,3 +34,4 @@ class SurvivalTable(NamedTuple):
     caption: str
     sections: dict[str, list[str]]
     conclusions: tuple[dict[str, str], ...] = ()
+    notes: Summary = Summary()  # the source of the sections "Settings" and "Assumed"

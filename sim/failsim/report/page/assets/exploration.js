@@ -39,20 +39,13 @@ class Exploration {
   }
 
   _notes() {
-    const { failures, passed, expected, left, labels } = this.told;
+    const { labels, counterexample } = this.told;
+    const see = ({ currentTarget }) => this.openRun(counterexample, "Simplest failing run", currentTarget);
     return [
       labels.length ? element("ul", { class: "fates" }, ...labels.map((each) => this._label(each))) : null,
-      ...left.map((line) =>
-        element("p", { class: "undecided" }, element("b", { text: "Inconclusive: " }), isolated(line)),
-      ),
-      failures.length ? this._failures(failures) : null,
-      passed && expected && !this.swept
-        ? element("p", {
-            class: labels.some(({ fates }) => /lost|stranded/.test(fates)) ? "outcome expected" : "outcome passed",
-            text: "PASS: the result is as expected for every possible timing",
-          })
-        : null,
-      expected ? null : element("p", { class: "outcome", text: "The scenario has no expectations to check." }),
+      counterexample === null
+        ? null
+        : element("button", { type: "button", text: "Show the simplest failing run", on: { click: see } }),
     ].filter(Boolean);
   }
 
@@ -74,7 +67,7 @@ class Exploration {
     if (!bounds.length) return null;
     return element(
       "details",
-      { class: "bounds", open: bounds.length <= 8 },
+      { class: "bounds" },
       element("summary", { text: "Timings and faults that were checked" }),
       element("ul", {}, ...bounds.map((line) => element("li", {}, isolated(line)))),
     );
@@ -88,21 +81,6 @@ class Exploration {
       ` ${heading}`,
       ...(fates.length > 1 ? fates.flatMap((fate, at) => [at ? ", " : ": ", ...fatesOrName(fate)]) : []),
       fates.length && without ? `; the step writes nothing in ${counted(without, "timing")}` : null,
-    );
-  }
-
-  _failures(failures) {
-    const { counterexample } = this.told;
-    const see = ({ currentTarget }) =>
-      this.openRun(counterexample, "Simplest failing run", currentTarget);
-    return element(
-      "div",
-      { class: "failures" },
-      element("p", {}, element("b", { text: "FAIL: not as expected" })),
-      element("ul", {}, ...failures.map((line) => element("li", {}, isolated(line)))),
-      counterexample === null
-        ? null
-        : element("button", { type: "button", text: "Show the simplest failing run", on: { click: see } }),
     );
   }
 

@@ -437,7 +437,7 @@ class Picture {
     }
     const text = this.history.text(event);
     if (look === "undo") return [text.replace(/.*, reverting /, "reverts "), "reverted"];
-    if (look === "fault" || look === "crash") return [text, text.replace(/ \(.*/, ""), "Fault"];
+    if (look === "fault" || look === "crash") return [text, text.replace(/ (\(|for ).*/, ""), text.split(":")[0]];
     return look === "command" ? [text, ...commandNames(text)] : [];
   }
 
@@ -487,7 +487,7 @@ function spanStyle(kind, text) {
   if (text === "connected") return "line";
   if (kind === "faults" || kind === "cuts" || text === "Failed" || text === "unreadable") return "bad";
   if (kind === "outage") return "bad";
-  if (kind === "quorum") return { offline: "bad", "no owner": "dash" }[text] ?? "plain";
+  if (kind === "quorum") return { offline: "bad", "no quorum": "bad", "no owner": "dash" }[text.split(":")[0]] ?? "plain";
   if (kind === "members") return text.includes(" | ") ? "bad" : "plain";
   if (kind === "owner" || kind === "image") return "plain";
   if (kind === "node") return text === "Up" ? "line" : text === "Down" ? "bad" : "hatch";
@@ -544,8 +544,8 @@ const fitting = (ink, texts, room) => texts.find((text) => ink.measureText(text)
 /** Labels for a span, longest first. A checkpoint's `v2: Port = 80` loses its version first, and its value last. */
 function spanLabels(text) {
   const [, version, stored] = text.match(/^(v\d+): (.*)/) ?? [];
-  const brief = text.replace(/ \(.*\)$/, (details) => (/^(down |\d+ vote)/.test(text) ? "" : details));
-  if (!stored) return [text, brief, brief.replace(/^O(n|ff)line(?=Pending$)|^down (for )?|^owned by |, \d+ needed$/, "")];
+  const brief = text.replace(/ \(.*\)$/, (details) => (/^(down |no quorum|\d+ of )/.test(text) ? "" : details));
+  if (!stored) return [text, brief, brief.replace(/^O(n|ff)line(?=Pending$)|^down (for )?|^owned by |(?<=^no quorum):.*| votes?$/, "")];
   const first = stored.replace(/, [^,=]+ = .*/, "");
   return [text, stored, first, first === stored ? stored.replace(/^.*? = /, "") : version, version];
 }

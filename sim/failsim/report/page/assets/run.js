@@ -39,7 +39,7 @@ class RunView {
     settings.append(
       isolated(this.run.file),
       this.run.file ? " \u00b7 " : "",
-      `${[...this.run.settings, this.run.ended.replace(" ", "\u00a0")].join(" \u00b7 ")}`,
+      `${[...this.run.settings, this.run.ended.replaceAll(" ", "\u00a0")].join(" \u00b7 ")}`,
     );
     settings.after(hypotheticalTag(this.run));
     const bad = verdict.failures.length;

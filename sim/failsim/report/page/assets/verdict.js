@@ -25,8 +25,7 @@ class VerdictView {
     if (isBad || (fate && !failures.length && !undecided)) {
       lead.classList.add(`lead-${fate}`);
       lead.append(...this._worstChange(fate, reverts));
-    } else if (failures.length) lead.append(element("b", { text: "Not as expected: " }), breakable(failures[0]));
-    else if (outages.length && !undecided) lead.append(isolated(outages[0].replace(/:$/, ".")));
+    } else if (outages.length && !undecided) lead.append(isolated(outages[0].replace(/:$/, ".")));
     else lead.hidden = true;
     const click = () => verdict.scrollIntoView();
     lead.append(" ", element("button", { type: "button", class: "cause", text: "Details", on: { click } }));
@@ -46,15 +45,13 @@ class VerdictView {
     return [result, ": ", isolated(name), " on ", isolated(node), " reverts from ", ...values, ` at ${time}.`];
   }
 
-  /** The outages. An indented line is one of a role's several outages, and the last line is a note on the timers. */
+  /** The outages. An indented line is one of a role's several outages. */
   _outages() {
     const { outages } = this.told;
     if (!outages.length) return [];
     const lines = outages
-      .slice(0, -1)
       .map((line) => element("p", { class: line.startsWith(" ") ? "outage detail" : "outage" }, breakable(line.trim())));
-    const note = element("p", { class: "note", text: outages.at(-1) });
-    return [element("div", { class: "outages" }, element("h4", { text: "Outages" }), ...lines, note)];
+    return [element("div", { class: "outages" }, element("h4", { text: "Outages" }), ...lines)];
   }
 
   _outcome() {

@@ -32,5 +32,14 @@ function partsOf(root) {
 const number = new Intl.NumberFormat("en");
 const counted = (count, one, many = `${one}s`) => `${number.format(count)} ${count === 1 ? one : many}`;
 
-/** A time for people, of microseconds, as verdicts say it: `20.1 s`. */
-const clock = (micros) => `${(micros / 1_000_000).toFixed(3).replace(/\.?0+$/, "")} s`;
+/** Microseconds as `format_elapsed` writes them: `20.1 s`, or `1 h 5 min 0.5 s` from two minutes on. */
+function clock(micros) {
+  let rest = Math.round(micros / 1000);
+  const parts = [];
+  for (const [unit, size] of rest < 120_000 ? [] : [["d", 86_400_000], ["h", 3_600_000], ["min", 60_000]]) {
+    if (rest >= size) parts.push(`${Math.floor(rest / size)} ${unit}`);
+    rest %= size;
+  }
+  if (rest || !parts.length) parts.push(`${rest / 1000} s`);
+  return parts.join(" ");
+}
