@@ -38,7 +38,8 @@ CALLS = {
 
 # Assumptions, their count, warnings, legends and general hints, each with the lines that continue it.
 NOTE = re.compile(
-    r"^( *)(?:.*Assumed:|Note:|Warning:|Hint:|Left out:|Settings:|Simulated:|Not checked|.*--verbose|.*'failsim check'|.*--check"
+    r"^( *)(?:.*Assumed:|Note:|Warning:|Hint:|Left out:|Settings:|Simulated:|Not checked"
+    r"|.*--verbose|.*'failsim check'|.*--check"
     r"|This result depends|Other timings|Change the |yes: .*\n).*\n(?:\1 .*\n|[a-z][^:\n]*\n)*",
     re.MULTILINE,
 )

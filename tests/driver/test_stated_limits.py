@@ -4,7 +4,7 @@ import pytest
 
 import failsim
 from failsim.history import events
-from failsim.report.account import notes
+from failsim.report.result_summary import summarize_run
 
 APP = "groups: {G: {resources: {R: {}}}}"
 PARTITION = "{at: 10s, fault: partition, between: [[A], [B, C]], for: 15s}"
@@ -17,7 +17,7 @@ def run(cluster, *steps):
 
 
 def said(cluster, *steps):
-    return "\n".join(notes(run(cluster, *steps)))
+    return "\n".join(summarize_run(run(cluster, *steps)).list_notes(verbose=True))
 
 
 def group(version=2022, more=""):

@@ -333,8 +333,7 @@ def _to_json(scenario: Scenario, outcomes: list[Check | LossMap]) -> JsonObject:
     document = first.to_json() | ({} if last is first else {"map": last.to_json()})
     is_map_worse = exit_code(first.passed, last.passed) != exit_code(first.passed)
     worse = {key: document["map"][key] for key in ("passed", "failures", "left") if is_map_worse}
-    deciding = first.deciding if isinstance(first, Check) and not first.interrupted else ()
-    return add_summary(document | worse, scenario.expect, deciding) | document
+    return add_summary(document | worse, scenario.expect, first.deciding) | document
 
 
 def _show(scenario: Scenario, document: JsonObject, drawing: LossMap | None, *, verbose: bool) -> None:

@@ -18,6 +18,7 @@ from typing import NoReturn, Self
 from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
+from failsim.driver.run import make_choice_source
 from failsim.explore.check import check
 from failsim.explore.checker.region import SymbolicDuration
 from failsim.explore.checker.search import (
@@ -31,12 +32,13 @@ from failsim.explore.checker.search import (
     run_until_stopped,
 )
 from failsim.explore.checker.zone import UNBOUNDED, Zone
+from failsim.explore.deciding import find_deciding
 from failsim.explore.runs import open_choices
 from failsim.explore.runs.accounts import MergedAccounts, describe_unresolved, distinct_entries, entries_to_json
 from failsim.explore.runs.deviations import describe_axis
 from failsim.explore.runs.rerun import run_scenario
 from failsim.history.account import Entry
-from failsim.history.notes import ScenarioNote, notes_to_json, select_warnings
+from failsim.history.notes import ScenarioNote, merge_notes, notes_to_json, select_assumptions, select_warnings
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.result import decide, fail_warnings, warn_of_truth_test
 from failsim.judge.uncertainty import CERTAIN
@@ -136,6 +138,8 @@ class LossMap(Frozen, kw_only=True):
     unresolved: tuple[Entry, ...] = ()
     run_warnings: tuple[ScenarioNote, ...] = ()
     strict_failures: tuple[str, ...] = ()
+    assumed_settings: tuple[ScenarioNote, ...] = ()
+    deciding: tuple[ScenarioNote, ...] = ()  # the assumed settings that change the result of a sample of timings
 
     @property
     def complete(self) -> bool:
@@ -208,7 +212,7 @@ class LossMap(Frozen, kw_only=True):
             "axes": {name: describe_axis(self.scenario, name) for name, _ in self.windows},
             "regions": [self._region_to_json(part) for part in self.parts],
             **entries_to_json(passed_over=self.unresolved),
-            **notes_to_json(self.scenario.notes, self.all_warnings),
+            **notes_to_json(merge_notes(*self.scenario.notes, *self.assumed_settings), self.all_warnings),
         }
 
     def _region_to_json(self, part: FateRegion) -> JsonObject:
@@ -274,6 +278,8 @@ def loss_map(
 
     unresolved = distinct_entries(drawing.accounts.unresolved)
     default = run_scenario(scenario, policy=policy, until=until).verdict()
+    sampled = replace(scenario, failure_rates=())
+    examples = (make_choice_source(sampled, seed) for seed in (None, 0, 1, 2))
     return LossMap(
         scenario=scenario,
         windows=tuple(zip(names, drawing.bounds, strict=False)),
@@ -284,6 +290,10 @@ def loss_map(
         failures=tuple(str(line) for line in drawing.failing if uncertainty.is_certain(line)),
         interrupted=interrupted,
         unresolved=unresolved,
+        assumed_settings=select_assumptions(*default.scenario_notes, *drawing.accounts.assumed_settings),
+        deciding=()
+        if interrupted
+        else find_deciding(sampled, examples, policy, until, scope=" in a sample of timings"),
         run_warnings=select_warnings(
             *default.scenario_notes,
             *default.step_warnings,

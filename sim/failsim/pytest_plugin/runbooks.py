@@ -48,7 +48,7 @@ class RunbookItem(FailsimItem):
     def check(self) -> None:
         """Read and check the file. Raises OutcomeError."""
         from failsim.gate.check import check_target  # noqa: PLC0415
-        from failsim.report.formats.items import list_problems  # noqa: PLC0415
+        from failsim.report.formats.items import list_notes, list_problems  # noqa: PLC0415
         from failsim.report.formats.lines import format_item  # noqa: PLC0415
 
         among = list(self.config.stash[SELECTION].targets.values())
@@ -61,7 +61,7 @@ class RunbookItem(FailsimItem):
         if report.error:
             raise OutcomeError(f"invalid input: {report.error}", [report.error])
         if report.passed:
-            self.user_properties += [(NOTED, line) for line in report.remarks]
+            self.user_properties += [(NOTED, line) for line in (*report.remarks, *map(format_item, list_notes(report)))]
             self.user_properties += [(SUPPRESSED, finding.reason) for finding in report.suppressed]
             return
 
