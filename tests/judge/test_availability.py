@@ -215,7 +215,7 @@ def test_every_report_explains_the_outage():
 
 def test_many_outages_are_summarized():
     found = run("{at: 20s, do: Move-ClusterGroup Billing, repeat: 8, every: 10s}")
-    first, *listed, _ = describe_availability(found.availability)
+    first, *listed = describe_availability(found.availability)
     assert (first, len(listed)) == ("Billing was down for 16 s in total (8 outages, 0 failovers); the 5 longest:", 5)
 
 

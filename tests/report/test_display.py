@@ -34,7 +34,7 @@ def test_run_shows_fates_reasons_and_advice() -> None:
     shown = parsed(run)
     edit = run.writes["edit"]
     assert "edit: LOST (offline-edit)" in shown.text_content()
-    assert [item.text_content() for item in shown.iter("li")] == list(edit.why)
+    assert [item.text_content() for item in next(shown.iter("ul"))] == list(edit.why)
     assert "stale-read at 21.3 s: " in shown.text_content()
     assert [block.text_content().splitlines() for block in shown.iter("pre")] == [list(edit.advice)]
 
@@ -135,7 +135,23 @@ def test_hostile_names_are_escaped() -> None:
     for result in (*results(scenario), failsim.loss_map(scenario, "step/2")):
         shown = parsed(result)
         tags = {element.tag for element in shown.iter()}
-        assert tags <= {"div", "p", "b", "br", "ul", "li", "pre", "code", "span", "table", "tr", "th", "td"}
+        assert tags <= {
+            "div",
+            "p",
+            "b",
+            "br",
+            "details",
+            "summary",
+            "ul",
+            "li",
+            "pre",
+            "code",
+            "span",
+            "table",
+            "tr",
+            "th",
+            "td",
+        }
         assert {name for element in shown.iter() for name in element.attrib} <= {"style"}
         assert not any((ord(char) < 32 and char != "\n") or char == "\u202e" for char in shown.text_content())
     assert "# <script>alert(1)</script> *a*" in parsed(failsim.run(failsim.loads(hostile.TEXT))).text_content()

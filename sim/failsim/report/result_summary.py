@@ -142,7 +142,7 @@ def summarize_run(verdict: Verdict) -> Summary:
         passed=get_run_result(verdict),
         reason=summarize_scenario(verdict),
         failures=tuple(merge_failures(verdict.failures, expect).values()),
-        unresolved=tuple(map(use_step_keys, undecided)),
+        unresolved=tuple(undecided),
         next_step=_suggest_next_step(verdict.failures, verdict.file),
     ).with_notes(notes, deciding)
 

@@ -12,6 +12,7 @@ from failsim.judge.verdict import Verdict
 from failsim.judge.wording import convert_long_times
 from failsim.report.console.summary import STYLES, ReplayPrinter, show_last_line, show_notes, show_summary
 from failsim.report.console.terminal import print_item, print_paragraph, show_run
+from failsim.report.entry_text import use_step_keys
 from failsim.report.result_summary import Summary, is_specific, summarize_run
 from failsim.report.runbook.result_lines import get_run_result, summarize_scenarios
 from failsim.syntax.quoting import quote_path
@@ -36,20 +37,26 @@ def show_scenario(
 
 def show_outcome(verdict: Verdict, out: Console, *, verbose: bool = False) -> None:
     """Print what was not as expected, what was not analyzed or is assumed, and the last line."""
-    summary = summarize_run(verdict)
+    summary = _summarize(verdict)
     _show_failures(summary, out, indent=0)
     show_summary(summary, out, verbose=verbose)
 
 
 def show_scenario_summary(verdict: Verdict, out: Console) -> None:
     """Print the result of one of several scenarios, with the notes that are its own."""
-    summary = summarize_run(verdict)
+    summary = _summarize(verdict)
     style = STYLES[summary.passed].removeprefix("bold ")
     print_paragraph(out, f"{verdict.file}: {convert_long_times(summary.headline)}", style=style, hang=4)
     _show_failures(summary, out, indent=2)
     own = (note.text for note in (*summary.shown, *summary.warnings) if not _is_shared(note))
     for line in (*summary.unresolved, *own):
         print_item(out, line, style="yellow")
+
+
+def _summarize(verdict: Verdict) -> Summary:
+    """Summarize a scenario, whose steps have keys instead of the options of `runbook`."""
+    summary = summarize_run(verdict)
+    return replace(summary, unresolved=tuple(map(use_step_keys, summary.unresolved)))
 
 
 def _is_shared(note: ScenarioNote) -> bool:
@@ -69,7 +76,7 @@ def show_total(
     """Print the shared notes and the last line for several scenarios."""
     files_of: dict[ScenarioNote, list[str]] = {}
     for verdict in verdicts:
-        summary = summarize_run(verdict)
+        summary = _summarize(verdict)
         for note in filter(_is_shared, (*summary.counted, *summary.shown, *summary.warnings)):
             files_of.setdefault(note, []).append(verdict.file)
 
