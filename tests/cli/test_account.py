@@ -90,7 +90,7 @@ def test_a_pasted_line_that_a_shell_runs_keeps_its_line_number():
 def test_rejected_command_is_a_finding_without_a_fix():
     text = "Get-Date\nAdd-ClusterCheckpoint Spooler -RegistryCheckpoint 'SOFTWARE\\Contoso\\Spooler'\n"
     assert runbook("a.ps1", text, "--format", "lines").stdout.startswith("a.ps1:2:1: rejected: ")
-    assert runbook("a.ps1", text, "--fix").stdout.startswith("# NOT CORRECTED. Do not run this text: line 3 ")
+    assert runbook("a.ps1", text, "--fix").stdout.startswith("# NOT CORRECTED. Do not run this text: a change ")
 
 
 def test_a_finding_in_the_text_of_call_is_reported_in_the_script():

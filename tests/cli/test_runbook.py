@@ -34,7 +34,7 @@ def called(capsys: pytest.CaptureFixture[str], *arguments: str) -> tuple[int, st
 def test_reverted_line_is_reported_with_one_fix(capsys: pytest.CaptureFixture[str]) -> None:
     status, out, err = called(capsys, TIDY, *ONLINE)
     assert (status, err) == (1, "")
-    assert "30 s between lines, and a failover after the last line (NODE1 loses power)" in " ".join(out.split())
+    assert "Assumed: 30 s between lines (--pace)." in " ".join(out.split())
     assert out.startswith(f"{TIDY}:7: lost (offline-edit): Port = 8080 reverts to 80\n")
     assert (out.count("Fix: "), "reg add" in out) == (1, False)
 
@@ -266,13 +266,13 @@ def test_fix_prints_only_the_fixed_text_which_loses_nothing(
 @pytest.mark.parametrize(
     ("name", "text", "first", "ending"),
     [
-        ("a.ps1", "sp HKLM:\\SOFTWARE\\Contso\\Spooler Port 1", "# NOT CORRECTED. Do not run this text: line 2 ", 1),
-        ("a.cmd", "reg delete HKLM\\SOFTWARE\\Contso /f", "@rem NOT CORRECTED. Do not run this text: line 2 ", 1),
-        ("a.txt", "reg delete HKLM\\SOFTWARE\\Contso /f", "@rem NOT CORRECTED. Do not run this text: line 2 ", 1),
+        ("a.ps1", "sp HKLM:\\SOFTWARE\\Contso\\Spooler Port 1", "# NOT CORRECTED. Do not run this text: a change ", 1),
+        ("a.cmd", "reg delete HKLM\\SOFTWARE\\Contso /f", "@rem NOT CORRECTED. Do not run this text: a change ", 1),
+        ("a.txt", "reg delete HKLM\\SOFTWARE\\Contso /f", "@rem NOT CORRECTED. Do not run this text: a change ", 1),
         (
             "b.txt",
             "Hurl Spooler.\n\nreg add HKLM\\SOFTWARE\\Contoso\\Spooler /v Port /t REG_DWORD /d 1 /f",
-            "// NOT VERIFIED: line 2 ",
+            "// NOT VERIFIED: part of ",
             3,
         ),
     ],

@@ -60,3 +60,29 @@ def test_a_rejected_command_does_not_hide_a_kept_change():
 @pytest.mark.parametrize(("key", "is_doubted"), [("Classes", False), ("Policies", False), ("Otter", True)])
 def test_only_a_missing_vendor_key_casts_doubt_on_the_cluster(key, is_doubted):
     assert ("right cluster" in shown(rf"reg add HKLM\SOFTWARE\{key}\X /v A /d 1 /f", 200)) is is_doubted
+
+
+def test_an_error_comes_first_with_a_count_of_the_lines_that_it_skips():
+    text = "Get-ClusterGroup Nope -ErrorAction Stop" + f"\n{EDIT}" * 3
+    first, *rest = shown(text).splitlines()
+    assert re.fullmatch(r"a.ps1:1: .*'Nope' was not found. This skips 3 lines \(lines 2-4\).", first)
+    assert not any(line.startswith("a.ps1") for line in rest)
+    assert shown(text, verbose=True).count("not analyzed (script-error)") == 3
+
+
+def test_background_is_counted_and_a_lost_rollback_has_one_condition():
+    undo = f"Stop-ClusterGroup Role; {EDIT.removesuffix('80')}; Start-ClusterGroup Role"
+    text = f"{EDIT}\nif (Test-Path C:\\bad) {{ {undo} }}"
+    brief, full = shown(text), shown(text, verbose=True)
+    assert brief.count("runs if") == brief.count("more assumptions (--verbose)") == 1
+    assert all(detail in full and detail not in brief for detail in ("Simulated:", "Checked:", "heartbeats"))
+
+
+def test_the_witness_matters_only_if_the_script_takes_a_node_down():
+    assert "has a disk witness" in shown(f"{EDIT}\nStop-ClusterNode B\nStart-ClusterNode B")
+    assert "witness" not in shown(EDIT)
+
+
+def test_a_start_after_a_failed_stop_is_no_assumption():
+    change = f"try {{ Stop-ClusterGroup Role -ErrorAction Stop }} catch {{ {EDIT} }}\nStart-ClusterGroup Role"
+    assert "is online before" not in shown(change)

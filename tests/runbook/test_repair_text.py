@@ -392,3 +392,8 @@ def test_how_the_effects_of_a_fix_may_differ(old, new, reason):
         return TracedRun("", verdict(), tuple(effects), branches=True)
 
     assert find_difference(run(old), run(new)) == reason
+
+
+def test_a_condition_on_the_same_line_stays_outside_the_removal():
+    fixed, _ = enclose(f"if (Test-Path a) {{ {EDIT}; {START} }}")
+    assert fixed.startswith("if (Test-Path a) {\n")

@@ -132,3 +132,8 @@ def test_a_rollback_that_an_unknown_condition_decides_stays_inconclusive(check):
     result, lines = check(f"$ErrorActionPreference = 'Stop'\ntry {{ {CHANGE}\n{COPY} }}\n{handler}")
     assert result.passed is result.to_json()["rollback"]["passed"] is None
     assert f"which runs if `{COPY}` on line 3 fails, may not survive" in lines[-1]
+
+
+def test_a_rollback_in_a_trap_is_named_by_its_own_line(check):
+    _, lines = check(f"trap {{ {STOP}; {UNDO}; {START}; exit 1 }}\n{CHANGE}\nCopy-Item a b -ErrorAction Stop")
+    assert "rollback (line 1) is lost" in lines[-1]

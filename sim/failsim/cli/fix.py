@@ -14,11 +14,11 @@ from failsim.judge.verdict import Verdict
 from failsim.judge.warnings import warn_of_wrong_cluster
 from failsim.judge.wording import RESULT_WORDS
 from failsim.report.runbook.acceptance import Acceptance, is_suppressed_warning, list_suppressed
-from failsim.report.runbook.findings import NOT_DECIDED, NOT_REACHED, NOT_RUN, WARNING, findings, notes
+from failsim.report.runbook.findings import findings, notes
 from failsim.report.runbook.ignored_sentences import drop_unresolved, ignored_as_lines
 from failsim.report.runbook.result_lines import summarize_check, summarize_procedure
 from failsim.runbook.loading.load import get_procedure_shell, taken_for_talk
-from failsim.runbook.procedure import Procedure
+from failsim.runbook.procedure import LINE_REFERENCE, Procedure
 from failsim.runbook.result import Correction, to_checked_timings
 from failsim.syntax import lazy_re as re
 from failsim.syntax.procedure_file import ProcedureFile, read_procedure_file
@@ -27,7 +27,6 @@ from failsim.syntax.yaml_document import escape_to_one_line
 _COMMENT_PREFIXES = {"cmd": "@rem", "powershell": "#", "prose": "//", "tsql": "--"}
 _MARKED = re.compile(r"\A(?:@rem|#|//|--) NOT (?:CORRECTED|VERIFIED|DECIDED|PROVED)\b.*\n")
 """The warning line that an earlier incomplete fix added."""
-_LINES = re.compile(r"\blines? \d+(?:(?:-|, | and )\d+)*")
 _SIGNED = re.compile(r"^# SIG # Begin signature block", re.MULTILINE)
 
 
@@ -80,7 +79,7 @@ def fix(procedure: Procedure, *, out: str | None = None, diff: bool = False) -> 
     cited_name = (out or f"{file} (corrected)") if is_changed else file
     if cited_text != result.text:  # a warning line shifts the line numbers
         verdict = procedure.decide_once(cited_text).verdict
-        summary, *check_messages = (_LINES.sub(_shift_lines, line) for line in (summary, *check_messages))
+        summary, *check_messages = (LINE_REFERENCE.sub(_shift_lines, line) for line in (summary, *check_messages))
 
     _deliver(file, data, saved, corrected, out, diff=diff)
     for line in (*saved.remarks, *(f"{file}: {note}" for note in _summarize_fix(result, saved, corrected))):
@@ -175,12 +174,7 @@ def _describe_remaining_problem(verdict: Verdict) -> str:
     if verdict.passed is None and verdict.uncertainty.alternatives:
         return "NOT VERIFIED: a change may still be lost, depending on what Get-ClusterCheckpoint shows"
 
-    # List the lines that decide the result. For a failure, these exclude the lines that were not analyzed.
-    ignored = (WARNING, NOT_REACHED) if verdict.passed is None else (WARNING, NOT_REACHED, NOT_RUN, NOT_DECIDED)
-    # The warning becomes the first line, which moves the others down by one.
-    numbers = sorted({finding.location.main_line + 1 for finding in findings(verdict) if finding.rule not in ignored})
-    noun = "lines" if len(numbers) > 1 else "line"
-    lines = f"{noun} {', '.join(map(str, numbers))}"
+    # The warning names no line: it moves the others down, so its numbers would differ from those of the input.
     if verdict.passed is False:
-        return f"NOT CORRECTED. Do not run this text: {lines} would still fail or be reverted"
-    return f"NOT VERIFIED: {lines} of this text could not be analyzed, so a change may still be lost"
+        return "NOT CORRECTED. Do not run this text: a change would still fail or be reverted"
+    return "NOT VERIFIED: part of this text could not be analyzed, so a change may still be lost"

@@ -4,7 +4,7 @@ from functools import cached_property
 
 from failsim import api
 from failsim.explore.runs.open_choices import open_choice_names
-from failsim.history.notes import ScenarioNote
+from failsim.history.notes import ScenarioNote, select_assumptions
 from failsim.judge.result import decide
 from failsim.results import Check, Run
 from failsim.scenario.model import Scenario
@@ -21,13 +21,18 @@ class ReportedRun(Run):
 
     def __init__(self, run: Run, scenario: Scenario, check: Check | None = None) -> None:
         vars(self).update(vars(run))
-        vars(self).pop("undecided", None)  # the run may have cached its own
+        for name in ("undecided", "deciding"):
+            vars(self).pop(name, None)  # the run may have cached its own
         self._run, self._scenario, self.check = run, scenario, check
         self._is_large = len(scenario.cluster.groups) > _MAX_SEARCHED_ROLES
-        if self._is_large:
+        if self._is_large or (check is not None and check.passed):
             self.find_chances = tuple
         vars(self).pop("deciding", None)
         self.find_deciding = lambda: (run if check is None else check).deciding
+
+    @cached_property
+    def deciding(self) -> tuple[ScenarioNote, ...]:
+        return (self._run if self.check is None else self.check).deciding
 
     @property
     def failure_lines(self) -> tuple[str, ...]:
@@ -54,7 +59,10 @@ class ReportedRun(Run):
 
     @property
     def scenario_notes(self) -> tuple[ScenarioNote, ...]:
-        return *self._run.scenario_notes, ScenarioNote(code=TIMINGS, key="", line=0, text=self.describe_timings())
+        checked = () if self.check is None else select_assumptions(*self.check.scenario_notes)
+        return *dict.fromkeys((*self._run.scenario_notes, *checked)), ScenarioNote(
+            code=TIMINGS, key="", line=0, text=self.describe_timings()
+        )
 
     @property
     def has_untried_timings(self) -> bool:

@@ -45,7 +45,13 @@ def merge_accounts(searched: Searched, main: CheckedCase, *, fails: bool, may_st
             unresolved += unchecked.values()
             not_reached = [entry for entry in not_reached if entry not in unchecked]
 
-    assumed = (entry for case in cases for entry in case.outcome.assumptions if not entry.is_about_cluster)
+    # A start that is needless only after a failure does not suggest that the script expects a stopped resource.
+    assumed = (
+        entry
+        for case in cases
+        for entry in case.outcome.assumptions
+        if not (entry.is_about_cluster or (entry.why == account.INITIAL_STATE and case.forced_failures))
+    )
     return *unresolved, *not_reached, *dict.fromkeys(assumed)
 
 

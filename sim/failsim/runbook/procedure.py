@@ -6,7 +6,7 @@ invalid procedure, `InputError` for an invalid option, and `RunError`.
 
 import hashlib
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from functools import cached_property, partial
 from pathlib import Path
 
@@ -31,6 +31,7 @@ from failsim.report.runbook.file_report import Suppressed
 from failsim.report.runbook.findings import merge_findings
 from failsim.report.runbook.pair_summary import PairSummary
 from failsim.report.runbook.runbook_result import RunbookContext
+from failsim.runbook.assumptions import collect_notes
 from failsim.runbook.build import build_procedure_scenario
 from failsim.runbook.conditions import describe_when_interrupted, list_case_warnings, list_gap_warnings
 from failsim.runbook.disturbed import DisturbedChecks, list_windows
@@ -77,6 +78,8 @@ HAS_SUPPRESSIONS = (
     "--fix does not rewrite a procedure that has 'failsim: ignore' comments, because it could change what they accept; "
     "run without --fix to see the fix for each change"
 )
+
+LINE_REFERENCE = re.compile(r"\blines? \d+(?:(?:-|, | and )\d+)*")
 
 Search = Callable[..., Check]
 """A function with the signature of `check_within`, such as one that also shows progress."""
@@ -298,7 +301,7 @@ class Procedure:
             decision.verdict,
             decision.check,
             checks,
-            self._make_context(decision, conditions, slow_lines, pair_summary),
+            self._make_context(decision, disturbed.values(), conditions, slow_lines, pair_summary),
             self.own_scenario.remarks,
             accepted=self._list_suppressed(decisions + other_owners),
             windows={name: list_windows(result) for name, result in disturbed.items()},
@@ -405,6 +408,7 @@ class Procedure:
     def _make_context(
         self,
         decision: Decision,
+        disturbed: Iterable[Decision],
         conditions: Sequence[OwnerCondition],
         slow_lines: Sequence[str],
         pairs: PairSummary | None,
@@ -448,6 +452,7 @@ class Procedure:
             pairs=pairs,
             pace=pace,
             timings=timings,
+            notes=collect_notes(decision, disturbed),
         )
 
 
@@ -459,7 +464,13 @@ def describe_fix(fixed: Correction) -> str:
         return f"Fix: {'; '.join((*fixed.summary, fixed.advice))}."
     if fixed.refusal:
         return f"No safe fix: {fixed.advice}."
-    return f"Fix: {'; '.join(fixed.summary)}. --fix prints the corrected procedure." if fixed.summary else ""
+
+    steps, previous = [], ""
+    for step in fixed.summary:
+        lines, kind = LINE_REFERENCE.findall(step), LINE_REFERENCE.sub("", step)
+        steps.append(f"do the same for {lines[0]}" if kind == previous and len(lines) == 1 else step)
+        previous = kind
+    return f"Fix: {'; '.join(steps)}. --fix prints the corrected procedure." if steps else ""
 
 
 def _in_words(pace: int | str) -> str:

@@ -10,6 +10,7 @@ from rich.console import Console
 
 from failsim.explore.check import Check
 from failsim.history.account import NOTHING_CHECKED, Entry, Status
+from failsim.history.notes import notes_to_json
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.loss_window import LossWindow, Windows, count_tolerated
 from failsim.judge.result import Result, combine_results, warn_of_truth_test
@@ -18,10 +19,12 @@ from failsim.judge.verdict import Verdict
 from failsim.judge.wording import RESULT_WORDS, describe_disturbance
 from failsim.limits.time_limit import Limits
 from failsim.report.console.terminal import console
+from failsim.report.result_summary import Summary
 from failsim.report.runbook.acceptance import WARNINGS, Acceptance, is_suppressed_warning
 from failsim.report.runbook.checked_timings import CheckedTimings, CheckFailure
 from failsim.report.runbook.file_report import Suppressed
 from failsim.report.runbook.findings import (
+    ASSUMED,
     FIRST_LINE,
     NOT_REACHED,
     TOLERATED,
@@ -34,8 +37,14 @@ from failsim.report.runbook.findings import (
 )
 from failsim.report.runbook.ignored_sentences import IgnoredText, drop_unresolved, ignored_as_json
 from failsim.report.runbook.pair_summary import PairSummary
-from failsim.report.runbook.runbook_result import CALM_START, RunbookContext, describe_windows, show_result
-from failsim.report.runbook.uncertainty import describe_cases, list_unfinished_warnings
+from failsim.report.runbook.runbook_result import (
+    CALM_START,
+    RunbookContext,
+    describe_windows,
+    show_result,
+    summarize_result,
+)
+from failsim.report.runbook.uncertainty import describe_cases, describe_unfinished, list_unfinished_warnings
 from failsim.runbook.case import list_example_tokens
 from failsim.scenario.model import Scenario
 
@@ -215,7 +224,7 @@ class ProcedureResult:
         return ((disturbance, window) for disturbance, windows in self.windows.items() for window in windows)
 
     def notes(self) -> list[LineFinding]:
-        """The assumptions, owner conditions and tolerated losses, which are not findings."""
+        """The assumptions, dangerous settings, owner conditions and tolerated losses, which are not findings."""
         tolerated = []
         for disturbance, window in self._windows():
             if window.tolerated:
@@ -224,7 +233,17 @@ class ProcedureResult:
         assumed = self.outcome.assumptions
         if self.context.where:
             assumed = (*assumed, Entry(Status.ASSUMED, FIRST_LINE, "the script", f"it runs {self.context.where}"))
-        return [*notes(assumed, self.context.conditions, passed=self.passed is not False), *tolerated]
+        summary = Summary().with_notes(self.context.notes)
+        return [
+            *notes(assumed, self.context.conditions, passed=self.passed is not False),
+            *(
+                LineFinding(FIRST_LINE, ASSUMED, note.brief.removeprefix("Assumed: "))
+                for note in summary.shown
+                if note.brief
+            ),
+            *(LineFinding(FIRST_LINE, WARNING, note.message) for note in summary.warnings),
+            *tolerated,
+        ]
 
     def to_json(self) -> JsonObject:
         """The document of `--json`."""
@@ -235,7 +254,7 @@ class ProcedureResult:
         document.pop("all_warnings", None)  # a procedure has its own rules for warnings
         if self.context.where:
             document["runs"] = self.context.where
-        document |= ignored_as_json(self.commentary)
+        document |= ignored_as_json(self.commentary) | notes_to_json(self.context.notes)
         if self.context.conditions:
             document["owner_conditions"] = [condition.to_json() for condition in self.context.conditions]
 
@@ -249,6 +268,8 @@ class ProcedureResult:
             document["pairs"] = self.context.pairs.to_json()
 
         document["passed"] = self.passed
+        key = "unresolved" if self.passed is None else "failures"
+        document["summary"] = summarize_result(*self._to_report()).to_json() | {key: list(self.reasons)}
         if self.strict or self.scenario.suppressions:
             document |= self.acceptance.to_json()
         return document
@@ -264,11 +285,16 @@ class ProcedureResult:
 
     def show(self, out: Console | None = None, *, timeline: bool = False, verbose: bool = False) -> None:
         """Print the result as the command does."""
+        show_result(*self._to_report(timeline=timeline, verbose=verbose), out or console())
+
+    def _to_report(
+        self, *, timeline: bool = False, verbose: bool = False
+    ) -> tuple[CheckedTimings, dict[str, CheckedTimings], Verdict, RunbookContext]:
         context = replace(
             self.context, talk=self.commentary, acceptance=self.acceptance, timeline=timeline, verbose=verbose
         )
         disturbed = {name: self._to_timings(check, name) for name, check in self.disturbed.items()}
-        show_result(self._to_timings(self.outcome, ""), disturbed, self.verdict, context, out or console())
+        return self._to_timings(self.outcome, ""), disturbed, self.verdict, context
 
     def _to_timings(self, outcome: Check | Verdict, disturbance: str) -> CheckedTimings:
         timings = to_checked_timings(outcome, self.examples)
@@ -308,6 +334,7 @@ class ProcedureResult:
             "After the last line, the owner node loses power. "
             "This failover gives the cluster no chance to save changes."
         )
+        yield from describe_unfinished(self.outcome.uncertainty)
         yield from describe_cases(self.outcome.uncertainty)
         yield from self.context.timings
 

@@ -21,6 +21,8 @@ from failsim.report.runbook.changes import describe_changes, is_rollback, select
 from failsim.report.runbook.file_report import Suppressed
 from failsim.report.runbook.findings import WARNING, LineFinding, label_kind, locate_finding
 from failsim.report.runbook.reasons import Explanation, explain_change, explain_rejection
+from failsim.report.runbook.skipped_lines import describe_stops
+from failsim.syntax.reason import get_argument
 
 FAILED_KIND = label_kind("failed", UNFINISHED)
 MAX_INLINE_HINT = 120
@@ -155,7 +157,7 @@ class FindingPrinter:
         )
         groups: dict[str, dict[str, dict[FindingRow, Entry]]] = {}  # by remedy, then by reason
         seen: set[FindingRow] = set()
-        for entry in ordered:
+        for entry in ordered if self._verbose else self._print_stops(kind, ordered):
             row = FindingRow(entry.location, label_kind(kind, entry_rule_id(entry)), entry.text)
             if self._verbose or row not in seen or not entry.location.line:  # a command can have a reason in each case
                 # The hint for DECLARE_KEY names all its commands at once, so they stay in one group.
@@ -181,6 +183,18 @@ class FindingPrinter:
 
         if ordered and self._limit != 1:  # the shortest form has no room for it
             self._out.print()
+
+    def _print_stops(self, kind: str, entries: Sequence[Entry]) -> list[Entry]:
+        """Print each error that skips several lines, at its own line. Return the other entries."""
+        stops = describe_stops(entry.to_json() for entry in entries)
+        for why, text in stops.items():
+            first = next(entry for entry in entries if entry.why == why)
+            where = get_argument(first.why, "where")
+            location = where if isinstance(where, Location) else first.location
+            self._row(FindingRow(location, label_kind(kind, entry_rule_id(first)), f"{text}."))
+            if first.remedy:
+                print_item(self._out, f"Hint: {describe_hint([first])}")
+        return [entry for entry in entries if entry.why not in stops]
 
     def _rows_with_reasons(self, entries: Mapping[FindingRow, Entry], suffix: str) -> None:
         """Save lines by printing each reason in brackets behind its command."""

@@ -17,14 +17,14 @@ from failsim.report.console.summary import STYLES, show_last_line
 from failsim.report.console.terminal import make_printable, print_item, print_paragraph
 from failsim.report.runbook.acceptance import format_tolerated
 from failsim.report.runbook.file_report import FileReport
-from failsim.report.runbook.findings import TOLERATED, locate_finding
+from failsim.report.runbook.findings import TOLERATED, WARNING, LineFinding, locate_finding
 
 
 def show_reports(reports: Sequence[FileReport], out: Console, *, full: bool = False) -> None:
     """Print every file. `full`: as if each were checked alone. The caller prints the errors."""
     brief, detailed = [], []
     for report in reports:
-        if report.findings or report.passed is False or (full and report.text):
+        if _list_findings(report) or report.passed is False or (full and report.text):
             detailed.append(report)
         else:
             brief.append(report)
@@ -101,9 +101,14 @@ def _show_heading(report: FileReport, out: Console) -> None:
     _show_line(out, (f"{report.name}: ", "bold"), (word, style), (f": {text}", ""))
 
 
+def _list_findings(report: FileReport) -> list[LineFinding]:
+    """The findings, and the warnings about settings."""
+    return [*dict.fromkeys(report.findings), *(note for note in report.notes if note.rule == WARNING)]
+
+
 def _show_findings(report: FileReport, out: Console) -> None:
     seen: Counter[str] = Counter()
-    for finding in dict.fromkeys(report.findings):
+    for finding in _list_findings(report):
         seen[finding.rule] += 1
         if seen[finding.rule] <= MAX_LISTED:
             file, line, message = locate_finding(finding.location, finding.message, report.file)

@@ -29,6 +29,7 @@ from failsim.history.account import (
     Entry,
 )
 from failsim.history.fates import Cause
+from failsim.history.notes import ASSUMED_SETTING, ScenarioNote
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.fixes.advice import Advice
 from failsim.judge.loss_window import LossWindow, WindowKind
@@ -39,8 +40,9 @@ from failsim.judge.wording import describe_disturbance, format_count, format_lin
 from failsim.report import account
 from failsim.report.console import terminal
 from failsim.report.console.check_result import describe_bounds
-from failsim.report.console.summary import ReplayPrinter, show_last_line
+from failsim.report.console.summary import ReplayPrinter, show_last_line, show_notes
 from failsim.report.console.terminal import print_item, print_paragraph, print_warning
+from failsim.report.result_summary import Summary
 from failsim.report.runbook import finding_rows
 from failsim.report.runbook.acceptance import WARNINGS, Acceptance
 from failsim.report.runbook.checked_timings import CheckedTimings
@@ -50,7 +52,13 @@ from failsim.report.runbook.ignored_sentences import IgnoredText, show_ignored
 from failsim.report.runbook.pair_summary import PairSummary
 from failsim.report.runbook.reasons import drop_settled_doubts
 from failsim.report.runbook.result_lines import summarize_check
-from failsim.report.runbook.uncertainty import describe_cases, show_alternatives, show_guess, show_run_conditions
+from failsim.report.runbook.uncertainty import (
+    describe_cases,
+    describe_unfinished,
+    show_alternatives,
+    show_guess,
+    show_run_conditions,
+)
 from failsim.syntax.reason import get_argument
 
 MAX_ADVISED = 3
@@ -60,7 +68,7 @@ MAX_EXPLAINED = 25
 """The most lines of a plain result, besides one for each finding."""
 
 _LIMITS = (None, 6, 4, 3, 2)
-"""The numbers of reasons, and of assumptions, that are tried to fit in `MAX_EXPLAINED`. If none fits, it is 1."""
+"""The numbers of reasons that are tried to fit in `MAX_EXPLAINED`. If none fits, it is 1."""
 
 CALM_START = "No resource failure, failover or move is in progress at the start."
 
@@ -76,6 +84,7 @@ class RunbookContext:
     `slow_lines`: advice for the lines that made an incomplete check slow.
     `timings`: the sentences on what `--check` has varied. `outage`: the line on the outages that the procedure causes.
     `dependencies`: the lines on the assumed engine settings that decide the result. `pairs`: with `--failures 2`.
+    `notes`: the warnings and assumptions that the model has recorded in any case.
     """
 
     file: str
@@ -96,6 +105,7 @@ class RunbookContext:
     outage: str = ""
     dependencies: Sequence[str] = ()
     pairs: PairSummary | None = None
+    notes: Sequence[ScenarioNote] = ()
 
 
 def strip_advice(verdict: Verdict) -> Verdict:
@@ -148,18 +158,18 @@ def _show(
     out: Console,
     limit: int | None,
 ) -> int:
-    """Print the result with at most `limit` reasons, and as many assumptions. Return the number of findings."""
+    """Print the result with at most `limit` reasons. Return the number of findings."""
     listing = FindingPrinter(context.file, out, verbose=context.verbose, limit=limit)
     checks = (result, *disturbed.values())
     surviving, failing = rows
     passed = combine_results(*(check.passed for check in checks))
-    suppresses_error = any(finding.rule not in WARNINGS for finding, _ in context.acceptance.suppressed)
-    other = "other " if suppresses_error else ""
+    other = _get_other(context)
+    summary = summarize_result(result, disturbed, verdict, context)
 
     # The findings, first without a disturbance.
     listing.changes(surviving)
     listing.changes(failing)
-    show_run_conditions(result.uncertainty, out, listing.has_room)
+    show_run_conditions(result.uncertainty, out, listing.has_room, verbose=context.verbose)
     _show_failing_timing(result, out)
     for line in result.unfinished:
         print_warning(out, f"Incomplete check: {line}")
@@ -188,25 +198,37 @@ def _show(
     )
 
     # What the result rests on.
-    assumed = _show_assumptions(
-        verdict, [entry for check in checks for entry in check.assumptions], context, out, limit
-    )
-    if disturbed:
-        print_paragraph(out, f"Assumed: {CALM_START[0].lower()}{CALM_START[1:]}", hang=2)
+    details = (*context.timings, *describe_cases(verdict.uncertainty)) if context.verbose else ()
+    for line in filter(
+        None, (context.outage, *describe_unfinished(verdict.uncertainty), *context.dependencies, *details)
+    ):
+        print_paragraph(out, line, hang=2)
     # Without --verbose, only the optional faults are listed, and not the time ranges.
     for line in describe_bounds(result.bounds if context.verbose else {"windows": {}, "may": result.bounds["may"]}):
         print_paragraph(out, f"Checked: {line}", style="dim", hang=2)
-    counts = {"explanation": listing.reasons, "assumption": assumed}
-    omitted = [format_count(count - limit, f"more {noun}") for noun, count in counts.items() if limit and count > limit]
-    if omitted:
-        print_paragraph(out, f"--verbose shows {' and '.join(omitted)}.", hang=2)
+    if limit and listing.reasons > limit:
+        print_paragraph(out, f"--verbose shows {format_count(listing.reasons - limit, 'more explanation')}.")
+    show_notes(summary, out, verbose=context.verbose)
 
     show_guess(result.uncertainty, out)
     _show_tokens(checks, out, verbose=context.verbose)
     out.print()
-    summary = summarize_check(result, disturbed, context.conditions, other=other, pairs=context.pairs)
-    show_last_line(out, *context.acceptance.conclude(passed, summary))
+    show_last_line(out, summary.passed, summary.reason)
     return listing.rows
+
+
+def summarize_result(
+    result: CheckedTimings, disturbed: Mapping[str, CheckedTimings], verdict: Verdict, context: RunbookContext
+) -> Summary:
+    """The last line, the fix and the notes."""
+    checks = (result, *disturbed.values())
+    reason = summarize_check(result, disturbed, context.conditions, other=_get_other(context), pairs=context.pairs)
+    passed, reason = context.acceptance.conclude(combine_results(*(check.passed for check in checks)), reason)
+    return Summary(passed, reason, next_step=context.recommended).with_notes(_list_notes(checks, verdict, context))
+
+
+def _get_other(context: RunbookContext) -> str:
+    return "other " if any(finding.rule not in WARNINGS for finding, _ in context.acceptance.suppressed) else ""
 
 
 def _list_changes(
@@ -448,24 +470,26 @@ def _show_fix(verdict: Verdict, context: RunbookContext, out: Console, advised: 
                 terminal.show_advice(write, out)
 
 
-def _show_assumptions(
-    verdict: Verdict, assumed: Iterable[Entry], context: RunbookContext, out: Console, limit: int | None
-) -> int:
-    """Print at most `limit` assumptions about commands, and then the setting. Return how many there are."""
-    if context.outage:
-        print_paragraph(out, context.outage, hang=2)
-    lines = account.format_assumptions(entry for entry in assumed if not entry.is_about_cluster)
-    setting = (*context.dependencies, *_describe_setting(verdict, context))
-    for line in (*lines[:limit], *setting, *context.timings, *describe_cases(verdict.uncertainty)):
-        print_paragraph(out, line, hang=2)
-    return len(lines)
+def _list_notes(checks: Sequence[CheckedTimings], verdict: Verdict, context: RunbookContext) -> Iterator[ScenarioNote]:
+    """The model's notes, and the assumptions about the commands and about how the procedure is run."""
+    yield from context.notes or verdict.scenario_notes
+    entries = (entry for check in checks for entry in check.assumptions if not entry.is_about_cluster)
+    lines = [*account.format_assumptions(entries), *_describe_setting(verdict, context)]
+    if len(checks) > 1:
+        lines.append(f"Assumed: {CALM_START[0].lower()}{CALM_START[1:]}")
+    if context.pace:
+        lines.append(f"Assumed: {context.pace} between lines (--pace).")
+    yield from (ScenarioNote(ASSUMED_SETTING, "steps", 0, line, brief=line) for line in lines)
+
+    if context.crashed_node is not None:
+        kind = "manual failover" if context.is_failover_manual else "failover"
+        text = f"Simulated: a {kind} after the last line ({context.crashed_node} loses power)."
+        yield ScenarioNote(ASSUMED_SETTING, "steps", 0, text, brief=text if context.is_failover_manual else "")
 
 
 def _describe_setting(verdict: Verdict, context: RunbookContext) -> Iterator[str]:
-    """Where the procedure runs, who owns its roles, and which failover is simulated."""
+    """Where the procedure runs, and who owns its roles."""
     begin = verdict.begin
-    yield from (note.text for note in verdict.scenario_notes)
-
     if context.where:
         nodes, where = [context.where], "the script runs"
     elif context.script_node is not None:
@@ -485,10 +509,3 @@ def _describe_setting(verdict: Verdict, context: RunbookContext) -> Iterator[str
         owners += f"{subject} owns {summarize_names(names)}"
     if nodes:
         yield f"Assumed: {where} {summarize_names(nodes)}{owners}."
-
-    parts = [f"{context.pace} between lines"] if context.pace else []
-    if context.crashed_node is not None:
-        kind = "manual failover" if context.is_failover_manual else "failover"
-        parts.append(f"a {kind} after the last line ({context.crashed_node} loses power)")
-    if parts:
-        yield f"Simulated: {', and '.join(parts)}."

@@ -12,9 +12,12 @@ from failsim.report.console.terminal import print_item, print_paragraph, show_co
 from failsim.report.runbook.findings import WARNING, LineFinding
 
 
+def describe_unfinished(found: Uncertainty) -> list[str]:
+    return [f"Unfinished work ({work.location}): {work.text}" for work in found.unfinished if not work.is_warning]
+
+
 def describe_cases(found: Uncertainty) -> Iterator[str]:
-    """Yield a sentence about the cases that were checked, if there are several, and their unfinished work."""
-    yield from (f"Unfinished work ({work.location}): {work.text}" for work in found.unfinished if not work.is_warning)
+    """Yield a sentence about the cases that were checked, if there are several."""
     if found.cases is None or not found.cases.questions:
         return
 
@@ -33,19 +36,22 @@ def list_unfinished_warnings(found: Uncertainty) -> list[LineFinding]:
     return [LineFinding(work.location, WARNING, work.text, INCOMPLETE_ON_ERROR) for work in warned]
 
 
-def show_run_conditions(found: Uncertainty, out: Console, has_room: Callable[[], bool] = lambda: True) -> None:
+def show_run_conditions(found: Uncertainty, out: Console, has_room: Callable[[], bool], *, verbose: bool) -> None:
     """Print under which condition the rollback and each failing line run, unless they always do.
 
     `has_room` is asked once for each condition, and says whether it may still be printed.
     """
     rollback = found.rollback
-    is_listed = rollback is not None and rollback.result is not False  # the last line describes one that fails
+    # The last line has the condition of a rollback that fails, and a change that fails matters more than its rollback.
+    is_listed = rollback and rollback.result is not False and (verbose or rollback.change is not False)
+    in_last_line = dict(rollback.sites) if rollback and rollback.result is False and not verbose else {}
     if rollback is not None and is_listed:
         print_paragraph(out, f"The {name_rollback(rollback)} runs {describe_trigger(rollback)}.", hang=2)
 
     alike: dict[str, set[int]] = {}
     for location, condition in found.cases.conditions if found.cases else ():
-        alike.setdefault(condition, set()).add(location.main_line)
+        if location not in in_last_line:
+            alike.setdefault(condition, set()).add(location.main_line)
     alike = {condition: lines for condition, lines in alike.items() if has_room()}
 
     for condition, lines in alike.items():

@@ -106,6 +106,8 @@ def _find_parts(
     tree = barriers.tree
     named = [node for line in group for node in tree.on_line(line) if get_name(node)]
     edits = [node for node in named if EDITS.fullmatch(get_name(node))] or named
+    # A read on the same line, as in a condition, needs no removal.
+    edits = [node for node in edits if not get_name(node).startswith(("get-", ".get", "test-"))] or edits
 
     # The commands go around a whole remote call, and around a rollback's own loop over the nodes.
     sites = [site for edit in edits for site in tree.find_around(edit, _is_remote_call) or [edit]]

@@ -21,7 +21,7 @@ from failsim.scripts.powershell.library.sql_server import smo_objects
 from failsim.scripts.powershell.runtime.compiler import Compiler
 from failsim.scripts.powershell.runtime.coverage import SkipCause
 from failsim.scripts.powershell.runtime.frames import CallFrame, FeedFrame, PipelineFrame, PipelineStage
-from failsim.scripts.powershell.runtime.instructions import CommandOp, SetIndexOp, SetMemberOp
+from failsim.scripts.powershell.runtime.instructions import CommandOp, SetIndexOp, SetMemberOp, TrapOp
 from failsim.scripts.powershell.runtime.operators import SizeLimitError
 from failsim.scripts.powershell.runtime.state import PSState, ScriptExit, Unwind
 from failsim.scripts.powershell.runtime.unwinding import ErrorSignal, GuardBlock
@@ -177,8 +177,10 @@ class PowerShellVM(PSState):
             location = location if location.main_line == request.line else Location(request.line)
             self.passed_over |= {location}
 
-        lines = [self._line_of(frame) for frame in self.frames if type(frame) is CallFrame]
-        request = remoting.tag_parallel(self, replace(request, location=location, callers=tuple(lines[:-1])))
+        # A statement whose error starts a trap is not a caller of that trap.
+        frames = [frame for frame in self.frames if type(frame) is CallFrame][:-1]
+        lines = [self._line_of(frame) for frame in frames if type(frame.code.steps[frame.at - 1]) is not TrapOp]
+        request = remoting.tag_parallel(self, replace(request, location=location, callers=tuple(lines)))
         return jobs.tag_with_job(self, request) if self.jobs else request
 
     def _close(self) -> ShellRequest:
