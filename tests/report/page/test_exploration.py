@@ -114,7 +114,7 @@ def test_incomplete_check_shows_the_remaining_work(opened: Opened) -> None:
     assert "edit is kept in the timings checked" in text
     assert "(incomplete search)" in text
     assert "Inconclusive: 7 forks" in said(there, ".answer")
-    assert "PASS" not in said(there, "body")
+    assert "PASS" not in there.locator("body").inner_text()
     document["writes"]["edit"]["fates"] = {}
     text = said(opened(exploration(document, {})), ".exploration")
     assert "edit made no registry change in the timings checked" in text
@@ -123,7 +123,7 @@ def test_incomplete_check_shows_the_remaining_work(opened: Opened) -> None:
 def test_no_success_is_claimed_without_expectations(opened: Opened) -> None:
     there = opened(exploration(checked(expected=False), {}))
     assert "has no expectations" in said(there, ".answer")
-    assert "PASS" not in said(there, "body")
+    assert "PASS" not in there.locator("body").inner_text()
 
 
 def test_the_counterexample_opens(opened: Opened) -> None:

@@ -545,7 +545,7 @@ const fitting = (ink, texts, room) => texts.find((text) => ink.measureText(text)
 function spanLabels(text) {
   const [, version, stored] = text.match(/^(v\d+): (.*)/) ?? [];
   const brief = text.replace(/ \(.*\)$/, (details) => (/^(down |no quorum|\d+ of )/.test(text) ? "" : details));
-  if (!stored) return [text, brief, brief.replace(/^O(n|ff)line(?=Pending$)|^down (for )?|^owned by |(?<=^no quorum):.*| votes?$/, "")];
+  if (!stored) return [text, brief, brief.replace(/^O(n|ff)line(?=Pending$)|^down (for )?|^owned by |^no quorum: | votes?$/g, "")];
   const first = stored.replace(/, [^,=]+ = .*/, "");
   return [text, stored, first, first === stored ? stored.replace(/^.*? = /, "") : version, version];
 }
