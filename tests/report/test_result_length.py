@@ -79,7 +79,10 @@ def test_background_is_counted_and_a_lost_rollback_has_one_condition():
 
 
 def test_the_witness_matters_only_if_the_script_takes_a_node_down():
-    assert "has a disk witness" in shown(f"{EDIT}\nStop-ClusterNode B\nStart-ClusterNode B")
+    text = f"{EDIT}\nStop-ClusterNode B\nStart-ClusterNode B"
+    result = failsim.check_procedure("a.ps1", failsim.loads(CLUSTER), text=text)
+    for output in (shown(text), result.to_html(), result.notes(), result.to_json()["summary"]["shown"]):
+        assert "has a disk witness" in str(output)
     assert "witness" not in shown(EDIT)
 
 

@@ -337,6 +337,9 @@ class ProcedureResult:
         yield from describe_unfinished(self.outcome.uncertainty)
         yield from describe_cases(self.outcome.uncertainty)
         yield from self.context.timings
+        # The page already has the notes of the run that it shows.
+        others = (note for note in self.context.notes if note not in self.verdict.scenario_notes)
+        yield from Summary().with_notes(others).list_notes()
 
         no_loss = "no other change is lost" if self.accepted else "no change is lost"
         if check is None:
