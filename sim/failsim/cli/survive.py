@@ -8,6 +8,7 @@ from pathlib import Path
 
 import click
 import msgspec
+from msgspec.structs import replace
 
 from failsim.api import load_designs
 from failsim.cli import options
@@ -26,7 +27,7 @@ from failsim.design.results import Survival
 from failsim.design.search import review
 from failsim.design.settings import describe_setting_changes
 from failsim.design.suggestions import Suggestion, may_improve, suggest
-from failsim.design.table import build_table, list_assumptions, list_csv_rows, list_left_out
+from failsim.design.table import build_table, list_assumptions, list_csv_rows, list_left_out, summarize_notes
 from failsim.explore.checker.search import INTERRUPTED, StopSearch
 from failsim.explore.runs.executors import cpu_count
 from failsim.inventory.model import ClusterError
@@ -349,7 +350,6 @@ def _to_json(
         **result.to_json(),
         "registry": describe_setting_changes(result.design),
         "assumptions": list(list_assumptions(result.design)),
-        "deciding_assumptions": [note.text for note in result.deciding],
         "left_out": list(list_left_out(result)),
         "hints": list(list_hints(result)),
         "suggestions": msgspec.to_builtins(suggestions),
@@ -360,7 +360,13 @@ def _to_json(
         document["comparison"] = msgspec.to_builtins(comparison)
     if classes or comparison:
         document |= {"passed": combine_results(*(passed for passed, _ in unmet)), "unmet": [why for _, why in unmet]}
-    return document
+
+    passed, reason = _conclude([result], classes, limit) or (True, "no class of failures is required.")
+    if comparison and (worst := combine_results(passed, *(each for each, _ in unmet))) is not passed:
+        passed, reason = worst, next(why for each, why in unmet if each is worst)
+    failures, unresolved = (tuple(why for each, why in unmet if each is kind) for kind in (False, None))
+    summary = replace(summarize_notes([result]), passed=passed, reason=reason, failures=failures, unresolved=unresolved)
+    return document | {"summary": summary.to_json()}
 
 
 def _write_scenario(designs: Sequence[Design], cell: str, path: Path) -> None:

@@ -56,7 +56,7 @@ def build_table(
         is_shared = all(other.scenario.registry == design.scenario.registry for other in designs)
         settings += [line if is_shared else f"{name}: {line}" for line in lines]
 
-    summary = _summarize_notes(results)
+    summary = summarize_notes(results)
     notes = summary.list_notes(verbose=verbose)
     if not verbose:
         notes.append(f"Assumed: {summary.describe_counted()} (--verbose)")
@@ -206,7 +206,7 @@ def _describe_cause(cell: Cell, roles: list[str]) -> str:
     return f"only {summarize_names(roles)}: {reason}" if len(roles) < len(cell.answers) else reason
 
 
-def _summarize_notes(results: Sequence[Survival]) -> Summary:
+def summarize_notes(results: Sequence[Survival]) -> Summary:
     notes = [note for result in results for note in result.notes]
     for result in results:
         defaults = set(_list_defaults(result.design))
