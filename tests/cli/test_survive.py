@@ -129,6 +129,7 @@ def test_required_class_can_be_redundant_as_a_whole():
 def test_json_has_every_cell_despite_a_requirement():
     (document,) = json.loads(survive("disk.yaml", "--require", "witness", "--json").stdout)
     assert (document["summary"]["two_at_once"], document["conclusion"]["undecided"]) == ("no", [])
+    assert document["result_summary"]["passed"] is document["passed"]
 
 
 @pytest.mark.ci

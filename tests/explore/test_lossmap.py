@@ -183,4 +183,5 @@ def test_the_command_draws_the_map(capsys: pytest.CaptureFixture[str]) -> None:
     with pytest.raises(SystemExit):
         main(["check", file, "--map", "edit", "--map", "step/2", "--json"], prog_name="failsim")
     document = json.loads(capsys.readouterr().out)
+    assert document.pop("summary")["passed"] is False
     assert document == failsim.loss_map(scenario("race-with-failover"), "edit", "step/2").to_json() | {"file": file}

@@ -67,7 +67,7 @@ def test_each_failing_token_is_printed_once_and_a_long_one_needs_verbose(
 
 
 def test_markdown_calls_an_expected_loss_a_loss() -> None:
-    assert "**PASS:** edit is lost, as expected." in markdown(failsim.run(scenario("offline-edit")))
+    assert "**PASS:** 1 registry change is lost, as expected." in markdown(failsim.run(scenario("offline-edit")))
 
 
 def test_a_region_is_described_by_the_conditions_that_matter() -> None:

@@ -221,7 +221,9 @@ def test_killed_sweep_resumes_to_the_same_result(tmp_path: Path) -> None:
         again = start(folder, seeds)
         out, err = again.communicate()
         assert (again.returncode, err) == (1, b"")
-        assert json.loads(out) == undisturbed
+        resumed = json.loads(out)
+        assert resumed.pop("summary")["passed"] is undisturbed["passed"]
+        assert resumed == undisturbed
         assert 0 < before < lines_in(folder)
 
 

@@ -366,7 +366,7 @@ def _to_json(
         passed, reason = worst, next(why for each, why in unmet if each is worst)
     failures, unresolved = (tuple(why for each, why in unmet if each is kind) for kind in (False, None))
     summary = replace(summarize_notes([result]), passed=passed, reason=reason, failures=failures, unresolved=unresolved)
-    return document | {"summary": summary.to_json()}
+    return document | {"result_summary": summary.to_json()}  # "summary" has the answers by class
 
 
 def _write_scenario(designs: Sequence[Design], cell: str, path: Path) -> None:
