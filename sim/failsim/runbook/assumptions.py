@@ -17,8 +17,8 @@ def collect_notes(decision: Decision, disturbed: Iterable[Decision]) -> tuple[Sc
     """The notes of all cases. An assumption that decides the result replaces the recorded one."""
     deciding = {note.key: note for note in _list_deciding(decision)}
     cases = [case for each in (decision, *disturbed) for case in each.cases]
-    outcomes = (*(case.verdict for case in cases), *(case.check for case in cases if case.check is not None))
-    recorded = dict.fromkeys(note for outcome in outcomes for note in outcome.scenario_notes)
+    notes = (note for case in cases for note in (*case.verdict.scenario_notes, *case.outcome.scenario_notes))
+    recorded = dict.fromkeys(notes)
     return *(note for note in recorded if note.is_warning or note.key not in deciding), *deciding.values()
 
 
