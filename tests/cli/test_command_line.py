@@ -388,7 +388,7 @@ def test_only_copyable_commands_exceed_the_terminal_width(width: int, name: str)
 def test_lane_command_wraps_after_a_backslash_or_hyphen() -> None:
     """A prompt that stands alone, or half a name, is no command that somebody recognises."""
     out = io.StringIO()
-    show_scenario(failsim.run(scenario("wrong-node")), Console(file=out, width=64, highlight=False))
+    show_scenario(failsim.run(scenario("wrong-node")), Console(file=out, width=64, highlight=False), verbose=True)
     lane = [line[8:].split("\u2502")[0].rstrip() for line in out.getvalue().splitlines()]
     assert ">" not in [line.strip() for line in lane]
     assert any(line.endswith("SOFTWARE\\") for line in lane), lane
