@@ -22,6 +22,7 @@ from matplotlib.ticker import FixedFormatter, FixedLocator, NullLocator
 from matplotlib.transforms import ScaledTranslation
 
 from failsim.history.fates import Fate
+from failsim.history.faults import describe_fault
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import format_clock
 from failsim.report.colors import AMBER, BLUE, COLOURS, FAINT, GREEN, PALE, SKY, VERMILLION
@@ -426,7 +427,8 @@ def _draw_commands(data: Timeline, ax: Axes) -> None:
         badges[-1][number] = mark
         ax.axvline(at, color="#D5D5D5", linewidth=0.5, zorder=0.5)
         where = f"{mark.node}: " if mark.node else ""
-        what = f"fault: {mark.text}" if mark.kind == "fault" else f"> {mark.text}"
+        kind, blank, target = mark.text.partition(" ")
+        what = describe_fault(kind, {}) + blank + target if mark.kind == "fault" else f"> {mark.text}"
         lines.append(f"{number:>2} {format_clock(mark.at):>9}  {where}{what}")
 
     for marks in badges:
