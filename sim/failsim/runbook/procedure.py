@@ -31,7 +31,6 @@ from failsim.report.runbook.file_report import Suppressed
 from failsim.report.runbook.findings import merge_findings
 from failsim.report.runbook.pair_summary import PairSummary
 from failsim.report.runbook.runbook_result import RunbookContext
-from failsim.runbook.assumptions import collect_notes
 from failsim.runbook.build import build_procedure_scenario
 from failsim.runbook.conditions import describe_when_interrupted, list_case_warnings, list_gap_warnings
 from failsim.runbook.disturbed import DisturbedChecks, list_windows
@@ -50,7 +49,7 @@ from failsim.runbook.options import ProcedureOptions
 from failsim.runbook.owner_conditions import list_conditions
 from failsim.runbook.owners import OtherOwners, decide, find_worst, try_other_owners
 from failsim.runbook.result import Correction, ProcedureResult, list_check_warnings
-from failsim.runbook.rule import Decision
+from failsim.runbook.rule import Decision, collect_notes
 from failsim.runbook.search import CaseSearch, CheckCase, Measured, RunSettings, report_work
 from failsim.runbook.timings import describe_timings, list_race_free, needs_timings
 from failsim.runbook.workers import SearchWorkers, bind_merge

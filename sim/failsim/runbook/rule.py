@@ -6,16 +6,21 @@ PASS:          nothing fails in any case, every case was checked, and one of the
 INCONCLUSIVE:  anything else.
 """
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property, partial
+from itertools import takewhile
 
 from msgspec.structs import replace
 
+from failsim.explore.assumed_settings import list_assumed_settings
 from failsim.explore.check import Check
+from failsim.explore.deciding import find_deciding
 from failsim.explore.repair.adviser import Adviser
 from failsim.explore.runs.accounts import describe_unresolved, distinct_entries
 from failsim.explore.runs.rerun import RunResult, make_token
+from failsim.history.events import Fault, NodeState, Power
+from failsim.history.notes import ASSUMED_SETTING, ScenarioNote
 from failsim.judge.expectations import Subject
 from failsim.judge.result import Result, decide
 from failsim.judge.uncertainty import AllCases, Site, Uncertainty, get_failure_subject
@@ -273,3 +278,28 @@ def _rank(case: CheckedCase, new: int) -> tuple[bool, bool, bool, int, bool]:
     A case that adds something and ends normally is the best example, even if an error handler writes more.
     """
     return bool(new), not case.stopped, not case.forced_failures, new, case.changes
+
+
+def collect_notes(decision: Decision, disturbed: Iterable[Decision]) -> tuple[ScenarioNote, ...]:
+    """The notes of all cases. An assumption that decides the result replaces the recorded one.
+
+    Other settings are tried in the cases that the report shows, each in its default timing.
+    """
+    deciding = {note.key: note for note in _list_deciding(decision)}
+    cases = [case for each in (decision, *disturbed) for case in each.cases]
+    notes = (note for case in cases for note in (*case.verdict.scenario_notes, *case.outcome.scenario_notes))
+    recorded = dict.fromkeys(notes)
+    return *(note for note in recorded if note.is_warning or note.key not in deciding), *deciding.values()
+
+
+def _list_deciding(decision: Decision) -> Iterator[ScenarioNote]:
+    """These settings matter only if the procedure itself takes a node down. The failover after it is only a test."""
+    for case in decision.shown if decision.passed else decision.shown[:1]:
+        own = list(takewhile(lambda event: not isinstance(event, Fault), case.verdict.history))
+        if any(isinstance(event, Power) or (isinstance(event, NodeState) and event.state == "Down") for event in own):
+            yield from find_deciding(case.scenario, [{}], decision.settings.policy, skipped=("quorum.model",))
+            # A loss of quorum fails a procedure, but is not part of the verdicts that `find_deciding` compares.
+            for setting in list_assumed_settings(case.scenario, own):
+                if setting.key == "quorum.model":
+                    text = f"Assumed: {setting.assumed}. Set {setting.setting}."
+                    yield ScenarioNote(ASSUMED_SETTING, setting.key, 0, text, brief=text)
