@@ -76,3 +76,20 @@ def test_searches_report_what_only_some_runs_meet(cluster, key):
     assert list_shown(failsim.check(scenario, jobs=1)) == [key]
     assert list_shown(failsim.sweep(scenario, seeds=8, jobs=1)) == [key]
     assert failsim.run(scenario).scenario_notes == ()
+
+
+@pytest.mark.parametrize(
+    ("name", "shown"), [("Heartbeat", []), ("Cluster Network 2", ["storage"]), ("SMB", ["storage"])]
+)
+def test_a_network_may_carry_storage_unless_its_name_gives_another_purpose(name, shown):
+    cluster = f"{PAIR}, {role('Physical Disk')}, networks: {{LAN: {{role: mixed}}, {name}: {{role: internal}}}}"
+    assert list_shown(failsim.run(load(cluster, f"{{fault: unavailable, network: {name}}}"))) == shown
+
+
+@pytest.mark.parametrize(("threshold", "warns"), [(4, True), (5, False), (8, False)])
+def test_the_default_heartbeats_of_an_early_release_are_not_a_risky_setting(threshold, warns):
+    group = GROUP.replace("2019", "2016")
+    scenario = failsim.loads(
+        f"cluster: {{release: 2012 R2, {group}, properties: {{SameSubnetThreshold: {threshold}}}}}"
+    )
+    assert any(note.is_warning for note in scenario.notes) is warns

@@ -1,11 +1,19 @@
 """An assumed setting is reported if, and only if, its alternative changes the result."""
 
+import json
+
 import pytest
+from click.testing import CliRunner
 
 import failsim
+from failsim.cli import main
+from failsim.design import results
 from failsim.driver.run import RunError
 from failsim.explore import deciding
+from failsim.explore.runs.deadline import use_deadline
 from tests.laws.deciding import check_seed
+
+PAIR = {"nodes": ["A", "B"], "quorum": {"model": "CloudWitness"}}
 
 
 def crash(limit=None, **cluster):
@@ -45,6 +53,77 @@ def test_a_review_names_the_failure_that_a_setting_decides():
         "Assumed: the cluster has a disk witness. Without a witness, App stays down in one timing of 'node B'. "
         "Set 'model' under 'quorum:'."
     )
+
+
+def survive(folder, designs, *options):
+    for name, design in designs.items():
+        (folder / name).write_text(json.dumps(design), encoding="utf-8")
+    baseline = ["--baseline", str(folder / "old.yaml")] * ("old.yaml" in designs)
+    result = CliRunner().invoke(main, ["survive", str(folder / "new.yaml"), "--jobs", "1", *baseline, *options])
+    assert result.exit_code == 0, result.output
+    return " ".join(result.output.split())
+
+
+@pytest.mark.parametrize(
+    ("files", "limit", "is_shown"),
+    [
+        (["new.yaml"], "25s", True),
+        (["new.yaml"], "60s", False),
+        pytest.param(["new.yaml", "old.yaml"], "25s", True, marks=pytest.mark.ci),
+    ],
+)
+def test_a_review_tests_its_limit_on_downtime(tmp_path, files, limit, is_shown):
+    designs = dict.fromkeys(files, crash(**PAIR))
+    output = survive(tmp_path, designs, "--require", "one-node", "--max-downtime", limit)
+    assert ("With 30, App exceeds --max-downtime after a failure of node B." in output) is is_shown
+
+
+@pytest.mark.ci
+def test_a_comparison_names_a_setting_that_only_the_baseline_states(tmp_path):
+    designs = {"new.yaml": crash(**PAIR), "old.yaml": crash(**PAIR, timing={"heartbeats_missed": 30})}
+    assert "after 10 missed heartbeats" in survive(tmp_path, designs)
+
+
+@pytest.mark.ci
+def test_a_large_review_has_an_example_of_a_pair(monkeypatch):
+    monkeypatch.setattr(results, "EFFORT", 0)
+    [review] = failsim.survive(crash(nodes=list("ABCD")), classes="two-at-once")
+    assert "quorum.model" in [note.key for note in review.notes]
+
+
+@pytest.mark.ci
+def test_a_small_check_finds_a_setting_that_decides_only_rare_timings():
+    steps = [
+        {"at": {"between": ["0s", "2h"]}, "fault": "crash", "node": "B", "for": "1min"},
+        {"at": "125min", "fault": "crash", "node": "A"},
+    ]
+    result = failsim.check(crash(**PAIR, release=2016) | {"steps": steps, "expect": {"quorum": "kept"}})
+    assert (result.passed, [note.key for note in result.deciding]) == (True, ["timing.node_boot"])
+
+
+@pytest.mark.parametrize(
+    ("kind", "fault", "key"),
+    [("Generic Service", "crash", "timing.heartbeats_missed"), ("Virtual Machine", "stop-service", "isolated_vms_run")],
+)
+@pytest.mark.parametrize("role", "AB")
+def test_a_short_sample_does_not_hide_the_role_with_the_limit(monkeypatch, kind, fault, key, role):
+    monkeypatch.setattr(deciding, "MAX_EXAMPLES", 1)
+    groups = {f"On {node}": {"owner": node, "resources": {f"X{node}": {"type": kind}}} for node in "AB"}
+    scenario = crash(nodes=list("ABCDE"), groups=groups, quorum={"model": "NodeMajority"}) | {
+        "steps": [],
+        "may": [{"fault": fault, "node": node, "for": "1min"} for node in "AB"],
+        "expect": {"roles": {f"On {role}": {"max_downtime": "28s"}}},
+    }
+    result = failsim.sweep(scenario, seeds=6, jobs=1)
+    assert result.passed
+    assert key in [note.key for note in result.deciding]
+
+
+def test_no_alternative_starts_after_the_time_limit():
+    run = failsim.run(crash("60s", **PAIR))
+    with use_deadline(lambda: "--within 5s was reached"):
+        [note] = run.deciding
+    assert "With 30, the result is unknown: --within 5s was reached." in note.brief
 
 
 def test_an_alternative_that_cannot_run_is_reported(monkeypatch):

@@ -22,7 +22,7 @@ from failsim.design.counterparts import find_baseline
 from failsim.design.diagram import build_diagram
 from failsim.design.failures import Combination, list_combinations, list_components
 from failsim.design.model import Design
-from failsim.design.requirements import CLASSES, is_in_class, list_unmet, select_classes
+from failsim.design.requirements import CLASSES, is_in_class, list_unmet, select_classes, with_margins
 from failsim.design.results import Survival
 from failsim.design.search import review
 from failsim.design.settings import describe_setting_changes
@@ -158,11 +158,13 @@ def survive(
         pairs = reviews.run_with_baselines(designs, baselines)
         return reviews.finish(_compare(pairs, classes, max_downtime, full=full, markdown=markdown, as_json=as_json))
     results = reviews.run_all(designs, select_classes(() if full or as_json or has_files else classes))
+    results = [with_margins(result, classes, max_downtime) for result in results]
 
     conclusion = _conclude(results, classes, max_downtime)
     improves = suggests and len(results) == 1 and may_improve(results[0])
     find_suggestions = cache(lambda: reviews.suggest(results[0]) if improves else [])
-    table = build_table(results, full=full, verbose=verbose)
+    with reviews.limits.applied():  # this tries the alternatives to assumptions
+        table = build_table(results, full=full, verbose=verbose)
     try:
         if as_json:
             echo_json([_to_json(result, find_suggestions(), classes, max_downtime) for result in results])
@@ -279,8 +281,9 @@ def _compare(
     as_json: bool,
 ) -> bool | None:
     """Print the differences between each result and its baseline, and return whether all pass."""
+    pairs = [(with_margins(new, classes, limit), old) for new, old in pairs]
     results = [new for new, _ in pairs]
-    comparisons = [compare(new, old) for new, old in pairs]
+    comparisons = [compare(new, old, has_requirement=bool(classes)) for new, old in pairs]
     passed, text = conclude_comparisons(comparisons, _conclude(results, classes, limit) if classes else None)
 
     if as_json:

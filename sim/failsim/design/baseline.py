@@ -15,6 +15,7 @@ from failsim.design.model import Design
 from failsim.design.requirements import is_in_class
 from failsim.design.results import Answer, Cell, Survival, Survives
 from failsim.design.targets import find_targets, list_lossless_targets
+from failsim.history.assumptions import WITH_ALTERNATIVES
 from failsim.history.replica_modes import Failover
 from failsim.registry import KeyPath, as_typed, physical
 from failsim.report.survival.comparison import Change, Comparison, Difference
@@ -23,7 +24,7 @@ SLOWER_BY, SLOWER_FACTOR = 5 * SECOND, 1.2
 """A downtime is clearly longer if it exceeds both margins."""
 
 
-def compare(new: Survival, old: Survival) -> Comparison:
+def compare(new: Survival, old: Survival, *, has_requirement: bool = False) -> Comparison:
     """Return the differences between two reviews of all failures. Regressions come first."""
     counterparts = Counterparts(new.design, old.design)
     changes = list(_compare_cells(new, old, counterparts))
@@ -49,8 +50,6 @@ def compare(new: Survival, old: Survival) -> Comparison:
     differences += _compare_data_loss(new.design, old.design, counterparts)
     differences.sort(key=lambda difference: (difference.trade_off, list(Change).index(difference.change)))
 
-    known = {note.brief or note.text for note in old.notes}
-    shown = (note.brief if note.is_assumption else note.text for note in new.notes)
     untried = find_untried_adapter(new.design)
     notes = {
         "Not compared, because it is not tried": [f"the loss of an owner's adapter for {untried}"] if untried else [],
@@ -59,12 +58,22 @@ def compare(new: Survival, old: Survival) -> Comparison:
         "Checkpoints not compared, because the baseline's are unknown": [
             each.resource for each in old.design.scenario.unknown_checkpoints
         ],
-        "Settings": [line for line in dict.fromkeys(shown) if line and line not in known],
+        "Settings": _list_notes(new, old, has_requirement=has_requirement),
     }
     for heading, name in counterparts.list_changes():
         notes.setdefault(heading, []).append(name)
     lines = [f"{heading}: {'; '.join(names)}" for heading, names in notes.items() if names]
     return Comparison(new.design.name, old.design.name, differences, lines)
+
+
+def _list_notes(new: Survival, old: Survival, *, has_requirement: bool) -> list[str]:
+    """Return the notes that the baseline lacks. A requirement also depends on the assumptions that both make."""
+    newly_assumed = WITH_ALTERNATIVES - {note.key for note in old.notes}
+    known = {note.brief or note.text for note in old.notes if not (has_requirement and note.is_assumption)}
+    deciding = {note.key: note for note in new.deciding} if has_requirement else {}
+    notes = *(note for note in new.notes if note.is_warning or note.key not in deciding), *deciding.values()
+    lines = (note.brief if note.is_assumption and note.key not in newly_assumed else note.text for note in notes)
+    return [line for line in dict.fromkeys(lines) if line and line not in known]
 
 
 def _compare_cells(

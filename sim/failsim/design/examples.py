@@ -1,6 +1,7 @@
 """The assumptions of a review. They come from single runs of its failures, and so are those of `failsim run`."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping, Sequence
+from functools import partial
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -11,12 +12,16 @@ from failsim.explore.assumed_settings import HEARTBEATS
 from failsim.explore.deciding import find_deciding
 from failsim.explore.runs.rerun import RunResult, run_scenario
 from failsim.history.notes import ScenarioNote
+from failsim.judge.verdict import Verdict
 from failsim.scenario.loader import NO_FILE
 from failsim.scenario.loading.source import Source
 from failsim.scenario.loading.steps import StepLoader
 from failsim.scenario.model import Scenario
 from failsim.scenario.times import parse_time
 from failsim.syntax.yaml_document import to_yaml_node
+
+Margins = dict[Combination, dict[str, int]]
+"""By failure and role: how many microseconds the longest downtime is below a required limit."""
 
 
 class Example(NamedTuple):
@@ -36,11 +41,24 @@ def run_example(design: Design, combination: Combination) -> Example:
     return Example(combination, scenario, run_scenario(scenario))
 
 
-def find_deciding_in(examples: Iterable[Example]) -> tuple[ScenarioNote, ...]:
-    """Return a note for each assumed setting that decides whether a role comes back in one of the examples."""
+def find_deciding_in(examples: Iterable[Example], margins: Margins) -> tuple[ScenarioNote, ...]:
+    """Return a note for each assumed setting that decides whether a role comes back, and in time, in an example."""
     notes: dict[str, ScenarioNote] = {}
-    for combination, scenario, run in examples:
+    for example in examples:
+        combination, scenario, run = example
         # No failure is repaired, so the heartbeat threshold changes only the downtime.
-        scope, skipped = f" in one timing of '{combination}'", {HEARTBEATS, *notes}
-        notes |= {note.key: note for note in find_deciding(scenario, [{}], only_run=run, skipped=skipped, scope=scope)}
+        skipped = {*notes} if combination in margins else {HEARTBEATS, *notes}
+        scope = f" in one timing of '{combination}'"
+        compare = partial(_compare_downtime, example, margins.get(combination, {}))
+        found = find_deciding(scenario, [{}], only_run=run, skipped=skipped, scope=scope, compare_further=compare)
+        notes |= {note.key: note for note in found}
     return tuple(notes.values())
+
+
+def _compare_downtime(example: Example, margins: Mapping[str, int], _: Scenario, others: Sequence[Verdict]) -> str:
+    """The worst timing is taken to grow by as much as the example."""
+    before, after = example.run.verdict().availability.roles, others[0].availability.roles
+    for role, margin in margins.items():
+        if after[role].downtime - before[role].downtime > margin:
+            return f"{role} exceeds --max-downtime after a failure of {example.combination}"
+    return ""

@@ -2,6 +2,8 @@
 
 from collections.abc import Callable, Iterator, Sequence
 
+from msgspec.structs import replace
+
 from failsim.design.failures import Combination, Kind, Order, find_untried_adapter, list_combinations
 from failsim.design.results import SUMMARY, Survival, Survives
 from failsim.judge.wording import format_clock
@@ -34,6 +36,18 @@ def select_classes(classes: Sequence[str]) -> Callable[[Combination], bool]:
 def is_restricted(survival: Survival) -> bool:
     """Return whether the review was asked for only some of the design's failures, not counting local ones."""
     return any(not each.is_local and str(each) not in survival.by_name for each in list_combinations(survival.design))
+
+
+def with_margins(survival: Survival, classes: Sequence[str], limit: int | None) -> Survival:
+    """If the design meets a limit on downtime, record by how much, so that its assumptions are tested against that."""
+    if limit is None or any(list_unmet(survival, classes, limit)):
+        return survival
+    margins = {
+        cell.combination: {role: limit - (answer.downtime or 0) for role, answer in cell.roles.items()}
+        for cell in survival.cells
+        if cell.roles and any(is_in_class(cell.combination, name) for name in classes)
+    }
+    return replace(survival, margins=margins)
 
 
 def list_unmet(survival: Survival, classes: Sequence[str], limit: int | None) -> Iterator[tuple[bool | None, str]]:

@@ -4,7 +4,7 @@ from collections.abc import Hashable, Iterable, Iterator, Sequence
 from enum import StrEnum
 from functools import cached_property
 
-from failsim.design.examples import Example, find_deciding_in, run_example
+from failsim.design.examples import Example, Margins, find_deciding_in, run_example
 from failsim.design.failures import Combination, Kind, Order, is_accepted, list_components
 from failsim.design.model import Design
 from failsim.history.notes import ScenarioNote, merge_notes, notes_to_json, select_assumptions
@@ -131,11 +131,13 @@ class Survival(Frozen, dict=True):
     """The failures that one design survives. Single failures come before pairs, and within each the worst first.
 
     `is_interrupted`: Ctrl-C ended the review, so the remaining cells are inconclusive.
+    `margins`: see `failsim.design.requirements.with_margins`.
     """
 
     design: Design
     cells: tuple[Cell, ...]
     is_interrupted: bool = False
+    margins: Margins = {}
 
     def __repr__(self) -> str:
         return (
@@ -155,12 +157,22 @@ class Survival(Frozen, dict=True):
 
     @cached_property
     def _examples(self) -> list[Example]:
-        """Runs of the first cells, and of the worst cell of each kind of single failure."""
+        """Runs of the first cells, and of the worst of each kind. A kind has one that is survived, if there is any."""
+        if self.is_interrupted:
+            return []
         plan = self.design.scenario.cluster
-        combinations = [] if self.is_interrupted else [cell.combination for cell in self.cells]
-        singles = {(each.kinds, each.failures[0].kind): each for each in combinations[::-1] if len(each.failures) == 1}
-        first = combinations[: EFFORT // (len(plan.nodes) + len(plan.resources))]
-        return [run_example(self.design, each) for each in dict.fromkeys((*first, *singles.values()))]
+        by_kind: dict[Hashable, Combination] = {}
+        for cell in self.cells:
+            each, is_survived = cell.combination, cell.survives is Survives.YES
+            if len(each.failures) == 1:
+                by_kind.setdefault((each.kinds, each.failures[0].kind, is_survived), each)
+            elif is_survived and set(each.kinds) == {Kind.NODE}:
+                by_kind.setdefault(each.order, each)
+        for each in sorted(self.margins, key=lambda each: min(self.margins[each].values())):
+            by_kind.setdefault((each.kinds, each.order), each)
+
+        first = (cell.combination for cell in self.cells[: EFFORT // (len(plan.nodes) + len(plan.resources))])
+        return [run_example(self.design, each) for each in dict.fromkeys((*first, *by_kind.values()))]
 
     @cached_property
     def notes(self) -> tuple[ScenarioNote, ...]:
@@ -174,7 +186,7 @@ class Survival(Frozen, dict=True):
     def deciding(self) -> tuple[ScenarioNote, ...]:
         """The assumed settings whose alternative changes a `yes` or a `no`, in a sample of the failures."""
         definite = {cell.combination for cell in self.cells if cell.survives in (Survives.YES, Survives.NO)}
-        return find_deciding_in(example for example in self._examples if example.combination in definite)
+        return find_deciding_in((each for each in self._examples if each.combination in definite), self.margins)
 
     @property
     def is_complete(self) -> bool:

@@ -57,7 +57,7 @@ from failsim.explore.checker.slicing_replay import confirm_outcomes
 from failsim.explore.checker.strategy import CheckJob, OutcomeCallback, PartialSearch, RunCache, StartMerging
 from failsim.explore.checker.tally import ExampleSchedule, OutcomeCount, Tally
 from failsim.explore.danger.result import Danger, SearchHints
-from failsim.explore.deciding import Timing, find_deciding, read_examples
+from failsim.explore.deciding import Timing, find_deciding, rank_roles, read_examples
 from failsim.explore.runs.accounts import LocatedWarning, describe_unresolved, distinct_entries, entries_to_json
 from failsim.explore.runs.alternatives import list_variants, summarize_run
 from failsim.explore.runs.deviations import describe_deviations
@@ -102,6 +102,9 @@ ALONE = 500
 
 UNASKED = 1_000
 """Without expectations for availability, its search stops after this many branches, divided by the resources."""
+
+REPEATED_TIMINGS = 50
+"""A check with at most this many timings is repeated in full for each alternative to an assumed setting."""
 
 
 class Shown(Frozen, kw_only=True):
@@ -195,16 +198,40 @@ class Check(Frozen, kw_only=True, dict=True):
 
     @cached_property
     def deciding(self) -> tuple[ScenarioNote, ...]:
-        """The assumed settings whose alternative changes the result of a failing, worst or random timing."""
+        """The assumed settings whose alternative changes the result of a small check, or of a sample of timings."""
         if self.interrupted or not self.schedules:
             return ()
         scenario = replace(self.scenario, failure_rates=())
         fates = (shown for writes in self.writes.values() for shown in writes.fates.values())
-        worst = (each.run.replay for each in self.danger.worst.values()) if self.danger else ()
-        tokens = (*(shown.replay for shown in (*self.failing.values(), *fates)), *worst)
-        seeded = (make_choice_source(scenario, seed) for seed in (None, 0, 1, 2))
-        examples: list[Timing] = [*read_examples(scenario, tokens), *self.hints.worst, *seeded]
-        return find_deciding(scenario, examples, self.policy, self.until, scope=" in a sample of timings")
+        worst = self.danger.worst if self.danger else {}
+        tokens = [shown.replay for shown in self.failing.values()]
+        tokens += (worst[name].run.replay for name in rank_roles(scenario, worst))
+        examples: list[Timing] = [
+            *read_examples(scenario, tokens),
+            *self.hints.worst,
+            *read_examples(scenario, (shown.replay for shown in fates)),
+            *(make_choice_source(scenario, seed) for seed in (None, 0, 1, 2)),
+        ]
+        return find_deciding(
+            scenario,
+            (each for index, each in enumerate(examples) if each not in examples[:index]),
+            self.policy,
+            self.until,
+            scope=" in a sample of timings",
+            used=self.assumed_settings if self.passed else (),
+            compare_further=lambda changed, _: self._check_again(changed),
+        )
+
+    def _check_again(self, changed: Scenario) -> str:
+        """Repeat a small check that passed, and describe a failure. Another release can need a far larger search."""
+        is_small = max(self.schedules, self.hints.branches) <= REPEATED_TIMINGS and not changed.has_open_cases
+        is_same_release = changed.cluster.release == self.scenario.cluster.release
+        if not (self.passed and changed.expect.stated and is_small and is_same_release):
+            return ""
+        other = check(changed, policy=self.policy, until=self.until, at_most=4 * REPEATED_TIMINGS)
+        if other.interrupted:
+            raise KeyboardInterrupt
+        return f"this expectation can fail: {next(iter(other.failing))}" if other.failing else ""
 
     @property
     def complete(self) -> bool:

@@ -1,13 +1,14 @@
 """Which assumed settings decide a result. `chance` asks the same about the choices within a run.
 
-Method:   runs are repeated with one of `assumed_settings` changed at a time. A search repeats only its examples.
+Method:   runs are repeated with one of `assumed_settings` changed at a time. A large search repeats only examples.
 Holds:    every reported setting has a run with another result, or its note says that it was not tested.
           Without expectations, the result is the fates of the writes, and whether roles and quorum come back.
-Limits:   other values, combinations of settings, and the other timings of a search are not tried.
+Limits:   other values, combinations of settings, and the other timings of a large search are not tried.
 """
 
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from itertools import islice
+from math import inf
 
 from msgspec.structs import replace
 
@@ -17,8 +18,10 @@ from failsim.driver.core.choices import ChoiceSource, PinnedSource
 from failsim.driver.run import RunError
 from failsim.explore.assumed_settings import AssumedSetting, list_assumed_settings
 from failsim.explore.chance import describe_outcome
+from failsim.explore.runs.deadline import OutOfTimeError, require_time
 from failsim.explore.runs.rerun import RunResult, run_scenario
 from failsim.explore.runs.token import decode_token
+from failsim.history.assumptions import ISOLATED_VM, WITH_ALTERNATIVES
 from failsim.history.notes import ASSUMED_SETTING, ScenarioNote
 from failsim.judge.expectations import NEVER_COMPLETED, Subject
 from failsim.judge.verdict import Verdict
@@ -40,10 +43,14 @@ def find_deciding(
     only_run: RunResult | None = None,
     skipped: Container[str] = (),
     scope: str = "",
+    used: Iterable[ScenarioNote] = (),
+    compare_further: Callable[[Scenario, Sequence[Verdict]], str] = lambda *_: "",
 ) -> tuple[ScenarioNote, ...]:
     """Return a note for each assumed setting that changes the result of these runs, of which failing ones come first.
 
     `only_run`: the run of the only example, if it is known. `skipped`: keys not to try. `scope`: follows the effect.
+    `used`: the assumptions of a search that passed. Those that its examples cannot test are returned too.
+    `compare_further` receives a changed scenario whose runs have the same result, and describes any other effect.
     """
     sources, stated = [], []
     for example in islice(examples, MAX_EXAMPLES):
@@ -55,17 +62,35 @@ def find_deciding(
     def compare(plan: ClusterPlan) -> str:
         if scenario.applications:
             raise RunError(scenario.recording_note)
+        require_time()
         changed = replace(scenario, cluster=plan)
         others = [run_scenario(changed, policy=policy, until=until, source=source).verdict() for source in sources]
         effect = _compare_verdicts(stated, others, scope)
-        return effect if effect or scenario.expect.stated else _compare_endings(stated, others, scope)
+        if not (effect or scenario.expect.stated):
+            effect = _compare_endings(stated, others, scope)
+        return effect or compare_further(changed, others)
 
-    notes = []
+    untested = _find_untested(scenario, stated)
+    notes = {note.key: replace(note, brief=note.text) for note in used if note.key in untested}
     for setting in list_assumed_settings(scenario, (event for run in stated for event in run.history)):
         if setting.key not in skipped and (effect := _find_effect(setting, compare)):
             text = f"Assumed: {setting.assumed}. {effect}. Set {setting.setting}."
-            notes.append(ScenarioNote(ASSUMED_SETTING, setting.key, 0, text, brief=text))
-    return tuple(notes)
+            notes[setting.key] = ScenarioNote(ASSUMED_SETTING, setting.key, 0, text, brief=text)
+    return tuple(notes.values())
+
+
+def _find_untested(scenario: Scenario, runs: Iterable[Verdict]) -> set[str]:
+    """Return the keys of the assumptions that may decide an expectation on availability in other runs than these."""
+    tested = {note.key for run in runs for note in run.scenario_notes}
+    if scenario.expect.roles and len(scenario.cluster.groups) > 1 and (scenario.may or scenario.failure_rates):
+        tested.discard(ISOLATED_VM.key)  # a role's isolation causes no downtime, so its worst run may lack it
+    return WITH_ALTERNATIVES - tested if scenario.expect.has_availability else set()
+
+
+def rank_roles(scenario: Scenario, roles: Iterable[str]) -> list[str]:
+    """Put the roles with the lowest limit on downtime first, because the sample may not have room for all."""
+    limits = {name: role.max_downtime or inf for name, role in scenario.expect.roles.items()}
+    return sorted(roles, key=lambda name: (name not in limits, limits.get(name, inf)))
 
 
 def read_examples(scenario: Scenario, tokens: Iterable[str]) -> Iterator[Mapping[str, int]]:
@@ -77,7 +102,7 @@ def _find_effect(setting: AssumedSetting, compare: Callable[[ClusterPlan], str])
     for phrase, plan in setting.alternatives.items():
         try:
             effect = compare(plan)
-        except RunError as error:
+        except (RunError, OutOfTimeError) as error:
             effect = f"the result is unknown: {error}"
         if effect:
             return f"{phrase}, {effect}"

@@ -29,7 +29,7 @@ from failsim.checkpoint.policy import Policy
 from failsim.driver.core.witness_holder import is_holder_drawn
 from failsim.driver.run import make_choice_source
 from failsim.explore.checker.vote_reduction import may_be_drawn
-from failsim.explore.deciding import Timing, find_deciding, read_examples
+from failsim.explore.deciding import Timing, find_deciding, rank_roles, read_examples
 from failsim.explore.runs.accounts import describe_unresolved, distinct_entries, entries_to_json
 from failsim.explore.runs.executors import POLL_SECONDS, DaskExecutor, cpu_count, process_pool
 from failsim.explore.runs.model_identity import model_digest
@@ -226,11 +226,13 @@ class Sweep(Frozen, kw_only=True, dict=True):
     def deciding(self) -> tuple[ScenarioNote, ...]:
         """The assumed settings whose alternative changes the result of a failing, worst or early run."""
         fates = (share.replay for writes in self.writes.values() for share in writes.fates.values())
-        worst = (role.worst_replay for role in self.availability.roles.values())
+        roles = self.availability.roles
+        worst = (roles[name].worst_replay for name in rank_roles(self.scenario, roles))
         tokens = (*(share.replay for share in self.failing.values()), *worst, *fates)
         seeded = (make_choice_source(self.scenario, seed) for seed in range(min(self.seeds, 3)))
         examples: list[Timing] = [*read_examples(self.scenario, tokens), *seeded]
-        return find_deciding(self.scenario, examples, self.policy, self.until, scope=" in a sample of runs")
+        used = self.assumed_settings if self.passed else ()
+        return find_deciding(self.scenario, examples, self.policy, self.until, scope=" in a sample of runs", used=used)
 
     @property
     def failures(self) -> tuple[str, ...]:

@@ -27,8 +27,6 @@ class ReportedRun(Run):
         self._is_large = len(scenario.cluster.groups) > _MAX_SEARCHED_ROLES
         if self._is_large or (check is not None and check.passed):
             self.find_chances = tuple
-        vars(self).pop("deciding", None)
-        self.find_deciding = lambda: (run if check is None else check).deciding
 
     @cached_property
     def deciding(self) -> tuple[ScenarioNote, ...]:

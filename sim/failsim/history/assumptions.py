@@ -181,3 +181,6 @@ NO_DISK = Assumption(
     "Shared Volume. Otherwise, add the disk to the role.",
     "SQL Server finds its data after a move, although its role has no disk",
 )
+
+WITH_ALTERNATIVES = {each.key for each in (HEARTBEATS, QUORUM_MODEL, ADDRESS_NETWORK, ISOLATED_VM, PAUSE)}
+"""The keys of the assumptions whose alternatives only `failsim.explore.deciding` tries."""

@@ -13,7 +13,7 @@ from failsim.cluster.components import health
 from failsim.cluster.components.critical_pause import check_pause_setting
 from failsim.cluster.components.ignored import is_ignored
 from failsim.cluster.plan import ClusterPlan, ResourceType
-from failsim.cluster.profile import Profile, shortest
+from failsim.cluster.profile import Profile, shortest, timing
 from failsim.cluster.properties import SINCE, has_property
 from failsim.cluster.votes import Model
 from failsim.history import assumptions
@@ -258,11 +258,12 @@ def list_risky_settings(plan: ClusterPlan) -> Iterator[ScenarioNote]:
         )
         yield make_warning(RISKY_SETTING, "quorum.model", text)
 
-    # The defaults of early releases break this rule too, so it applies only if one of the values is set.
-    silence = shortest(plan.timing["heartbeat"]) * plan.timing.counts["heartbeats_missed"]
-    default = health.DEFAULTS[health.LEASE] if plan.timing.stated.keys() & {"heartbeat", "heartbeats_missed"} else 0
+    # The defaults of early releases break this rule too, so it applies only if the settings are worse than those.
     for name in filter(partial(health.is_group, plan), plan.resources):
-        if health.read_settings(plan, name).get(health.LEASE, default) * 1000 > 2 * silence:
+        timings, default = (plan.timing, timing(plan.profile, plan.release, {})), health.DEFAULTS[health.LEASE]
+        silence, usual = (shortest(each["heartbeat"]) * each.counts["heartbeats_missed"] for each in timings)
+        lease = health.read_settings(plan, name).get(health.LEASE, default)
+        if lease * 1000 > 2 * silence and (lease > default or silence < usual):
             text = (
                 f"half of the LeaseTimeout of {name} exceeds SameSubnetThreshold times SameSubnetDelay. "
                 "Two primary replicas can then overlap, which is not simulated. Raise SameSubnetThreshold first."

@@ -22,6 +22,9 @@ from failsim.sql_server.instance import find_instances
 _SILENT_FAULTS = kinds_with(Impact.SPLITS_NODES | Impact.HALTS_NODE)
 """The faults that other nodes notice only by missing heartbeats. `unavailable` is one only if it names a network."""
 
+_OTHER_PURPOSE = r"(?i)(heartbeat|hb|private|public|clients?|lan|management|mgmt)[\W_]*(net|network)?[\W_]*\d*"
+"""The names of networks that are not meant for storage. A network with any other name may carry it."""
+
 
 def add_notes(world: World, *notes: ScenarioNote) -> None:
     for note in notes:
@@ -57,9 +60,9 @@ def _list_for_sites(plan: ClusterPlan) -> list[ScenarioNote]:
 
 def _list_for_network(plan: ClusterPlan, fault: Fault, network: str) -> Iterator[ScenarioNote]:
     is_unused = network not in (*plan.client_networks, *plan.internal_networks)
-    is_for_storage = is_unused or re.search(r"(?i)iscsi|smb|stor|csv|\bsan", network)
+    may_carry_storage = is_unused or not re.fullmatch(_OTHER_PURPOSE, network)
     for note in list_outage_notes(plan, of_site=False, of_network=True):
-        yield note if is_for_storage else note.counted
+        yield note if may_carry_storage else note.counted
 
     if unknown := [name for name, networks in plan.address_networks.items() if len(networks) > 1]:
         yield assumptions.ADDRESS_NETWORK.note(*unknown)
