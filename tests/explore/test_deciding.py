@@ -112,7 +112,7 @@ def test_a_short_sample_does_not_hide_the_role_with_the_limit(monkeypatch, kind,
     scenario = crash(nodes=list("ABCDE"), groups=groups, quorum={"model": "NodeMajority"}) | {
         "steps": [],
         "may": [{"fault": fault, "node": node, "for": "1min"} for node in "AB"],
-        "expect": {"roles": {f"On {role}": {"max_downtime": "28s"}}},
+        "expect": {"roles": {f"On {role}": {"max_downtime": "19s"}}},
     }
     result = failsim.sweep(scenario, seeds=6, jobs=1)
     assert result.passed

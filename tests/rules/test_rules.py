@@ -71,6 +71,13 @@ def test_wrong_example_has_the_finding_and_right_example_has_none(rule: Rule) ->
     assert run_example(rule, right, rule.right_options) == (0, set())
 
 
+@pytest.mark.parametrize(
+    ("comment", "result"), [("", (1, ["2 risky-setting"])), ("# failsim: ignore[risky-setting] agreed", (0, []))]
+)
+def test_a_risky_setting_fails_strict_unless_it_is_suppressed(comment: str, result: tuple[int, list[str]]) -> None:
+    assert runbook(f"{comment}\n{RULES['risky-setting'].wrong}", "group", "--strict") == result
+
+
 def test_every_cause_fate_and_kind_has_a_rule_and_no_rule_is_unused() -> None:
     kinds = {value for name, value in vars(rule_ids).items() if name.isupper() and isinstance(value, str)}
     fates = set(Fate) - {Fate.KEPT, *FATES_WITH_CAUSES}

@@ -104,6 +104,7 @@ class Ledger:
     """The findings that a procedure's comments accept. Only a ledger that judges reads them."""
 
     scenario_notes: tuple[ScenarioNote, ...] = ()
+    risky_commands: Mapping[ScenarioNote, int] = {}  # the command that made each dangerous setting
     stated_settings: tuple[tuple[str, int], ...] = ()
     script_lines: Mapping[int, tuple[int, int | None]] = {}
     initial_votes: tuple[frozenset[str], bool] | None = None

@@ -27,6 +27,7 @@ from failsim.judge.warnings import describe_losses, drop_repeated_advice
 from failsim.judge.wording import RESULT_WORDS, format_count, inflect, summarize_names
 from failsim.report.account import describe_failing_warnings, format_assumptions, merge_failures
 from failsim.report.entry_text import use_step_keys
+from failsim.report.reason_wording import WORDINGS
 from failsim.report.runbook.result_lines import get_run_result, summarize_scenario
 from failsim.report.runbook.skipped_lines import merge_skipped
 from failsim.syntax.quoting import quote_path
@@ -36,7 +37,7 @@ Document = Mapping[str, Any]
 DEFAULT_END = "each run ends 60 s after the last step, or later if the cluster is still busy"
 _TIMERS = "Assumed: durations are simulated from the cluster's timers. Set measured ones under 'timing:'."
 _TIMERS_BRIEF = "Assumed: default durations, except for those that you set under 'timing:'."
-_RESTART = "before any later manual step"  # the end of the reason `assumed.restart`
+_RESTART = WORDINGS["assumed.restart"].rpartition("}")[2]  # in JSON, all such entries have the same code
 _ONLY_STEPS = "Assumed: only the faults in the steps happen. Use 'may:' to add faults at any moment."
 
 

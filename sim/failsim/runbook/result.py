@@ -233,7 +233,8 @@ class ProcedureResult:
         assumed = self.outcome.assumptions
         if self.context.where:
             assumed = (*assumed, Entry(Status.ASSUMED, FIRST_LINE, "the script", f"it runs {self.context.where}"))
-        summary = Summary().with_notes(self.context.notes)
+        reported = self.verdict.monitor.risky_commands  # as findings
+        summary = Summary().with_notes(note for note in self.context.notes if note not in reported)
         return [
             *notes(assumed, self.context.conditions, passed=self.passed is not False),
             *(

@@ -16,7 +16,7 @@ from failsim.history import assumptions
 from failsim.history.faults import Impact, kinds_with
 from failsim.history.notes import ScenarioNote
 from failsim.scenario.model import Fault, FaultKind
-from failsim.scenario.notes import list_client_notes, list_outage_notes, list_unstored_machines
+from failsim.scenario.notes import list_client_notes, list_outage_notes, list_risky_settings, list_unstored_machines
 from failsim.sql_server.instance import find_instances
 
 _SILENT_FAULTS = kinds_with(Impact.SPLITS_NODES | Impact.HALTS_NODE)
@@ -29,6 +29,15 @@ _OTHER_PURPOSE = r"(?i)(heartbeat|hb|private|public|clients?|lan|management|mgmt
 def add_notes(world: World, *notes: ScenarioNote) -> None:
     for note in notes:
         world.recorder.ledger.add_note(note)
+
+
+def warn_of_settings(world: World, command: int) -> None:
+    """Record the dangerous settings that a command has just made."""
+    ledger = world.recorder.ledger
+    for note in list_risky_settings(world.plan):
+        if note not in ledger.scenario_notes:
+            ledger.add_note(note)
+            ledger.risky_commands = {**ledger.risky_commands, note: command}
 
 
 def list_for_fault(plan: ClusterPlan, fault: Fault) -> Iterator[ScenarioNote]:

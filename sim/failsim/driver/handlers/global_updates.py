@@ -20,7 +20,7 @@ from failsim.cluster.global_update import CompleteUpdate, GlobalUpdate, apply_up
 from failsim.cluster.quorum import in_majority
 from failsim.cluster.reconfiguration import ConfigChange, with_properties
 from failsim.commands.requests import SetParameters
-from failsim.driver.core.assumptions import add_notes
+from failsim.driver.core.assumptions import warn_of_settings
 from failsim.driver.core.databases import ActiveUpdate, AwaitListing, UpdatePurpose
 from failsim.driver.core.outcomes import Edit
 from failsim.driver.core.pending_effects import PendingEffect, RunningOperation, due_order, require_host
@@ -30,7 +30,6 @@ from failsim.driver.handlers.replicas import start_catching_up
 from failsim.history import events
 from failsim.registry import KeyTree, Value, Win32
 from failsim.registry.reg_text import RegCreate, RegDeleteKey, RegDeleteValue, RegEntry, RegFile, RegSet, apply_reg
-from failsim.scenario.notes import list_risky_settings
 
 LOCKER_FAILED = (Win32.RPC_S_SERVER_UNAVAILABLE, Win32.TIMEOUT)
 """The errors that a sender gets when the locker node has failed (codes assumed)."""
@@ -183,7 +182,7 @@ def _commit(world: World, ticket: int, purpose: UpdatePurpose, underway: ActiveU
             cluster_changes.apply_change(world, change, sender, (purpose.command,))
             databases.known = databases.known | world.plan.resources
     if purpose.request is not None:
-        add_notes(world, *list_risky_settings(world.plan))
+        warn_of_settings(world, purpose.command)
     if world.cluster.counts_votes:
         world.changed(state.with_new_revision(world.cluster, nodes))
     if underway.logged:

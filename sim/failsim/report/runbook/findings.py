@@ -111,6 +111,8 @@ def list_warnings(verdict: Verdict) -> list[LineFinding]:
             mistakes.append((verdict.monitor.locations.get(command), text, rule_ids.CHECKPOINT_REMOVED))
     mistakes += [(location, text, rule_ids.LEFT_OFFLINE) for location, text in _find_left_offline(verdict)]
     mistakes += [(location, text, rule_ids.QUORUM_LOST) for location, text in _find_quorum_loss(verdict)]
+    for note, command in verdict.monitor.risky_commands.items():
+        mistakes.append((verdict.monitor.locations.get(command), note.message, rule_ids.RISKY_SETTING))
 
     return [
         LineFinding(location or FIRST_LINE, WARNING, text, rule) for location, text, rule in dict.fromkeys(mistakes)

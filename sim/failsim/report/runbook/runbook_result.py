@@ -472,7 +472,7 @@ def _show_fix(verdict: Verdict, context: RunbookContext, out: Console, advised: 
 
 def _list_notes(checks: Sequence[CheckedTimings], verdict: Verdict, context: RunbookContext) -> Iterator[ScenarioNote]:
     """The model's notes, and the assumptions about the commands and about how the procedure is run."""
-    yield from context.notes or verdict.scenario_notes
+    yield from (note for note in context.notes or verdict.scenario_notes if note not in verdict.monitor.risky_commands)
     entries = (entry for check in checks for entry in check.assumptions if not entry.is_about_cluster)
     lines = [*account.format_assumptions(entries), *_describe_setting(verdict, context)]
     if len(checks) > 1:
