@@ -53,7 +53,7 @@ def test_each_command_has_the_same_warnings(case, command):
     strict = result.as_strict()
 
     assert list_codes(result) == [note["code"] for note in result.to_json().get("all_warnings", ())] == codes
-    assert result._repr_html_().count("<b>Warning</b>") == len(codes)
+    assert result._repr_html_().count("<li>Warning: ") == len(codes)
     assert (result.passed, strict.passed, strict.to_json()["passed"]) == (True, not codes, not codes)
     assert len(strict.reasons) == len(strict.as_strict().reasons) == len(codes)
 

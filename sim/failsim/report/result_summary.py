@@ -162,7 +162,7 @@ def summarize_search(
 
     if document["passed"]:
         reason = _explain_pass(document, expect)
-        if "seeds" in document and expect and expect.stated and not document.get("availability", {}).get("rates"):
+        if "seeds" in document and expect and expect.stated and not (document.get("availability") or {}).get("rates"):
             next_step = "A sweep tests a sample of timings. Use 'failsim check' to test all of them."
     elif document["passed"] is None:
         reason = _explain_inconclusive(document, warnings)
@@ -196,7 +196,7 @@ def fates_by_label(document: Document) -> dict[str, list[str]]:
 
 
 def _get_roles(document: Document) -> Document:
-    roles: Document = document.get("availability", {}).get("roles", {})
+    roles: Document = (document.get("availability") or {}).get("roles", {})
     return roles
 
 
