@@ -5,6 +5,8 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 import failsim
 from failsim.history import events
 from failsim.judge.verdict import Verdict
@@ -166,6 +168,18 @@ def test_dependents_go_offline_on_failure_and_return_after_restart() -> None:
     seen = [(event.resource, str(event.state)) for event in found(verdict, events.ResourceState)]
     order = [("Disk", "Failed"), ("Spooler", "Offline"), ("Disk", "Online"), ("Spooler", "Online")]
     assert [each for each in seen if each in order] == order
+
+
+@pytest.mark.parametrize(("stopped", "state"), [("Disk", "Online"), ("Spooler", "Offline")])
+def test_restart_brings_an_offline_dependent_to_its_persistent_state(stopped: str, state: str) -> None:
+    """Facts 71, 156 (assumed)."""
+    verdict = run(
+        f"at: 10s, do: cluster res {stopped} /offline",
+        "at: 20s, do: cluster res Disk /online",
+        "at: 30s, do: cluster res Disk /fail",
+    )
+    assert [event.state for event in found(verdict, events.ResourceState) if event.resource == "Spooler"][-1] == state
+    assert "then Disk failed at 30 s" in str(verdict.availability.to_json())  # and not while starting or stopping
 
 
 def test_nested_keys_have_an_image_each_restored_in_the_order_of_their_numbers() -> None:

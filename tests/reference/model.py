@@ -580,7 +580,7 @@ class Model(Scheduler):
                 return  # a dependency that has exceeded its threshold is not restarted here (facts 65, 68)
             if self.state[r] != "Failed" or self.failed_ever[r] != failure or not self.wanted[r] or self.moving[g]:
                 return
-            self.start_wanted([r, *dependents], node)
+            self.restart_resource(r, dependents, node)
         else:
             target = self.best_after_failure(g, node)
             if target is not None and self.failovers[g] < self.most:
@@ -591,7 +591,16 @@ class Model(Scheduler):
             elif self.retry_period:
                 yield self.retry_period + self.delay
                 if self.state[r] == "Failed" and self.failed_ever[r] == failure and not self.moving[g]:
-                    self.start_wanted([r, *dependents], node)
+                    self.restart_resource(r, dependents, node)
+
+    def restart_resource(self, r: str, stopped: list[str], node: str) -> None:
+        """Dependents return with it (fact 71), also those that were offline but are set to be online (fact 156)."""
+        self.start_wanted([r, *stopped], node)
+        for each in self.closure(r, up=True)[1:]:
+            others = [n for n in self.closure(each, up=False)[1:] if n != r]
+            can_start = all(self.wanted[n] and self.state[n] != "Failed" for n in others)
+            if each not in stopped and self.state[each] == "Offline" and self.wanted[r] and can_start:
+                self.start_wanted([each], node)
 
     def best_after_failure(self, g: str, node: str) -> str | None:
         return self.best(g, besides=node, after=node)

@@ -78,6 +78,10 @@ def test_scenarios_that_exposed_a_bug_in_the_simulator(seed: int) -> None:
     assert not differences(simulated(seed))
 
 
+def test_reference_restarts_a_dependent_that_was_already_offline() -> None:
+    assert not differences(simulated(986_153_441))
+
+
 def test_generator_has_the_required_mix() -> None:
     number = max(sizes.DISASTERS, 150)
     counts = Counter(name for seed in range(number) for name in features(simulated(seed)))

@@ -251,7 +251,7 @@ class Recover(Operation):
         cluster = yield from wait_for(NodeIs(self.host, (NodeStatus.UP,)))
         if self.is_due(cluster):
             yield from self.start_wanted((self.resource, *dependents))
-            # The failure of another dependency may have stopped a dependent before this failure.
+            # An earlier failure or command may have stopped a dependent that is still set to be online (fact 156).
             cluster = yield from look()
             waiting = (each for each in cluster.all_dependents(self.resource) if each not in dependents)
             yield from self.start_wanted(tuple(each for each in waiting if is_ready_to_start(cluster, each)))

@@ -415,7 +415,7 @@ class OutageExplainer:
             yield from _explain_slow_start(failed, during)
             yield OutageCause.RESTART_LIMIT, self._explain_limit(failed, during, is_stuck=is_stuck)
         elif not misfits and any(change.state.endswith("Pending") and change.id < failed.id for change in states):
-            yield OutageCause.RESOURCE_FAILED, Part(Phrase.FAILED_PENDING, resource=failed.resource)
+            yield from _explain_later_failure(failed, during)
 
     def _may_restart(self, failed: ResourceState) -> bool:
         """Whether the resource's restart policy and its node allow a restart after this failure."""
@@ -480,6 +480,16 @@ def _find_decisive_failure(during: Sequence[AnyEvent]) -> ResourceState | None:
         elif change.state == "Online" and "Failed" in states.values():
             failures = [failed for failed in failures if failed.resource != change.resource]
     return failures[-1] if failures else None
+
+
+def _explain_later_failure(failed: ResourceState, during: Sequence[AnyEvent]) -> Iterator[Finding]:
+    """A failure after some resource of the role has begun to start or stop, unless it began the outage."""
+    name = failed.resource
+    before = [each.state for each in _select(ResourceState, during) if each.resource == name and each.id < failed.id]
+    if before and before[-1].endswith("Pending"):
+        yield OutageCause.RESOURCE_FAILED, Part(Phrase.FAILED_PENDING, resource=name)
+    elif before or getattr(during[0], "resource", None) != name:
+        yield OutageCause.RESOURCE_FAILED, Part(Phrase.FAILED, resource=name, at=failed.at)
 
 
 def _explain_slow_start(failed: ResourceState, during: Sequence[AnyEvent]) -> Iterator[Finding]:
