@@ -121,13 +121,23 @@ def add_settings(layout: Layout) -> list[Step]:
     return steps
 
 
+def make_idle(command: str) -> str:
+    """A command that changes no setting, to take the place of one that does.
+
+    Setting an interval restarts the resource's polls, which then follow other polls of the same instant. Setting the
+    other interval to its default does the same, so both scenarios notice simultaneous failures in the same order.
+    """
+    idle, is_poll = re.subn(r"LooksAlive(PollInterval ?= ?)\d+", r"IsAlive\g<1>4294967295", command)
+    return idle if is_poll else r"reg query HKLM\SOFTWARE\Contoso"
+
+
 def make_settings_pair(seed: int) -> tuple[dict[str, Any], dict[str, Any]]:
     """A scenario with settings in the file, and the same with settings in its first steps."""
     by_step = make_scenario(seed)
     in_file = deepcopy(by_step)
     steps = [{"at": "0s", **step} for step in add_settings(Layout(Random(f"settings {seed}"), in_file["cluster"]))]
     by_step["steps"][:0] = steps
-    in_file["steps"][:0] = [{**step, "do": r"reg query HKLM\SOFTWARE\Contoso"} for step in steps]  # same step numbers
+    in_file["steps"][:0] = [{**step, "do": make_idle(step["do"])} for step in steps]  # same step numbers
     return in_file, by_step
 
 

@@ -18,3 +18,9 @@ def test_a_step_and_the_file_set_a_setting_alike(seed):
     if not in_file:
         pytest.skip("the cluster lost the change of a setting")
     assert in_file == by_step
+
+
+def test_polls_that_find_two_failures_in_one_instant_keep_their_order():
+    in_file, by_step = compare_settings(986_163_159)
+    assert in_file
+    assert in_file == by_step
