@@ -6,10 +6,7 @@ from collections import Counter
 from pathlib import Path
 from random import Random
 
-from click.testing import CliRunner
-
 import failsim
-from failsim.cli import main
 from failsim.commands.parse import ClusterNames, CommandError, FileReaders, parse_command
 from tests.fuzz import test_hives, test_language, test_scenarios
 from tests.library import FILES
@@ -21,13 +18,8 @@ COMMANDS_PER_SEED = 200
 def check_scenario(seed: int, tmp_path: Path) -> Counter[str]:
     data = test_scenarios.mutated(Random(seed), [path.read_bytes() for path in FILES])
     shutil.copy(FILES[0].with_name("optimized.reg"), tmp_path)
-    path = tmp_path / "mutated.yaml"
-    path.write_bytes(data)
-    result = CliRunner().invoke(main, ["run", str(path), "--until", "10min", "--json"], catch_exceptions=False)
-    errors = [line for line in result.stderr.splitlines() if ": warning: " not in line and "Assumed:" not in line]
-    assert result.exit_code in ((2,) if errors else (0, 1, 3)), (errors, data)
-    assert all(line.startswith(str(path)) for line in errors), (errors, data)
-    return Counter([f"exit code {result.exit_code}"])
+    exit_code = test_scenarios.run_or_refuse(tmp_path / "mutated.yaml", data)
+    return Counter([f"exit code {exit_code}"])
 
 
 def check_commands(seed: int) -> Counter[str]:

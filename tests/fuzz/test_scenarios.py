@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
-import io
 import random
 import re
-from contextlib import redirect_stderr, redirect_stdout
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
+from click.testing import CliRunner
 
+from failsim import ScenarioError
 from failsim.cli import main
+from failsim.scenario.loader import load_variants
 from tests import sizes
 from tests.library import FILES
 
@@ -47,6 +49,26 @@ def mutated(rng: random.Random, texts: list[bytes]) -> bytes:
     return b"\n".join(lines)
 
 
+def run_or_refuse(path: Path, data: bytes) -> int:
+    """Return the exit code. Apart from the loader's notes, standard error has only the reasons for a refusal."""
+    path.write_bytes(data)
+    result = CliRunner().invoke(main, ["run", str(path), "--until", "10min", "--json"], catch_exceptions=False)
+    errors = result.stderr.splitlines()
+    with suppress(ScenarioError):
+        notes = {line for scenario in load_variants(str(path)) for line in scenario.remarks}
+        errors = [line for line in errors if line not in notes]
+    assert result.exit_code in ((2,) if errors else (0, 1, 3)), (errors, data)  # 3: a damaged script is inconclusive
+    assert all(line.startswith(str(path)) for line in errors), (errors, data)
+    return result.exit_code
+
+
+def test_a_note_of_the_loader_is_not_an_error(tmp_path: Path) -> None:
+    (tmp_path / "base.yaml").write_bytes(b"cluster: {nodes: [A, B]}\nsteps: [{fault: crash, node: A}]")
+    path = tmp_path / "x.yaml"
+    assert run_or_refuse(path, b"cluster: base.yaml\nsteps: [{fault: stop-service, node: B}]") == 0
+    assert "not included" in load_variants(str(path))[0].remarks[0]
+
+
 @pytest.mark.parametrize("batch", range(4))
 def test_a_mutated_scenario_is_run_or_refused_in_one_line(batch: int, tmp_path: Path) -> None:
     rng = random.Random(batch)
@@ -55,16 +77,6 @@ def test_a_mutated_scenario_is_run_or_refused_in_one_line(batch: int, tmp_path: 
     path = tmp_path / "x.yaml"
     statuses = set()
     for _ in range(sizes.GARBLED_SCENARIOS // 4):
-        data = mutated(rng, texts)
-        path.write_bytes(data)
-        out, err = io.StringIO(), io.StringIO()
-        with redirect_stdout(out), redirect_stderr(err), pytest.raises(SystemExit) as end:
-            main(["run", str(path), "--until", "10min", "--json"], prog_name="failsim")
-        status = int(end.value.code or 0)
-        statuses.add(status)
-        assert status in (0, 1, 2, 3), data  # 3: a damaged script is inconclusive
-        errors = [line for line in err.getvalue().splitlines() if ": warning: " not in line and "Assumed:" not in line]
-        assert bool(errors) == (status == 2), (errors, data)
-        assert all(line.startswith(str(path)) for line in errors), (errors, data)
+        statuses.add(run_or_refuse(path, mutated(rng, texts)))
     assert 2 in statuses
     assert statuses & {0, 1}, "every one of them was refused"

@@ -98,16 +98,24 @@ def test_a_quorum_model_can_stand_alone(model):
     assert loads(f"cluster: {{release: 2022, nodes: [A, B], quorum: {model}}}").cluster.quorum.model == model
 
 
+def is_noted_as_stopped(text):
+    scenario = load(text)
+    assert not scenario.remarks
+    return any("stays stopped" in note.brief for note in failsim.run(scenario).scenario_notes)
+
+
 def test_a_service_that_stays_stopped_is_noted():
-    assert "stays stopped" in load("steps: [{fault: stop-service, node: N1}]").remarks[0]
-    assert not load("steps: [{fault: stop-service, node: N1, for: 1min}]").remarks
+    assert is_noted_as_stopped("steps: [{fault: stop-service, node: N1}]")
+    assert is_noted_as_stopped("steps: [{fault: stop-service, node: [N1, N2]}, {fault: start-service, node: N1}]")
+    assert not is_noted_as_stopped("steps: [{fault: stop-service, node: N1, for: 1min}]")
+    assert not is_noted_as_stopped("steps: [{fault: stop-service, node: N1, for: 1min}]\nuntil: 30s")
 
 
 @pytest.mark.parametrize("start", ["fault: start-service, node: %s", "do: Start-ClusterNode %s"])
 @pytest.mark.parametrize("node", ["N1", "N2"])
 def test_a_service_that_a_later_step_starts_is_not_noted(start, node):
-    remarks = load(f"steps: [{{fault: stop-service, node: N1}}, {{{start % node}}}]").remarks
-    assert bool(remarks) == (node == "N2")
+    steps = f"steps: [{{fault: stop-service, node: N1}}, {{{start % node}}}]"
+    assert is_noted_as_stopped(steps) == (node == "N2")
 
 
 @pytest.mark.parametrize(("start", "fix"), [(4, "undo or remove"), (2, "make this change on each node")])

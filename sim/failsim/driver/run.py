@@ -14,6 +14,7 @@ from failsim.cluster import database, state
 from failsim.cluster.membership import HearNode
 from failsim.cluster.plan import ClusterPlan, per_plan
 from failsim.cluster.profile import Window, longest
+from failsim.driver.core.assumptions import add_notes, list_for_end
 from failsim.driver.core.backend import Backend
 from failsim.driver.core.choices import Choices, ChoiceSource, PinnedSource, SeededSource, default_choice
 from failsim.driver.core.running_script import RunningScript
@@ -208,6 +209,7 @@ class ActiveRun:
         world, end = self.world, self.ends_at()
         unfinished = list_unfinished(world, self.scenario.steps)
         audit_run(world)
+        add_notes(world, *list_for_end(world))
         for lost in forced_quorum.list_lost_images(world):
             world.recorder.emit(events.ImageDamaged, end, None, (), lost)
 

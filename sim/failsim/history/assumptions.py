@@ -53,6 +53,12 @@ DISCONNECTED_OWNER = Assumption(
     "over instead.",
     "the quorum disk's owner keeps the cluster without any network",
 )
+STOPPED_SERVICE = Assumption(
+    "for",
+    "after 'stop-service', the Cluster service stays stopped until a step starts it. Windows restarts a crashed one; "
+    "to simulate that, add a time such as 'for: 1min'.",
+    "a killed Cluster service stays stopped; 'for: 1min' restarts it",
+)
 
 # --- networks -----------------------------------------------------------------------------------------------------
 

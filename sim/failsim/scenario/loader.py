@@ -18,7 +18,6 @@ from failsim.cluster.profile import Profile
 from failsim.files.text import WESTERN_CODE_PAGE, is_code_page
 from failsim.json_types import JsonObject
 from failsim.registry import EMPTY
-from failsim.scenario.fault_hints import list_service_notes
 from failsim.scenario.loading.cases import with_stated_cases
 from failsim.scenario.loading.cluster import cluster
 from failsim.scenario.loading.cluster_file import include_cluster
@@ -179,7 +178,6 @@ def _load_scenario(source: Source, document: YamlNode, digest: str = "") -> Scen
     steps = StepLoader(source, plan, stored=True, sites=load_sites(source, cluster_item, plan.nodes))
     steps.recorded = get_value(document, "recorded", default=False)
     loaded_steps = steps.steps(document.get("steps"), until)
-    source.remark(list_service_notes(entries(document.get("steps"))))
     may = tuple(steps.may(item) for item in entries(document.get("may")))
     expected = expect(source, steps, document.get("expect"))
 

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from failsim.cluster.components import health
 from failsim.cluster.components.interfaces import has_lost_paths
 from failsim.cluster.plan import ClusterPlan, ResourceType, per_plan
-from failsim.cluster.state import ClusterState
+from failsim.cluster.state import ClusterState, NodeStatus
 from failsim.driver.core.world import World
 from failsim.history import assumptions
 from failsim.history.faults import Impact, kinds_with
@@ -98,6 +98,15 @@ def list_for_stop(world: World, node: str, surviving: tuple[str, ...]) -> Iterat
         if storage.pool:  # every kind of mirror tolerates the loss of one node
             left = len(set(world.cluster.members()) - {node})
             yield assumptions.POOL.note(name, matters=1 < left < len(plan.nodes) - 1)
+
+
+def list_for_end(world: World) -> Iterator[ScenarioNote]:
+    """Yield what is assumed about the faults that nothing has repaired by the end of the run."""
+    for active in world.faults:
+        if active.fault.kind is FaultKind.STOP_SERVICE and active.fault.lasts is None and active.fault.node:
+            node = world.cluster.nodes[active.fault.node]
+            if node.system and node.state is NodeStatus.DOWN:
+                yield assumptions.STOPPED_SERVICE.note()
 
 
 def list_for_witness(cluster: ClusterState, node: str) -> Iterator[ScenarioNote]:
