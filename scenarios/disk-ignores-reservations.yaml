@@ -6,6 +6,7 @@ about: >
   next save from NODE1. NODE1 then logs event 1038 and stops its Cluster service. The change made on NODE2 is kept,
   and the change made on NODE1 is lost.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   groups:
     Print Group:

@@ -4,6 +4,7 @@ about: >
   the retries and the save when the resource goes offline. The other node restores the last checkpoint that was saved.
   If the disk had recovered in time, the next retry would have saved the change.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   groups:
     DHCP Group:

@@ -6,6 +6,7 @@ about: >
   members (fact 76). NODE2 learns that it was removed and stops its Cluster service. The resource comes online on
   NODE1 with the old checkpoint.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2, NODE3]
   networks:
     Cluster Network: {role: mixed}

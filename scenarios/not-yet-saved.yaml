@@ -3,6 +3,7 @@ about: >
   The change is made correctly, but the quorum disk is slow, and the save is still in progress when the scenario ends.
   The change is not lost, but it would not yet survive a crash.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   groups:
     Print Group:

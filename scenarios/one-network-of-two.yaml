@@ -5,6 +5,7 @@ about: >
   (fact 74). The service does not move, and a change made during the outage is saved normally. The "lost
   communication" event is no reason to repeat the change.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   networks:
     Private Network: {role: internal}

@@ -4,6 +4,7 @@ about: >
   runs with the node's older values, and the next save writes them over the good checkpoint (KB 316772; the last step
   is inferred from KB 174070; fact 131).
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   groups:
     Gate Group:

@@ -6,6 +6,7 @@ about: >
   on the quorum disk, even if it is older (fact 84). The cluster starts in an outdated state (fact 88, KB 217147). The
   earlier value returns, because a database checkpoint was taken when a node went down after it was set.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   groups:
     Print Group:

@@ -6,6 +6,7 @@ about: >
   failovers, the group reaches its failover threshold and is left failed with event 1254 (KB 197047). A correction
   made in that state is reverted by the next restore (fact 128).
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   groups:
     Print Group:

@@ -3,6 +3,7 @@ about: >
   The owner of the quorum disk renews its reservation every 3 seconds. If it cannot, it loses the disk and its Cluster
   service shuts down (TechNet cc962262; KB 169414). Without the quorum disk, no checkpoint can be saved.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   groups:
     WINS Group:

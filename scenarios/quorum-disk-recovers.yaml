@@ -4,6 +4,7 @@ about: >
   assumed, because no documentation describes it. If you wait for the disk to recover before you move the group,
   nothing is lost.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   groups:
     DHCP Group:

@@ -4,6 +4,7 @@ about: >
   notification (winreg RegNotifyChangeKeyValue), so its change reaches the quorum disk only then. That is still in
   time for the move to the other node.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   groups:
     Mail Group:

@@ -5,6 +5,7 @@ about: >
   half an hour old when its node loses power, and it remains only on that node. Microsoft Cluster Service (MSCS) would
   have saved it within a second.
 cluster:
+  release: 2003
   engine: {saves_on_change: false}
   nodes: [NODE1, NODE2]
   groups:

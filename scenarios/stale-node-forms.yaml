@@ -4,6 +4,7 @@ about: >
   event 1019 and forms the cluster from its own, older copy of the database (fact 84, KB 217147). When NODE1 joins, it
   replaces its newer database with NODE2's (fact 83), and the change is lost. Starting NODE1 first would have kept it.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   groups:
     Print Group:
