@@ -102,7 +102,7 @@ class Check(check.Check, kw_only=True):
         from failsim.report.notebook import render_check as shown  # noqa: PLC0415 - for notebooks
         from failsim.report.result_summary import add_summary  # noqa: PLC0415
 
-        return shown(add_summary(self.to_json(), self.scenario.expect, self.deciding))
+        return shown(add_summary(self.to_json(), self.scenario, self.deciding))
 
 
 class Sweep(sweep.Sweep, kw_only=True):
@@ -131,7 +131,7 @@ class Sweep(sweep.Sweep, kw_only=True):
         from failsim.report.notebook import render_sweep as shown  # noqa: PLC0415 - for notebooks
         from failsim.report.result_summary import add_summary  # noqa: PLC0415
 
-        return shown(add_summary(self.to_json(), self.scenario.expect, self.deciding))
+        return shown(add_summary(self.to_json(), self.scenario, self.deciding))
 
 
 class LossMap(lossmap.LossMap, kw_only=True):
@@ -168,7 +168,7 @@ class LossMap(lossmap.LossMap, kw_only=True):
         from failsim.report.notebook import render_loss_map as shown  # noqa: PLC0415 - for notebooks
         from failsim.report.result_summary import add_summary  # noqa: PLC0415
 
-        return shown(add_summary(self._named(), self.scenario.expect, self.deciding))
+        return shown(add_summary(self._named(), self.scenario, self.deciding))
 
     def _shown(self, write: str | None) -> str:
         labels = list(dict.fromkeys(label for part in self.parts for label, _ in part.fates))

@@ -7,7 +7,6 @@ from pathlib import Path
 
 import pytest
 
-from failsim.history.expect import Expect
 from failsim.report.account import merge_failures
 from tests.support.cli_results import call
 
@@ -82,5 +81,4 @@ def test_verbose_and_json_have_what_is_counted(command):
 
 def test_a_misplaced_role_is_one_failure_for_all_wrong_owners():
     failures = [f"resources: Disk: expected on A, found on {node}" for node in "BC"]
-    merged = merge_failures(failures, Expect(role_states={"SQL": ("Disk", "Server")}))
-    assert merged == {0: "roles: SQL: expected on A, found on B or on C"}
+    assert merge_failures(failures) == {0: "resources: Disk: expected on A, found on B or on C"}

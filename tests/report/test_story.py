@@ -7,7 +7,7 @@ import pytest
 import failsim
 from failsim.judge.wording import convert_long_times, format_elapsed
 from failsim.report.console.story import Row, condense
-from failsim.report.console.terminal import console, show_timeline
+from failsim.report.console.terminal import console, print_paragraph, show_timeline
 from failsim.report.quorum import list_votes
 from tests.library import verdict_of
 
@@ -57,6 +57,9 @@ def test_sixteen_nodes_fit_80_columns_in_ascii():
         ("edit-while-coming-online", "checkpoint saved", 0),
         ("05-crash-before-save", "checkpoint saved with Port", 1),
         ("05-crash-before-save", "checkpoint restored with Port", 1),
+        ("stranded", "checkpoint restored, without the change to Port", 1),
+        ("ping-pong-cured", "reverts", 0),
+        ("laggard", "Index Offline", 1),
         ("07-flapping-service", "Ledger Failed", 4),
         ("07-flapping-service", "event 1254: Clustered role 'Billing'", 1),
     ],
@@ -73,7 +76,54 @@ def test_nested_repetitions_take_one_line_each():
 
 def test_a_joined_line_ends_with_the_final_state():
     rows = [Row(0, "N1", state, is_state=True) for state in ("Down", "Joining", "Down")]
-    assert [row.text for row in condense(rows)] == ["Joining; Down"]
+    assert [row.text for row in condense(rows)] == ["Down; Joining; Down"]
+
+
+def test_a_change_does_not_overtake_an_earlier_one_of_its_role():
+    rows = [Row(0, "N1", state, "", role, True) for role, state in [("A", "Online"), ("B", "Failed"), ("B", "Online")]]
+    assert [row.text for row in condense(rows)] == ["A Online; B Failed; B Online"]
+
+
+def run_steps(*steps: str, cluster: str = ""):
+    return failsim.run(failsim.loads(f"{POWER_LOSS.partition('steps:')[0]}  {cluster}\nsteps: [{', '.join(steps)}]"))
+
+
+def test_resources_that_different_steps_stop_keep_their_own_times():
+    assert show(run_steps("{do: Stop-ClusterResource App}", "{at: 9s, do: Stop-ClusterResource Disk}")) == [
+        " 0 s  N1  > Stop-ClusterResource App (step 1)",
+        " 1 s  N1  App Offline",
+        " 9 s  N1  > Stop-ClusterResource Disk",
+        "10 s  N1  Disk Offline",
+    ]
+
+
+def test_a_counter_folds_except_for_its_last_value():
+    text = "\n".join(show(run_steps(*(rf"{{do: reg add HKLM\SOFTWARE\A /v N /d {n} /f}}" for n in range(9)))))
+    assert "repeat 7 times with other numbers" in text
+    assert text.endswith('N = "8"')
+
+
+@pytest.mark.parametrize(
+    ("fault", "votes"),
+    [
+        ("partition, between: [[N1], [N2]]", "2 of 3 votes (N1, the witness)"),
+        ("partition, between: [[N1], [N2]], network: Private", "3 of 3 votes (N1, N2, the witness)"),
+        ("unavailable, network: Public", "2 of 3 votes (N1, N2)"),
+        ("unavailable, network: Public, node: N1", "3 of 3 votes (N1, N2, the witness)"),
+    ],
+)
+def test_a_vote_that_is_cut_off_is_not_available(fault, votes):
+    cluster = "networks: {Public: {role: mixed}, Private: {role: internal}}"
+    cluster += "\n  quorum: {model: CloudWitness, witness: contoso}"
+    verdict = run_steps(f"{{at: 1s, for: 2s, fault: {fault}}}", cluster=cluster)
+    by_time = {verdict.history[index].at: text for index, text in list_votes(verdict.reading)}
+    assert (by_time[1_000_000], by_time[3_000_000]) == (votes, by_time[0])
+
+
+def test_a_time_does_not_wrap():
+    out = io.StringIO()
+    print_paragraph(console(out, width=40), f"{'x' * 30} 1 h 10 min 2.5 s")
+    assert out.getvalue().splitlines()[1] == "1 h 10 min 2.5 s"
 
 
 @pytest.mark.parametrize(

@@ -29,6 +29,7 @@ from failsim.judge.result import decide, exit_code
 from failsim.judge.wording import format_count
 from failsim.limits.time_limit import Limits, check_within
 from failsim.report.availability.explored import describe_explored
+from failsim.report.availability.run import describe_longest_outage
 from failsim.report.availability.sweep_rows import list_sweep_rows
 from failsim.report.console.blame_result import find_masked_writes, show_blame
 from failsim.report.console.check_result import show_check
@@ -116,7 +117,7 @@ def sweep(
         print_stderr(f"{found.file}: interrupted after {done:,} of {seeds:,} runs; {advice}")
         return 130
 
-    document = add_summary(result.to_json(), found.expect, result.deciding)
+    document = add_summary(result.to_json(), found, result.deciding)
     if page is not None:
         _write_page(page, document, found)
     if csv is not None:
@@ -126,7 +127,9 @@ def sweep(
     else:
         tokens = [share.replay for share in result.failing.values()]
         click.get_current_context().meta.setdefault(SWEEPS, {})[found.variant] = document
-        show_sweep(document, tokens, found.expect, console(), verbose=verbose)
+        show_sweep(
+            document, tokens, found.expect, console(), verbose=verbose, outage=_explain_downtime(found, document)
+        )
     return exit_code(result.passed)
 
 
@@ -246,7 +249,7 @@ def check(
     if as_json:
         print_result(document)
     else:
-        _show(found, document, drawing, verbose=verbose)
+        _show(found, document, drawing, policy, verbose=verbose)
     if page is not None and result is not None:
         _write_page(page, document, found, document.get("map"))
 
@@ -333,10 +336,28 @@ def _to_json(scenario: Scenario, outcomes: list[Check | LossMap]) -> JsonObject:
     document = first.to_json() | ({} if last is first else {"map": last.to_json()})
     is_map_worse = exit_code(first.passed, last.passed) != exit_code(first.passed)
     worse = {key: document["map"][key] for key in ("passed", "failures", "left") if is_map_worse}
-    return add_summary(document | worse, scenario.expect, first.deciding) | document
+    return add_summary(document | worse, scenario, first.deciding) | document
 
 
-def _show(scenario: Scenario, document: JsonObject, drawing: LossMap | None, *, verbose: bool) -> None:
+def _explain_downtime(scenario: Scenario, document: JsonObject, policy: str | None = None) -> str:
+    """Describe an outage in a passing test of availability. Failures, worst cases and estimates name their causes."""
+    availability = document.get("availability", {})
+    is_explained = not document["passed"] or "danger" in document or availability.get("rates")
+    if is_explained or not (scenario.expect.has_availability and availability.get("roles")):
+        return ""
+    if "seeds" in document:
+        worst = max(availability["roles"].values(), key=lambda role: role["downtime"]["maximum"])["worst"]
+        run, context = api.replay(worst["replay"], scenario), "In the worst run"
+    else:
+        until = document["bounds"].get("until")
+        run = api.run(scenario, policy=policy, until=None if until is None else f"{until:f}s")
+        context = "With the default timing"
+    return describe_longest_outage(run.availability, context)
+
+
+def _show(
+    scenario: Scenario, document: JsonObject, drawing: LossMap | None, policy: str | None, *, verbose: bool
+) -> None:
     """Print the map, the check, or both."""
     out, expect = console(), scenario.expect
     if drawing is not None and drawing.parts:
@@ -350,7 +371,13 @@ def _show(scenario: Scenario, document: JsonObject, drawing: LossMap | None, *, 
         out.print()
     has_commands = not all(isinstance(step.act, Fault) for step in scenario.steps)
     show_check(
-        document, lambda token: api.replay(token, scenario), out, expect, verbose=verbose, has_commands=has_commands
+        document,
+        lambda token: api.replay(token, scenario),
+        out,
+        expect,
+        verbose=verbose,
+        has_commands=has_commands,
+        outage=_explain_downtime(scenario, document, policy),
     )
 
 

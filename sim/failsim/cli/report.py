@@ -15,6 +15,7 @@ from failsim.cli.output_paths import output_file, output_folder
 from failsim.gate.scenario_tests import ReportedRun, judge_scenario
 from failsim.judge.result import combine_results
 from failsim.judge.wording import RESULT_WORDS, format_count
+from failsim.report import result_summary
 from failsim.report.availability.compared import list_compared_rows, summarize_run
 from failsim.report.console.terminal import console, print_paragraph
 from failsim.report.csv_text import to_csv
@@ -90,10 +91,11 @@ def report(
 def _log_results(verdicts: Sequence[ReportedRun]) -> None:
     """Print the problems, because a CI log does not show the report files."""
     for verdict in verdicts:
-        undecided = [f"inconclusive: {line}" for line in verdict.undecided if verdict.diverged is None]
-        warnings = [] if verdict.strict_failures else [warning.text for warning in verdict.all_warnings]
+        summary = result_summary.summarize_run(verdict)
+        undecided = [f"inconclusive: {line}" for line in summary.unresolved if verdict.diverged is None]
+        notes = [note.brief or note.text for note in (*verdict.deciding, *summary.warnings)]
         timings = [verdict.describe_timings()] if verdict.has_untried_timings else []
-        for line in (*verdict.failures, *undecided, *warnings, *timings):
+        for line in (*summary.failures, *undecided, *notes, *timings):
             print_stderr(f"{verdict.file}: {line}")
         if verdict.passed and not verdict.begin.expect.stated:
             print_stderr(f"{verdict.file}: the scenario has no expectations; add 'expect:'")

@@ -129,20 +129,24 @@ class ScenarioItem(FailsimItem):
 
 def _require_pass(result: ReportedRun, *, is_other_timing: bool) -> None:
     """Raise OutcomeError unless the result is a pass. `is_other_timing`: only the check found the failure."""
+    from failsim.report.entry_text import use_step_keys  # noqa: PLC0415
     from failsim.report.failure_text import explain_failures  # noqa: PLC0415
+    from failsim.report.result_summary import summarize_run  # noqa: PLC0415
 
-    if result.passed is None:
-        headline = f"inconclusive: {result.undecided[0]}"
-        raise OutcomeError(headline, [headline, *result.undecided[1:]])
     if result.passed:
         return
+    summary = summarize_run(result)
+    unresolved = list(map(use_step_keys, summary.unresolved))
+    if result.passed is None:
+        headline = f"inconclusive: {unresolved[0]}"
+        raise OutcomeError(headline, [headline, *unresolved[1:]])
 
-    story = [*explain_failures(result, result.failures), ""]
+    story = [*explain_failures(result, result.failures), *unresolved, "", *filter(None, [summary.next_step])]
     if is_other_timing:
         hint = f"To repeat this run: failsim replay {result.replay}"
-        raise OutcomeError(f"fails for some timings: {result.failures[0]}", [*story, hint])
+        raise OutcomeError(f"fails for some timings: {summary.failures[0]}", [*story, hint])
     hint = f"For the full timeline: failsim run {quote_path(result.file)}"
-    raise OutcomeError(result.failures[0], [*story, hint])
+    raise OutcomeError(summary.failures[0], [*story, hint])
 
 
 def _locate_golden(node: ScenarioFile | ScenarioItem, variant: str = "") -> Path:

@@ -5,7 +5,7 @@ entry without a line number is about the whole run. An owner condition says that
 """
 
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 
 from msgspec.structs import replace
 
@@ -55,13 +55,13 @@ def describe_entry(entry: Entry) -> str:
     return f"{entry.text} ({entry.why})" + (f"; {describe_hint([entry])}" if entry.remedy else "")
 
 
-def merge_failures(failures: Iterable[str], expect: Expect) -> dict[int, str]:
+def merge_failures(failures: Iterable[str]) -> dict[int, str]:
     """The failures to show, by index.
 
     Steps that did not complete in the same runs share the line of the first, as do the wrong owners of one role.
     """
     alike: dict[object, list[tuple[int, str]]] = {}
-    for index, failure in enumerate(_name_misplaced_role(line, expect) for line in failures):
+    for index, failure in enumerate(failures):
         _, is_unfinished, runs = failure.partition(NEVER_COMPLETED)
         alike.setdefault(runs if is_unfinished else failure.partition(_FOUND_ON)[0], []).append((index, failure))
 
@@ -74,12 +74,16 @@ def merge_failures(failures: Iterable[str], expect: Expect) -> dict[int, str]:
     return shown
 
 
-def _name_misplaced_role(failure: str, expect: Expect) -> str:
+def name_misplaced_role(failure: str, expect: Expect, role_of: Mapping[str, str]) -> str:
     """Name the role instead of its first resource, which JSON and golden verdicts have always named."""
-    for role, resources in expect.role_states.items():
-        if failure.startswith(tuple(f"resources: {name}: expected on " for name in resources)):
-            return f"roles: {role}{failure[failure.index(': expected on ') :]}"
-    return failure
+    subject, separator, owners = failure.partition(": expected on ")
+    role = role_of.get(subject.removeprefix("resources: "))
+    return f"roles: {role}{separator}{owners}" if role in expect.roles and _FOUND_ON in owners else failure
+
+
+def word_failure(verdict: Verdict, failure: str) -> str:
+    role_of = {name: resource.group for name, resource in verdict.begin.resources.items()}
+    return name_misplaced_role(failure, verdict.begin.expect, role_of)
 
 
 def format_assumptions(entries: Iterable[Entry]) -> list[str]:

@@ -12,7 +12,7 @@ from failsim.judge.outages import Outage
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import format_clock, format_count
 from failsim.log_text import blank_unprintable
-from failsim.report.account import distinguish_write
+from failsim.report.account import distinguish_write, merge_failures, word_failure
 from failsim.report.availability.run import describe_availability
 
 MAX_SUMMARIZED = 12
@@ -24,7 +24,7 @@ AVAILABILITY_HEADING = "\navailability\n"
 
 def explain_failures(verdict: Verdict, failures: Collection[str]) -> Iterator[str]:
     """Yield the failures, then explain the writes that they name, or else all writes that do not survive."""
-    yield from failures
+    yield from merge_failures(word_failure(verdict, line) for line in failures).values()
     of_outages = Subject.ROLES, Subject.QUORUM, Subject.RESOURCES
     if any(failure.subject in of_outages or failure.at is not None for failure in verdict.failed):
         yield from map(blank_unprintable, describe_availability(verdict.availability))

@@ -12,6 +12,7 @@ from xml.etree import ElementTree
 from failsim.judge.expectations import Subject
 from failsim.judge.verdict import Verdict
 from failsim.log_text import blank_unprintable
+from failsim.report.account import word_failure
 from failsim.report.availability.run import report_availability
 from failsim.report.failure_text import explain_failures
 from failsim.report.result_summary import summarize_run
@@ -40,7 +41,8 @@ def serialize_suites(suites: Sequence[ElementTree.Element]) -> str:
 
 
 def _suite(verdict: Verdict) -> ElementTree.Element:
-    cases = _cases(verdict)
+    summary = summarize_run(verdict)
+    cases = _cases(verdict, summary.unresolved)
     failed = sum(bool(failures) for failures in cases.values())
     suite = ElementTree.Element(
         "testsuite",
@@ -62,18 +64,18 @@ def _suite(verdict: Verdict) -> ElementTree.Element:
     for name, failures in cases.items():
         case = ElementTree.SubElement(suite, "testcase", classname=group, name=sanitize_xml(name))
         if failures:
-            message = sanitize_xml("; ".join(failures))
+            message = sanitize_xml("; ".join(word_failure(verdict, line) for line in failures))
             failure = ElementTree.SubElement(case, "failure", type="expectation", message=message)
             failure.text = sanitize_xml("\n".join(explain_failures(verdict, failures)))
     output = (
-        *summarize_run(verdict).list_notes(verbose=True),
+        *summary.list_notes(verbose=True),
         *map(blank_unprintable, report_availability(verdict.availability)),
     )
     ElementTree.SubElement(suite, "system-out").text = sanitize_xml("\n".join(output))
     return suite
 
 
-def _cases(verdict: Verdict) -> dict[str, list[str]]:
+def _cases(verdict: Verdict, unresolved: Iterable[str]) -> dict[str, list[str]]:
     """Return the failures of each test case. The first case checks that every step ran."""
     expect = verdict.begin.expect
     labels = (*expect.writes, *(verdict.writes.labels if expect.changes is not None else ()))
@@ -91,11 +93,13 @@ def _cases(verdict: Verdict) -> dict[str, list[str]]:
         name = f"{failure.subject}: {failure.name}" if failure.name else str(failure.subject)
         if failure.at is not None:
             name = IN_STEPS
+        elif (worded := word_failure(verdict, str(failure))) != str(failure):
+            name = worded.partition(": expected on ")[0]
         cases[name if name in cases else EVERY_STEP].append(str(failure))
 
     # Other timings, or other cases of a script, can fail in ways that this run does not.
     assigned = {*map(str, verdict.failed), *verdict.strict_failures}
-    cases[EVERY_STEP] += [line for line in (*verdict.failures, *verdict.undecided) if line not in assigned]
+    cases[EVERY_STEP] += [line for line in (*verdict.failures, *unresolved) if line not in assigned]
     if verdict.strict_failures:
         cases[NO_WARNINGS] = list(verdict.strict_failures)
     return cases

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 
 from failsim.judge.outages.stops import find_settled_end
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.judge.wording import RESULT_WORDS, format_clock, format_release
+from failsim.judge.wording import RESULT_WORDS, convert_long_times, format_elapsed, format_release
 from failsim.log_text import blank_unprintable
 from failsim.report import account
 from failsim.report.availability.run import report_availability
@@ -52,6 +52,10 @@ def format_write_fate(write: WriteVerdict) -> str:
     return f"{write.fate} ({write.cause})" if write.cause else str(write.fate)
 
 
+def _format_sentence(text: str) -> str:
+    return escape_markdown(convert_long_times(text))
+
+
 def _longest_run(text: str) -> int:
     return max((len(run) for run in re.findall("`+", text)), default=0)
 
@@ -62,27 +66,27 @@ def _lines(verdict: Verdict) -> Iterator[str]:
     seed = "" if begin.seed is None else f", seed {begin.seed}"
     where = f"{inline_code(verdict.file)}: " if verdict.file else ""
     settings = f"{format_release(begin)}, policy {begin.policy}{seed}"
-    yield f"{where}{len(begin.nodes)} nodes, {settings}, {format_clock(find_settled_end(verdict.history))}."
+    yield f"{where}{len(begin.nodes)} nodes, {settings}, {format_elapsed(find_settled_end(verdict.history))}."
     for write in verdict.told:
         yield from ("", *_write(write))
     if verdict.anomalies:
         yield from ("", "## Anomalies", "")
         for each in verdict.anomalies:
             node = f" on {escape_markdown(each.node)}" if each.node else ""
-            yield f"- {each.kind} at {format_clock(each.at)}{node}: {escape_markdown(each.detail)}"
+            yield f"- {each.kind} at {format_elapsed(each.at)}{node}: {escape_markdown(each.detail)}"
     yield from ("", "## Availability", "")
     for line in report_availability(verdict.availability):
         indent = "  " if line.startswith(" ") else ""
-        yield f"{indent}- {escape_markdown(line)}"
+        yield f"{indent}- {_format_sentence(line)}"
     if summary.counted:
         yield from ("", "## Other assumptions", "", *(f"- {escape_markdown(note.text)}" for note in summary.counted))
     yield from ("", *_end(verdict))
 
 
 def _outcome(summary: Summary) -> Iterator[str]:
-    yield from (f"**{RESULT_WORDS[summary.passed]}:** {escape_markdown(summary.reason)}", "")
+    yield from (f"**{RESULT_WORDS[summary.passed]}:** {_format_sentence(summary.reason)}", "")
     if problems := (*summary.failures, *summary.unresolved):
-        yield from (*(f"- {escape_markdown(problem)}" for problem in problems), "")
+        yield from (*(f"- {_format_sentence(problem)}" for problem in problems), "")
     for line in filter(None, (summary.next_step, *(note.text for note in (*summary.shown, *summary.warnings)))):
         yield from (escape_markdown(line), "")
 
@@ -90,7 +94,7 @@ def _outcome(summary: Summary) -> Iterator[str]:
 def _write(write: WriteVerdict) -> Iterator[str]:
     yield from (f"## {escape_markdown(format_write_name(write))}: {format_write_fate(write)}", "")
     yield from (inline_code(write.command), "")
-    yield from (f"- {escape_markdown(sentence)}" for sentence in write.why)
+    yield from (f"- {_format_sentence(sentence)}" for sentence in write.why)
     if write.advice:
         yield from ("", escape_markdown(write.advised.heading(write.fate)), "", *code_block(write.advice))
 

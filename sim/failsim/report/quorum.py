@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from failsim.history import events
-from failsim.history.faults import Impact, kinds_with
+from failsim.history.faults import TARGETS, Impact, kinds_with
 from failsim.history.resource_types import ResourceType
 from failsim.history.service_state import ServiceState
 from failsim.judge.history_index import HistoryIndex
@@ -70,7 +70,54 @@ def _find_witness_resource(begin: events.Begin) -> str | None:
 def _stops_witness(fault: events.Fault, begin: events.Begin) -> bool:
     own_fault = "quorum-offline" if "disk" in name_witness(begin) else "share-offline"
     is_in_failed_site = fault.node is None and fault.fault in kinds_with(Impact.HALTS_NODE)
-    return fault.fault == own_fault or is_in_failed_site or "including" in fault.parameters
+    is_one_path = fault.fault == "unavailable" and fault.node is not None
+    return fault.fault == own_fault or is_in_failed_site or ("including" in fault.parameters and not is_one_path)
+
+
+class _Links:
+    """Follows the partitions and unavailable components. `reached`: the voters that each node can reach."""
+
+    def __init__(self, begin: events.Begin) -> None:
+        self._begin, self._ends = begin, frozenset((*begin.nodes, WITNESS))
+        self._has_disk = "disk" in name_witness(begin)
+        self._faults: list[events.Fault] = []
+        self.reached = dict.fromkeys(begin.nodes, self._ends)
+
+    def take(self, fault: events.Fault) -> None:
+        if fault.fault == "heal" or "ended" in fault.parameters:
+            kind = "partition" if fault.fault == "heal" else fault.fault
+            targets = {item for item in fault.parameters.items() if item[0] in TARGETS}
+            self._faults = [
+                each
+                for each in self._faults
+                if (each.fault, each.node) != (kind, fault.node) or not targets <= each.parameters.items()
+            ]
+        else:
+            self._faults.append(fault)
+        for node in self.reached:
+            self.reached[node] = frozenset(end for end in self._ends if end == node or self._connects(node, end))
+
+    def _connects(self, node: str, end: str) -> bool:
+        roles = ("mixed", "client" if end == WITNESS else "internal")
+        networks = self._begin.networks or {"": "mixed"}
+        paths = [name for name, role in networks.items() if role in roles]
+        if not paths or (end == WITNESS and self._has_disk):
+            paths = list(networks)
+        return not all(any(self._cuts(fault, node, end, path) for fault in self._faults) for path in paths)
+
+    def _cuts(self, fault: events.Fault, node: str, end: str, network: str) -> bool:
+        named = fault.parameters
+        if named.get("network", network) != network:
+            return False
+        if fault.fault == "partition":
+            sides = named["between"].replace("(witness)", WITNESS).split(" | ")
+            return sum(not {node, end}.isdisjoint(side.split(", ")) for side in sides) > 1
+
+        place = fault.node or (WITNESS if "site" in named else node)
+        if "network" in named:
+            return place in (node, end) and not (end == WITNESS and self._has_disk)
+        is_witness = "including" in named or named.get("resource", "") == self._begin.quorum.get("witness")
+        return is_witness and (place, end) == (node, WITNESS)
 
 
 class VoteCount(NamedTuple):
@@ -93,12 +140,15 @@ class VoteCount(NamedTuple):
 def count_votes(
     history: Sequence[events.AnyEvent], initial: tuple[frozenset[str], bool] | None = None
 ) -> Iterator[VoteCount]:
-    """Yield the votes after each event: those of the running members or, without any, of the nodes that wait."""
+    """Yield the votes after each event: those of the running members or, without any, of the nodes that wait.
+
+    If the network is split, they are the votes of the strongest side.
+    """
     begin = history[0]
     assert isinstance(begin, events.Begin)
     assumed = initial_voters(begin)
     nodes, has_witness = initial or (assumed, WITNESS in assumed)
-    state, view = ServiceState(begin), begin.nodes
+    state, view, links = ServiceState(begin), begin.nodes, _Links(begin)
     waiting: set[str | None] = set()
 
     for index, witness in list_witness_states(history):
@@ -116,11 +166,16 @@ def count_votes(
                 waiting = waiting | {event.node} if is_waiting else waiting - {event.node}
             case events.Power(on=False) | events.Fault(fault="crash" | "disk-loss" | "stop-service"):
                 waiting.discard(event.node)
+            case events.Fault(fault="partition" | "heal" | "unavailable"):
+                links.take(event)
 
         members = (state.members - state.frozen).intersection(view)
-        present = {*(members or waiting), *[WITNESS] * (witness != OFFLINE)}
+        present = {node for node in begin.nodes if node in (members or waiting)}
         voters = (*(node for node in begin.nodes if node in nodes), *[WITNESS] * has_witness)
-        yield VoteCount(voters, tuple(voter for voter in voters if voter in present), bool(members))
+        answering = present.union([WITNESS] * (witness != OFFLINE)).intersection(voters)
+        owner_first = sorted(present, key=lambda node: (witness != f"owned by {node}", node))
+        side = max((answering & links.reached[node] for node in owner_first), key=len, default=answering)
+        yield VoteCount(voters, tuple(voter for voter in voters if voter in side), bool(members))
 
 
 def list_votes(reading: HistoryIndex) -> Iterator[tuple[int, str]]:

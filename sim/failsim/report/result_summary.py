@@ -3,6 +3,7 @@
 Holds:    every note is either shown or counted. A warning is always shown, as is an assumption with a `brief`.
 """
 
+import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Any, Self
 
@@ -25,11 +26,18 @@ from failsim.judge.result import fail_warnings
 from failsim.judge.verdict import Verdict
 from failsim.judge.warnings import describe_losses, drop_repeated_advice
 from failsim.judge.wording import RESULT_WORDS, format_count, inflect, summarize_names
-from failsim.report.account import describe_failing_warnings, format_assumptions, merge_failures
+from failsim.report.account import (
+    describe_failing_warnings,
+    format_assumptions,
+    merge_failures,
+    name_misplaced_role,
+    word_failure,
+)
 from failsim.report.entry_text import use_step_keys
 from failsim.report.reason_wording import WORDINGS
 from failsim.report.runbook.result_lines import get_run_result, summarize_scenario
 from failsim.report.runbook.skipped_lines import merge_skipped
+from failsim.scenario.model import Scenario
 from failsim.syntax.quoting import quote_path
 
 Document = Mapping[str, Any]
@@ -67,16 +75,22 @@ class Summary(Frozen):
         assumed = select_assumptions(*others, *deciding)
         return replace(
             self,
-            warnings=tuple(note for note in notes if note.is_warning),
+            warnings=tuple(self._shorten(note) for note in notes if note.is_warning),
             shown=(*(note for note in others if not note.is_assumption), *(note for note in assumed if note.brief)),
             counted=tuple(note for note in assumed if not note.brief),
         )
+
+    def _shorten(self, warning: ScenarioNote) -> ScenarioNote:
+        """Omit a script's error message if `unresolved` already quotes it."""
+        error = warning.text.partition(" stops the script")[2].rpartition(". If ")[0]
+        is_repeated = error and any(error in line for line in self.unresolved)
+        return replace(warning, brief=warning.text.replace(f"script{error}", "script")) if is_repeated else warning
 
     def list_notes(self, *, verbose: bool = False) -> list[str]:
         """The lines for the assumptions, then for the warnings. `verbose`: all of them, in full."""
         notes = (*(self.counted if verbose else ()), *self.shown, *self.warnings)
         lines = (note.text if verbose else note.brief or note.text for note in notes)
-        return drop_repeated_advice(list(dict.fromkeys(lines)))
+        return drop_repeated_advice(list(dict.fromkeys(lines)) if verbose else _merge_rejections(lines))
 
     def describe_counted(self) -> str:
         """Such as `4 assumptions`, or empty if all are shown."""
@@ -86,6 +100,28 @@ class Summary(Frozen):
     def to_json(self) -> JsonObject:
         fields = to_builtins(self).items()
         return {name: list(value) if isinstance(value, tuple) else value for name, value in fields}
+
+
+def _merge_rejections(lines: Iterable[str]) -> list[str]:
+    """Return each line once, and one warning for a command that fails with different errors in different timings."""
+    errors: dict[tuple[str, str], list[str]] = {}
+    for line in dict.fromkeys(lines):
+        found = re.fullmatch(r"(.*' failed with )(\w+ \(\d+\))(.*)", line)
+        before, error, after = found.groups() if found else (line, "", "")
+        errors.setdefault((before, after), []).append(error)
+    return [before + " or ".join(names) + after for (before, after), names in errors.items()]
+
+
+def _qualify_pass(summary: Summary, deciding: Collection[ScenarioNote]) -> Summary:
+    """Add to the reason for a pass what its reader must not overlook."""
+    doubts = [format_count(len(deciding), "assumption")] if deciding else []
+    doubts += ["a detail that the scenario leaves open"] if any(note.key == "choices" for note in summary.shown) else []
+    clauses = [f"depends on {' and on '.join(doubts)}"] if doubts else []
+    if warnings := _merge_rejections(note.text for note in summary.warnings):
+        clauses.append(f"has {format_count(len(warnings), 'warning')}")
+    if not (summary.passed and clauses):
+        return summary
+    return replace(summary, reason=f"{summary.reason} This pass {', and '.join(clauses)}.")
 
 
 def is_specific(note: ScenarioNote) -> bool:
@@ -139,13 +175,14 @@ def summarize_run(verdict: Verdict) -> Summary:
         ),
     ]
     undecided = merge_skipped(verdict.undecided, (entry.to_json() for entry in verdict.unresolved))
-    return Summary(
+    summary = Summary(
         passed=get_run_result(verdict),
         reason=summarize_scenario(verdict),
-        failures=tuple(merge_failures(verdict.failures, expect).values()),
+        failures=tuple(merge_failures(word_failure(verdict, line) for line in verdict.failures).values()),
         unresolved=tuple(undecided),
         next_step=_suggest_next_step(verdict.failures, verdict.file),
     ).with_notes(notes, deciding)
+    return _qualify_pass(summary, deciding)
 
 
 # --- a check, a sweep or a map ------------------------------------------------------------------------------------
@@ -157,7 +194,7 @@ def summarize_search(
     """Summarize the JSON document of a search. Without `expect`, the reason for a pass has no details."""
     warnings = [ScenarioNote(**note) for note in document.get("all_warnings", ())]
     strict = sum(line in document["failures"] for line in fail_warnings(warnings))
-    failures = tuple(merge_failures(document["failures"], expect or Expect()).values())
+    failures = tuple(merge_failures(document["failures"]).values())
     next_step = _suggest_next_step(failures, document.get("file", ""))
 
     if document["passed"]:
@@ -173,7 +210,8 @@ def summarize_search(
         reason = f"{'; '.join(clauses)}."
 
     summary = Summary(document["passed"], reason, failures, tuple(_list_unresolved(document)), next_step=next_step)
-    return summary.with_notes([*_list_search_notes(document, expect), *(() if strict else warnings)], deciding)
+    summary = summary.with_notes([*_list_search_notes(document, expect), *(() if strict else warnings)], deciding)
+    return _qualify_pass(summary, deciding)
 
 
 def get_summary(document: Document, expect: Expect | None = None) -> Summary:
@@ -181,8 +219,11 @@ def get_summary(document: Document, expect: Expect | None = None) -> Summary:
     return convert(document["summary"], Summary) if "summary" in document else summarize_search(document, expect)
 
 
-def add_summary(document: Document, expect: Expect, deciding: Collection[ScenarioNote] = ()) -> JsonObject:
-    return {**document, "summary": summarize_search(document, expect, deciding).to_json()}
+def add_summary(document: Document, scenario: Scenario, deciding: Collection[ScenarioNote] = ()) -> JsonObject:
+    summary = summarize_search(document, scenario.expect, deciding)
+    role_of = {name: resource.group for name, resource in scenario.cluster.resources.items()}
+    failures = tuple(name_misplaced_role(line, scenario.expect, role_of) for line in summary.failures)
+    return {**document, "summary": replace(summary, failures=failures).to_json()}
 
 
 def fates_by_label(document: Document) -> dict[str, list[str]]:

@@ -70,6 +70,15 @@ def _describe(outage: Outage) -> str:
     return f"{period}: {outage.reason}."
 
 
+def describe_longest_outage(found: Availability, context: str) -> str:
+    """A sentence that starts with `context`, or nothing if no role recovers from an outage."""
+    outages = [(name, outage) for name, role in found.roles.items() if role.online for outage in role.outages]
+    if not outages:
+        return ""
+    name, longest = max(outages, key=lambda each: each[1].length)
+    return f"{context}, {name} was down {_describe(longest)}"
+
+
 def summarize_availability(found: Availability) -> str:
     """A phrase for the last line of a run."""
     downtimes = {name: role.downtime for name, role in found.roles.items() if role.outages}

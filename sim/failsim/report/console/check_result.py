@@ -34,6 +34,7 @@ def show_check(
     *,
     verbose: bool = False,
     has_commands: bool = True,
+    outage: str = "",
 ) -> None:
     """Print the result from its JSON document. `replay` replays a schedule to explain it."""
     print_paragraph(out, document["scenario"], style="bold")
@@ -41,7 +42,7 @@ def show_check(
     print_paragraph(out, f"{file}{format_count(document['schedules'], 'timing')} checked", style="dim")
     for line in describe_bounds(document["bounds"]):
         if line != DEFAULT_END:  # the summary counts it
-            print_item(out, line, style="dim")
+            print_item(out, convert_long_times(line), style="dim")
 
     tokens = ReplayPrinter(out, verbose=verbose)
     for label, writes in document["writes"].items():
@@ -57,7 +58,7 @@ def show_check(
         unlabeled = "No step has a label. Add one, such as 'as: edit', to see what happens to that step's changes."
         print_paragraph(out, "No registry change was made." if document.get("changes") else unlabeled, style="yellow")
     out.print()
-    exploration_summary.show_availability(document, tokens, out)
+    exploration_summary.show_availability(document, tokens, out, outage)
     summary = get_summary(document, expect)
     _show_failures(summary.failures, document, replay, tokens, out)
 
@@ -192,12 +193,14 @@ def _show_failures(
     for failure in failures:
         is_example = failure.startswith("roles: ") and " of downtime, found " in failure and failure.endswith(" s")
         example = " in one run; other timings may be worse" if is_example else ""
-        print_paragraph(out, f"{choose_symbols(out)['bad']} {failure}{example}", style="bold red", hang=2)
+        print_paragraph(
+            out, f"{choose_symbols(out)['bad']} {convert_long_times(failure)}{example}", style="bold red", hang=2
+        )
 
     if document["counterexample"] and failures[0].startswith(("roles: ", "resources: ", "quorum: ", "step ")):
         example_run = replay(document["counterexample"])
         for timed in (each for each in example_run.failed if each.at is not None):
-            print_item(out, f"For example, {timed}")
+            print_item(out, convert_long_times(f"For example, {timed}"))
         if (holder := example_run.begin.quorum_owner) != example_run.begin.nodes[0]:
             print_item(out, f"In this run, {holder} holds the witness at the start.")
         explained = {line.text.partition(": ")[2] + "." for line in describe_explored(document)}

@@ -33,8 +33,8 @@ def is_expected_loss(expect: Expect, label: str, fate: str, causes: Collection[s
     return set(fate.split("+")) <= set(wanted.fates) and (not wanted.causes or set(causes) <= set(wanted.causes))
 
 
-def show_availability(document: Document, tokens: ReplayPrinter, out: Console) -> None:
-    """Print what happens to each role and to quorum, followed by an empty line."""
+def show_availability(document: Document, tokens: ReplayPrinter, out: Console, cause: str = "") -> None:
+    """Print what happens to each role and to quorum, and the `cause` of an outage, followed by an empty line."""
     lines, arrow = describe_explored(document), choose_symbols(out)["arrow"]
     previous = ""
     for line in lines:
@@ -46,5 +46,7 @@ def show_availability(document: Document, tokens: ReplayPrinter, out: Console) -
             print_paragraph(out, f"{arrow} {departure}", indent=4, hang=len(arrow) + 1)
         if line.is_problem and "seeds" not in document:  # a sweep names the seed instead
             tokens.show(line.replay, indent=4)
+    if cause:
+        print_paragraph(out, convert_long_times(cause), hang=2)
     if lines:
         out.print()

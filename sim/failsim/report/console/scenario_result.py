@@ -48,7 +48,7 @@ def show_scenario_summary(verdict: Verdict, out: Console) -> None:
     style = STYLES[summary.passed].removeprefix("bold ")
     print_paragraph(out, f"{verdict.file}: {convert_long_times(summary.headline)}", style=style, hang=4)
     _show_failures(summary, out, indent=2)
-    own = (note.text for note in (*summary.shown, *summary.warnings) if not _is_shared(note))
+    own = (note.brief or note.text for note in (*summary.shown, *summary.warnings) if not _is_shared(note))
     for line in (*summary.unresolved, *own):
         print_item(out, line, style="yellow")
 
@@ -102,9 +102,10 @@ def _add_scope(note: ScenarioNote, files: Sequence[str]) -> ScenarioNote:
     if note.code == DEFAULT_RELEASE:
         return replace(note, text=note.text.replace(" is set,", f" is set in {len(files)} of these files,"), brief="")
     more = f" and {len(files) - 1} more" if len(files) > 1 else ""
-    return replace(note, brief=note.brief and f"{files[0]}{more}: {note.brief}")
+    line = note.text if note.code == RISKY_SETTING else note.brief  # a step of one scenario can set it
+    return replace(note, brief=line and f"{files[0]}{more}: {line}")
 
 
 def _show_failures(summary: Summary, out: Console, *, indent: int) -> None:
     for failure in summary.failures:
-        print_paragraph(out, f"Not as expected: {failure}", style="bold red", indent=indent, hang=2)
+        print_paragraph(out, f"Not as expected: {convert_long_times(failure)}", style="bold red", indent=indent, hang=2)

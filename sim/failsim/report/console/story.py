@@ -3,16 +3,20 @@
 An event keeps its row unless a rule here omits or rewords it, so a new kind of event is never hidden.
 """
 
+import re
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import groupby, pairwise
 from typing import NamedTuple
 
 from failsim.history import events
+from failsim.history.fates import Fate
 from failsim.history.service_state import ObservedState
 from failsim.judge.history_index import HistoryIndex
 from failsim.judge.outages.stops import QUORUM_LOST
+from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_count, format_elapsed, summarize_names
+from failsim.registry import physical
 from failsim.report.quorum import count_votes, involves_votes
 
 LONG_WAIT = 30_000_000
@@ -26,9 +30,14 @@ MIN_FOLDED = 4
 
 _REDUNDANT_LOG_EVENTS = (1069, 1135, 1205)  # a resource has failed, a node was removed, a role has failed
 
+_COUNTER = re.compile(r"\b\d+\b")
+
 
 class Row(NamedTuple):
-    """A line of a timeline. `subject`: the role or resource before the text. `is_state`: it may share a line."""
+    """A line of a timeline. `subject`: the role or resource before the text. `is_state`: it may share a line.
+
+    `has_counter`: it repeats a row that differs only in its numbers.
+    """
 
     at: int
     lane: str
@@ -36,6 +45,8 @@ class Row(NamedTuple):
     style: str = ""
     subject: str = ""
     is_state: bool = False
+    has_counter: bool = False
+    step: int = 0
 
 
 _Rewording = Iterator[tuple[int, Row | None]]
@@ -50,6 +61,7 @@ def reword_events(reading: HistoryIndex) -> dict[int, Row | None]:
 def _reword_roles(reading: HistoryIndex) -> _Rewording:
     """Give one row to the resources of a role that reach the same state in turn, and name the role if all do."""
     state = ObservedState(reading.begin)
+    finally_counting = ObservedState(reading.begin, reading.history).counting
     owners = {name: group.owner for name, group in reading.begin.groups.items()}
     series: dict[str, list[events.ResourceState]] = {}  # by role: the events that its latest row stands for
     notable = set(_list_notable_waits(reading))
@@ -58,7 +70,7 @@ def _reword_roles(reading: HistoryIndex) -> _Rewording:
     for event in reading.history:
         state.observe(event)
         match event:
-            case events.Write() | events.Fault():
+            case events.Command() | events.Write() | events.Fault():
                 series.clear()  # the state at this moment can decide the result
             case events.GroupOwner(group=role, owner=owner):
                 for earlier in series.pop(role, ()):
@@ -72,7 +84,8 @@ def _reword_roles(reading: HistoryIndex) -> _Rewording:
             case events.ResourceState(resource=resource, node=str(node)):
                 role = state.role_of[resource]
                 alike = [each for each in series.get(role, ()) if (each.state, each.node) == (event.state, node)]
-                if not alike or any(each.resource == resource for each in alike):
+                is_late = alike and event.at - alike[-1].at > LONG_WAIT
+                if not alike or is_late or any(each.resource == resource for each in alike):
                     alike = []
                 else:
                     yield alike[-1].id, None
@@ -80,7 +93,10 @@ def _reword_roles(reading: HistoryIndex) -> _Rewording:
 
                 names = [each.resource for each in series[role]]
                 is_the_story = event.state == "Failed" or (len(names) == 1 and resource in checkpointed)
-                is_whole_role = state.counting[role] == set(names) and not is_the_story
+                others = state.counting[role].symmetric_difference(names)
+                if event.state == "Online":  # in a role that starts for the first time, the rest does not count yet
+                    others |= finally_counting[role].difference(names)
+                is_whole_role = all(map(state.has_alternative, others)) and not is_the_story
                 subject = role if is_whole_role else summarize_names(names)
                 style = {"Online": "green", "Failed": "red"}.get(event.state, "")
                 yield event.id, Row(event.at, node, event.state, style, subject, True)
@@ -159,6 +175,22 @@ def _omit_routine_checkpoints(reading: HistoryIndex) -> _Rewording:
                 present[event.node] = present[event.node].union(event.writes).difference(event.undone)
 
 
+def find_missed_writes(verdict: Verdict) -> dict[int, tuple[int, ...]]:
+    """Return the lost and stranded writes by the ID of the first restore that lacks them without reverting them."""
+    failed = {write.id for write in verdict.writes if write.fate in (Fate.LOST, Fate.STRANDED)}
+    waiting: list[events.Write] = []
+    missed = {}
+    for event in verdict.history:
+        if isinstance(event, events.Write) and event.write in failed:
+            waiting.append(event)
+        elif isinstance(event, events.Restored):
+            root = physical(event.key)
+            absent = {each.write for each in waiting if root.covers(each.key)}.difference(event.writes)
+            missed[event.id] = tuple(sorted(absent.difference(event.undone)))
+            waiting = [each for each in waiting if each.write not in absent]
+    return missed
+
+
 def condense(rows: Iterable[Row]) -> list[Row]:
     """Join simultaneous changes of state, and replace each repetition with one row."""
     joined: list[Row] = []
@@ -170,21 +202,25 @@ def condense(rows: Iterable[Row]) -> list[Row]:
 
 def _join_states(rows: Iterable[Row]) -> Iterator[Row]:
     """Yield one row for each node, or for several nodes with the same changes."""
-    by_lane: dict[str, dict[str, list[Row]]] = {}
+    by_lane: dict[str, list[list[Row]]] = {}  # the rows of each phrase
     for row in rows:
-        changes = by_lane.setdefault(row.lane, {})
-        if row in changes.get(row.text, ()):
-            changes[row.text] = changes.pop(row.text)  # the last phrase must be the final state
-        else:
-            changes.setdefault(row.text, []).append(row)
+        changes = by_lane.setdefault(row.lane, [])
+        # A row must not overtake an earlier change of its subject.
+        related = [
+            alike for alike in changes if any(row.text == each.text or row.subject == each.subject for each in alike)
+        ]
+        if not related or related[-1][0].text != row.text:
+            changes.append([row])
+        elif row not in related[-1]:
+            related[-1].append(row)
 
     by_text: dict[str, list[Row]] = {}
     for changes in by_lane.values():
         phrases = (
-            f"{summarize_names([row.subject for row in alike if row.subject])} {text}".lstrip()
-            for text, alike in changes.items()
+            f"{summarize_names([row.subject for row in alike if row.subject])} {alike[0].text}".lstrip()
+            for alike in changes
         )
-        by_text.setdefault("; ".join(phrases), []).append(next(iter(changes.values()))[0])
+        by_text.setdefault("; ".join(phrases), []).append(changes[0][0])
 
     for text, alike in by_text.items():
         first, lanes = alike[0], [row.lane for row in alike]
@@ -196,7 +232,7 @@ def _join_states(rows: Iterable[Row]) -> Iterator[Row]:
 
 def _fold_repetitions(rows: Sequence[Row]) -> Iterator[Row]:
     """Keep the first round of each repeating sequence of rows, and count the other rounds."""
-    keys = [(row.lane, row.text, row.style) for row in rows]
+    keys = [(row.lane, _COUNTER.sub("0", row.text) if row.has_counter else row.text, row.style) for row in rows]
 
     def count_repeated(start: int, period: int) -> int:
         end = start + period
@@ -218,5 +254,7 @@ def _fold_repetitions(rows: Sequence[Row]) -> Iterator[Row]:
         yield from first_round
         what = "entry repeats" if period == 1 else f"{len(first_round)} entries repeat"
         times = format_count(saved[period] // period, "time")
+        if any(rows[index].text != rows[index - period].text for index in range(repeat, end)):
+            times += " with other numbers"
         yield Row(rows[repeat].at, "...", f"last {what} {times}, until {format_elapsed(rows[end - 1].at)}", "dim")
         start = end

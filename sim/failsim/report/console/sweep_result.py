@@ -9,7 +9,7 @@ from rich.table import Column, Table
 from failsim.history.expect import Expect
 from failsim.history.notes import FEW_OUTAGES
 from failsim.json_types import JsonObject
-from failsim.judge.wording import format_count
+from failsim.judge.wording import convert_long_times, format_count
 from failsim.report.account import merge_failures
 from failsim.report.availability.uptime import tabulate_uptime
 from failsim.report.console import exploration_summary
@@ -21,7 +21,7 @@ Document = JsonObject
 
 
 def show_sweep(
-    document: Document, replays: Sequence[str], expect: Expect, out: Console, *, verbose: bool = False
+    document: Document, replays: Sequence[str], expect: Expect, out: Console, *, verbose: bool = False, outage: str = ""
 ) -> None:
     """Print the result from its JSON document. `replays`: the token of the first run with each failure."""
     runs = format_count(document["seeds"], "run")
@@ -56,13 +56,13 @@ def show_sweep(
                 _share(kind, share, out, style="yellow")
             out.print()
     if not is_estimate:
-        exploration_summary.show_availability(document, tokens, out)
-    for index, failure in merge_failures(document["failures"], expect).items():
-        print_paragraph(out, f"{choose_symbols(out)['bad']} {failure}", style="bold red", hang=2)
+        exploration_summary.show_availability(document, tokens, out, outage)
+    summary = get_summary(document, expect)
+    for index, failure in zip(merge_failures(document["failures"]), summary.failures, strict=True):
+        print_paragraph(out, f"{choose_symbols(out)['bad']} {convert_long_times(failure)}", style="bold red", hang=2)
         if index < len(replays):  # a warning has none
             tokens.show(replays[index], indent=2)
 
-    summary = get_summary(document, expect)
     warnings = tuple(note for note in summary.warnings if note.code != FEW_OUTAGES)  # shown beside its estimate
     show_summary(replace(summary, warnings=warnings), out, verbose=verbose)
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator
+from functools import partial
 from math import ceil
 from typing import IO, Any
 
@@ -18,6 +19,7 @@ from failsim.history import events
 from failsim.history.events import AnyEvent, Change
 from failsim.history.fates import Fate
 from failsim.history.faults import describe_fault
+from failsim.history.service_state import ObservedState
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.explain import describe_bad_value
 from failsim.judge.outages.stops import Stops, find_settled_end
@@ -37,7 +39,7 @@ from failsim.registry import KeyPath
 from failsim.registry.unknown_text import show_unknown
 from failsim.report import account
 from failsim.report.availability.run import describe_availability
-from failsim.report.console.story import Row, condense, reword_events
+from failsim.report.console.story import Row, condense, find_missed_writes, reword_events
 from failsim.syntax import lazy_re as re
 
 STYLES = {
@@ -118,9 +120,16 @@ def show_run(verdict: Verdict, out: Console, *, verbose: bool = False) -> None:
 def describe_end_state(verdict: Verdict) -> Iterator[str]:
     """Name the resources that are not online at the end, by state, with the registry value that stops a process."""
     misfits = {event.resource: event.misfit for event in verdict.history if isinstance(event, events.ProcessEnded)}
+    role_of = ObservedState(verdict.begin, verdict.history).role_of
+    # If a whole role has gone offline, its outage says so.
+    explained = {name for name, role in verdict.availability.roles.items() if role.outages and not role.online} - {
+        role_of[name]
+        for name, resource in verdict.resources.items()
+        if resource["state"] != "Offline" or misfits.get(name)
+    }
     alike: dict[tuple[str, str], list[str]] = {}
     for name, resource in verdict.resources.items():
-        if resource["state"] != "Online":
+        if resource["state"] != "Online" and role_of[name] not in explained:
             misfit = misfits.get(name)
             why = "" if misfit is None else f" Its process crashes: {describe_bad_value(misfit)}."
             alike.setdefault((resource["state"], why), []).append(name)
@@ -196,10 +205,11 @@ def _wrap_paragraph(text: str, width: int) -> list[str]:
     return [*lines, line]
 
 
-_WORD = re.compile(r'(?:\A| )((?:--(?:harmless|writes) (?:"[^"]*")?|failsim: |[^ ])*)')
+_TIME = r"\d (?:(?:d|h|min) [\d.]+ )*(?:d|h|min|s)\b"
+_WORD = re.compile(rf'(?:\A| )((?:--(?:harmless|writes) (?:"[^"]*")?|failsim: |{_TIME}|[^ ])*)')
 """The words between which a line may break.
 
-An option or comment that the user copies stays together: `--harmless "my tool"` or `failsim: harmless` is one word.
+A time stays together, as does an option or comment that the user copies: `--harmless "my tool"`, `failsim: harmless`.
 """
 
 _UNBROKEN = re.compile(r"['(]?(?:fs1-|/|[A-Za-z]:\\|--writes )")
@@ -291,7 +301,15 @@ def show_timeline(verdict: Verdict, out: Console, *, verbose: bool = False) -> N
     if verbose and out.width >= max(NARROW, 12 + 16 * len(lanes)):
         _show_lanes(rows, lanes, out)
     else:
-        _show_list(rows if verbose else condense(rows), out)
+        _show_list(rows if verbose else list(_number_steps(condense(rows), verdict)), out)
+
+
+def _number_steps(rows: Iterable[Row], verdict: Verdict) -> Iterator[Row]:
+    """Add its number to the first command of each step that an outage names."""
+    cited = set(map(int, re.findall(r"\bstep (\d{1,9})", " ".join(describe_availability(verdict.availability)))))
+    for row in rows:
+        yield row._replace(text=f"{row.text} (step {row.step})") if row.step in cited else row
+        cited.discard(row.step)
 
 
 def _show_list(rows: list[Row], out: Console) -> None:
@@ -344,21 +362,23 @@ def _list_rows(verdict: Verdict, *, verbose: bool) -> Iterator[Row]:
     history = verdict.history
     writes = [event for event in history if isinstance(event, events.Write)]
     fates = {write.id: write.fate for write in verdict.writes}
-    names = {write.write: _name_target(write) for write in writes}
+    by_id = {write.write: write for write in writes}
     suffixes = _key_suffixes(verdict.reading.checkpoints)
     votes = Stops(history, verdict.monitor.initial_votes).vote_counts
     with_effects = {cause for event in history for cause in event.because} | {write.command for write in writes}
     group_sizes = Counter(_get_write_group(write, fates) for write in writes)
     shown_groups = set()
     reworded = {} if verbose else reword_events(verdict.reading)
+    missed = {} if verbose else find_missed_writes(verdict)
+    counters = _find_counters(writes)
 
     for event in history:
-        if event.id in reworded:
+        if event.id in reworded and not missed.get(event.id):
             yield from filter(None, [reworded[event.id]])
             continue
 
         own_lane = event.node or NO_NODE
-        description = _describe(event, fates) or _describe_checkpoint(event, suffixes, names, verbose=verbose)
+        description = _describe(event, fates) or _describe_checkpoint(event, suffixes, by_id, verbose=verbose)
         if verbose and not description:
             description = _describe_membership(event)
         if not description:
@@ -373,7 +393,11 @@ def _list_rows(verdict: Verdict, *, verbose: bool) -> Iterator[Row]:
             text += f" and {group_sizes[group] - 1:,} more"
         if event.id in votes:
             text = f"{votes[event.id]}; {text}"
-        yield Row(event.at, own_lane if lane is None else lane, text, style, is_state=isinstance(event, _STATE_EVENTS))
+        if absent := missed.get(event.id):
+            text, style = text + _list_targets(", without the change to ", absent, by_id), "bold red"
+        step = event.step if isinstance(event, events.Command) else 0
+        is_state, lane = isinstance(event, _STATE_EVENTS), own_lane if lane is None else lane
+        yield Row(event.at, lane, text, style, is_state=is_state, has_counter=event.id in counters, step=step)
 
         # A successful command without effects is a query, so show its output.
         if isinstance(event, events.Command) and event.status == 0 and event.id not in with_effects:
@@ -382,6 +406,12 @@ def _list_rows(verdict: Verdict, *, verbose: bool) -> Iterator[Row]:
                 output[MAX_LISTED:] = [f"and {len(output) - MAX_LISTED:,} more lines"]
             for line in output:
                 yield Row(event.at, own_lane, line, "dim")
+
+
+def _find_counters(writes: list[events.Write]) -> set[int]:
+    """Return the event IDs of the writes that a later one replaces, and of their commands."""
+    replaced = {earlier for write in writes for earlier in write.replaced}
+    return {event for write in writes if write.write in replaced for event in (write.id, write.command)}
 
 
 def _key_suffixes(checkpoints: Collection[tuple[str, KeyPath]]) -> dict[tuple[str, KeyPath], str]:
@@ -402,6 +432,11 @@ def _get_write_group(event: events.Write, fates: dict[int, Fate]) -> tuple[int, 
 
 def _name_target(event: events.Write) -> str:
     return event.key.name if event.value is None else event.value or "(default)"
+
+
+def _list_targets(before: str, writes: Collection[int], by_id: dict[int, events.Write]) -> str:
+    names = dict.fromkeys(_name_target(by_id[write]) for write in writes)
+    return before + summarize_names(list(names)) if names else ""
 
 
 def _describe(event: AnyEvent, fates: dict[int, Fate]) -> _Description | None:
@@ -455,12 +490,10 @@ def _describe(event: AnyEvent, fates: dict[int, Fate]) -> _Description | None:
 
 
 def _describe_checkpoint(
-    event: AnyEvent, suffixes: dict[tuple[str, KeyPath], str], names: dict[int, str], *, verbose: bool
+    event: AnyEvent, suffixes: dict[tuple[str, KeyPath], str], by_id: dict[int, events.Write], *, verbose: bool
 ) -> _Description | None:
-    """As `_describe`, for the events of a checkpoint. `names`: the value or key that each write changes."""
-
-    def list_names(before: str, writes: tuple[int, ...]) -> str:
-        return before + summarize_names(list(dict.fromkeys(names[write] for write in writes))) if writes else ""
+    """As `_describe`, for the events of a checkpoint."""
+    list_names = partial(_list_targets, by_id=by_id)
 
     def format_version(version: int) -> str:
         return f" (version {version})" if verbose else ""
@@ -476,7 +509,10 @@ def _describe_checkpoint(
             return f"{resource}: key {key.name} was deleted and is no longer monitored", "bold red", None
         case events.SaveFailed(resource=resource):
             return f"{resource}: checkpoint save failed, {event.error.name}", "red", NO_NODE
-        case events.Restored(resource=resource, version=version, undone=undone):
+        case events.Restored(resource=resource, version=version):
+            # A value that the checkpoint replaces with a later change is updated, not reverted.
+            latest = {by_id[write].cell: write for write in event.writes}
+            undone = [write for write in event.undone if latest.get(by_id[write].cell, write) <= write]
             restored = f"checkpoint{suffixes[resource, event.key]} restored{format_version(version)}"
             effect = list_names(", reverts ", undone) or list_names(" with ", event.writes)
             return f"{resource}: {restored}{effect}", "bold red" if undone else "blue", None

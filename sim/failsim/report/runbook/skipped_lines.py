@@ -26,5 +26,10 @@ def merge_skipped(messages: Iterable[str], entries: Iterable[JsonObject]) -> lis
     """Replace the messages of `Entry.describe` that one error causes with one. A hint at their end is kept."""
     for why, text in describe_stops(entries).items():
         parts = [message.partition(f"({why})") for message in messages]
-        messages = [text + hint if is_skipped else start for start, is_skipped, hint in parts]
+        cause, _, skipped = text.rpartition(". This skips ")
+        place, _, error = cause.removeprefix("an error on ").partition(": ")
+        # The message of the failing line may already have the error and the hint.
+        is_known = any(start.startswith(f"{place} ") and f"(this line fails: {error}" in start for start, *_ in parts)
+        short = f"the error on {place} skips {skipped}" if is_known else ""
+        messages = [(short or text + hint) if is_skipped else start for start, is_skipped, hint in parts]
     return list(dict.fromkeys(messages))
