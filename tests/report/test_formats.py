@@ -21,6 +21,7 @@ from failsim.history import events
 from failsim.history.jsonl import to_lines
 from failsim.history.schema import schema
 from failsim.judge.verdict import Verdict
+from failsim.judge.wording import convert_long_times
 from failsim.report.junit import junit
 from failsim.report.markdown import markdown
 from failsim.report.timeline import timeline
@@ -62,7 +63,7 @@ def test_ticket_format_shows_the_timeline_verbatim(name: str) -> None:
     assert shown[0] == ("h1", verdict.begin.scenario)
     for write in verdict.writes:
         for sentence in write.why:
-            assert ("li", sentence) in shown
+            assert ("li", convert_long_times(sentence)) in shown
         if write.advice:
             assert ("code", "\n".join(write.advice) + "\n") in shown
     assert ("code", f"failsim replay {verdict.replay}\n") in shown
