@@ -6,13 +6,15 @@ into a new pyplot figure, and returns the axes. It needs matplotlib (the `report
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import cached_property
 from textwrap import shorten
 from typing import TYPE_CHECKING
 
 from failsim.explore import check, lossmap, sweep
 from failsim.explore.chance import Chance
+from failsim.explore.runs.rerun import replay_recipe
+from failsim.explore.runs.token import decode_token
 from failsim.history.notes import ScenarioNote
 from failsim.json_types import JsonObject
 from failsim.judge.verdict import Verdict
@@ -102,7 +104,7 @@ class Check(check.Check, kw_only=True):
         from failsim.report.notebook import render_check as shown  # noqa: PLC0415 - for notebooks
         from failsim.report.result_summary import add_summary  # noqa: PLC0415
 
-        return shown(add_summary(self.to_json(), self.scenario, self.deciding))
+        return shown(add_summary(self.to_json(), self.scenario, self.deciding, replay_failures(self)))
 
 
 class Sweep(sweep.Sweep, kw_only=True):
@@ -131,7 +133,7 @@ class Sweep(sweep.Sweep, kw_only=True):
         from failsim.report.notebook import render_sweep as shown  # noqa: PLC0415 - for notebooks
         from failsim.report.result_summary import add_summary  # noqa: PLC0415
 
-        return shown(add_summary(self.to_json(), self.scenario, self.deciding))
+        return shown(add_summary(self.to_json(), self.scenario, self.deciding, replay_failures(self)))
 
 
 class LossMap(lossmap.LossMap, kw_only=True):
@@ -223,6 +225,15 @@ def _fates(writes: Mapping[str, check.CheckedWrites] | Mapping[str, sweep.SweptW
 def _first_few(items: Iterable[str], limit: int = 3) -> str:
     distinct = list(dict.fromkeys(items))
     return ", ".join(distinct[:limit]) + (f" and {len(distinct) - limit:,} more" if len(distinct) > limit else "")
+
+
+def replay_failures(result: check.Check | sweep.Sweep) -> Iterator[Verdict]:
+    """Yield a run for each failure, unless the scenario expects nothing of roles, quorum, resources or nodes."""
+    scenario, expect = result.scenario, result.scenario.expect
+    if expect.depends_on_delays or expect.resources or expect.nodes:
+        for token in dict.fromkeys(each.replay for each in result.failing.values() if each.replay):
+            run = replay_recipe(decode_token(token, scenario), scenario)
+            yield Verdict(run.history, monitor=run.monitor, file=scenario.file)
 
 
 def _summary(result: Run | Check | Sweep | LossMap, subject: str, *details: str) -> str:

@@ -39,7 +39,7 @@ CALLS = {
 NOTE = re.compile(
     r"^( *)(?:.*Assumed:|Note:|Warning:|Hint:|Left out:|Settings:|Simulated:|Not checked"
     r"|.*--verbose|.*'failsim check'|.*--check"
-    r"|This result depends|Other timings|Change the |yes: .*\n).*\n(?:\1 .*\n|[a-z][^:\n]*\n)*",
+    r"|This result depends|Other timings|Next step|yes: .*\n).*\n(?:\1 .*\n|[a-z][^:\n]*\n)*",
     re.MULTILINE,
 )
 

@@ -10,6 +10,7 @@ from failsim.design.names import name_designs
 from failsim.design.parts import split_design
 from failsim.design.search import review
 from failsim.design.suggestions import Effects, Suggestion, suggest
+from failsim.design.table import build_table
 
 SHARE = {"model": "NodeAndFileShareMajority", "witness": r"\\FS\Witness"}
 POINTS = "Single points of failure"
@@ -28,6 +29,14 @@ def concluded(of, classes="single", **limits):
 
 def test_complete_review_finds_none_and_names_what_it_could_not_try():
     assert concluded(design()).text[POINTS].startswith("none found. Not tried: data storage")
+
+
+def test_undeclared_storage_is_named_once_with_a_next_step():
+    results = failsim.survive(design(), classes="single")
+    sections = build_table(results, full=False).sections
+    assert "data storage" not in sections["Left out"][0]
+    assert "'storage:'" in sections["Next step"][0]
+    assert "data storage" in build_table(results, full=False, verbose=True).sections["Left out"][0]
 
 
 @pytest.mark.parametrize("limits", [{"classes": "witness"}, {"classes": "two-at-once"}, {"at_most": 1}], ids=str)

@@ -77,8 +77,8 @@ def test_failure_that_one_design_lacks(full):
 @pytest.mark.parametrize(
     ("answers", "full", "pairs", "ending"),
     [
-        ({"node A": NO, "node A and witness": NO}, False, 0, "Other pairs keep no more roles down (--all)."),
-        ({"node A": CHANCE, "node A and witness": NO}, False, 1, "Other pairs keep no more roles down (--all)."),
+        ({"node A": NO, "node A and witness": NO}, False, 0, "than each failure alone (--all)."),
+        ({"node A": CHANCE, "node A and witness": NO}, False, 1, "than each failure alone (--all)."),
         (
             {"node A and node B": NO, "node A and witness": NO},
             False,

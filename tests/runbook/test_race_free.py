@@ -112,9 +112,9 @@ def test_commands_that_race_in_a_parallel_block_are_no_rollback(monkeypatch):
 @pytest.mark.ci
 def test_the_timings_of_a_fix_are_searched_only_on_request(monkeypatch):
     lines = f"{STOP} -Wait 60", EDIT, START
-    assert "not yet tested" not in shown(check(*lines, fix=True))
+    assert "tested with one timing" not in shown(check(*lines, fix=True))
     monkeypatch.delattr(procedure, "list_race_free")
-    assert "not yet tested with other timings" in shown(check(*lines, recommend=True))
+    assert "tested with one timing" in shown(check(*lines, recommend=True))
 
 
 def check_seed(seed, monkeypatch):

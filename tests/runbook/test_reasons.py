@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 import failsim
-from failsim.report.runbook.reasons import explain_rejection
+from failsim.report.runbook.reasons import explain_change, explain_rejection
 from failsim.report.runbook.result_lines import summarize_procedure
 from tests.runbook.one_case import CLUSTER, KEY, run_case
 
@@ -35,6 +35,14 @@ def test_a_rejection_names_the_caller_and_the_fix() -> None:
     first, advice = explain_rejection(verdict, *verdict.monitor.refused).sentences
     assert "on line 2 (called from line 4) fails" in first
     assert advice.startswith("The value already exists.")
+
+
+def test_lines_in_a_function_name_their_caller_and_their_order() -> None:
+    stop, start = "Stop-ClusterResource App", "Start-ClusterResource App"
+    verdict = run_case(f"function Use-Outage($Work) {{\n{stop}\n& $Work\n{start}\n}}\nUse-Outage {{ {EDIT} }}")
+    offline, restored = explain_change(verdict, *verdict.writes).lines(1)
+    assert "is offline from line 2 (called from line 6)," in offline
+    assert restored.startswith("Line 4 (called from line 6) then brings it online")
 
 
 def test_a_line_that_always_runs_has_no_condition() -> None:

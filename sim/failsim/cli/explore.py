@@ -41,6 +41,7 @@ from failsim.report.console.terminal import console
 from failsim.report.csv_text import to_csv
 from failsim.report.page import exploration
 from failsim.report.result_summary import add_summary, get_summary
+from failsim.results import replay_failures
 from failsim.scenario.model import Fault, Scenario
 
 LONG_SEARCH = 1_000
@@ -117,7 +118,7 @@ def sweep(
         print_stderr(f"{found.file}: interrupted after {done:,} of {seeds:,} runs; {advice}")
         return 130
 
-    document = add_summary(result.to_json(), found, result.deciding)
+    document = add_summary(result.to_json(), found, result.deciding, replay_failures(result))
     if page is not None:
         _write_page(page, document, found)
     if csv is not None:
@@ -336,7 +337,8 @@ def _to_json(scenario: Scenario, outcomes: list[Check | LossMap]) -> JsonObject:
     document = first.to_json() | ({} if last is first else {"map": last.to_json()})
     is_map_worse = exit_code(first.passed, last.passed) != exit_code(first.passed)
     worse = {key: document["map"][key] for key in ("passed", "failures", "left") if is_map_worse}
-    return add_summary(document | worse, scenario, first.deciding) | document
+    failing = replay_failures(first) if isinstance(first, Check) else ()
+    return add_summary(document | worse, scenario, first.deciding, failing) | document
 
 
 def _explain_downtime(scenario: Scenario, document: JsonObject, policy: str | None = None) -> str:

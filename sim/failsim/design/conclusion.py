@@ -16,6 +16,8 @@ from failsim.judge.wording import format_count, join_with_and
 from failsim.report.survival.table import BEST_CHANGE
 from failsim.scenario.left_out import list_undeclared
 
+WEAK_POINTS = "Single points of failure"
+
 
 class Conclusion(Frozen):
     """`fatal`: the single failures that can keep a role down. `undecided`: the others that are not proven harmless.
@@ -45,7 +47,7 @@ def conclude(survival: Survival, suggestions: Sequence[Suggestion] = ()) -> Conc
         elif not cell or cell.survives is not Survives.YES:
             undecided.append(str(combination))
 
-    text = {"Single points of failure": _describe_weak_points(survival, fatal, undecided)}
+    text = {WEAK_POINTS: _describe_weak_points(survival, fatal, undecided)}
     local = [name for name, (combination, cell) in survival.by_name.items() if combination.is_local and cell.can_fail]
     if local:
         text["Local failures that can keep a role down"] = f"{summarize_names(local)}."

@@ -5,7 +5,7 @@ from math import ceil
 
 from failsim.cluster.profile import Profile
 from failsim.design.components import list_hints
-from failsim.design.conclusion import conclude
+from failsim.design.conclusion import WEAK_POINTS, Conclusion, conclude
 from failsim.design.failures import Combination, Kind, find_untried_adapter
 from failsim.design.model import Design
 from failsim.design.names import list_features, name_designs
@@ -27,6 +27,7 @@ MAX_PAIRS, MAX_SETTINGS, MAX_NAMES = 6, 3, 4
 """What the short form shows: rows of pairs, registry values of a design, and names in one row."""
 
 SUFFIXES = {Kind.RESOURCE: " (restart)", Kind.LOCAL: " (local)"}
+DECLARE = "add the missing 'storage:' or 'networks:' to the cluster file."
 
 
 def build_table(
@@ -61,6 +62,12 @@ def build_table(
     if not verbose:
         notes.append(f"Assumed: {summary.describe_counted()} (--verbose)")
     assumed = [text.removeprefix("Assumed: ") for text in notes if text.startswith("Assumed: ")]
+    left_out = _merge(
+        item
+        for result, conclusion in zip(results, conclusions, strict=True)
+        for item in list_left_out(result)
+        if verbose or item not in conclusion.text[WEAK_POINTS]
+    )
     sections = {
         "Designs": [f"{design.name}: {', '.join(list_features(design))}" for design in designs],
         "Why not": [f"[{number}] {reason}" for reason, number in reasons.items()],
@@ -68,8 +75,9 @@ def build_table(
         OTHER_CHANGES: [each.describe() for each in suggestions if each.change != conclusions[0].change],
         "Settings": [text for text in notes if not text.startswith("Assumed: ")],
         "Assumed": [text[0].upper() + text[1:] for text in assumed],
-        "Left out": [join_with_and(_merge(item for result in results for item in list_left_out(result))) + "."],
+        "Left out": [f"{join_with_and(left_out)}."],
         "Hint": _merge(hint for result in results for hint in list_hints(result)),
+        "Next step": [DECLARE] if any(map(_needs_components, designs, conclusions)) else [],
     }
     return SurvivalTable(
         names,
@@ -79,6 +87,11 @@ def build_table(
         tuple(conclusion.text for conclusion in conclusions),
         summary,
     )
+
+
+def _needs_components(design: Design, conclusion: Conclusion) -> bool:
+    """Whether only undeclared storage or networks can still be a single point of failure."""
+    return not (conclusion.fatal or conclusion.undecided) and any(list_undeclared(design.scenario.cluster))
 
 
 def _write_caption(results: Sequence[Survival], rows: list[tuple[str, list[Entry]]], hidden: int, *, full: bool) -> str:
@@ -102,7 +115,7 @@ def _describe_other_pairs(results: Sequence[Survival]) -> str:
         size = len(cell.combination.failures)
         longest[size] = max([longest[size], *(each.downtime or 0 for each in cell.roles.values() if not each.waits)])
     slower = f", but recovery can take {ceil(longest[2] / 1_000_000)} s" if longest[2] > longest[1] else ""
-    return f"Other pairs keep no more roles down{slower} (--all)."
+    return f"Unlisted pairs keep no more roles down than each failure alone{slower} (--all)."
 
 
 def _merge(lines: Iterable[str]) -> list[str]:

@@ -178,6 +178,10 @@ class Mismatch(Frozen):
     expectation: str
     found: str
 
+    @property
+    def is_about_owner(self) -> bool:
+        return self.found.startswith("on ")  # released histories have no field for this
+
 
 class Checked(Event, kw_only=True, tag="checked"):
     """A step with `expect` or `fails: true` has ended. `within`: the seconds that it was allowed to wait."""
@@ -326,6 +330,10 @@ class Misfit(Frozen):
     value: str
     found: Value | None
     wanted: str
+
+
+STALE_COPY = "missed writes and had not resynchronized"
+"""Marks the `state` of a `Blocker` for storage whose remaining copies are out of date."""
 
 
 class Blocker(Frozen):

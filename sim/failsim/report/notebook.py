@@ -119,6 +119,8 @@ def _title(title: str, settings: str) -> str:
 def _results(summary: Summary) -> list[str]:
     parts = [f"<p><b>{RESULT_WORDS[summary.passed]}</b>: {escape_text(summary.reason)}</p>"]
     parts.append(_list((*summary.failures, *summary.unresolved, *summary.list_notes())))
+    if summary.failures and summary.next_step:
+        parts.append(f"<p>{escape_text(summary.next_step)}</p>")
     if counted := _list(note.text for note in summary.counted):
         parts.append(f"<details><summary>{summary.describe_counted()}</summary>{counted}</details>")
     return parts

@@ -34,11 +34,11 @@ from failsim.report.account import (
     word_failure,
 )
 from failsim.report.entry_text import use_step_keys
+from failsim.report.next_step import suggest_next_step
 from failsim.report.reason_wording import WORDINGS
 from failsim.report.runbook.result_lines import get_run_result, summarize_scenario
 from failsim.report.runbook.skipped_lines import merge_skipped
 from failsim.scenario.model import Scenario
-from failsim.syntax.quoting import quote_path
 
 Document = Mapping[str, Any]
 
@@ -145,17 +145,6 @@ def _list_timer_notes(expect: Expect, recovering: Collection[str]) -> Iterator[S
         yield ScenarioNote(ASSUMED_SETTING, "timing", 0, _TIMERS, _TIMERS_BRIEF if has_limit else "")
 
 
-def _suggest_next_step(failures: Collection[str], file: str) -> str:
-    """Return what to do about failed expectations. The explanation of a write already ends with its fix."""
-    if file and any(failure.startswith("quorum: expected kept") for failure in failures):
-        return f"To find a design that keeps quorum, run: failsim survive {quote_path(file)}"
-    if failures and all(": expected on " in failure for failure in failures):
-        return "Check the role's preferred owners and failback, or add a step that moves it."
-    if any(failure.startswith(("roles: ", "resources: ", "nodes: ")) for failure in failures):
-        return "Change the cluster or the steps, or 'expect:' if this result is acceptable."
-    return ""
-
-
 # --- one run ------------------------------------------------------------------------------------------------------
 
 
@@ -180,7 +169,7 @@ def summarize_run(verdict: Verdict) -> Summary:
         reason=summarize_scenario(verdict),
         failures=tuple(merge_failures(word_failure(verdict, line) for line in verdict.failures).values()),
         unresolved=tuple(undecided),
-        next_step=_suggest_next_step(verdict.failures, verdict.file),
+        next_step=suggest_next_step(verdict),
     ).with_notes(notes, deciding)
     return _qualify_pass(summary, deciding)
 
@@ -195,7 +184,7 @@ def summarize_search(
     warnings = [ScenarioNote(**note) for note in document.get("all_warnings", ())]
     strict = sum(line in document["failures"] for line in fail_warnings(warnings))
     failures = tuple(merge_failures(document["failures"]).values())
-    next_step = _suggest_next_step(failures, document.get("file", ""))
+    next_step = ""
 
     if document["passed"]:
         reason = _explain_pass(document, expect)
@@ -219,11 +208,15 @@ def get_summary(document: Document, expect: Expect | None = None) -> Summary:
     return convert(document["summary"], Summary) if "summary" in document else summarize_search(document, expect)
 
 
-def add_summary(document: Document, scenario: Scenario, deciding: Collection[ScenarioNote] = ()) -> JsonObject:
+def add_summary(
+    document: Document, scenario: Scenario, deciding: Collection[ScenarioNote] = (), failing: Iterable[Verdict] = ()
+) -> JsonObject:
+    """`failing`: runs that show the failures. The first that has a next step gives it to the summary."""
     summary = summarize_search(document, scenario.expect, deciding)
     role_of = {name: resource.group for name, resource in scenario.cluster.resources.items()}
     failures = tuple(name_misplaced_role(line, scenario.expect, role_of) for line in summary.failures)
-    return {**document, "summary": replace(summary, failures=failures).to_json()}
+    next_step = next(filter(None, map(suggest_next_step, failing)), summary.next_step)
+    return {**document, "summary": replace(summary, failures=failures, next_step=next_step).to_json()}
 
 
 def fates_by_label(document: Document) -> dict[str, list[str]]:

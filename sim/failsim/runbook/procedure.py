@@ -338,7 +338,7 @@ class Procedure:
         advice = SEARCH_FURTHER if fixed is None else describe_fix(fixed)
         if fixed and fixed.summary and fixed.keeps_everything:
             if is_quick and is_script(self.file) and needs_timings(self.decide_once(fixed.text)):
-                advice += " It is not yet tested with other timings; --fix does that."
+                advice += " So far, the fix is tested with one timing; --fix also tests the others."
             elif may_be_lost:
                 advice += " It is safe in each of these cases."
         return result.with_fix(fixed, advice)

@@ -9,7 +9,7 @@ from collections.abc import Collection
 from msgspec.structs import replace
 
 from failsim.cluster.state import ClusterState, State
-from failsim.history.events import Blocker
+from failsim.history.events import STALE_COPY, Blocker
 
 MOST_NODES_LOST = 2
 """A three-way mirror or dual parity tolerates the loss of this many nodes (fact 225)."""
@@ -30,7 +30,7 @@ def find_storage_blocker(cluster: ClusterState, resource: str, node: str) -> Blo
     elif storage.pool and not (node in cluster.members() and _has_pool_quorum(cluster, name, node, site)):
         state = "offline (too few nodes for the pool)"
     elif stale := list_stale_copies(cluster, name, node):
-        state = f"offline ({' and '.join(stale)} missed writes and had not resynchronized)"
+        state = f"offline ({' and '.join(stale)} {STALE_COPY})"
     else:
         return None
     return Blocker("storage", name, state=state)

@@ -18,6 +18,8 @@ from failsim.registry import Win32
 _CHANGES = "\0"
 """Marks where a sentence says "this change" or "these changes"."""
 
+_CALLED = "called from line"
+
 _SENTENCES = {
     Cause.FORCED_QUORUM: "Quorum is forced on a node that has missed {changes}.",
     Cause.WATCH_ENDED: "The checkpointed key is deleted while the cluster regards {resource} as online. The cluster "
@@ -100,16 +102,20 @@ _REJECTION_ADVICE: dict[tuple[Win32, str | tuple[str, ...]], str] = {
 
 def explain_rejection(verdict: Verdict, command: int) -> Explanation:
     error, location = verdict.monitor.refused[command], verdict.monitor.locations.get(command)
-    where = "" if location is None else f" on {location}"
-    caller = next(iter(verdict.monitor.callers.get(command, ())), None)
-    if caller and location is not None and not location.file and caller != location.line:
-        where += f" (called from line {caller})"
+    where = "" if location is None else f" on {_name_line(verdict, command)}"
 
     text = verdict.monitor.commands[command].text
     hints = [
         hint for (code, start), hint in _REJECTION_ADVICE.items() if code == error.number and text.startswith(start)
     ]
     return Explanation((f"The command{where} fails with error {error.number} ({error.name}).", *hints[:1]))
+
+
+def _name_line(verdict: Verdict, command: int) -> str:
+    """The line of a command. In a function, the calling line tells when it runs."""
+    location, caller = verdict.monitor.locations[command], next(iter(verdict.monitor.callers.get(command, ())), None)
+    is_called = caller and not location.file and caller != location.line
+    return f"{location} ({_CALLED} {caller})" if is_called else str(location)
 
 
 def drop_settled_doubts(verdict: Verdict, entries: Iterable[Entry]) -> list[Entry]:
@@ -165,7 +171,8 @@ def _explain_restore(verdict: Verdict, record: WriteRecord, resource: str, cause
         name = "it" if cause is Cause.OFFLINE_EDIT and undone.resource == resource else undone.resource
         there = "" if cause is Cause.OFFLINE_EDIT else f" on {undone.node}"
         subject = line.capitalize() if line.startswith("line ") else line
-        return (f"{subject} brings {name} online{there}, and {restores}.",)
+        then = "then " if _CALLED in line else ""  # the line numbers do not show the order
+        return (f"{subject} {then}brings {name} online{there}, and {restores}.",)
 
     if undone is None and cause is not Cause.RESTORE_FAILED:
         return (f"The next time {resource} comes online, on any node, the cluster restores its old checkpoint.",)
@@ -181,7 +188,7 @@ def _find_causing_line(verdict: Verdict, event: events.Event) -> str | None:
         latest = verdict.history[max(causes) - 1]  # event ids count from 1
         if isinstance(latest, events.Command):
             location = monitor.locations.get(latest.id)
-            return str(location) if location is not None and location.line else None
+            return _name_line(verdict, latest.id) if location is not None and location.line else None
         if isinstance(latest, events.Fault) or (isinstance(latest, events.ResourceState) and latest.state == "Failed"):
             return None
         causes = (causes - {latest.id}) | set(latest.because)

@@ -27,9 +27,8 @@ def show_survival(table: SurvivalTable, out: Console, *, with_changes: bool = Tr
     at_once = max(1, (out.width - LABEL_WIDTH) // (widest + GAP))
     for start in range(0, len(table.designs), at_once):
         shown = slice(start, start + at_once)
-        columns = [
-            Column(make_printable(name, out), overflow="fold", min_width=widest) for name in table.designs[shown]
-        ]
+        headings = table.designs[shown] if are_several else ["Survives?"]
+        columns = [Column(make_printable(name, out), overflow="fold", min_width=widest) for name in headings]
         grid = Table(Column("Failure", overflow="fold"), *columns, box=None, pad_edge=False)
         for label, entries in table.rows:
             grid.add_row(make_printable(label, out), *(Text(each.text, STYLES[each.answer]) for each in entries[shown]))

@@ -11,7 +11,7 @@ TERMS = {
     "chance": "chance: a tie-breaker, the witness's holder or timing decides.",
     "(local)": "local: only the owner loses a disk path, an adapter or the ability to start a resource.",
     ", then": "then: after the cluster has settled.",
-    "(+": "(+N): N more like it.",
+    "(+": "(+N): N similar failures, of other parts or in another order.",
 }
 """The parts of the legend, each by the text in a row that needs it."""
 
