@@ -50,6 +50,12 @@ def test_a_pass_says_what_it_depends_on(output, command):
     assert text.endswith("This pass depends on 1 assumption, and has 1 warning.")
 
 
+def test_a_pass_without_expectations_depends_on_nothing(output):
+    text = output("run", "steps: [{fault: crash, node: N2}]")
+    assert "Without a witness" in text
+    assert "This pass" not in text
+
+
 def test_the_errors_of_one_command_share_a_warning():
     notes = [make_warning("rejected", "step 1", f"step 1: 'x' failed with {error}.") for error in ("A (1)", "B (2)")]
     assert Summary().with_notes(notes).list_notes() == ["Warning: step 1: 'x' failed with A (1) or B (2)."]

@@ -112,14 +112,14 @@ def _merge_rejections(lines: Iterable[str]) -> list[str]:
     return [before + " or ".join(names) + after for (before, after), names in errors.items()]
 
 
-def _qualify_pass(summary: Summary, deciding: Collection[ScenarioNote]) -> Summary:
-    """Add to the reason for a pass what its reader must not overlook."""
+def _qualify_pass(summary: Summary, expect: Expect | None, deciding: Collection[ScenarioNote]) -> Summary:
+    """Add to the reason for a pass what its reader must not overlook. Without `expect:`, a pass claims nothing."""
     doubts = [format_count(len(deciding), "assumption")] if deciding else []
     doubts += ["a detail that the scenario leaves open"] if any(note.key == "choices" for note in summary.shown) else []
     clauses = [f"depends on {' and on '.join(doubts)}"] if doubts else []
     if warnings := _merge_rejections(note.text for note in summary.warnings):
         clauses.append(f"has {format_count(len(warnings), 'warning')}")
-    if not (summary.passed and clauses):
+    if not (summary.passed and clauses and expect and expect.stated):
         return summary
     return replace(summary, reason=f"{summary.reason} This pass {', and '.join(clauses)}.")
 
@@ -171,7 +171,7 @@ def summarize_run(verdict: Verdict) -> Summary:
         unresolved=tuple(undecided),
         next_step=suggest_next_step(verdict),
     ).with_notes(notes, deciding)
-    return _qualify_pass(summary, deciding)
+    return _qualify_pass(summary, expect, deciding)
 
 
 # --- a check, a sweep or a map ------------------------------------------------------------------------------------
@@ -200,7 +200,7 @@ def summarize_search(
 
     summary = Summary(document["passed"], reason, failures, tuple(_list_unresolved(document)), next_step=next_step)
     summary = summary.with_notes([*_list_search_notes(document, expect), *(() if strict else warnings)], deciding)
-    return _qualify_pass(summary, deciding)
+    return _qualify_pass(summary, expect, deciding)
 
 
 def get_summary(document: Document, expect: Expect | None = None) -> Summary:
