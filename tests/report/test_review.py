@@ -86,7 +86,9 @@ def test_a_check_without_writes_is_drawn_with_its_answers(tmp_path, ax):
 def test_a_sweep_counts_an_open_outage_until_the_end(tmp_path, ax):
     file = design(tmp_path, "A", "B", "C")
     result = CliRunner().invoke(main, ["sweep", file, "--seeds", "2", "--csv", str(tmp_path / "out.csv")])
-    assert "270 s in every run; an outage that never ends counts until the run ends" in " ".join(result.stdout.split())
+    assert "4 min 30 s in every run; an outage that never ends counts until the run ends" in " ".join(
+        result.stdout.split()
+    )
     values = {(row["subject"], row["detail"]): row["value"] for row in read_csv(tmp_path / "out.csv")}
     assert (values["'MARCH1", "mean"], values["'MARCH1", "quorum-lost"]) == ("270.0", "1.0")
     assert {"4.5 min", "quorum-lost"} <= set(texts(failsim.sweep(file, seeds=2).plot(ax)))
