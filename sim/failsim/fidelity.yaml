@@ -730,6 +730,14 @@ chapters:
         code: [failsim.cluster.resource.Recover]
         pins:
           - tests/driver/test_clauses.py::test_dependents_go_offline_on_failure_and_return_after_restart
+      - id: offline-dependent-returns
+        statement: 'A restart after a failure also starts dependents that were already offline, if their persistent state is online.'
+        source: ['fact 71', 'fact 156']
+        strength: assumed
+        code: [failsim.cluster.resource.Recover.restart]
+        pins:
+          - tests/driver/test_clauses.py::test_restart_brings_an_offline_dependent_to_its_persistent_state
+        fixed: 'to keep a dependent offline, take it offline by name'
       - id: online-time
         statement: 'A resource takes time to come online.'
         source: ['our default']

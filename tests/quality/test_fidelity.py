@@ -26,7 +26,7 @@ from tests.support.cli_command_line import called, process
 LEDGER = load_ledger()
 CLAUSES = tuple(LEDGER.clauses())
 
-FIXED_AT_MOST = 82
+FIXED_AT_MOST = 83
 """Assumed clauses that nobody can set otherwise. One more needs a reason, and this number."""
 
 SOURCES = (
