@@ -401,11 +401,16 @@ def _list_rows(verdict: Verdict, *, verbose: bool) -> Iterator[Row]:
 
         # A successful command without effects is a query, so show its output.
         if isinstance(event, events.Command) and event.status == 0 and event.id not in with_effects:
-            output = [" ".join(line.split()) for line in event.output.splitlines() if line.strip(" -")]
-            if len(output) > MAX_LISTED:
-                output[MAX_LISTED:] = [f"and {len(output) - MAX_LISTED:,} more lines"]
-            for line in output:
+            for line in _shorten_output(event.output):
                 yield Row(event.at, own_lane, line, "dim")
+
+
+def _shorten_output(output: str) -> list[str]:
+    """Return the first lines of a query's output, without padding and table rules."""
+    lines = [" ".join(line.split()) for line in output.splitlines() if line.strip(" -")]
+    if len(lines) > MAX_LISTED:
+        lines[MAX_LISTED:] = [f"and {len(lines) - MAX_LISTED:,} more lines"]
+    return lines
 
 
 def _find_counters(writes: list[events.Write]) -> set[int]:
