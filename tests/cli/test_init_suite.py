@@ -132,7 +132,7 @@ def test_a_bad_option_writes_nothing(option: str) -> None:
 def test_a_default_release_and_witness_are_stated() -> None:
     assert "Assumed" not in init(f"stated.yaml {TWO_NODES}").output
     created = init(f"--nodes A,B {SERVICE}")
-    reviewed = CliRunner().invoke(main, ["survive", "cluster.yaml", "--no-suggest", "--jobs", "1"])
+    reviewed = CliRunner().invoke(main, ["survive", "cluster.yaml", "--no-suggest", "--jobs", "1", "--verbose"])
     for result in (created, reviewed):
         assumed = " ".join(result.stdout.partition("Assumed:")[2].split())
         assert "Windows Server 2012 R2" in assumed

@@ -75,7 +75,7 @@ def test_a_rollback_after_a_failed_start_is_lost():
     restart = f"{EDIT}; {STOP}; {START} -ErrorAction Stop"
     result = check(f"try {{ {restart} }}", f"catch {{ {UNDO}; {START} }}")
     assert result.passed is False
-    assert "Line 2 runs if App fails to start with its changed settings." in shown(result)
+    assert "(line 2) is lost; the rollback runs if App fails to start with its changed settings." in shown(result)
     assert check(f"try {{ {restart} }}", "catch { Write-Error $_; exit 1 }", EDIT.replace("Port", "Done")).passed
 
 

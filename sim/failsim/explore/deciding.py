@@ -23,7 +23,7 @@ from failsim.explore.runs.rerun import RunResult, run_scenario
 from failsim.explore.runs.token import decode_token
 from failsim.history.assumptions import ISOLATED_VM, WITH_ALTERNATIVES
 from failsim.history.notes import ASSUMED_SETTING, ScenarioNote
-from failsim.judge.expectations import NEVER_COMPLETED, Subject
+from failsim.judge.expectations import Subject
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
 
@@ -118,9 +118,8 @@ def _compare_verdicts(stated: Sequence[Verdict], others: Sequence[Verdict], scop
         return f"the result is inconclusive{scope}"
     if after.passed:
         return describe_outcome(()) + scope
-    for failure in after.failed:
-        if failure.why.endswith(NEVER_COMPLETED):
-            return f"the run ends before {failure.key.removesuffix(NEVER_COMPLETED)}completes"
+    if (end := after.monitor.end) and end.unfinished:
+        return f"the run ends before {end.unfinished[0]} completes"
     lines = [failure.key if failure.subject is Subject.ROLES else str(failure) for failure in after.failed]
     return describe_outcome(lines or after.failures)
 

@@ -14,7 +14,7 @@ from msgspec.structs import force_setattr, replace
 from failsim.json_types import Frozen, JsonObject
 from failsim.syntax import lazy_re as re
 from failsim.syntax.code_text import get_subcommand, has_verb, split_commands
-from failsim.syntax.reason import Reason
+from failsim.syntax.reason import Reason, as_variant, get_argument, get_kind
 
 
 class Location(Frozen, order=True):
@@ -218,7 +218,13 @@ class Entry(Frozen, order=True):
     def to_json(self) -> JsonObject:
         """Return the entry as `passed_over`, `not_reached` and `assumptions` list it."""
         remedy = {"remedy": str(self.remedy)} if self.remedy else {}
-        return {**self.location.to_json(), "text": self.text, "why": str(self.why), **remedy, "code": self.code}
+        entry = {**self.location.to_json(), "text": self.text, "why": str(self.why), **remedy, "code": self.code}
+        if self.code == STOPPED:
+            if error := get_argument(self.why, "error"):
+                entry["error"] = str(error)
+            if not get_kind(self.why).startswith("stopped.failed"):
+                entry["skipped_by"] = str(as_variant(self.why, "cause"))
+        return entry
 
 
 RATES_NOT_COVERED = Entry(

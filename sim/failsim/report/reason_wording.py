@@ -7,8 +7,10 @@ A kind is `CODE` or `CODE.DETAIL`, and JSON shows the code. `KIND:VARIANT` is it
 _CONDITION = "the condition on {where} is {outcome}"
 _CASE = "the switch case on {where} does not match"
 _NOT_CHECKED = ", so this line was not checked. If it can run, change the cluster file or the arguments (after '--')"
-_AFTER_ERROR = "this line does not run because of an error on {where}: {error}"
-_AFTER_HANDLER = "this line is skipped by '{keyword}' on {where}, which follows an error: {error}"
+_ERROR = "an error on {where}: {error}"
+_HANDLER = "'{keyword}' on {where}, which follows an error: {error}"
+_AFTER_ERROR = f"this line does not run because of {_ERROR}"
+_AFTER_HANDLER = f"this line is skipped by {_HANDLER}"
 
 WORDINGS = {
     "not-simulated": "failsim does not simulate {what}{rest}",
@@ -57,6 +59,11 @@ WORDINGS = {
     "stopped.after-sql-error": "this line is skipped after {error}",
     "stopped.after-handler": _AFTER_HANDLER,
     "stopped.after-handler-not-found": _AFTER_HANDLER,
+    "stopped.after-error:cause": _ERROR,
+    "stopped.after-error-not-found:cause": _ERROR,
+    "stopped.after-sql-error:cause": "{error}",
+    "stopped.after-handler:cause": _HANDLER,
+    "stopped.after-handler-not-found:cause": _HANDLER,
     "stopped.exit": "{problem}",
     "stopped.uncaught": "an error on {where} stops the script: {error}",
     "own-node-down": "the script shuts down its own node, {node}, so the remaining commands do not run",

@@ -1,35 +1,44 @@
-"""Reports an error that stops a script once, with the number of lines that it skips."""
+"""Reports an error that stops a script once, with the number of lines that it skips.
 
-import re
-from collections.abc import Collection, Iterable
+The entries are those of `Entry.to_json`, which the results of searches store.
+"""
 
-from failsim.history.account import STOPPED
+from collections.abc import Iterable, Iterator
+
 from failsim.json_types import JsonObject
 from failsim.judge.wording import format_count, format_line_ranges
 
 
-def describe_stops(entries: Iterable[JsonObject]) -> dict[str, str]:
-    """For each reason that skips several lines, its cause and their count. `entries`: as `Entry.to_json` gives them."""
-    skipped: dict[str, set[int]] = {}
+def _list_stops(entries: Iterable[JsonObject]) -> Iterator[tuple[JsonObject, str]]:
+    """Yield the first entry and the count of each reason that skips several lines."""
+    skipped: dict[str, list[JsonObject]] = {}
     for entry in entries:
-        if entry.get("code") == STOPPED and not entry["why"].startswith("this line fails"):
-            skipped.setdefault(entry["why"], set()).add(entry["line"])
-    return {why: _describe(why, lines) for why, lines in skipped.items() if len(lines) > 1}
+        if "skipped_by" in entry:
+            skipped.setdefault(entry["why"], []).append(entry)
+
+    for group in skipped.values():
+        lines = {entry["line"] for entry in group}
+        if len(lines) > 1:
+            yield group[0], f"{format_count(len(lines), 'line')} ({format_line_ranges(lines)})"
 
 
-def _describe(why: str, lines: Collection[int]) -> str:
-    cause = re.sub(r"^this line (?:does not run because of|is skipped by|is skipped after) ", "", why)
-    return f"{cause.removesuffix('.')}. This skips {format_count(len(lines), 'line')} ({format_line_ranges(lines)})"
+def _describe(entry: JsonObject, count: str) -> str:
+    return f"{entry['skipped_by'].removesuffix('.')}. This skips {count}"
+
+
+def describe_stops(entries: Iterable[JsonObject]) -> dict[str, str]:
+    """For each reason that skips several lines, its cause and their count."""
+    return {entry["why"]: _describe(entry, count) for entry, count in _list_stops(entries)}
 
 
 def merge_skipped(messages: Iterable[str], entries: Iterable[JsonObject]) -> list[str]:
     """Replace the messages of `Entry.describe` that one error causes with one. A hint at their end is kept."""
-    for why, text in describe_stops(entries).items():
-        parts = [message.partition(f"({why})") for message in messages]
-        cause, _, skipped = text.rpartition(". This skips ")
-        place, _, error = cause.removeprefix("an error on ").partition(": ")
-        # The message of the failing line may already have the error and the hint.
-        is_known = any(start.startswith(f"{place} ") and f"(this line fails: {error}" in start for start, *_ in parts)
-        short = f"the error on {place} skips {skipped}" if is_known else ""
-        messages = [(short or text + hint) if is_skipped else start for start, is_skipped, hint in parts]
+    entries = list(entries)
+    failing = [entry for entry in entries if "error" in entry and "skipped_by" not in entry]
+    for entry, count in _list_stops(entries):
+        # The message of the failing line already has the error and the hint.
+        lines = [each["line"] for each in failing if each["error"] == entry.get("error")]
+        short = f"the error on line {lines[0]} skips {count}" if len(lines) == 1 else ""
+        parts = [message.partition(f"({entry['why']})") for message in messages]
+        messages = [(short or _describe(entry, count) + hint) if found else start for start, found, hint in parts]
     return list(dict.fromkeys(messages))
