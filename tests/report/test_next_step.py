@@ -38,6 +38,8 @@ def scenario(cluster, steps, expect):
         (PLAIN, CRASH, "roles: {App: {max_failovers: 0}}", "'max_failovers'"),
         (PLAIN, CRASH, "resources: {Web: {node: A}}", "preferred owners"),
         (MIRROR, STALE, ONLINE, "let it catch up"),
+        (PLAIN, f"{{at: 59500ms, on: A, do: Move-ClusterGroup App}}, {CRASH}", "changes: survive", "was unavailable"),
+        (PLAIN, "{at: 1s, on: A, do: Resume-ClusterNode B}", "changes: survive", "correct the command"),
     ],
 )
 def test_advice_follows_the_cause(cluster, steps, expect, advice):
@@ -54,3 +56,8 @@ def test_a_search_advises_on_its_failing_run():
     failing = scenario(APP % "possible_owners: [A]", CRASH, ONLINE)
     for result in (failsim.check(failing), failsim.sweep(failing, seeds=2, jobs=1)):
         assert "is prepared to run the role" in result._repr_html_()
+
+
+def test_a_search_advises_on_a_failed_command():
+    failing = scenario(PLAIN, "{at: 1s, on: A, do: Resume-ClusterNode B}", "changes: survive")
+    assert "correct the command" in failsim.check(failing)._repr_html_()

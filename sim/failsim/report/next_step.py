@@ -1,4 +1,4 @@
-"""The next step after a failed expectation of availability, chosen by the recorded cause of the outage.
+"""The next step after a failed expectation, chosen by the recorded cause of the outage or the command's error.
 
 Holds:    the advice is not simulated, and says so. It never forces quorum or a failover, which can lose data, and
           never changes a timeout that detects failures.
@@ -12,11 +12,13 @@ from failsim.judge.expectations import Subject
 from failsim.judge.outages import Outage
 from failsim.judge.outages.parts import Phrase, list_kinds
 from failsim.judge.verdict import Verdict
+from failsim.registry import Win32
 from failsim.syntax.quoting import quote_path
 
 _RESYNCHRONIZE = "monitor synchronization. If a copy falls behind, let it catch up before you stop a node"
 _SURVIVE = "To review the design, run: failsim survive"
 _CHECK_STEPS = "compare the steps with 'expect:', and add the step or the wait that is missing"
+_UNREACHABLE = (Win32.BAD_NETPATH.title, Win32.HOST_NODE_NOT_AVAILABLE.title, Win32.RPC_S_SERVER_UNAVAILABLE.title)
 
 # The first match applies, so a cause comes before the limits that are reached as its result.
 _BY_CAUSE = {
@@ -74,6 +76,14 @@ def _list_advice(verdict: Verdict) -> Iterator[str]:
     if subjects & {Subject.RESOURCES, Subject.NODES}:
         for mismatch in find_mismatches(verdict.monitor, expect, in_step=False):
             yield from _advise_on_mismatch(verdict, mismatch, verdict.history[-1].at)
+    if Subject.COMMANDS in subjects:
+        yield _advise_on_commands(verdict)
+
+
+def _advise_on_commands(verdict: Verdict) -> str:
+    if any(error.name in _UNREACHABLE for _, error in verdict.monitor.rejected_changes()):
+        return "check what the command changed before you repeat it, because a node that it needs was unavailable"
+    return "correct the command, or add 'fails: true' to its step if the error is intended"
 
 
 def _advise_on_role(verdict: Verdict, name: str) -> str:

@@ -53,7 +53,8 @@ def show_check(
     _show_unlabeled(document, tokens, out)
 
     shows_nothing = not (document["writes"] or expect.depends_on_delays or "unlabeled" in document)
-    if has_commands and document["schedules"] and shows_nothing:
+    is_about_writes = document.get("changes") or not expect.stated
+    if has_commands and document["schedules"] and shows_nothing and is_about_writes:
         out.print()
         unlabeled = "No step has a label. Add one, such as 'as: edit', to see what happens to that step's changes."
         print_paragraph(out, "No registry change was made." if document.get("changes") else unlabeled, style="yellow")
