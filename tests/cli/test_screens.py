@@ -82,3 +82,14 @@ def test_verbose_and_json_have_what_is_counted(command):
 def test_a_misplaced_role_is_one_failure_for_all_wrong_owners():
     failures = [f"resources: Disk: expected on A, found on {node}" for node in "BC"]
     assert merge_failures(failures) == {0: "resources: Disk: expected on A, found on B or on C"}
+
+
+@pytest.mark.parametrize("command", ["run", "check", "sweep --seeds 2 --jobs 1"])
+def test_an_exported_procedure_has_a_summary(command, tmp_path):
+    scenario, page = str(tmp_path / "procedure.yaml"), tmp_path / "result.html"
+    call("runbook", "online-edit.ps1", "--cluster", "cluster.yaml", "--scenario", scenario)
+    result = call(*command.split(), scenario, "--page", str(page))
+
+    assert result.exit_code == 0
+    assert result.stdout.splitlines()[-1].startswith("PASS: ")
+    assert "PASS: " in page.read_text(encoding="utf-8")

@@ -343,7 +343,7 @@ def _to_json(scenario: Scenario, outcomes: list[Check | LossMap]) -> JsonObject:
 
 def _explain_downtime(scenario: Scenario, document: JsonObject, policy: str | None = None) -> str:
     """Describe an outage in a passing test of availability. Failures, worst cases and estimates name their causes."""
-    availability = document.get("availability", {})
+    availability = document.get("availability") or {}  # the check of a procedure has none
     is_explained = not document["passed"] or "danger" in document or availability.get("rates")
     if is_explained or not (scenario.expect.has_availability and availability.get("roles")):
         return ""

@@ -29,7 +29,7 @@ class Chart(NamedTuple):
 
 def chart_downtime(document: Mapping[str, Any]) -> list[Chart]:
     """Return the distribution and the causes for the roles that have downtime."""
-    roles = document.get("availability", {}).get("roles", {})
+    roles = (document.get("availability") or {}).get("roles", {})
     alike: dict[str, list[str]] = {}
     for name in sorted(roles, key=lambda name: -roles[name].get("mean_downtime", 0)):
         if roles[name].get("mean_downtime"):
