@@ -92,9 +92,9 @@ class Check(check.Check, kw_only=True):
 
         document = self.to_json()
         if not any(each["fates"] for each in document["writes"].values()):
-            if "availability" not in document:
-                raise ValueError("the check has no labeled write to draw; add a label to a step with 'as:'")
-            return guarantees(document["availability"], ax, title=self.scenario.title)
+            if self.availability is None:
+                raise ValueError("the procedure made no registry change, so there is nothing to draw")
+            return guarantees(self.availability.to_json(), ax, title=self.scenario.title)
         return outcome_shares(_counted(document), ax, unit="timing", title=self.scenario.title)
 
     def __repr__(self) -> str:

@@ -270,6 +270,12 @@ def test_results_draw_into_new_figures_as_runs_do(monkeypatch: pytest.MonkeyPatc
     plt.close("all")
 
 
+def test_the_check_of_a_procedure_without_changes_has_nothing_to_draw() -> None:
+    procedure = failsim.runbook("list.ps1", scenario("offline-edit"), text="Get-ClusterNode")
+    with pytest.raises(ValueError, match="the procedure made no registry change"):
+        failsim.check(procedure).plot(axes())
+
+
 @pytest.mark.ci
 def test_without_matplotlib_the_extra_is_named() -> None:
     script = (

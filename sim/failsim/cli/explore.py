@@ -28,6 +28,7 @@ from failsim.json_types import JsonObject
 from failsim.judge.result import decide, exit_code
 from failsim.judge.wording import format_count
 from failsim.limits.time_limit import Limits, check_within
+from failsim.report.availability.document import get_availability
 from failsim.report.availability.explored import describe_explored
 from failsim.report.availability.run import describe_longest_outage
 from failsim.report.availability.sweep_rows import list_sweep_rows
@@ -343,7 +344,7 @@ def _to_json(scenario: Scenario, outcomes: list[Check | LossMap]) -> JsonObject:
 
 def _explain_downtime(scenario: Scenario, document: JsonObject, policy: str | None = None) -> str:
     """Describe an outage in a passing test of availability. Failures, worst cases and estimates name their causes."""
-    availability = document.get("availability") or {}  # the check of a procedure has none
+    availability = get_availability(document)
     is_explained = not document["passed"] or "danger" in document or availability.get("rates")
     if is_explained or not (scenario.expect.has_availability and availability.get("roles")):
         return ""

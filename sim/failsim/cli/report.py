@@ -93,7 +93,7 @@ def _log_results(verdicts: Sequence[ReportedRun]) -> None:
     for verdict in verdicts:
         summary = result_summary.summarize_run(verdict)
         undecided = [f"inconclusive: {line}" for line in summary.unresolved if verdict.diverged is None]
-        notes = [note.brief or note.text for note in (*verdict.deciding, *summary.warnings)]
+        notes = [note.short_text for note in (*verdict.deciding, *summary.warnings)]
         timings = [verdict.describe_timings()] if verdict.has_untried_timings else []
         for line in (*summary.failures, *undecided, *notes, *timings):
             print_stderr(f"{verdict.file}: {line}")

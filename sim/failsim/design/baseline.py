@@ -69,7 +69,7 @@ def compare(new: Survival, old: Survival, *, has_requirement: bool = False) -> C
 def _list_notes(new: Survival, old: Survival, *, has_requirement: bool) -> list[str]:
     """Return the notes that the baseline lacks. A requirement also depends on the assumptions that both make."""
     newly_assumed = WITH_ALTERNATIVES - {note.key for note in old.notes}
-    known = {note.brief or note.text for note in old.notes if not (has_requirement and note.is_assumption)}
+    known = {note.short_text for note in old.notes if not (has_requirement and note.is_assumption)}
     deciding = {note.key: note for note in new.deciding} if has_requirement else {}
     notes = *(note for note in new.notes if note.is_warning or note.key not in deciding), *deciding.values()
     lines = (note.brief if note.is_assumption and note.key not in newly_assumed else note.text for note in notes)

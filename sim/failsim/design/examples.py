@@ -8,9 +8,9 @@ from msgspec.structs import replace
 
 from failsim.design.failures import Combination
 from failsim.design.model import Design
-from failsim.explore.assumed_settings import HEARTBEATS
 from failsim.explore.deciding import find_deciding
 from failsim.explore.runs.rerun import RunResult, run_scenario
+from failsim.history.assumptions import HEARTBEATS
 from failsim.history.notes import ScenarioNote
 from failsim.judge.verdict import Verdict
 from failsim.scenario.loader import NO_FILE
@@ -47,7 +47,7 @@ def find_deciding_in(examples: Iterable[Example], margins: Margins) -> tuple[Sce
     for example in examples:
         combination, scenario, run = example
         # No failure is repaired, so the heartbeat threshold changes only the downtime.
-        skipped = {*notes} if combination in margins else {HEARTBEATS, *notes}
+        skipped = {*notes} if combination in margins else {HEARTBEATS.key, *notes}
         scope = f" in one timing of '{combination}'"
         compare = partial(_compare_downtime, example, margins.get(combination, {}))
         found = find_deciding(scenario, [{}], only_run=run, skipped=skipped, scope=scope, compare_further=compare)

@@ -11,14 +11,13 @@ from failsim.cluster.plan import ClusterPlan, ResourceType
 from failsim.cluster.profile import GENERATIONS, Profile, timing
 from failsim.cluster.properties import isolation_period, with_profile
 from failsim.cluster.votes import Model
+from failsim.history.assumptions import HEARTBEATS
 from failsim.history.events import AnyEvent, CriticalPause, Fault, NodeState, Power
 from failsim.history.faults import FaultKind, Impact, kinds_with
 from failsim.history.notes import summarize_names
 from failsim.json_types import Frozen
 from failsim.registry import Value
 from failsim.scenario.model import Scenario
-
-HEARTBEATS = "timing.heartbeats_missed"
 
 _SILENT_FAULTS = {*kinds_with(Impact.SPLITS_NODES), *kinds_with(Impact.HALTS_NODE), FaultKind.STOP_SERVICE}
 
@@ -52,7 +51,8 @@ def list_assumed_settings(scenario: Scenario, events: Iterable[AnyEvent]) -> Ite
     if plan.since("2019") and "heartbeats_missed" not in plan.timing.stated and seen & {Power, *_SILENT_FAULTS}:
         assumed = f"a node is removed after {plan.timing.counts['heartbeats_missed']} missed heartbeats"
         others = {"With 30": _with_timing(plan, heartbeats_missed=30)}  # fact 211
-        yield AssumedSetting(HEARTBEATS, assumed, "'heartbeats_missed' under 'timing:' (SameSubnetThreshold)", others)
+        setting = "'heartbeats_missed' under 'timing:' (SameSubnetThreshold)"
+        yield AssumedSetting(HEARTBEATS.key, assumed, setting, others)
 
     if "node_boot" not in plan.timing.stated and seen & {Power, FaultKind.BOOT}:
         assumed = "a restart takes 2 minutes" if Power in seen else "a node boots in 1 minute"

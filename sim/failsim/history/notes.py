@@ -55,6 +55,10 @@ class ScenarioNote(Frozen, omit_defaults=True):
         return self.code == ASSUMED_SETTING
 
     @property
+    def short_text(self) -> str:
+        return self.brief or self.text
+
+    @property
     def counted(self) -> "ScenarioNote":
         """The same note without its short line."""
         return ScenarioNote(self.code, self.key, self.line, self.text)

@@ -1,11 +1,12 @@
 """The rule id of each kind of finding. `failsim.rules` describes the ids; tests/rules/test_rules.py compares both."""
 
+from failsim.history import notes
 from failsim.history.account import Entry, Status
 from failsim.judge.write_judgment import Judgment
 
 TYPE_CHANGE, LIKELY_TYPO, INVALID_VALUE = "type-change", "likely-typo", "invalid-value"
 LEFT_OFFLINE, CHECKPOINT_REMOVED, STALE_OVERWRITE = "left-offline", "checkpoint-removed", "stale-overwrite"
-INCOMPLETE_ON_ERROR, RISKY_SETTING = "incomplete-on-error", "risky-setting"
+INCOMPLETE_ON_ERROR, RISKY_SETTING = "incomplete-on-error", notes.RISKY_SETTING
 QUORUM_LOST, CONDITIONAL_LOSS = "quorum-lost", "conditional-loss"
 NOT_REACHED, UNFINISHED, INCOMPLETE_CHECK = "not-reached", "unfinished", "incomplete-check"
 

@@ -23,7 +23,7 @@ def list_properties(verdict: Verdict, *, verbose: bool = False) -> Iterator[tupl
     yield from ((COUNTED, f"{file}: {note.text}") for note in summary.counted)
     for note in (*summary.shown, *summary.warnings):
         if note.code not in (TIMINGS, DEFAULT_RELEASE):
-            text = note.text if verbose else note.brief or note.text
+            text = note.text if verbose else note.short_text
             yield DECIDING if is_specific(note) else NOTED, f"{file}: {text}"
 
 

@@ -33,6 +33,7 @@ from failsim.report.account import (
     name_misplaced_role,
     word_failure,
 )
+from failsim.report.availability.document import get_availability, get_roles
 from failsim.report.entry_text import use_step_keys
 from failsim.report.next_step import suggest_next_step
 from failsim.report.reason_wording import WORDINGS
@@ -89,7 +90,7 @@ class Summary(Frozen):
     def list_notes(self, *, verbose: bool = False) -> list[str]:
         """The lines for the assumptions, then for the warnings. `verbose`: all of them, in full."""
         notes = (*(self.counted if verbose else ()), *self.shown, *self.warnings)
-        lines = (note.text if verbose else note.brief or note.text for note in notes)
+        lines = (note.text if verbose else note.short_text for note in notes)
         return drop_repeated_advice(list(dict.fromkeys(lines)) if verbose else _merge_rejections(lines))
 
     def describe_counted(self) -> str:
@@ -188,7 +189,7 @@ def summarize_search(
 
     if document["passed"]:
         reason = _explain_pass(document, expect)
-        if "seeds" in document and expect and expect.stated and not (document.get("availability") or {}).get("rates"):
+        if "seeds" in document and expect and expect.stated and not get_availability(document).get("rates"):
             next_step = "A sweep tests a sample of timings. Use 'failsim check' to test all of them."
     elif document["passed"] is None:
         reason = _explain_inconclusive(document, warnings)
@@ -229,11 +230,6 @@ def fates_by_label(document: Document) -> dict[str, list[str]]:
     return fates
 
 
-def _get_roles(document: Document) -> Document:
-    roles: Document = (document.get("availability") or {}).get("roles", {})
-    return roles
-
-
 def _list_search_notes(document: Document, expect: Expect | None) -> Iterator[ScenarioNote]:
     recorded = (ScenarioNote(**note) for note in document.get("scenario_notes", ()))
     yield from (note for note in recorded if not note.is_warning)
@@ -247,7 +243,7 @@ def _list_search_notes(document: Document, expect: Expect | None) -> Iterator[Sc
     # A check knows that a role has no downtime only if it has a bound.
     recovering = [
         name
-        for name, role in _get_roles(document).items()
+        for name, role in get_roles(document).items()
         if (role["downtime"]["maximum"] if "seeds" in document else role.get("downtime_bound") != 0)
         and role.get("comes_back", {}).get("always") is not False
     ]
@@ -287,7 +283,7 @@ def _explain_pass(document: Document, expect: Expect | None) -> str:
     if expected:
         return f"{'; '.join(expected)}, as expected. No failure {scope}."
 
-    roles = _get_roles(document)
+    roles = get_roles(document)
     if roles and all(role.get("downtime_bound") == 0 for role in roles.values()):
         return f"{summarize_names(list(roles))} {inflect(len(roles), 'stays', 'stay')} online {scope}."
     return f"no failure {scope}."

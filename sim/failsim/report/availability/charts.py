@@ -7,6 +7,7 @@ from itertools import pairwise
 from typing import Any, NamedTuple
 
 from failsim.judge.wording import format_count, summarize_names
+from failsim.report.availability.document import get_roles
 from failsim.report.availability.uptime import format_duration
 
 MAX_ROLES = 3
@@ -29,7 +30,7 @@ class Chart(NamedTuple):
 
 def chart_downtime(document: Mapping[str, Any]) -> list[Chart]:
     """Return the distribution and the causes for the roles that have downtime."""
-    roles = (document.get("availability") or {}).get("roles", {})
+    roles = get_roles(document)
     alike: dict[str, list[str]] = {}
     for name in sorted(roles, key=lambda name: -roles[name].get("mean_downtime", 0)):
         if roles[name].get("mean_downtime"):

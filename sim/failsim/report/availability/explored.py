@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
-from typing import Any, NamedTuple
+from collections.abc import Iterator
+from typing import NamedTuple
 
 from failsim.judge.wording import format_clock, format_count, format_seconds
+from failsim.report.availability.document import Document, get_availability
 from failsim.report.availability.fault_sets import group_by_faults
 from failsim.report.availability.uptime import INDEPENDENCE, NO_OPERATOR, describe_lost_changes, describe_uptime
-
-Document = Mapping[str, Any]
 
 MAX_FAULT_SETS = 5
 
@@ -26,8 +25,8 @@ class AvailabilityLine(NamedTuple):
 
 def describe_explored(document: Document) -> list[AvailabilityLine]:
     """Return the lines; none for a procedure, or for a result that an earlier release saved."""
-    availability = document.get("availability")
-    if availability is None:
+    availability = get_availability(document)
+    if not availability:
         return []
     if "seeds" in document:
         return list(_describe_sweep(availability, document["seeds"]))

@@ -1,12 +1,10 @@
 """The long-run figures of a sweep in words, from its JSON document."""
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from math import floor, log10
-from typing import Any
 
 from failsim.judge.wording import format_count
-
-Document = Mapping[str, Any]
+from failsim.report.availability.document import Document, get_roles
 
 INDEPENDENCE = (
     "Failures are assumed to be independent. A shared cause, such as a power cut, counts only if it has its own rate."
@@ -47,7 +45,7 @@ def tabulate_uptime(document: Document) -> dict[str, tuple[str, str]]:
             _format_uptime(role) + (" (too few outages)" if "warning" in role else ""),
             _format_estimate(role["downtime_per_year"], format_duration),
         )
-        for name, role in document.get("availability", {}).get("roles", {}).items()
+        for name, role in get_roles(document).items()
         if "uptime" in role
     }
 

@@ -1,4 +1,4 @@
-"""What the results of `check`, `check --map` and `sweep` share: availability and losses."""
+"""Show availability and losses in the results of `check`, `check --map` and `sweep`."""
 
 from collections.abc import Collection, Mapping
 from typing import Any

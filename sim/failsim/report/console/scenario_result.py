@@ -48,7 +48,7 @@ def show_scenario_summary(verdict: Verdict, out: Console) -> None:
     style = STYLES[summary.passed].removeprefix("bold ")
     print_paragraph(out, f"{verdict.file}: {convert_long_times(summary.headline)}", style=style, hang=4)
     _show_failures(summary, out, indent=2)
-    own = (note.brief or note.text for note in (*summary.shown, *summary.warnings) if not _is_shared(note))
+    own = (note.short_text for note in (*summary.shown, *summary.warnings) if not _is_shared(note))
     for line in (*summary.unresolved, *own):
         print_item(out, line, style="yellow")
 

@@ -352,7 +352,7 @@ def _describe_unresolved(entries: Iterable[Entry]) -> Iterator[str]:
         yield f"{format_count(count, 'line')} {inflect(count, 'fails', 'fail')} in some cases"
 
     for has_line in dict.fromkeys(bool(entry.location.line) for entry in entries if entry.code == NOTHING_CHECKED):
-        yield "none of the script's registry changes ran" if has_line else "the script never ends without an error"
+        yield "none of the script's registry changes ran" if has_line else "the script never finishes successfully"
     codes = {entry.code for entry in entries}
     if UNNOTICED_FAULT in codes:
         yield "the run ends too early to confirm that quorum is kept"
