@@ -17,7 +17,6 @@ from failsim.explore.runs.rerun import replay_recipe
 from failsim.explore.runs.token import decode_token
 from failsim.history.notes import ScenarioNote
 from failsim.json_types import JsonObject
-from failsim.judge.expectations import Subject
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import RESULT_WORDS, format_count
 from failsim.scenario.model import Fault, Scenario
@@ -229,13 +228,11 @@ def _first_few(items: Iterable[str], limit: int = 3) -> str:
 
 
 def replay_failures(result: check.Check | sweep.Sweep) -> Iterator[Verdict]:
-    """Yield a run for each failure, unless none can be about commands, roles, quorum, resources or nodes."""
-    scenario, expect = result.scenario, result.scenario.expect
-    has_failed_command = any(line.startswith(Subject.COMMANDS) for line in result.failing)
-    if has_failed_command or expect.depends_on_delays or expect.resources or expect.nodes:
-        for token in dict.fromkeys(each.replay for each in result.failing.values() if each.replay):
-            run = replay_recipe(decode_token(token, scenario), scenario)
-            yield Verdict(run.history, monitor=run.monitor, file=scenario.file)
+    """Yield a run for each failure."""
+    scenario = result.scenario
+    for token in dict.fromkeys(each.replay for each in result.failing.values() if each.replay):
+        run = replay_recipe(decode_token(token, scenario), scenario)
+        yield Verdict(run.history, monitor=run.monitor, file=scenario.file)
 
 
 def _summary(result: Run | Check | Sweep | LossMap, subject: str, *details: str) -> str:

@@ -35,7 +35,7 @@ def test_two_lost_edits_share_one_reason():
         "",
         "Fix: move lines 21, 23-25 above line 19. --fix prints the corrected procedure.",
         "Outage: the procedure interrupts the role 'SQL Server (PROD)' at line 19.",
-        "Assumed: the script runs on SQL01, which owns SQL Server (PROD).",
+        "Assumed: the script runs on SQL01, which initially owns SQL Server (PROD).",
         "2 more assumptions (--verbose)",
         "",
         "FAIL: 2 of 3 registry changes are lost.",

@@ -48,6 +48,13 @@ def test_advice_follows_the_cause(cluster, steps, expect, advice):
     assert advice in next_step
 
 
+def test_a_change_that_a_crash_loses_is_to_be_repeated():
+    edit = r"{at: 59990ms, on: A, do: reg add HKLM\SOFTWARE\Web /v Port /d 80 /f}"
+    failing = scenario(APP % r"checkpoints: [SOFTWARE\Web]", f"{edit}, {CRASH}", "changes: survive")
+    assert "repeat the change" in summarize_run(failsim.run(failing)).next_step
+    assert "repeat the change" in failsim.check(failing)._repr_html_()
+
+
 def test_a_pass_needs_no_advice():
     assert not summarize_run(failsim.run(scenario(PLAIN, CRASH, ONLINE))).next_step
 

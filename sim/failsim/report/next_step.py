@@ -7,6 +7,7 @@ Holds:    the advice is not simulated, and says so. It never forces quorum or a 
 from collections.abc import Iterator
 
 from failsim.history.events import STALE_COPY, Mismatch
+from failsim.history.fates import Cause
 from failsim.history.mismatches import find_mismatches
 from failsim.judge.expectations import Subject
 from failsim.judge.outages import Outage
@@ -58,7 +59,7 @@ _BY_CAUSE = {
 
 
 def suggest_next_step(verdict: Verdict) -> str:
-    """Return the advice for the first failure that has any. The explanation of a write already ends with its fix."""
+    """Return the advice for the first failure that has any. An avoidable loss is already explained with its fix."""
     advice = next(_list_advice(verdict), "") if verdict.failed else ""
     ending = f" {quote_path(verdict.file or 'FILE')}" if advice.endswith(_SURVIVE) else "."
     return advice and f"Next step (not simulated): {advice}{ending}"
@@ -78,6 +79,9 @@ def _list_advice(verdict: Verdict) -> Iterator[str]:
             yield from _advise_on_mismatch(verdict, mismatch, verdict.history[-1].at)
     if Subject.COMMANDS in subjects:
         yield _advise_on_commands(verdict)
+    writes = (verdict.writes[failure.write] for failure in verdict.failed if failure.write is not None)
+    if any(write.cause is Cause.UNSAVED for write in writes):
+        yield "when the role is online again, check the value on its owner node, and repeat the change if it reverted"
 
 
 def _advise_on_commands(verdict: Verdict) -> str:

@@ -505,7 +505,7 @@ def _describe_setting(verdict: Verdict, context: RunbookContext) -> Iterator[str
     owners = ""
     for node, names in roles_by_owner.items():
         is_only_node = [node] == nodes == list(roles_by_owner)
-        subject = ", which" if is_only_node else f"; at the start, {node}"
+        subject = ", which initially" if is_only_node else f"; at the start, {node}"
         owners += f"{subject} owns {summarize_names(names)}"
     if nodes:
         yield f"Assumed: {where} {summarize_names(nodes)}{owners}."
