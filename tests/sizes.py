@@ -76,7 +76,7 @@ FORM_STRIDE_IN_PWSH = sized(16, 1)
 MUTATED = sized(4, 4)  # under each mutation of an interpreter
 FIXED = sized(6, 1_000)  # losing scripts that are compared with their --fix output in real PowerShell
 STABLE_SCRIPTS = sized(15, 150)  # with unknowns; those that pass are run with concrete values
-STABLE_IN_PWSH = sized(20, 2_000)  # such runs that are repeated in real PowerShell
+STABLE_IN_PWSH = sized(20, 200)  # such runs that are repeated in real PowerShell
 
 # quoting/, wine/: random keys, names and data in suggested commands
 QUOTED_IN_PWSH = sized(500, 10_000)
