@@ -196,7 +196,7 @@ def runbook(
     inputs = {"arguments": arguments, "call": call, "env": env, "harmless": harmless, "writes": writes}
     options = with_settings(ProcedureOptions(on=on, pace=pace, any_owner=any_owner, each_node=each_node), inputs)
     procedure = Procedure(str(file), None if cluster is None else as_scenario(cluster), options, text=text)
-    return procedure.check().scenario if any_owner else procedure.own_scenario
+    return procedure.choose_worst_owners() if any_owner else procedure.own_scenario
 
 
 def check_procedure(

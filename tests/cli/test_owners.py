@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 
 import failsim
+from failsim.runbook import owners
 from tests.support.cli_inputs import ADD, CLUSTER, KEY, SET, folder, runbook  # noqa: F401 - the fixture
 
 EDIT = SET.format(8080)
@@ -62,6 +63,30 @@ def test_with_the_guard_it_passes_with_any_owner_and_still_makes_its_change(file
     guarded = f"{condition.guard}\n{text}"
     assert (passed(file, text, cluster), passed(file, guarded, cluster)) == (False, True)
     assert failsim.run(failsim.runbook(file, failsim.loads(cluster), text=guarded)).writes
+
+
+def test_a_loss_in_a_rare_timing_does_not_hide_a_failing_owner():
+    resource, key = "cluster res Spooler", KEY.removeprefix("HKLM\\")
+    rollback = (
+        f"{resource} /offline /wait",
+        f"{resource} /removecheckpoints:{key}",
+        ADD.format(80),
+        f"{resource} /addcheckpoints:{key}",
+        'cluster group "Print Group" /online /wait',
+        "exit /b 1",
+    )
+    restart = f"{resource} /offline /wait", f"{resource} /online /wait"
+    text = "\n".join((ADD.format(8080), *restart, "if errorlevel 1 (", *rollback, ")"))
+
+    assert failsim.run(failsim.runbook("a.cmd", failsim.loads(CLUSTER), text=text)).passed
+    assert failsim.check_procedure("a.cmd", failsim.loads(CLUSTER), text=text).passed is False
+    assert passed("a.cmd", text) is False
+
+
+def test_a_scenario_cannot_stand_for_untried_owners(monkeypatch):
+    monkeypatch.setattr(owners, "MAX_ASSIGNMENTS", 0)
+    with pytest.raises(ValueError, match="any_owner cannot try every owner"):
+        passed("a.ps1", EDIT)
 
 
 def test_a_guarded_script_passes_every_schedule_with_any_owner():

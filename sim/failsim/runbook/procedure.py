@@ -58,7 +58,7 @@ from failsim.scenario.model import Scenario
 from failsim.scenario.times import format_time
 from failsim.scripts.detect import is_script
 from failsim.scripts.input_validation import validate_inputs
-from failsim.scripts.protocol import Inputs
+from failsim.scripts.protocol import InputError, Inputs
 from failsim.syntax.yaml_document import read_bytes
 
 PACE, PACES = "30s", "5s-10min"
@@ -258,6 +258,19 @@ class Procedure:
         """The owners on which a pass of this text depends."""
         stated = self.decide_once(text)
         return tuple(list_conditions(stated, self._try_other_owners(stated, None, every=False)))
+
+    def choose_worst_owners(self) -> Scenario:
+        """Return the scenario with the worst owners, for `run` or `check`.
+
+        A problem in the default timing comes first, because `run` would not find one that needs another timing.
+        """
+        stated = self.decide(self.own_scenario)
+        owners = self._try_other_owners(stated, None, every=True)
+        if not (owners.complete or owners.problems):  # a scenario cannot record this, so its run would pass
+            raise InputError("any_owner", "cannot try every owner of so many roles; use check_procedure")
+
+        worst = find_worst([stated, *owners.problems], complete=owners.complete)
+        return self.check().scenario if worst.finds_no_problem else worst.scenario
 
     def check(self) -> ProcedureResult:
         """Decide over all cases, and then try the other owners and the disturbances."""
