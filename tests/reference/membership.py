@@ -441,6 +441,9 @@ class VotingModel(Model):
         if node in self.frozen and node == self.quorum and self.holds_witness([node]):
             self.challengers.clear()  # its renewal is overdue
         self.frozen.discard(node)
+        for proc in list(self.procs):  # its overdue work comes before the thaw of the next node in the list
+            if proc.host == node:
+                self.wake(proc)
 
     def do_partition(self, act: dict[str, Any]) -> None:
         self.cuts |= {(a, b) for one, other in permutations(act["sides"], 2) for a in one for b in other}

@@ -93,10 +93,15 @@ class Scheduler:
         while again:
             again = False
             for proc in list(self.procs):
-                if proc.until is not None and not proc.dead and proc.host not in self.frozen and proc.until():
-                    proc.until = None
-                    self.go(proc)
-                    again = True
+                again |= self.wake(proc)
+
+    def wake(self, proc: Proc) -> bool:
+        """Continue the process if its wait is over, and return whether it was."""
+        if proc.until is None or proc.dead or proc.host in self.frozen or not proc.until():
+            return False
+        proc.until = None
+        self.go(proc)
+        return True
 
     def kill(self, host: str, *, os: bool) -> None:
         for proc in list(self.procs):

@@ -82,6 +82,10 @@ def test_reference_restarts_a_dependent_that_was_already_offline() -> None:
     assert not differences(simulated(986_153_441))
 
 
+def test_reference_thaws_starting_nodes_in_the_listed_order() -> None:
+    assert not differences(simulated(942_463_298))
+
+
 def test_generator_has_the_required_mix() -> None:
     number = max(sizes.DISASTERS, 150)
     counts = Counter(name for seed in range(number) for name in features(simulated(seed)))
