@@ -54,10 +54,25 @@ def find_abandoned_roles(scenario: dict[str, Any], seed: int | None = None) -> l
         role, resources = run.availability.roles[name], group["resources"].values()
         hosts = working.intersection(*(resource.get("possible_owners", working) for resource in resources))
         hosts -= find_blocked_nodes(scenario, group["resources"], working)
+        if not role.online and events.STALE_COPY in role.outages[-1].reason and may_lack_data(scenario, run, working):
+            continue
         limits = ("RestartThreshold", "FailoverThreshold")  # the second alone keeps a role on a paused node
         if hosts and not role.online and not is_left_failed(scenario, role.outages[-1].reason, limits):
             abandoned.append(f"role {name} is down, but could run on {min(hosts)}: {role.outages[-1].reason}")
     return abandoned
+
+
+def may_lack_data(scenario: dict[str, Any], run: failsim.Run, working: set[str]) -> bool:
+    """Whether a pool may need drives that never return, because too many others were absent before (facts 225, 237)."""
+    cluster = scenario["cluster"]
+    if "pool" not in cluster.get("storage", {}).get("Array", {}):
+        return False
+    nodes = set(cluster["nodes"])
+    faults = [step for step in scenario["steps"] if "storage" in step and "node" in step]
+    remaining = working - {step["node"] for step in faults if "for" not in step}
+    views = (event.members for event in run.history if isinstance(event, events.View))
+    never_absent = remaining.intersection(*views) - {step["node"] for step in faults}
+    return remaining != nodes and len(never_absent) < max(1, len(nodes) - 2)
 
 
 def find_blocked_nodes(scenario: dict[str, Any], resources: dict[str, Any], working: set[str]) -> set[str]:

@@ -51,6 +51,10 @@ def test_a_failed_role_leaves_a_paused_node_once_its_failovers_have_expired() ->
     assert find_abandoned_roles({"cluster": cluster, "steps": steps, "until": "24h"}) == []
 
 
+def test_a_pool_cannot_resynchronize_two_members_while_a_third_has_lost_its_drives() -> None:
+    assert check_seed(942_462_852) == []
+
+
 def on_disks(release: str, disks: list[str], steps: list[dict[str, Any]], nodes: int = 2) -> dict[str, Any]:
     resources: dict[str, Any] = {"App": {"depends_on": disks}, **{disk: {"type": "Physical Disk"} for disk in disks}}
     cluster = {"release": release, "nodes": ["N1", "N2"][:nodes], "groups": {"A": {"resources": resources}}}
