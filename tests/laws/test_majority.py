@@ -9,6 +9,7 @@ import pytest
 
 import failsim
 from failsim.cluster.votes import Model
+from failsim.history import events
 from failsim.history.jsonl import to_lines
 from failsim.scenario.model import Scenario
 from failsim.simulated.run import run
@@ -44,6 +45,30 @@ def test_only_a_majority_acts_after_an_eviction(seed: int) -> None:
     found = drawn(seed)
     assert "/evict" in found.text
     assert list(broken_laws(run(found)[0], found.cluster)) == []
+
+
+@pytest.mark.parametrize("fault", ["crash", "freeze, for: 5min"])
+@pytest.mark.parametrize("at", ["17s", "22s"], ids=["cleanup 1", "cleanup 2"])
+@pytest.mark.parametrize(("nodes", "views"), [("A, B, C", []), ("A, B, C, D", [("C", "D")])])
+def test_votes_are_counted_again_after_the_cleanup(fault: str, at: str, nodes: str, views: list[object]) -> None:
+    """One node of three must stop. Two of four continue, once they have won the witness."""
+    found = failsim.loads(f"""
+        cluster:
+          release: 2012 R2
+          nodes: [{nodes}]
+          quorum: {{model: NodeAndDiskMajority}}
+          timing: {{regroup_cleanup_1: 5s, regroup_cleanup_2: 5s}}
+          groups: {{G: {{resources: {{R: {{}}}}}}}}
+        scenario: a second node fails during a regroup
+        steps:
+          - {{at: 10500ms, node: B, fault: crash}}
+          - {{at: {at}, node: A, fault: {fault}}}
+        until: 2min
+    """)
+    history = run(found)[0]
+    assert [event.members for event in history if isinstance(event, events.View)] == views
+    actions = [event.action for event in history if isinstance(event, events.Reservation)]
+    assert ("preempted" in actions) == bool(views)
 
 
 def test_only_a_majority_acts_with_sixteen_nodes() -> None:

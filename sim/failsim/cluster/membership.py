@@ -196,6 +196,10 @@ class GoOn(Operation):
             # Somebody else was granted the disk meanwhile, which takes an arbitration shorter than a regroup.
             for node in nodes:
                 yield from stop_service(node, known=True)
+        elif nodes and cluster.counts_votes and quorum_status(cluster, nodes) is not QuorumStatus.HELD:
+            # A vote was lost during the cleanup, so the remaining nodes must win the witness or withdraw.
+            yield effects.SetStage(nodes, Stage.PRUNING)
+            yield from self.prune()
         elif nodes:
             yield from install_view(nodes)
             cluster = yield from look()
