@@ -13,6 +13,7 @@ CELLS = [
     Cell("automatic replicas", "stop instance", {"network of TGT": 1.733}),
     Cell("pool", "force quorum", {"partition of TGT": 3.693}),
     Cell("pool", "force quorum", {"partition of OWN": 3.583}, nodes=("TGT", "OWN", "ISS")),
+    Cell("automatic replicas", "force quorum on a replica", {"partition of OWN": -0.657}, nodes=("TGT", "OWN", "ISS")),
 ]
 
 

@@ -393,13 +393,14 @@ def _end_resources(
     hosted = []
     surviving += isolation.list_unmonitored_groups(world)
     for name, resource in cluster.resources.items():
-        if name in cluster.nodes[node].clings:
+        is_split_off = name in cluster.nodes[node].clings  # it still runs, although `resource` has been reset
+        if is_split_off:
             world.emit(events.ProcessEnded, node, because, resource=name, reason="killed")
         if cluster.owner(name) != node or cluster.plan.resources[name].group in surviving:
             continue
         if resource.process:
             world.emit(events.ProcessEnded, node, because, resource=name, reason="killed")
-        if resource.state is not State.OFFLINE:
+        if is_split_off or resource.state is not State.OFFLINE:
             world.emit(events.ResourceState, node, because, resource=name, state=State.OFFLINE)
         hosted.append(name)
     cluster = with_resources_reset(cluster, hosted)
