@@ -8,6 +8,7 @@ from tests.laws.commands.search import assert_laws
 CELLS = [
     Cell("quorum disk", "remove owner", {"network of ISS": -0.747}),
     Cell("asynchronous storage", "query", {"freeze of East": -0.607, "storage of East": 6.996}),
+    Cell("asynchronous storage", "resume", {"stop-service of East": -0.227, "resource of East": 35.746}),
     Cell("share witness", "move", {"network of OWN": 5.533}),
     Cell("share witness", "stop computer", {"partition of ISS": 4.843}),
     Cell("automatic replicas", "stop instance", {"network of TGT": 1.733}),

@@ -147,7 +147,7 @@ class OutageExplainer:
         periods = (event.seconds for event in _select(GroupIsolated, during) if event.group == role)
         parts += ((None, Part(Phrase.ISOLATED, number=seconds)) for seconds in periods)
 
-        self._add_resource_failures(role, during, parts)
+        self._add_resource_failures(role, during, parts, never_ends=last is None)
         if last is not None:
             parts += ((None, part) for part in self._explain_recovery(during, [part for _, part in parts]))
         obstacles += self._find_failure_obstacles(during)
@@ -166,12 +166,14 @@ class OutageExplainer:
             phrase = Phrase.LEASE_EXPIRED if event.setting == "LeaseTimeout" else Phrase.HEALTH_CHECK_EXPIRED
             yield Part(phrase, resource=event.resource, at=event.at, number=event.value)
 
-    def _add_resource_failures(self, role: str, during: Sequence[AnyEvent], parts: list[Finding]) -> None:
+    def _add_resource_failures(
+        self, role: str, during: Sequence[AnyEvent], parts: list[Finding], *, never_ends: bool
+    ) -> None:
         """Add how the role's resources failed, without repeating what `parts` already says."""
         parts += ((None, part) for part in self._explain_detection(parts[0][1], during))
         named = {fault for _, part in parts for fault in split_faults(part)}
         parts += (finding for finding in _explain_blockers(during) if finding[1] not in named)
-        failures = list(self._explain_failures(during))
+        failures = list(self._explain_failures(during, never_ends=never_ends))
         if failures and _repeats(failures[0], parts[-1]):
             parts.pop()
         parts += (*failures, *_explain_reverted_repair(during))
@@ -379,7 +381,7 @@ class OutageExplainer:
                 return event
         return origin
 
-    def _explain_failures(self, during: Sequence[AnyEvent]) -> Iterator[Finding]:
+    def _explain_failures(self, during: Sequence[AnyEvent], *, never_ends: bool) -> Iterator[Finding]:
         """Why the resource with the decisive failure was not simply restarted."""
         misfits = [(ended.resource, ended.misfit) for ended in _select(ProcessEnded, during) if ended.misfit]
         if misfits:
@@ -392,15 +394,10 @@ class OutageExplainer:
         failed = _find_decisive_failure(during)
         if not failed:
             return
-        following = next(
-            (change for change in states if change.id > failed.id and change.resource == failed.resource), None
-        )
-        until = following or self.history[-1]
-        latest = next((change for change in reversed(states) if change.id < until.id), failed)
-        waited = 0 if latest.state == "OfflinePending" else until.at - latest.at  # dependents stop before a restart
-        is_stuck = (
-            waited > RESTART_TIME + self.snapshot(failed).resource_property(failed.resource, "RestartDelay") * 1000
-        )
+        if never_ends:
+            failed = self._skip_unfinished_retry(failed, states)
+        following = _find_next_state(failed, states)
+        is_stuck = self._is_stuck(failed, states)
         is_moved = following is not None and following.state == "Offline" and self._results_from(following, failed)
 
         if self._is_stopped_instance(failed):
@@ -416,6 +413,24 @@ class OutageExplainer:
             yield OutageCause.RESTART_LIMIT, self._explain_limit(failed, during, is_stuck=is_stuck)
         elif not misfits and any(change.state.endswith("Pending") and change.id < failed.id for change in states):
             yield from _explain_later_failure(failed, during)
+
+    def _is_stuck(self, failed: ResourceState, states: Sequence[ResourceState]) -> bool:
+        """Whether the resource stayed Failed for longer than a restart takes."""
+        until = _find_next_state(failed, states) or self.history[-1]
+        latest = next((change for change in reversed(states) if change.id < until.id), failed)
+        waited = 0 if latest.state == "OfflinePending" else until.at - latest.at  # dependents stop before a restart
+        return waited > RESTART_TIME + self.snapshot(failed).resource_property(failed.resource, "RestartDelay") * 1000
+
+    def _skip_unfinished_retry(self, failed: ResourceState, states: Sequence[ResourceState]) -> ResourceState:
+        """If the run ends while a stuck resource is retried, return the failure that left it stuck."""
+        for change in reversed(states):
+            if change.resource != failed.resource:
+                continue
+            if change.state not in ("Failed", "OnlinePending"):
+                break
+            if change.state == "Failed" and self._is_stuck(change, states):
+                return change
+        return failed
 
     def _may_restart(self, failed: ResourceState) -> bool:
         """Whether the resource's restart policy and its node allow a restart after this failure."""
@@ -467,6 +482,10 @@ class OutageExplainer:
 
 def _select(kind: type[_Event], events: Iterable[AnyEvent]) -> list[_Event]:
     return [event for event in events if isinstance(event, kind)]
+
+
+def _find_next_state(after: ResourceState, states: Sequence[ResourceState]) -> ResourceState | None:
+    return next((change for change in states if change.id > after.id and change.resource == after.resource), None)
 
 
 def _find_decisive_failure(during: Sequence[AnyEvent]) -> ResourceState | None:
