@@ -40,8 +40,9 @@ class VotingModel(Model):
 
     def __init__(self, timeline: dict[str, Any]) -> None:
         super().__init__(timeline)
-        self.initial_images = {place: newest for place, (newest, _) in self.image.items()}
+        self.initial_images = self.newest_images()
         self.rebuilt: set[str] = set()  # the nodes that have not been members since they lost their disks
+        self.kept_images: dict[str, dict[tuple[str, int], Any]] = {}  # on the disks of the nodes that are not members
         release = timeline["release"]
         self.rules = self.rules_type(timeline)
         self.quarantines = since(release, "2016")
@@ -320,6 +321,7 @@ class VotingModel(Model):
     def leave(self, node: str, cause: str = "node") -> None:
         if self.service[node] == "Down":
             return
+        self.kept_images.setdefault(node, self.newest_images())
         self.stop_service(node)
         self.waiting.discard(node)
         self.expected[node] = set()
@@ -401,9 +403,22 @@ class VotingModel(Model):
                     self.writes[w]["overridden"] = self.tick()
                 self.image[r, number], self.standing[place] = [tree, None], {}
 
+    def newest_images(self) -> dict[tuple[str, int], Any]:
+        return {place: newest for place, (newest, _) in self.image.items()}
+
+    def run(self) -> None:
+        """A checkpoint that no node has at the end counts as damaged (`disk-loss` in runs.md)."""
+        super().run()
+        for (r, number), (newest, previous) in self.image.items():
+            copies = [self.kept_images.get(node, self.newest_images()).get((r, number)) for node in self.nodes]
+            if newest not in copies:
+                self.image[r, number] = [newest, previous if previous and previous[0] in copies else None]
+                self.do_damage({"resource": r, "number": number})
+
     def do_disk_loss(self, act: dict[str, Any]) -> None:
         super().do_disk_loss(act)
         self.rebuilt.add(act["node"])
+        self.kept_images[act["node"]] = self.initial_images
 
     def admit(self, nodes: list[str], others: Collection[str]) -> None:
         members = [node for node in self.nodes if node in nodes or node in others]
@@ -411,6 +426,7 @@ class VotingModel(Model):
             self.service[node] = "Up"
             self.waiting.discard(node)
             self.quarantined.discard(node)
+            self.kept_images.pop(node, None)
             self.start_heartbeats(node)
         self.rebuilt.difference_update(nodes)
         self.install(members, nodes)

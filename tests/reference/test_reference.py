@@ -65,6 +65,7 @@ RARE = {
     "only an assumed checkpoint has the data": (10944, with_offline),
     "a replaced disk drops a checkpoint": (9758, with_votes),
     "a replaced disk brings back a checkpoint": (11524, with_votes),
+    "a replaced disk had the only copy of a checkpoint": (942462927, with_votes),
     "a write error ends during a later one": (972, generate),
     "a short write error lies within a long one": (3896, generate),
     "overlapping write errors reject a database update": (949, with_updates),
