@@ -12,7 +12,7 @@ import failsim
 from failsim.driver.run import ActiveRun
 from failsim.history import events
 from failsim.history.events import AnyEvent
-from failsim.registry import EMPTY, KeyPath, KeyTree, Value, as_typed
+from failsim.registry import EMPTY, KeyPath, KeyTree, Value, as_typed, diff
 from failsim.simulated.run import start_run
 from tests.inventory.collected import Found
 
@@ -87,6 +87,10 @@ class Lived:
         self.run, self.history = self._lived()
         planted |= {each for each in self.edits if self._stands(each) and not settled[str(each[1])]}
         self.expected = {each for each in planted if each[4] != self.down}
+        for name in names:
+            if not settled[name]:
+                for node in set(self.possible[name]) - {self.down, self.owners[name]}:
+                    self._expect_differences(name, node)
 
     def _role(self, name: str) -> None:
         """A group with a service that has a checkpoint, perhaps one that depends on it, and perhaps not every node."""
@@ -176,6 +180,37 @@ class Lived:
         text = yaml.safe_dump(document, sort_keys=False)
         run = start_run(replace(failsim.loads(text), registry=self.trees))
         return run, run.finish()
+
+    def _expect_differences(self, name: str, node: str) -> None:
+        """If the node crashed as the owner, dating its writes needs its logged start and all other logs."""
+        crashed = {event.at for event in self.history if isinstance(event, events.Fault) and event.node == node}
+        log = [
+            event
+            for event in self.history
+            if isinstance(event, events.ResourceState) and event.resource == name and event.node != self.down
+        ]
+        starts = [event for event in log if event.state == "Online"]
+        if max(event.at for event in log if event.node == node) not in crashed:
+            return
+        begin = max((event.at for event in starts if event.node == node), default=0)
+        if begin and self.down not in self.possible[name]:
+            return
+        end = min(event.at for event in starts if event.at > begin)
+
+        top = VENDOR / name
+        written = {KeyPath((*top.names, *names)): 0 for names, _ in (self.trees[node].at(top) or EMPTY).walk()}
+        for event in self.history:
+            if isinstance(event, events.Write) and event.node == node and event.at > begin and not event.rejected:
+                key = event.key
+                while top.covers(key) and key not in written:  # a new key also changes its parent
+                    written[key], key = event.at, key.parent
+                written[key] = event.at
+        copy, truth = (self.run.world.machines[each].registry.root for each in (node, self.owners[name]))
+        for change in diff(copy, truth):
+            key = KeyPath(change.path)
+            if change.name is not None and top.covers(key) and begin < written.get(key, 0) <= end:
+                self.expected.discard(("edited", name, key.hklm, change.name, node))
+                self.expected.add(("differs", name, key.hklm, change.name, node))
 
     def _stands(self, edit: Found) -> bool:
         """Whether the resource has not come online there since."""

@@ -22,9 +22,11 @@ from tests.inventory.standins import Collector, CollectorError
 from tests.support.inventory_collector import collected
 
 SECRETS = {"Password", "Connection", "Client secret"}
+FAILS_OVER_TO_UNREAD_NODE = 942462790
+FIRST_OWNER_CRASHES = 2926
 
 
-@pytest.mark.parametrize("seed", range(sizes.COLLECTED))
+@pytest.mark.parametrize("seed", [*range(sizes.COLLECTED), FAILS_OVER_TO_UNREAD_NODE, FIRST_OWNER_CRASHES])
 @pytest.mark.ci
 def test_planted_edits_are_found_and_the_scenario_matches_the_cluster(tmp_path: Path, seed: int) -> None:
     lived = Lived(seed)

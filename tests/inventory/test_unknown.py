@@ -99,6 +99,32 @@ def test_a_failed_move_hides_no_edit(tmp_path: Path, arrival: list[str], written
     assert [finding.kind for finding in audit(folder).findings] == kinds
 
 
+@pytest.mark.parametrize(
+    ("read", "since", "written", "kinds"),
+    [
+        (True, stamp(0), 5, []),
+        (False, stamp(0), 5, ["differs"]),  # App may have been running on NODE3
+        (True, stamp(6), 5, ["differs"]),  # a log has wrapped
+        (True, None, 5, ["differs"]),  # a log could not be read
+        (False, stamp(0), 0.5, []),
+        (False, stamp(0), 11, ["edited"]),
+    ],
+)
+def test_an_incomplete_log_hides_no_edit_after_a_crash(
+    tmp_path: Path, read: bool, since: str | None, written: float, kinds: list[str]
+) -> None:
+    starts = {"NODE2": 1, "NODE1": 10}
+    folder = collect(
+        tmp_path,
+        {"NODE2/a.reg": EDITED} | ({"NODE3/a.reg": TREE} if read else {}),
+        nodes=[{"Name": f"NODE{number}"} for number in (1, 2, 3)],
+        states=[{"Time": stamp(at), "Resource": "App", "Node": node, "State": "Online"} for node, at in starts.items()],
+        states_since=since,
+        written={"NODE2": {KEY.hklm: stamp(written)}},
+    )
+    assert [finding.kind for finding in audit(folder).findings] == kinds
+
+
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory: pytest.TempPathFactory) -> Scenario:
     """NODE2 was not read."""

@@ -419,7 +419,7 @@ def _passive_findings(
     copy = local.key(key)
     if copy is None:
         return  # a node without the key never hosted the resource
-    left_at, failed_moves = _last_departure(cluster, resource.name, node)
+    left_at, unclear_spans = _last_departure(cluster, resource, node)
     # If the log shows no departure, the resource has not run on the node since the log began.
     passive_since = left_at or cluster.states_since
 
@@ -434,8 +434,8 @@ def _passive_findings(
             f"{what} is different on {node}. This is either an edit or an old copy from when {resource.name} last "
             "ran there"
         )
-        maybe_restored = written and any(begin <= written <= end for begin, end in failed_moves)
-        if written and passive_since and written > passive_since and not maybe_restored:
+        is_unclear = written and any(begin <= written <= end for begin, end in unclear_spans)
+        if written and passive_since and written > passive_since and not is_unclear:
             kind, when = Kind.EDITED, f"{written:%Y-%m-%d %H:%M} UTC"
             why = f"{what} was changed on {node} while {resource.name} was not running there (key last written {when})"
             # Only keys have timestamps. If both nodes wrote the key, either may have changed this value.
@@ -460,35 +460,50 @@ def _passive_findings(
 
 
 def _last_departure(
-    cluster: Cluster, resource: str, node: str
+    cluster: Cluster, resource: Resource, node: str
 ) -> tuple[datetime | None, list[tuple[datetime, datetime]]]:
-    """Return when the resource last stopped on the node (None: not in the log), and the failed moves there since.
+    """Return when the resource last stopped on the node (None: not in the log), and the unclear time spans since.
 
-    A node that crashes logs no stop, so the resource has left when it appears elsewhere. A move that never reached
-    Online does not count as running there, but its restore may have written keys, so each is returned as a time span.
+    A key that was written in such a span may or may not have been edited. There are three kinds:
+    - A move that never reached Online does not count as running there, but its restore may have written keys.
+    - A node that crashes logs no stop, so the resource has left when it appears elsewhere. If a log is incomplete,
+      the resource may have left at any time between those two events.
+    - If the log begins with a start elsewhere, this node may have been the owner until it crashed.
     """
     left_at: datetime | None = None
-    failed_moves: list[tuple[datetime, datetime]] = []
+    unclear_spans: list[tuple[datetime, datetime]] = []
     running, previous = True, None  # before the log begins, it may have run there
 
     for change in cluster.states:
-        if not is_same_name(change.resource, resource):
+        if not is_same_name(change.resource, resource.name):
             continue
         # `running`: the resource may still be running on the node. `previous`: its previous event, on any node.
         if not is_same_name(change.node, node):
-            if running and left_at and previous and previous.state == ONLINE:
-                left_at = change.time  # it moved away without logging a stop
+            if running and left_at and previous and previous.state == ONLINE:  # it moved away without logging a stop
+                if _has_all_logs(cluster, resource, since=left_at):
+                    left_at = change.time
+                else:
+                    unclear_spans.append((left_at, change.time))
+            elif previous is None and change.state in (WAITING, ONLINE) and cluster.states_since:
+                unclear_spans.append((cluster.states_since, change.time))
             # The node's own log may not reach back to an event before `states_since`.
             running = left_at is None and cluster.states_since is not None and change.time < cluster.states_since
         elif change.state == ONLINE or (running and change.state != WAITING):
             # It runs here, or is stopping or has failed here. The last such event is when it left.
-            left_at, failed_moves, running = change.time, [], change.state != OFFLINE
+            left_at, unclear_spans, running = change.time, [], change.state != OFFLINE
         elif previous and change.state not in (OFFLINE, WAITING):
             # A start that has not reached Online. Its restore came after the previous event.
-            failed_moves.append((previous.time, change.time))
+            unclear_spans.append((previous.time, change.time))
         previous = change
 
-    return left_at, failed_moves
+    return left_at, unclear_spans
+
+
+def _has_all_logs(cluster: Cluster, resource: Resource, *, since: datetime) -> bool:
+    """Return whether the log of every possible owner reaches back that far. `states_since` ignores unread nodes."""
+    if cluster.states_since is None or cluster.states_since > since:
+        return False
+    return all(node in cluster.registry and cluster.registry[node].has_data for node in cluster.owners(resource))
 
 
 Difference = tuple[KeyPath, str | None, Value | None, Value | None]
