@@ -93,7 +93,7 @@ class Check(check.Check, kw_only=True):
         if not any(each["fates"] for each in document["writes"].values()):
             if self.availability is None:
                 raise ValueError("the procedure made no registry change, so there is nothing to draw")
-            return guarantees(self.availability.to_json(), ax, title=self.scenario.title)
+            return guarantees(document["availability"], ax, title=self.scenario.title)
         return outcome_shares(_counted(document), ax, unit="timing", title=self.scenario.title)
 
     def __repr__(self) -> str:

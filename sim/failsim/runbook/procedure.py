@@ -267,7 +267,7 @@ class Procedure:
         stated = self.decide(self.own_scenario)
         owners = self._try_other_owners(stated, None, every=True)
         if not (owners.complete or owners.problems):  # a scenario cannot record this, so its run would pass
-            raise InputError("any_owner", "cannot try every owner of so many roles; use check_procedure")
+            raise InputError("any_owner", "cannot try every owner: too many roles; use check_procedure")
 
         worst = find_worst([stated, *owners.problems], complete=owners.complete)
         return self.check().scenario if worst.finds_no_problem else worst.scenario
