@@ -125,6 +125,30 @@ def test_an_incomplete_log_hides_no_edit_after_a_crash(
     assert [finding.kind for finding in audit(folder).findings] == kinds
 
 
+@pytest.mark.parametrize("since", [stamp(0), None])
+@pytest.mark.parametrize(
+    ("log", "written", "kinds"),
+    [
+        (["Online"], 5, ["differs"]),  # NODE2 may still have been the owner
+        (["Online"], 0.5, []),
+        (["Online", "Offline"], 5, ["edited"]),
+        (["Online", "Failed"], 5, ["edited"]),
+    ],
+)
+def test_a_write_is_no_edit_if_the_log_ends_with_that_node_as_the_owner(
+    tmp_path: Path, since: str | None, log: list[str], written: float, kinds: list[str]
+) -> None:
+    states = [{"Time": stamp(at), "Resource": "App", "Node": "NODE2", "State": to} for at, to in enumerate(log, 1)]
+    folder = collect(
+        tmp_path,
+        {"NODE2/a.reg": EDITED},
+        states=states,
+        states_since=since,
+        written={"NODE2": {KEY.hklm: stamp(written)}},
+    )
+    assert [finding.kind for finding in audit(folder).findings] == kinds
+
+
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory: pytest.TempPathFactory) -> Scenario:
     """NODE2 was not read."""

@@ -12,7 +12,7 @@ A *top* is a key that was collected with everything below it.
 """
 
 from collections.abc import Iterable, Iterator
-from datetime import datetime
+from datetime import UTC, datetime
 from enum import StrEnum
 from pathlib import Path
 
@@ -464,11 +464,12 @@ def _last_departure(
 ) -> tuple[datetime | None, list[tuple[datetime, datetime]]]:
     """Return when the resource last stopped on the node (None: not in the log), and the unclear time spans since.
 
-    A key that was written in such a span may or may not have been edited. There are three kinds:
+    A key that was written in such a span may or may not have been edited. There are four kinds:
     - A move that never reached Online does not count as running there, but its restore may have written keys.
     - A node that crashes logs no stop, so the resource has left when it appears elsewhere. If a log is incomplete,
       the resource may have left at any time between those two events.
     - If the log begins with a start elsewhere, this node may have been the owner until it crashed.
+    - If the log ends with the resource online on this node, it may have left at any time since.
     """
     left_at: datetime | None = None
     unclear_spans: list[tuple[datetime, datetime]] = []
@@ -496,6 +497,8 @@ def _last_departure(
             unclear_spans.append((previous.time, change.time))
         previous = change
 
+    if previous and previous.state == ONLINE and is_same_name(previous.node, node):
+        unclear_spans.append((previous.time, datetime.max.replace(tzinfo=UTC)))
     return left_at, unclear_spans
 
 
