@@ -156,6 +156,17 @@ def test_a_split_brain_ends_by_itself_from_2012_r2(release: str, members: tuple[
     assert outcome(verdict, "property") == ("lost" if "E1" in members else "stranded", "forced-quorum")
 
 
+def test_a_run_is_inconclusive_if_only_the_second_cluster_remains() -> None:
+    edit = f"at: 150s, on: W1, as: west, do: 'reg add {KEY} /v Other /d x /f'"
+    crash, expect = "at: 3min, fault: crash, node: W1", "expect: {writes: {west: kept}}\n"
+    assert run(SPLIT, FORCE, edit, more=expect).passed
+
+    verdict = run(SPLIT, FORCE, edit, crash, more=expect)
+    assert (verdict.passed, [each.code for each in verdict.unresolved]) == (None, ["second-cluster"])
+    assert failsim.Verdict(verdict.history).unresolved == verdict.unresolved
+    assert failsim.check(load(SPLIT, FORCE, edit, crash, more=expect)).passed is None
+
+
 @pytest.mark.parametrize("switch", ["", "-PreventQuorum"])
 def test_prevent_quorum_avoids_a_second_cluster(switch: str) -> None:
     stops = [f"at: 1min, fault: stop-service, node: {node}" for node in ("E1", "E2")]

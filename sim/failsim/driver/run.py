@@ -33,6 +33,7 @@ from failsim.history import events
 from failsim.history.account import (
     RATES_NOT_COVERED,
     RECORDED,
+    SECOND_CLUSTER_REMAINS,
     UNKNOWN_CHECKPOINTS,
     Entry,
     Location,
@@ -221,14 +222,19 @@ class ActiveRun:
         if self.scenario.failure_rates and not any(name.startswith("mtbf/") for name in world.choices.taken):
             world.recorder.ledger.note(RATES_NOT_COVERED)
         if self.scenario.expect.quorum == "kept" and (fault := find_unnoticed_fault(world.cluster)):
-            entry = make_unnoticed_entry(f"the run ends before {fault}")
-            world.recorder.ledger.note(entry)
-            recorded = {"step": 0, "line": 0, "text": entry.text, "why": entry.why}  # for a history in a file
-            world.recorder.emit(events.PassedOver, end, None, (), recorded)
+            self._record_unresolved(make_unnoticed_entry(f"the run ends before {fault}"), end)
+        if forced_quorum.is_second_cluster_alone(world.cluster):
+            self._record_unresolved(SECOND_CLUSTER_REMAINS, end)
 
         fields = {"reason": "until", "unfinished": unfinished, "problems": self.scenario.problems}
         world.recorder.emit(events.End, end, None, (), fields)
         return world.recorder.take()
+
+    def _record_unresolved(self, entry: Entry, at: int) -> None:
+        """Add an entry about the whole run to the account, and to the history, which can be judged from a file."""
+        self.world.recorder.ledger.note(entry)
+        fields = {"step": 0, "line": 0, "text": entry.text, "why": entry.why}
+        self.world.recorder.emit(events.PassedOver, at, None, (), fields)
 
     def ends_at(self) -> int:
         """Return the end time of the run, as far as it is known now."""

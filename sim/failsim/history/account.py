@@ -149,6 +149,9 @@ UNNOTICED_FAULT = "unnoticed-fault"
 FAILURE_RATES = "failure-rates"
 """The code of `RATES_NOT_COVERED`."""
 
+SECOND_CLUSTER = "second-cluster"
+"""The code of `SECOND_CLUSTER_REMAINS`."""
+
 SEARCH_CASES = "add 'cases: all' to the scenario to check every answer"
 """The remedy for whatever depends on a question in a scenario that does not search the answers."""
 
@@ -187,7 +190,7 @@ class Entry(Frozen, order=True):
     @property
     def is_about_cluster(self) -> bool:
         """Whether the commands were analyzed, and it is the real cluster that is not known well enough."""
-        return self.code in (DISPUTED, GUESSED, CONDITIONAL, UNNOTICED_FAULT, FAILURE_RATES)
+        return self.code in (DISPUTED, GUESSED, CONDITIONAL, UNNOTICED_FAULT, FAILURE_RATES, SECOND_CLUSTER)
 
     def to_unresolved(self, why: Reason) -> Entry:
         """The same command, unresolved for this reason."""
@@ -195,7 +198,7 @@ class Entry(Frozen, order=True):
 
     def describe(self, *, ran: bool = False) -> str:
         """An unresolved command as one line, without the remedy. `ran`: it was simulated at another time."""
-        if self.code in (UNNOTICED_FAULT, FAILURE_RATES):
+        if self.code in (UNNOTICED_FAULT, FAILURE_RATES, SECOND_CLUSTER):
             return self.describe_doubt()
         if self.code in (NOTHING_CHECKED, TOO_MANY_CASES, RECORDED, UNCHECKED_HANDLER):
             return f"{self.location} did not run: {self.text} ({self.why})" if self.location.line else self.why
@@ -206,7 +209,7 @@ class Entry(Frozen, order=True):
         """An entry about the cluster as one line."""
         if self.code == UNNOTICED_FAULT:
             return f"'{self.text}' cannot be confirmed: {self.why}; {self.remedy}"
-        if self.code == FAILURE_RATES:
+        if self.code in (FAILURE_RATES, SECOND_CLUSTER):
             return f"{self.why}; {self.remedy}"
         if self.code == GUESSED:
             return f"{self.text}, but {self.why}; {self.remedy}"
@@ -236,6 +239,16 @@ RATES_NOT_COVERED = Entry(
     code=FAILURE_RATES,
 )
 """The entry of a check or an unseeded run of a scenario that has failure rates."""
+
+SECOND_CLUSTER_REMAINS = Entry(
+    Status.UNRESOLVED,
+    Location(0),
+    "split brain",
+    "after the split brain, only the cluster that failsim does not simulate is still running",
+    "keep the Cluster service stopped on the other nodes while quorum is forced",
+    code=SECOND_CLUSTER,
+)
+"""The entry of a run whose simulated cluster has stopped, while a second one continues. Its event belongs to step 0."""
 
 
 def make_unnoticed_entry(why: str) -> Entry:

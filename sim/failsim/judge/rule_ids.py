@@ -48,6 +48,7 @@ RULE_OF_CODE = {
     "nothing-checked": "nothing-checked",
     "too-many-cases": INCOMPLETE_CHECK,
     "failure-rates": INCOMPLETE_CHECK,
+    "second-cluster": INCOMPLETE_CHECK,
     "no-quorum": UNFINISHED,
     "unnoticed-fault": UNFINISHED,
     "unmeasured-window": INCOMPLETE_CHECK,

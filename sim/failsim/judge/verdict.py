@@ -14,7 +14,7 @@ from typing import Any, Self
 from msgspec import structs
 
 from failsim.history import events
-from failsim.history.account import Entry, Location, Status, make_unnoticed_entry
+from failsim.history.account import SECOND_CLUSTER_REMAINS, Entry, Location, Status, make_unnoticed_entry
 from failsim.history.events import AnyEvent
 from failsim.history.expect import Invariant
 from failsim.history.fates import Cause, Fate
@@ -568,6 +568,8 @@ class Verdict:
                 continue
             if event.step:
                 recorded.append(Entry(Status.UNRESOLVED, Location(event.line), event.text, event.why, step=event.step))
+            elif event.text == SECOND_CLUSTER_REMAINS.text:
+                recorded.append(SECOND_CLUSTER_REMAINS)
             else:
                 recorded.append(make_unnoticed_entry(event.why))
         return *self.monitor.entries(Status.UNRESOLVED), *dict.fromkeys(recorded), *self.uncertainty.unresolved

@@ -16,6 +16,7 @@ from failsim.history.account import (
     FAILURE_RATES,
     GUESSED,
     NOTHING_CHECKED,
+    SECOND_CLUSTER,
     UNNOTICED_FAULT,
     Location,
 )
@@ -305,6 +306,8 @@ def _explain_inconclusive(document: Document, warnings: Iterable[ScenarioNote]) 
         return "no loss found, but the cluster is a guess."
     if codes == {NOTHING_CHECKED} and any(note.code == SCRIPT_ERROR for note in warnings):
         return "no failure was found, but a script ends with an error."
+    if SECOND_CLUSTER in codes:
+        return "no failure was found, but the surviving side of a split brain is not simulated."
     if UNNOTICED_FAULT in codes:
         return "no failure was found, but a run ends too early to confirm that quorum is kept."
 

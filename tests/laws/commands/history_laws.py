@@ -1,6 +1,7 @@
 """The laws of one history. Each takes a `Trial` and yields its violations. None needs to know what Windows does."""
 
 from failsim.history import events
+from failsim.history.account import SECOND_CLUSTER_REMAINS
 from tests.laws.commands.cells import CLEAN_UP, REPAIRED, SECOND, run_undisturbed
 from tests.laws.commands.clusters import NODES
 from tests.laws.commands.commands import EVICT
@@ -82,7 +83,8 @@ def partition(trial):
             elif isinstance(event, events.NodeState) and event.state == "Down" and is_recent:
                 yield "the other side stops its Cluster service at once"
 
-        if isinstance(event, events.ResourceState):
+        # Resources that end with their node's Cluster service are not the result of a command.
+        if isinstance(event, events.ResourceState) and seen.nodes[event.node] != "Down":
             last_change = event
         reports_change = event in trial.results and event.status == 0 and last_change.at == event.at
         if reports_change and seen.separates(trial.issuer, last_change.node, event.at):
@@ -140,6 +142,8 @@ def single(trial):
 
 def recovery(trial):
     """After every repair, all nodes and the role return, unless the result names a restart limit."""
+    if SECOND_CLUSTER_REMAINS in trial.run.unresolved:
+        return  # the nodes would join a cluster that is not simulated
     seen = trial.observe(trial.history[-1])
     if any(seen.nodes[node] != "Up" and (trial.command.action, node) != (EVICT, "OWN") for node in NODES):
         yield "a node stays out"

@@ -15,6 +15,13 @@ CELLS = [
     Cell("pool", "force quorum", {"partition of TGT": 3.693}),
     Cell("pool", "force quorum", {"partition of OWN": 3.583}, nodes=("TGT", "OWN", "ISS")),
     Cell("automatic replicas", "force quorum on a replica", {"partition of OWN": -0.657}, nodes=("TGT", "OWN", "ISS")),
+    Cell(
+        "manual replicas",
+        "force quorum on a replica",
+        {"partition of TGT": 3.883, "disk-loss of TGT": 39.246},
+        nodes=("TGT", "ISS", "OWN"),
+    ),
+    Cell("automatic replicas", "force quorum on a replica", {"partition of OWN": 2.873, "shutdown of OWN": 11.676}),
 ]
 
 

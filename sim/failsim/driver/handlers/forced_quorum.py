@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from failsim.cluster import database, effects, state
 from failsim.cluster.quorum import QuorumStatus, quorum_status
-from failsim.cluster.state import ClusterState, MembershipView, Mode, Stage
+from failsim.cluster.state import ClusterState, MembershipView, Mode, NodeStatus, Stage
 from failsim.driver.core.pending_effects import RunningOperation
 from failsim.driver.core.world import EffectHandlers, World
 from failsim.driver.handlers import cluster_changes, membership, node_registries, nodes
@@ -109,6 +109,14 @@ def _split_off(world: World, split: tuple[str, ...], because: tuple[int, ...]) -
         known = world.cluster.nodes[node].view
         view = MembershipView(known.epoch, votes=known.votes)
         world.changed(state.with_node(world.cluster, node, mode=Mode.SPLIT, view=view, stage=Stage.STABILIZED))
+
+
+def is_second_cluster_alone(cluster: ClusterState) -> bool:
+    """Whether a second cluster has outlived the simulated one. Its roles and its database are then unknown."""
+    split = {
+        name for name, node in cluster.nodes.items() if node.mode is Mode.SPLIT and node.state is not NodeStatus.DOWN
+    }
+    return bool(split) and split.issuperset(cluster.members())
 
 
 def _adopt_copy(world: World, running: RunningOperation, node: str, *, is_forced: bool) -> None:

@@ -22,6 +22,7 @@ from failsim.history.account import (
     NOT_UNDONE,
     NOTHING_CHECKED,
     REJECTED,
+    SECOND_CLUSTER,
     TOO_MANY_CASES,
     UNCHECKED_HANDLER,
     UNKNOWN_CHECKPOINTS,
@@ -358,6 +359,8 @@ def _describe_unresolved(entries: Iterable[Entry]) -> Iterator[str]:
         yield "the run ends too early to confirm that quorum is kept"
     if FAILURE_RATES in codes:
         yield "this run does not cover 'failure_rates'"
+    if SECOND_CLUSTER in codes:
+        yield "the surviving side of a split brain is not simulated"
     if UNCHECKED_HANDLER in codes:
         yield "an error handler never reaches its change"
     if TOO_MANY_CASES in codes:
