@@ -149,6 +149,18 @@ def test_a_write_is_no_edit_if_the_log_ends_with_that_node_as_the_owner(
     assert [finding.kind for finding in audit(folder).findings] == kinds
 
 
+def test_a_wrapped_log_can_hide_that_a_crashed_node_was_the_owner(tmp_path: Path) -> None:
+    log = {1: "Online", 2: "Offline", 10: "Online"}
+    folder = collect(
+        tmp_path,
+        {"NODE2/a.reg": EDITED},
+        states=[{"Time": stamp(at), "Resource": "App", "Node": "NODE1", "State": to} for at, to in log.items()],
+        states_since=stamp(3),
+        written={"NODE2": {KEY.hklm: stamp(5)}},
+    )
+    assert [finding.kind for finding in audit(folder).findings] == ["differs"]
+
+
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory: pytest.TempPathFactory) -> Scenario:
     """NODE2 was not read."""

@@ -485,7 +485,7 @@ def _last_departure(
                     left_at = change.time
                 else:
                     unclear_spans.append((left_at, change.time))
-            elif previous is None and change.state in (WAITING, ONLINE) and cluster.states_since:
+            elif running and left_at is None and change.state in (WAITING, ONLINE) and cluster.states_since:
                 unclear_spans.append((cluster.states_since, change.time))
             # The node's own log may not reach back to an event before `states_since`.
             running = left_at is None and cluster.states_since is not None and change.time < cluster.states_since
