@@ -71,6 +71,22 @@ def test_votes_are_counted_again_after_the_cleanup(fault: str, at: str, nodes: s
     assert ("preempted" in actions) == bool(views)
 
 
+def test_the_cluster_recovers_if_the_disk_owner_freezes_briefly_during_the_cleanup() -> None:
+    found = failsim.loads("""
+        cluster:
+          release: 2008 R2
+          nodes: [A, B, C, D]
+          quorum: {model: DiskOnly}
+          timing: {regroup_cleanup_1: 5s, regroup_cleanup_2: 5s}
+          groups: {G: {resources: {R: {}}}}
+        steps:
+          - {at: 10500ms, node: A, fault: crash}
+          - {at: 23982ms, node: B, fault: freeze, for: 4s}
+        until: 2min
+    """)
+    assert failsim.run(found).resources["R"]["state"] == "Online"
+
+
 def test_only_a_majority_acts_with_sixteen_nodes() -> None:
     for seed in range(sizes.MAJORITY // 20):
         found = drawn(seed, largest=16)

@@ -190,6 +190,7 @@ class GoOn(Operation):
         for stage, timer in ((Stage.CLEANUP_1, "regroup_cleanup_1"), (Stage.CLEANUP_2, "regroup_cleanup_2")):
             yield effects.SetStage(nodes, stage)
             yield from effects.sleep(timer, self.subject)
+            yield from drop_frozen_nodes(nodes)  # otherwise, one that resumes soon would stay in this stage
             cluster = yield from look()
             nodes = self.still_at(cluster, stage)
         if not cluster.counts_votes and cluster.quorum_owner not in (None, *nodes):
