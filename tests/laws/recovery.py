@@ -80,7 +80,7 @@ def find_blocked_nodes(scenario: dict[str, Any], resources: dict[str, Any], work
     cluster = scenario["cluster"]
     array = cluster.get("storage", {}).get("Array", {"holds": ()})
     is_on_array = not resources.keys().isdisjoint(array["holds"])
-    has_address = any(resource.get("type") == "IP Address" for resource in resources.values())
+    has_address = any(resource.get("type") in ("IP Address", "Virtual Machine") for resource in resources.values())
     lost = len(cluster["nodes"]) - len(working)
     if is_on_array and "pool" in array and (lost > 2 or lost > len(working)):
         return working

@@ -55,6 +55,10 @@ def test_a_pool_cannot_resynchronize_two_members_while_a_third_has_lost_its_driv
     assert check_seed(942_462_852) == []
 
 
+def test_a_virtual_machine_stays_down_without_a_client_network() -> None:
+    assert check_seed(846_533_243) == []
+
+
 def on_disks(release: str, disks: list[str], steps: list[dict[str, Any]], nodes: int = 2) -> dict[str, Any]:
     resources: dict[str, Any] = {"App": {"depends_on": disks}, **{disk: {"type": "Physical Disk"} for disk in disks}}
     cluster = {"release": release, "nodes": ["N1", "N2"][:nodes], "groups": {"A": {"resources": resources}}}
