@@ -101,7 +101,7 @@ def _split(effects: Trace) -> tuple[list[Write], list[Change]]:
     """The writes, in order for each value, and the effects that must not change."""
     writes: list[Write] = []
     others: list[Change] = []
-    for effect in effects:
+    for effect in _without_copy_reads(effects):
         if effect.action in WRITES:
             change = effect._replace(node="")
             last = next((each for each in reversed(writes) if _target(each.change) == _target(change)), None)
@@ -112,6 +112,20 @@ def _split(effects: Trace) -> tuple[list[Write], list[Change]]:
         elif effect.action not in (*CHECKPOINTS, "recreate"):
             others.append(effect)
     return sorted(writes, key=lambda each: _target(each.change)), others
+
+
+def _without_copy_reads(effects: Trace) -> Iterator[Change]:
+    """Leave out each read that only copies the preceding write to another node, while the checkpoint is removed."""
+    is_removed = False
+    for index, effect in enumerate(effects):
+        if effect.action in CHECKPOINTS:
+            is_removed = effect.action == "remove-checkpoint"
+        if is_removed and effect.action == "read" and index + 1 < len(effects):
+            write, copy = effects[index - 1], effects[index + 1]
+            is_copied = write.action == "set" and copy.node != write.node and copy._replace(node=write.node) == write
+            if is_copied and effect.node == write.node and _reads(effect, write):
+                continue
+        yield effect
 
 
 def _reads(effect: Change, write: Change) -> bool:
