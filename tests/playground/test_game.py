@@ -215,6 +215,11 @@ def test_the_picture_has_the_values_of_failsim_run(seed, tmp_path):
     assert saved == ([] if frame["checkpoint"] is None else [frame["checkpoint"]])
 
 
+def test_a_failed_service_is_shown_as_stopped_once_it_is_taken_offline():
+    (frame,) = play(typed("Stop-Service Web"), OFFLINE)["frames"]
+    assert (frame["event"], frame["servers"][0]["service"]) == ("offline", "stopped")
+
+
 def test_a_refused_command_does_not_stop_a_move():
     move = play(MOVE)["frames"]
     *rest, refusal = play(MOVE, typed("nonsense") | {"at": move[0]["time"]})["frames"]

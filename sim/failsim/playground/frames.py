@@ -241,7 +241,7 @@ class _Narrator:
                     self._add_frame("failed", f"The service failed on {self.owner}. {self._explain_failure()}")
                 elif self.service in ("starting", "stopping"):
                     self._add_frame("note", f"The service is {self.service} on {self.owner}.")
-                elif self.service == "stopped" and old_service not in ("stopped", "failed"):
+                elif self.service == "stopped" and old_service != "stopped":
                     self._add_frame("offline", "The service is offline.")
 
     def _explain_failure(self) -> str:
