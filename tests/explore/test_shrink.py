@@ -44,7 +44,8 @@ def check(run: failsim.Verdict, write_id: str, small: failsim.Shrunk) -> None:
     label = before.label or "write"
     assert (before.fate, before.cause) in small.verdict.fates[label]
     assert small.verdict.passed
-    assert small.scenario.expect.writes[label].fates == (before.fate,)
+    # Deleting a key makes several writes, whose fates can differ.
+    assert set(small.scenario.expect.writes[label].fates) == {fate for fate, _ in small.verdict.fates[label]}
     assert failsim.shrink(small.verdict.replay, write=label).text == small.text
     assert failsim.shrink(run.replay, write=write_id).text == small.text
     document = compose(small.text.encode(), "small").data()
