@@ -173,6 +173,10 @@ def check_seed(seed: int) -> Counter[str]:
     return outcomes
 
 
+def test_a_late_save_is_rejected_although_the_new_owner_could_not_claim_the_disk() -> None:
+    check_seed(590_161_588)
+
+
 @pytest.mark.parametrize("seed", range(sizes.FATES))
 def test_online_edit_survives_exactly_if_the_service_has_it(seed: int) -> None:
     check_seed(seed)

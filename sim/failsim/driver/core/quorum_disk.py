@@ -151,6 +151,9 @@ class QuorumStore(ABC):
 
     def save_late(self, checkpoint: Checkpoint, tree: KeyTree, host: str, tenure: Tenure) -> Win32:
         """Attempt a save under an expired tenure and return the error. Its leftovers are never read."""
+        if self.tenure.epoch <= tenure.epoch and not (self.offline or self.refuses):
+            # The new owner's claim failed during a disk fault, so only its reservation rejects the old owner (fact 79).
+            return Win32.QUORUM_OWNER_ALIVE
         answer = self.ask(host, store.save, tenure, self._slot(checkpoint), tree)
         assert not isinstance(answer, ImageFile), f"accepted a write from {host}, which no longer owns the disk"
         return answer if isinstance(answer, Win32) else Win32.QUORUM_OWNER_ALIVE
