@@ -210,6 +210,16 @@ def test_size_measure_is_an_ordering() -> None:
     assert size_key({**document, "steps": document["steps"][:-1]}) < size_key(document)
 
 
+def test_a_label_selects_its_loss_even_if_its_first_write_is_kept() -> None:
+    text = r"""
+        cluster: {nodes: [N1, N2], groups: {G: {resources: {R: {checkpoints: ['SOFTWARE\App']}}}}}
+        steps:
+          - as: edit
+            do: ['reg add HKLM\SOFTWARE\App /v A /d 1 /f', 'reg add \\N2\HKLM\SOFTWARE\App /v B /d 1 /f']
+    """
+    assert shrunk(text, write="edit").verdict.writes["edit"].fate == "stranded"
+
+
 def check_seed(seed: int) -> Counter[str]:
     ((_, run, write_id),) = long_failures(1, seed=100 * seed)
     small = failsim.shrink(run.replay, write=write_id)

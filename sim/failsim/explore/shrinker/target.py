@@ -108,6 +108,8 @@ class AnomalyTarget(Frozen):
 
 ShrinkTarget = WriteTarget | FailureTarget | AnomalyTarget
 
+LOSS_FATES = (Fate.LOST, Fate.STRANDED)
+
 
 def _identify(failure: expectations.Failure) -> str:
     """Return a failure's line without the number and the time of its step, which shrinking changes."""
@@ -158,17 +160,16 @@ def choose_target(verdict: Verdict, stated: JsonObject, write: str | None) -> tu
         return _describe_failure(verdict, line, stated), None
 
     expect = verdict.begin.expect
-    loss_fates = {Fate.LOST, Fate.STRANDED}
     for label in expect.writes:
         for fate, cause in verdict.fates.get(label, ()):
-            if fate in loss_fates:
+            if fate in LOSS_FATES:
                 return WriteTarget(label, fate, cause), None
 
     kinds = tuple(sorted({anomaly.kind for anomaly in verdict.anomalies}))
     is_about_anomaly = kinds and expect.anomalies and not expect.writes
     if not is_about_anomaly:
         for write_id in verdict.monitor.courses:
-            if judge(verdict.monitor, write_id).fate in loss_fates:
+            if judge(verdict.monitor, write_id).fate in LOSS_FATES:
                 return _make_write_target(verdict, write_id)
     if kinds:
         return AnomalyTarget(kinds[0], kinds), None
@@ -176,12 +177,11 @@ def choose_target(verdict: Verdict, stated: JsonObject, write: str | None) -> tu
 
 
 def _find_write(verdict: Verdict, write: str) -> int:
-    """Return the id of the write that the user names: by its id, or else as the first write of a label."""
+    """Return the id of the write that the user names: by its id, or by a label, of which a loss comes first."""
     if write.isdecimal() and int(write) in verdict.monitor.courses:
         return int(write)
-    for write_id, label in enumerate_labels(verdict.monitor):
-        if label == write:
-            return write_id
+    if labeled := [write_id for write_id, label in enumerate_labels(verdict.monitor) if label == write]:
+        return next((each for each in labeled if judge(verdict.monitor, each).fate in LOSS_FATES), labeled[0])
     known = ", ".join(f"'{label}'" for label in verdict.fates) or "none"
     raise ShrinkError(f"unknown write '{write}'; labels in this run: {known}")
 
