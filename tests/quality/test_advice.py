@@ -85,6 +85,9 @@ def helped(again: Verdict, loss: Loss) -> bool:
     """
     lost = {place(write) for write in loss.writes}
     made = [write for write in again.writes if write.label == loss.label and place(write) in lost]
+    # Without a checkpoint, a later step that undoes the change on one node leaves it unprotected on the others.
+    undone = {place(write) for write in made if write.fate is Fate.SUPERSEDED}
+    made = [write for write in made if write.fate is not Fate.UNPROTECTED or place(write) not in undone]
     missing = lost - {place(write) for write in made}
     deleted = any(write.change == "delete" and write.value is None for write in loss.writes)
     return bool(made) and all(write.fate in GOOD for write in made) and (deleted or not missing)
@@ -202,6 +205,10 @@ def check_seed(seed: int) -> Counter[str]:
 @pytest.mark.parametrize("name", NAMES)
 def test_advice_fixes_library_scenarios(name: str) -> None:
     assert not tried(scenario(name), verdict_of(name), Counter())
+
+
+def test_advice_to_delete_a_key_everywhere_helps_although_one_node_creates_it_again() -> None:
+    assert check_seed(887_052_353)["kept by the advice"]
 
 
 def test_advice_uses_cmdlets_under_wsfc() -> None:
