@@ -117,6 +117,9 @@ class StartService(Operation):
             else:
                 has_home = bool(cold_start_nodes(cluster.plan, group))
                 yield from spawn(TakeGroup(None, group, owner, is_cold_start=has_home))
+        for node in left:
+            if cluster.nodes[node].evicted:  # the recovered database has an eviction that was interrupted
+                yield from spawn(LeaveCluster(node, node))
 
     def give_up(self, cluster: ClusterState, answer: QuorumStatus) -> Op[None]:
         if not cluster.counts_votes:

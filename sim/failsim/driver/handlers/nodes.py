@@ -109,7 +109,7 @@ def stop_service(world: World, node: str, because: tuple[int, ...], *, known: bo
         disconnect_replica(world, node, name)
 
     # The members notice an unannounced stop later. If none is left, an update in progress must be settled now.
-    if not known and not cluster.members():
+    if not cluster.members():
         global_updates.handle_node_loss(world, (down,))
     elif known and node in cluster.view.members:
         _take_over(world, node, owned_quorum, (down,))
