@@ -59,6 +59,10 @@ def test_a_virtual_machine_stays_down_without_a_client_network() -> None:
     assert check_seed(846_533_243) == []
 
 
+def test_the_reason_names_the_restart_limit_although_the_node_is_also_paused() -> None:
+    assert check_seed(887_062_467) == []
+
+
 def on_disks(release: str, disks: list[str], steps: list[dict[str, Any]], nodes: int = 2) -> dict[str, Any]:
     resources: dict[str, Any] = {"App": {"depends_on": disks}, **{disk: {"type": "Physical Disk"} for disk in disks}}
     cluster = {"release": release, "nodes": ["N1", "N2"][:nodes], "groups": {"A": {"resources": resources}}}

@@ -440,6 +440,10 @@ class OutageExplainer:
         name = failed.resource
         if snapshot.is_paused(failed.node) or snapshot.resource_property(name, "RestartAction") == NO_RESTART:
             return False
+        return self._has_restarts_left(failed)
+
+    def _has_restarts_left(self, failed: ResourceState) -> bool:
+        snapshot, name = self.snapshot(failed), failed.resource
         return len(snapshot.recent_failures[name, failed.node]) <= snapshot.resource_property(name, "RestartThreshold")
 
     def _explain_limit(self, failed: ResourceState, during: Sequence[AnyEvent], *, is_stuck: bool) -> Part:
@@ -451,11 +455,12 @@ class OutageExplainer:
         limits = {}  # the settings that were exceeded
         if action == NO_RESTART:
             rules = [Phrase.NO_RESTART]
-        elif snapshot.is_paused(failed.node) or (self._may_restart(failed) and _is_paused_after(failed, during)):
-            rules = [Phrase.OWNER_PAUSED]
         else:
-            rules = [Phrase.RESTART_LIMIT]
-            limits["RestartThreshold"] = snapshot.resource_property(name, "RestartThreshold")
+            is_paused_later = self._may_restart(failed) and _is_paused_after(failed, during)
+            rules = [Phrase.OWNER_PAUSED] if snapshot.is_paused(failed.node) or is_paused_later else []
+            if not rules or not self._has_restarts_left(failed):
+                rules.append(Phrase.RESTART_LIMIT)
+                limits["RestartThreshold"] = snapshot.resource_property(name, "RestartThreshold")
 
         obstacles: list[Obstacle] = []
         if action not in (NO_RESTART, RESTART_OR_FAIL_OVER):
