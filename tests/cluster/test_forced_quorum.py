@@ -156,9 +156,10 @@ def test_a_split_brain_ends_by_itself_from_2012_r2(release: str, members: tuple[
     assert outcome(verdict, "property") == ("lost" if "E1" in members else "stranded", "forced-quorum")
 
 
-def test_a_run_is_inconclusive_if_only_the_second_cluster_remains() -> None:
+@pytest.mark.parametrize("fault", ["crash", "freeze"])
+def test_a_run_is_inconclusive_if_only_the_second_cluster_remains(fault: str) -> None:
     edit = f"at: 150s, on: W1, as: west, do: 'reg add {KEY} /v Other /d x /f'"
-    crash, expect = "at: 3min, fault: crash, node: W1", "expect: {writes: {west: kept}}\n"
+    crash, expect = f"at: 3min, fault: {fault}, node: W1", "expect: {writes: {west: kept}}\n"
     assert run(SPLIT, FORCE, edit, more=expect).passed
 
     verdict = run(SPLIT, FORCE, edit, crash, more=expect)

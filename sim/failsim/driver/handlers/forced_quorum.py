@@ -116,7 +116,7 @@ def is_second_cluster_alone(cluster: ClusterState) -> bool:
     split = {
         name for name, node in cluster.nodes.items() if node.mode is Mode.SPLIT and node.state is not NodeStatus.DOWN
     }
-    return bool(split) and split.issuperset(cluster.members())
+    return bool(split) and split.issuperset(cluster.active())
 
 
 def _adopt_copy(world: World, running: RunningOperation, node: str, *, is_forced: bool) -> None:
