@@ -21,3 +21,4 @@ def test_the_nodes_join_again_unless_they_were_evicted(command, state):
     run = failsim.run(scenario)
     assert run.monitor.members == {"N1": "Up", "N2": "Up", "N3": state}
     assert run.resources["R"]["state"] == "Online"
+    assert {write.fate for write in run.writes} == {"kept"}  # recovered from the quorum log

@@ -32,10 +32,11 @@ def judge_database_write(monitor: Monitor, course: WriteRecord) -> Judgment:
     event = course.event
     node = event.node
     assert node is not None
-    if event.command in monitor.refused and not event.nodes:
-        return Judgment(Fate.REJECTED)
+    # The update of a failed command still takes effect if a new cluster recovers it from the quorum log.
     if all(_has_write(monitor, event, place) for place in effective_copies(monitor)):
         return Judgment(Fate.KEPT)
+    if event.command in monitor.refused and not event.nodes:
+        return Judgment(Fate.REJECTED)
     if course.replaced is not None:
         is_masked = monitor.begin.expect.changes is not None and QUORUM not in course.secured
         return Judgment(Fate.SUPERSEDED, masked=is_masked)
