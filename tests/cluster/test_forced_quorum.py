@@ -156,6 +156,14 @@ def test_a_split_brain_ends_by_itself_from_2012_r2(release: str, members: tuple[
     assert outcome(verdict, "property") == ("lost" if "E1" in members else "stranded", "forced-quorum")
 
 
+def test_forcing_an_isolated_node_again_leaves_the_second_cluster_running() -> None:
+    restart = "at: 3min, fault: crash, node: W1", "at: 190s, fault: boot, node: W1"
+    verdict = run(SPLIT, FORCE, *restart, "at: 270s, on: W1, do: Start-ClusterNode -ForceQuorum")
+    assert sum(isinstance(each, events.QuorumForced) for each in verdict.history) == 2
+    assert [each.nodes for each in verdict.history if isinstance(each, events.SplitBrain)] == [("E1", "E2")]
+    assert up(verdict) == ["E1", "E2", "W1"]
+
+
 @pytest.mark.parametrize("fault", ["crash", "freeze"])
 def test_a_run_is_inconclusive_if_only_the_second_cluster_remains(fault: str) -> None:
     edit = f"at: 150s, on: W1, as: west, do: 'reg add {KEY} /v Other /d x /f'"

@@ -45,7 +45,9 @@ def _prevail(world: World, running: RunningOperation, effect: effects.Prevail) -
     if has_rival:
         _split_off(world, others, running.because)
     else:
-        nodes.lose_quorum(world, others, running.because)
+        # A second cluster that is already running keeps its own quorum when a node is forced again.
+        stopping = tuple(name for name in others if not (is_forced and cluster.nodes[name].mode is Mode.SPLIT))
+        nodes.lose_quorum(world, stopping, running.because)
 
     # Make the node's database and votes the newest, so that every node that joins adopts them.
     databases.witness = databases.setup
