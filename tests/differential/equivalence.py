@@ -115,15 +115,15 @@ def _split(effects: Trace) -> tuple[list[Write], list[Change]]:
 
 
 def _without_copy_reads(effects: Trace) -> Iterator[Change]:
-    """Leave out each read that only copies the preceding write to another node, while the checkpoint is removed."""
-    is_removed = False
+    """Leave out each read that only copies an earlier write to another node, while the checkpoint is removed."""
+    removed_at = None
     for index, effect in enumerate(effects):
         if effect.action in CHECKPOINTS:
-            is_removed = effect.action == "remove-checkpoint"
-        if is_removed and effect.action == "read" and index + 1 < len(effects):
-            write, copy = effects[index - 1], effects[index + 1]
-            is_copied = write.action == "set" and copy.node != write.node and copy._replace(node=write.node) == write
-            if is_copied and effect.node == write.node and _reads(effect, write):
+            removed_at = index if effect.action == "remove-checkpoint" else None
+        if removed_at is not None and effect.action == "read" and index + 1 < len(effects):
+            copy = effects[index + 1]
+            write = copy._replace(node=effect.node)
+            if copy.action == "set" and copy != write and write in effects[removed_at:index] and _reads(effect, write):
                 continue
         yield effect
 

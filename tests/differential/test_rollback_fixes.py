@@ -166,6 +166,28 @@ def test_stale_data_of_a_passive_node_is_not_copied() -> None:
 
 
 @pytest.mark.ci
+@pytest.mark.parametrize(
+    ("data", "is_copied"),
+    [
+        (r"(Get-ItemProperty HKLM:\SOFTWARE\Fabrikam\Host).Id", False),
+        ("$env:COMPUTERNAME", False),
+        ("(Get-NetIPAddress)[0].IPAddress", False),
+        ("$old", True),
+        ("'fixed'", True),
+    ],
+)
+def test_a_former_owners_own_data_is_not_copied(data: str, is_copied: bool) -> None:
+    fix = correct(
+        STATEMENTS["edit"],
+        f"Move-ClusterGroup '{NAMES['group']}' -Node NODE2",
+        "if ((Read-Host 'Continue?') -ne 'y') { exit 2 }",
+        f"$data = {data}",
+        f"Set-ItemProperty {PATH} Mode $data",
+    )
+    assert (not fix.refusal, "every node" in fix.text) == (is_copied, is_copied), fix.text
+
+
+@pytest.mark.ci
 def test_the_holder_is_found_in_real_powershell() -> None:
     require_pwsh()
     key = KeyPath.parse(NAMES["subkey"])

@@ -29,6 +29,7 @@ from failsim.runbook.repair.checkpoint_removal import (
     look_up_holder,
 )
 from failsim.runbook.repair.equivalence import EffectKind, TracedRun, is_cluster_change
+from failsim.runbook.repair.node_dependencies import writes_node_data
 from failsim.runbook.repair.protected_statements import FixBarriers, is_comment
 from failsim.runbook.repair.rewrite import ProcedureEditor
 from failsim.scenario.model import Scenario
@@ -411,7 +412,8 @@ class FixCandidates:
                 covered = [write for write in copied if physical(key).covers(write.key)]
                 if enclosed := self._enclose(group, commands, covered):
                     text, added = enclosed
-                    if len(added) > len(commands.lookup) and self._may_copy_stale_data(group, resource, key):
+                    has_copy = len(added) > len(commands.lookup)
+                    if has_copy and (self._may_copy_stale_data(group, resource, key) or self._has_own_data(group, key)):
                         continue
                     everywhere = ", make the edit on every node," if covered else ""
                     summary = f"remove {subject} before {{lines}}{everywhere} and add it back afterward"
@@ -443,6 +445,11 @@ class FixCandidates:
             if use.node not in {owner.lower() for owner in owners if owner}:
                 return True
         return False
+
+    def _has_own_data(self, group: Sequence[int], key: KeyPath) -> bool:
+        """Whether these lines write a passive node's own data. The owner's reaches each node through the checkpoint."""
+        edits = (edit for edit in self.run.edits if edit.line - 1 in group)
+        return not self._is_on_owner(group) and any(writes_node_data(edit, self.barriers, key) for edit in edits)
 
     def _enclose(
         self, group: Sequence[int], commands: CheckpointCommands, copied: Sequence[Write]

@@ -8,14 +8,14 @@ edits are needed on every node, and not only on the owner.
 """
 
 from collections import Counter
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 
 from failsim.cluster import database
 from failsim.commands.requests import OnNode, OnService, SetValue
 from failsim.history.events import ResourceState
 from failsim.history.fates import Fate
 from failsim.history.resource_types import ResourceType
-from failsim.registry import physical
+from failsim.registry import KeyPath, physical
 from failsim.runbook.repair.equivalence import EffectKind, TracedEffect, TracedRun, is_cluster_change, is_export
 from failsim.runbook.repair.protected_statements import FixBarriers, list_variables, quote_line
 from failsim.runbook.repair.rewrite import ProcedureEditor
@@ -146,7 +146,7 @@ def _choose_manual_fix(
             return remedy
         reason = (
             _find_backup(edit, node, barriers)
-            or _find_node_data(edit, barriers)
+            or _find_node_data(edit, barriers, barriers.find_inputs)
             or _find_related_step(edit, node, barriers, everywhere)
         )
         if not reason:
@@ -297,8 +297,19 @@ def _find_backup(edit: TracedEffect, destination: str, barriers: FixBarriers) ->
     return _quote(barriers.lines, lines, "would still read the original node's registry, which may differ")
 
 
-def _find_node_data(edit: TracedEffect, barriers: FixBarriers) -> str:
-    """Whether the edit's key, data or conditions come from the node."""
+def writes_node_data(edit: TracedEffect, barriers: FixBarriers, checkpoint: KeyPath) -> bool:
+    """Whether an edit's data comes from its node. What the script has read from the checkpointed key does not."""
+    reads = [
+        (read.line - 1, physical(checkpoint).covers(physical(read.target.key)))
+        for read in barriers.run.effects
+        if read.kind is EffectKind.READ and read.target
+    ]
+    shared = {line for line, _ in reads if (line, False) not in reads}
+    return bool(_find_node_data(edit, barriers, lambda line: sorted(barriers.find_data_inputs(line) - shared)))
+
+
+def _find_node_data(edit: TracedEffect, barriers: FixBarriers, find_inputs: Callable[[int], list[int]]) -> str:
+    """Whether the edit names its node, or one of the lines that `find_inputs` returns for it queries the node."""
     written = repr(edit.what).replace("\\x00", "")  # strings are stored in UTF-16
     if re.search(rf"(?<![a-z0-9]){re.escape(edit.node)}(?![a-z0-9])", written, re.IGNORECASE):
         return "it contains the name of its node"
@@ -307,7 +318,7 @@ def _find_node_data(edit: TracedEffect, barriers: FixBarriers) -> str:
 
     dependent_lines = []
     is_path = isinstance(edit.what, SetValue) and re.search(r"\\|<unknown", edit.what.value.decoded())
-    for line in barriers.find_inputs(edit.line - 1):
+    for line in find_inputs(edit.line - 1):
         # Leave out a trailing comment, and redirections such as `> out.log`.
         text = re.sub(r"\s#.*|>>?\s*(?:\"[^\"]*\"|\S+)", "", barriers.code[line])
         # A variable that the script does not set itself comes from the node's environment.

@@ -215,6 +215,11 @@ class FixBarriers:
         own = self._with_routines(own)
         return sorted({*own, *self.find_sources(self.list_used(own))})
 
+    def find_data_inputs(self, line: int) -> set[int]:
+        """The lines that decide what a line writes, but not whether it runs: its statement, callers and variables."""
+        own = {at for start in (line, *self.procedure.callers(line)) for at in self._statement(start)}
+        return {*own, *self.find_sources(self.list_used(own))}
+
     def assigns_output(self, line: int) -> bool:
         """Whether a line of PowerShell stores the output of a program, or of a cmdlet that may query its computer."""
         return bool(self._list_assigned(line)) and not self._runs_only(line, _SAME_ON_EACH_NODE, _JUMPS)
