@@ -156,6 +156,13 @@ def test_a_split_brain_ends_by_itself_from_2012_r2(release: str, members: tuple[
     assert outcome(verdict, "property") == ("lost" if "E1" in members else "stranded", "forced-quorum")
 
 
+def test_the_final_state_does_not_fail_if_only_the_second_cluster_remains() -> None:
+    steps = SPLIT, FORCE, "at: 3min, fault: crash, node: W1", "at: 190s, fault: boot, node: W1"
+    scenario = load(*steps, more="expect: {resources: {Ledger: {state: Online}}}\n")
+    verdict = failsim.run(scenario)
+    assert (verdict.passed, failsim.Verdict(verdict.history).passed, failsim.check(scenario).passed) == (None,) * 3
+
+
 def test_forcing_an_isolated_node_again_leaves_the_second_cluster_running() -> None:
     restart = "at: 3min, fault: crash, node: W1", "at: 190s, fault: boot, node: W1"
     verdict = run(SPLIT, FORCE, *restart, "at: 270s, on: W1, do: Start-ClusterNode -ForceQuorum")

@@ -98,7 +98,11 @@ def failures(monitor: Monitor, judged: Judge, found: tuple[Anomaly, ...]) -> tup
     failed = (
         *(Failure(Subject.STEPS, "", problem) for problem in problems),
         *_check_steps(monitor),
-        *(Failure(Subject.STEPS, "", f"{step} {NEVER_COMPLETED}") for step in left),
+        *(
+            Failure(Subject.STEPS, "", f"{step} {NEVER_COMPLETED}")
+            for step in left
+            if not monitor.is_final_state_unknown
+        ),
         *_check_writes(monitor, judged),
         *_check_changes(monitor, judged),
         *_check_commands(monitor, judged),
@@ -248,6 +252,8 @@ def _check_steps(monitor: Monitor) -> Iterator[Failure]:
 
 
 def _check_final_state(monitor: Monitor) -> Iterator[Failure]:
+    if monitor.is_final_state_unknown:
+        return
     for unmet in find_mismatches(monitor, monitor.begin.expect, in_step=False):
         yield _mismatch(Subject(unmet.subject), unmet.name, unmet.expectation, unmet.found)
 

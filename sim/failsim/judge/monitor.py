@@ -25,7 +25,15 @@ from msgspec import structs
 from msgspec.structs import replace
 
 from failsim.history import events
-from failsim.history.account import UNKNOWN_VALUE, WRONG_KEY, Entry, Location, Status, find_suppression
+from failsim.history.account import (
+    SECOND_CLUSTER_REMAINS,
+    UNKNOWN_VALUE,
+    WRONG_KEY,
+    Entry,
+    Location,
+    Status,
+    find_suppression,
+)
 from failsim.history.events import AnyEvent, Trigger
 from failsim.history.ledger import DATABASE, HistoryError, Ledger, Place
 from failsim.history.questions import Question
@@ -105,6 +113,7 @@ class Monitor(Ledger):
         self.amiss = AnomalyState()
         self.logged: frozenset[int] = frozenset()
         self.end: events.End | None = None
+        self.is_final_state_unknown = False  # only the side of a split brain that is not simulated remains
         self.held: dict[Checkpoint | None, frozenset[int]] = {}
         self.key_parts: dict[str, tuple[tuple[object, ...], object]] = {}  # see `state_key._reuse`
         self._write_counts: dict[int, int] = {}  # the number of writes of each step
@@ -585,6 +594,10 @@ class Monitor(Ledger):
     def _event_log(self, event: events.EventLog) -> None:
         self.logged |= {event.event_id}
 
+    def _passed_over(self, event: events.PassedOver) -> None:
+        if not event.step and event.text == SECOND_CLUSTER_REMAINS.text:
+            self.is_final_state_unknown = True
+
     def _ended(self, event: events.End) -> None:
         self.end = event
 
@@ -615,6 +628,7 @@ _READERS: dict[type, Callable[[Monitor, Any], None]] = {
     events.CheckpointRemoved: Monitor._removed_checkpoint,
     events.ProcessStarted: Monitor._process_started,
     events.EventLog: Monitor._event_log,
+    events.PassedOver: Monitor._passed_over,
     events.End: Monitor._ended,
 }
 
