@@ -142,12 +142,20 @@ def test_a_loop_over_values_is_enclosed_once() -> None:
 
 
 @pytest.mark.ci
-def test_a_rollback_after_a_move_reaches_the_new_owner() -> None:
+@pytest.mark.parametrize(
+    ("backup", "undo"),
+    [
+        ("", STATEMENTS["undo"]),
+        (rf"reg export HKLM\{NAMES['subkey']} $env:TEMP\old.reg /y", r"reg import $env:TEMP\old.reg"),
+    ],
+)
+def test_a_rollback_after_a_move_reaches_the_new_owner(backup: str, undo: str) -> None:
     move = f"Move-ClusterGroup '{NAMES['group']}' -Node"
     fix = correct(
+        backup,
         STATEMENTS["edit"],
         f"try {{ {move} NODE2 }} catch {{",
-        STATEMENTS["undo"],
+        undo,
         f"throw }} finally {{ {move} NODE1 }}",
     )
     assert fix.verdict.passed, fix.refusal
@@ -172,12 +180,17 @@ def test_stale_data_of_a_passive_node_is_not_copied() -> None:
         (r"(Get-ItemProperty HKLM:\SOFTWARE\Fabrikam\Host).Id", False),
         ("$env:COMPUTERNAME", False),
         ("(Get-NetIPAddress)[0].IPAddress", False),
+        (f"(Get-NetIPAddress)[0].IPAddress + (Get-ItemProperty {PATH}).Port", False),
+        ("'a'\nif ($env:COMPUTERNAME -eq 'NODE1') {\n$data = 'b'\n}", False),
+        ("Get-Port", True),
+        ('$old; Write-Host "On $env:COMPUTERNAME"', True),
         ("$old", True),
         ("'fixed'", True),
     ],
 )
 def test_a_former_owners_own_data_is_not_copied(data: str, is_copied: bool) -> None:
     fix = correct(
+        f"function Get-Port {{\n(Get-ItemProperty {PATH}).Port\n}}",
         STATEMENTS["edit"],
         f"Move-ClusterGroup '{NAMES['group']}' -Node NODE2",
         "if ((Read-Host 'Continue?') -ne 'y') { exit 2 }",
@@ -185,6 +198,21 @@ def test_a_former_owners_own_data_is_not_copied(data: str, is_copied: bool) -> N
         f"Set-ItemProperty {PATH} Mode $data",
     )
     assert (not fix.refusal, "every node" in fix.text) == (is_copied, is_copied), fix.text
+
+
+@pytest.mark.ci
+def test_a_value_that_the_nodes_name_selects_is_not_sent_to_another_node() -> None:
+    text = f"""
+$name = $env:COMPUTERNAME
+switch ($name) {{
+    'NODE1' {{ $mode = 'first' }}
+    'NODE2' {{ $mode = 'second' }}
+}}
+Move-ClusterGroup '{NAMES["group"]}' -Node NODE2
+Read-Host 'Continue'
+Set-ItemProperty {PATH} Mode $mode"""
+    fix = find_correction(text, lambda new: failsim.runbook("change.ps1", cluster(), text=new))
+    assert fix.text == text
 
 
 @pytest.mark.ci

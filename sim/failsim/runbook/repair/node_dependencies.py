@@ -8,7 +8,7 @@ edits are needed on every node, and not only on the owner.
 """
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Iterable, Sequence
 
 from failsim.cluster import database
 from failsim.commands.requests import OnNode, OnService, SetValue
@@ -64,6 +64,10 @@ _ENVIRONMENT = re.compile_nocase(
 
 The lookbehind skips a loop variable (`%%a`) and an escaped sign, and the lookahead skips names that identify no node.
 """
+
+_NODE_NAME = re.compile_nocase(r"[:%!]COMPUTERNAME\b|\(hostname|::MachineName")
+_MESSAGE = re.compile_nocase(r"(?:Write-(?:Host|Warning|Verbose|Error)|&\s*echo)\b[^;&]*")
+_REGISTRY_READ = re.compile_nocase(r"\bGet-Item\w*|\.GetValue|\bgpv?\b|(?:\bfor\s+/f\b.*['`])?\breg(?:\.exe)?\s+query")
 
 _OWN_FOLDER = re.compile_nocase(r"(?!.*(?:Get-Content|Import-)).*(?:\$(?:PSScriptRoot|MyInvocation|PWD)|%~dp0)")
 """A line that uses the path of the script's folder, such as `$PSScriptRoot`, other than to read a file there."""
@@ -146,7 +150,7 @@ def _choose_manual_fix(
             return remedy
         reason = (
             _find_backup(edit, node, barriers)
-            or _find_node_data(edit, barriers, barriers.find_inputs)
+            or _find_node_data(edit, barriers)
             or _find_related_step(edit, node, barriers, everywhere)
         )
         if not reason:
@@ -297,41 +301,64 @@ def _find_backup(edit: TracedEffect, destination: str, barriers: FixBarriers) ->
     return _quote(barriers.lines, lines, "would still read the original node's registry, which may differ")
 
 
-def writes_node_data(edit: TracedEffect, barriers: FixBarriers, checkpoint: KeyPath) -> bool:
-    """Whether an edit's data comes from its node. What the script has read from the checkpointed key does not."""
-    reads = [
-        (read.line - 1, physical(checkpoint).covers(physical(read.target.key)))
-        for read in barriers.run.effects
-        if read.kind is EffectKind.READ and read.target
-    ]
-    shared = {line for line, _ in reads if (line, False) not in reads}
-    return bool(_find_node_data(edit, barriers, lambda line: sorted(barriers.find_data_inputs(line) - shared)))
-
-
-def _find_node_data(edit: TracedEffect, barriers: FixBarriers, find_inputs: Callable[[int], list[int]]) -> str:
-    """Whether the edit names its node, or one of the lines that `find_inputs` returns for it queries the node."""
-    written = repr(edit.what).replace("\\x00", "")  # strings are stored in UTF-16
-    if re.search(rf"(?<![a-z0-9]){re.escape(edit.node)}(?![a-z0-9])", written, re.IGNORECASE):
+def _find_node_data(edit: TracedEffect, barriers: FixBarriers) -> str:
+    """Whether the edit's key, data or conditions come from the node."""
+    if _names_own_node(edit):
         return "it contains the name of its node"
     if not 0 < edit.line <= len(barriers.lines) or barriers.uses_tool(edit.line - 1):  # a tool has one connection
         return ""
 
-    dependent_lines = []
-    is_path = isinstance(edit.what, SetValue) and re.search(r"\\|<unknown", edit.what.value.decoded())
-    for line in find_inputs(edit.line - 1):
-        # Leave out a trailing comment, and redirections such as `> out.log`.
-        text = re.sub(r"\s#.*|>>?\s*(?:\"[^\"]*\"|\S+)", "", barriers.code[line])
-        # A variable that the script does not set itself comes from the node's environment.
-        inherited = (
-            variable
-            for variable in _ENVIRONMENT.finditer(text)
-            if not barriers.find_sources(list_variables(variable[0]))
-        )
-        tests_path = "test-path" in text.lower() and not isinstance(edit.what, SetValue)
-        is_local = _NODE_DATA.search(text) or (is_path and _OWN_FOLDER.match(text))
-        if is_local or any(inherited) or tests_path or barriers.assigns_output(line):
-            dependent_lines.append(line)
+    dependent_lines = (
+        line
+        for line in barriers.find_inputs(edit.line - 1)
+        if _queries_node(barriers.code[line], edit, barriers) or barriers.assigns_output(line)
+    )
     return _quote(barriers.lines, dependent_lines, "may give a different result on each node")
+
+
+def writes_node_data(edit: TracedEffect, barriers: FixBarriers, checkpoint: KeyPath) -> bool:
+    """Whether an edit's data comes from its node. What the script has read from the checkpointed key does not.
+
+    This is for a copy of the edit's result. The conditions still run on the original node, so most do not count.
+    """
+    effects = barriers.run.effects
+    has_backup = any(effect.kind is EffectKind.FIXED and is_export(effect, edit) for effect in effects)
+    if has_backup and not isinstance(edit.what, SetValue):  # the import of that backup
+        return False
+
+    inputs = barriers.find_data_inputs(edit.line - 1)
+    conditions = (barriers.code[at] for at in barriers.find_conditions(inputs))
+    if _names_own_node(edit) or any(map(_NODE_NAME.search, conditions)):
+        return True
+
+    reads = [(read.line - 1, read.target.key) for read in effects if read.kind is EffectKind.READ and read.target]
+    local = {line for line, key in reads if not physical(checkpoint).covers(physical(key))}
+    shared = {line for line, _ in reads} - local
+    for line in inputs:
+        text = _MESSAGE.sub("", barriers.without_routine_names(line))  # a routine's own lines are inputs, too
+        if _queries_node(_REGISTRY_READ.sub("", text) if line in shared else text, edit, barriers):
+            return True
+        if barriers.assigns_output(line) and shared.isdisjoint(barriers.with_routines([line])):
+            return True
+    return False
+
+
+def _names_own_node(edit: TracedEffect) -> bool:
+    written = repr(edit.what).replace("\\x00", "")  # strings are stored in UTF-16
+    return bool(re.search(rf"(?<![a-z0-9]){re.escape(edit.node)}(?![a-z0-9])", written, re.IGNORECASE))
+
+
+def _queries_node(code: str, edit: TracedEffect, barriers: FixBarriers) -> bool:
+    """Whether a line of code that leads to an edit may give a different result on each node."""
+    # Leave out a trailing comment, and redirections such as `> out.log`.
+    text = re.sub(r"\s#.*|>>?\s*(?:\"[^\"]*\"|\S+)", "", code)
+    # A variable that the script does not set itself comes from the node's environment.
+    inherited = (
+        variable for variable in _ENVIRONMENT.finditer(text) if not barriers.find_sources(list_variables(variable[0]))
+    )
+    is_path = isinstance(edit.what, SetValue) and re.search(r"\\|<unknown", edit.what.value.decoded())
+    tests_path = "test-path" in text.lower() and not isinstance(edit.what, SetValue)
+    return bool(_NODE_DATA.search(text) or (is_path and _OWN_FOLDER.match(text)) or any(inherited) or tests_path)
 
 
 def _quote(lines: Sequence[str], indexes: Iterable[int], problem: str) -> str:

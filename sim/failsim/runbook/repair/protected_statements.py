@@ -133,7 +133,7 @@ class FixBarriers:
             blocking += [
                 line for line in moved if not self._runs_only(line, EDITS, (*_JUMPS, "echo", "start", "pause"))
             ]
-            if passed and any(map(self._reads_state, self._with_routines(moved))):  # the stop may change that state
+            if passed and any(map(self._reads_state, self.with_routines(moved))):  # the stop may change that state
                 blocking.append(min(passed))
             for lines in (moved, passed):  # another command would come before each of them
                 if reads_earlier_status(self.code[line] for line in sorted(lines)):
@@ -182,7 +182,7 @@ class FixBarriers:
 
     def uses_tool(self, line: int) -> bool:
         """Whether a line makes its edit through a product's tool, and not in the registry itself."""
-        names = (name for at in self._with_routines([line]) for name in self._commands.get(at, ()))
+        names = (name for at in self.with_routines([line]) for name in self._commands.get(at, ()))
         return any(map(tools.EDITS.fullmatch, names))
 
     def list_used(self, lines: Iterable[int]) -> set[str]:
@@ -202,7 +202,7 @@ class FixBarriers:
         sources: set[int] = set()
         while names:
             setters = {at for name in names for line in self._setters.get(name, ()) for at in self._statement(line)}
-            more = self._with_routines(setters) - sources
+            more = self.with_routines(setters) - sources
             sources |= more
             names = self.list_used(more)
         return sorted(sources)
@@ -212,13 +212,24 @@ class FixBarriers:
         starts = [line, *self.procedure.callers(line)]
         starts += [at for at in range(max(starts)) if self.jumps(at)]
         own = {at for start in starts for at in (*self._statement(start), *self.procedure.openings(start))}
-        own = self._with_routines(own)
+        own = self.with_routines(own)
+        sources = self.find_sources(self.list_used(own))
+        return sorted({*own, *sources, *self.find_conditions(sources)})
+
+    def find_conditions(self, lines: Collection[int]) -> list[int]:
+        """The lines that open the statements around these lines, and those that set their variables."""
+        openings = {at for line in lines for at in self.procedure.openings(line)}
+        return sorted({*openings, *self.find_sources(self.list_used(openings))})
+
+    def find_data_inputs(self, line: int) -> list[int]:
+        """The lines that decide what a line writes, but not whether it runs: its statement, callers and variables."""
+        own = self.with_routines(self._statement(line))
+        own.update(at for caller in self.procedure.callers(line) for at in self._statement(caller))
         return sorted({*own, *self.find_sources(self.list_used(own))})
 
-    def find_data_inputs(self, line: int) -> set[int]:
-        """The lines that decide what a line writes, but not whether it runs: its statement, callers and variables."""
-        own = {at for start in (line, *self.procedure.callers(line)) for at in self._statement(start)}
-        return {*own, *self.find_sources(self.list_used(own))}
+    def without_routine_names(self, line: int) -> str:
+        """A line's code without the names of the script's own functions, which can look like cmdlets."""
+        return re.sub(r"[\w-]+", lambda word: "" if word[0].lower() in self._routines else word[0], self.code[line])
 
     def assigns_output(self, line: int) -> bool:
         """Whether a line of PowerShell stores the output of a program, or of a cmdlet that may query its computer."""
@@ -323,7 +334,7 @@ class FixBarriers:
         """Whether these lines use one of the variables. Every command uses one such as `$ErrorActionPreference`."""
         if any(name.endswith(("preference", "parametervalues")) for name in names):
             return True
-        return bool(names) and not self.list_used(self._with_routines(lines)).isdisjoint(names)
+        return bool(names) and not self.list_used(self.with_routines(lines)).isdisjoint(names)
 
     def _find_dependent(self, changed: Collection[int], *, follow: bool) -> set[int]:
         """The statements or remote sessions of these lines, and those that use a variable which they set."""
@@ -347,7 +358,7 @@ class FixBarriers:
 
     def _runs_only(self, line: int, allowed: re.Pattern[str], also: Collection[str] = ()) -> bool:
         """Whether a line, with the routines that it calls, has only these commands and those that only compute."""
-        for at in self._with_routines([line]):
+        for at in self.with_routines([line]):
             for name in self._commands.get(at, ()):
                 is_listed = name in COMPUTING or name in also or name in self._routines or allowed.fullmatch(name)
                 # A routine's own end leads back to its caller. On the line itself, an end is an exit.
@@ -357,7 +368,7 @@ class FixBarriers:
                     return False
         return True
 
-    def _with_routines(self, lines: Collection[int]) -> set[int]:
+    def with_routines(self, lines: Collection[int]) -> set[int]:
         """These lines, and those of all routines that they call, directly or not."""
         reached, waiting = set(lines), list(lines)
         while waiting:
