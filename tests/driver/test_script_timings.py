@@ -12,6 +12,12 @@ IS_RUNNING = "(Get-ClusterResource Web).State -ne 'Offline'"
 SLOW = {"slow_resource_offline/Web/1": 1}
 
 
+@pytest.mark.parametrize("failing", ["throw 'failed'", "foreach ($attempt in 1..2) { throw 'failed' }"])
+def test_a_trap_can_sleep(failing):
+    result = run(script("trap { Start-Sleep 5; continue }", failing, MARK))
+    assert times(result, events.Write) == [pytest.approx(5, abs=0.1)]
+
+
 @pytest.mark.parametrize(
     ("lines", "delay"),
     [

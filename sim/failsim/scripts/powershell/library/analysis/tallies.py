@@ -45,7 +45,9 @@ def locate_endless_wait(shell: PSState) -> str:
     simulator recognize that it repeats (see `Pause.endless_at`).
     """
     frame, traits = shell.run_frame(), get_traits(shell)
-    loop = next((block.body.loop[0] for block in reversed(frame.open) if isinstance(block, LoopBlock)), None)
+    # The body of a `trap` also has a LoopBlock, for `break` and `continue`, but no loop.
+    blocks = (block for block in reversed(frame.open) if isinstance(block, LoopBlock))
+    loop = next((node for block in blocks for node in block.body.loop), None)
     if not isinstance(loop, ast.While | ast.Do | ast.For):
         return ""
 
