@@ -92,7 +92,8 @@ class RecoveryModel(VotingModel):
             if has_rival:
                 self.split_off(running)
             for node in () if has_rival else running:
-                self.leave(node, "quorum")
+                if not (is_forced and node in self.second_cluster):  # a second cluster has its own majority
+                    self.leave(node, "quorum")
             self.features.add("forced quorum took effect" if is_forced else "missed a forced start")
             self.era[leader] = newest + 1
             version = 1 + max(votes.version for votes in self.known_votes.values())
