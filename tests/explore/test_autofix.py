@@ -36,9 +36,23 @@ def test_procedure_without_a_safe_fix_is_unchanged(file):
     assert (text, exit_code_for_runs([verdict])) == (procedure.text, 1)
 
 
+UNCHECKED_BACKUP = "restore-hive.cmd"
+
+
+def test_a_fix_is_verified_only_if_it_cannot_restore_a_stale_backup():
+    procedure = next(each for each in LOSSY if each.file == UNCHECKED_BACKUP)
+    _, verdict = fixed(procedure.file, procedure.cluster, procedure.text)
+    assert ["left from an earlier run" in each.why for each in verdict.unresolved] == [True]
+
+    _, verdict = fixed(procedure.file, procedure.cluster, procedure.text.replace(" /y", " /y || exit /b 1"))
+    assert verdict.passed
+
+
 @pytest.mark.bulk
 @pytest.mark.parametrize(
-    "procedure", [each for each in LOSSY if each.file not in NO_SAFE_FIX], ids=lambda each: each.file
+    "procedure",
+    [each for each in LOSSY if each.file not in (*NO_SAFE_FIX, UNCHECKED_BACKUP)],
+    ids=lambda each: each.file,
 )
 def test_losing_procedure_is_fixed(procedure):
     text, verdict = fixed(procedure.file, procedure.cluster, procedure.text, procedure.on)

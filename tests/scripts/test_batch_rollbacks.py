@@ -42,6 +42,12 @@ def check(text, handler="LOSE"):
     return verdict.passed, verdict.uncertainty.cases.count
 
 
+def test_an_unknown_exit_code_can_be_restored():
+    restore = "copy a b\nset CODE=%ERRORLEVEL%\nCHANGE\ncmd /c exit %CODE%"
+    assert check(restore)[0] is True
+    assert check(f"{restore}\nif errorlevel 1 goto undo\nUNDO")[0] is False
+
+
 HANDLED = {
     "next line": "CHANGE\nif errorlevel 1 goto undo\nUNDO",
     "in a block": "if 1==1 (\nCHANGE\nif errorlevel 1 goto undo\n)\nUNDO",

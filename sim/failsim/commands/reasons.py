@@ -145,6 +145,11 @@ def needs_edit_reason(why: str, fix: str) -> Reason:
     return Reason(why, fix, NEEDS_EDIT)
 
 
+def stale_backup_reason(path: str) -> Reason:
+    why = f"{path} has not been exported yet in this case, so it may be left from an earlier run"
+    return needs_edit_reason(why, "set a variable after the export, and import the file only if it is set")
+
+
 def maybe_missing_reason(path: str) -> Reason:
     remedy = SUPPLY_FILE if _INPUT_FILE.fullmatch(path) else REPLACE_CHECK
     return Reason(f"depends on the existence of {path}, which is unknown", remedy, MISSING_FILE)

@@ -139,6 +139,8 @@ def accepts_unknowns(shell: BatchState, text: str) -> bool:
     before = UNKNOWN.split(text)[0]
     tool = normalize_program_name(Word(before.partition(" ")[0], 0))
     if tool in _LAUNCHERS:
+        if re.fullmatch(rf"(?i)cmd(?:\.exe)?\s+/c\s+exit\s+(?:/b\s+)?{UNKNOWN.pattern}\s*", text):
+            return True  # it only sets the exit code
         return re.search(r"[\s\"]reg(?:\.exe)?\s", before, re.IGNORECASE) is not None
 
     try:
@@ -212,7 +214,7 @@ def _run_modelled(shell: BatchState, text: str, words: list[Word], line: int, da
         request = replace(request, file=shell.disks.whole(request.file))
         command = replace(command, request=request)
     if isinstance(request, _READS_FILE) and not _file_exists(shell, request.file):
-        return shell.pass_over(line, text, shell.located.missing(request.file, shell.disks, shell.node), 1)
+        return shell.pass_over(line, text, _explain_missing_file(shell, request.file), 1)
 
     if rollbacks.decide_change(shell, command, text, line):  # the case in which this command fails
         return None
@@ -276,6 +278,14 @@ def _looks_up_name(tool: str, words: list[str], names: ClusterNames) -> bool:
         return len(words) > 2 and find_name(words[-1], ("clussvc", *names.services)) is None
     names_one = len(words) == 3 and not words[2].startswith("/")
     return names_one and words[1].lower() in ("user", "localgroup", "group", "view", "use")
+
+
+def _explain_missing_file(shell: BatchState, path: str) -> str:
+    """Return why a file cannot be imported. The script's own export of it may have failed in this case."""
+    export = rf'(?i)\s(?:export|save|/e)\b.*[\s"\\]{re.escape(file_name(path))}(?![\w.])'
+    if any(re.search(export, command) for command in shell.failed_changes):
+        return reasons.stale_backup_reason(path)
+    return shell.located.missing(path, shell.disks, shell.node)
 
 
 def _file_exists(shell: BatchState, path: str) -> bool:

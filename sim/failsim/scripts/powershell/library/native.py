@@ -25,7 +25,7 @@ from msgspec.structs import replace
 from failsim.commands import certutil_exe, requests, side_effects
 from failsim.commands.arguments import CommandError, Word, split_arguments
 from failsim.commands.parse import PROGRAMS, normalize_program_name, parse_program
-from failsim.commands.reasons import effect_reason, needs_edit_reason, rejected_reason
+from failsim.commands.reasons import effect_reason, needs_edit_reason, rejected_reason, stale_backup_reason
 from failsim.commands.unsupported import explain_unsupported
 from failsim.registry import Win32
 from failsim.registry.placeholders import unknown_text, unknown_value
@@ -287,8 +287,7 @@ def _send_command(shell: PSState, stage: PipelineStage, command: requests.Comman
     if isinstance(request, reads_file) and not request.file.upper().startswith(requests.QUORUM):
         missing = shell.located.missing(request.file, shell.disks, shell.here)
         if missing and _is_own_backup(shell, stage, request.file):
-            why = f"{request.file} has not been exported yet in this case, so it may be left from an earlier run"
-            missing = needs_edit_reason(why, "set a variable after the export, and import the file only if it is set")
+            missing = stale_backup_reason(request.file)
         if missing:
             _reject(shell, stage, command.text, missing)
             return
