@@ -125,26 +125,11 @@ class SymbolicClock:
             scheduled.remove(candidate)
             if not self._maybe_due and not self._always_equal(instant(_due(candidate)), instant(self.instant)):
                 self.path.before_fork()
-            if self._lands_now(candidate):
+            # This comparison forks if the times can be equal or not.
+            if candidate.due == self.instant:
                 self._keep_time_symbolic(candidate)
                 self._fire(candidate)
         self.drain()
-
-    def _lands_now(self, flight: PendingEffect) -> bool:
-        """Return whether an effect that may be due now completes now. This forks if it may also be due later.
-
-        Holds:    a plain timer that runs after the only ready operation need not land yet, since it is offered again
-                  after that. So one branch leaves its time open, and in the other, that operation is asleep.
-        """
-        path, due, now = self.path, instant(_due(flight)), instant(self.instant)
-        is_plain = flight.condition is None and not flight.on_disk
-        if path.asleep is None or not is_plain or len(self.ready) != 1 or self._always_equal(due, now):
-            return bool(flight.due == self.instant)
-        if not path.decide([(), self._not_after(due, [now], strict=0) or ()]):
-            return False
-        ready = self.ready[0].running
-        path.asleep |= {(ready.number, len(ready.answers))}
-        return True
 
     def _keep_time_symbolic(self, flight: PendingEffect) -> None:
         """With `borders`, prefer a symbolic current time to a number, because only symbolic times can be merged."""
