@@ -75,8 +75,11 @@ class ConcreteRun:
 
     @property
     def is_complete(self) -> bool:
-        """Whether every command that ran was analyzed."""
-        return all(each.code in (STOPPED, NO_ELEMENTS, "no-target") for each in self.verdict.unresolved)
+        """Whether every command that ran was analyzed. An error handler that only may run did not run here."""
+        return all(
+            each.code in (STOPPED, NO_ELEMENTS, "no-target") or each.why.startswith("this line may run if")
+            for each in self.verdict.unresolved
+        )
 
     def explain(self, fault: str) -> str:
         """A fault with what is needed to reproduce it."""
