@@ -178,6 +178,11 @@ CAUSES = {
 SHARED_KEYS = {
     "shared on one node": (case(edit("A"), roles=sharing("A")), "kept"),
     "shared across nodes": (case(edit("B"), roles=sharing("B")), "stranded (shared-key)"),
+    "shared, one restore fails": (case(LOCKED, edit("A"), TO_B, roles=sharing("A")), "stranded (restore-failed)"),
+    "shared, both restores fail, and one resource stops": (
+        case(LOCKED, edit("A"), TO_B, "Move-ClusterGroup H", "Stop-ClusterGroup H", roles=sharing("A"), release=2003),
+        "stranded (restore-failed)",
+    ),
     "shared, edited on both": (case(edit("A"), edit("B"), roles=sharing("B")), "kept, kept"),
     "shared, both edited before a power loss": (
         case(edit("A"), edit("B"), at(1, crash("A")), roles=sharing("B")),

@@ -124,7 +124,15 @@ class JudgedModel(Model):
             return "pending", None
         if all(self.agrees(w, r, key, assumed=True) for r, key in against):
             return "unknown", "shared-key"
-        return "lost" if undone is not None and undone[1] in self.res else "stranded", "shared-key"
+        if undone is not None and undone[1] in self.res:
+            return "lost", "shared-key"
+        r, key = next(each for each in against if not self.agrees(w, *each, assumed=True))
+        return "stranded", "restore-failed" if self.runs_unrestored(w, r, key) else "shared-key"
+
+    def runs_unrestored(self, w: int, r: str, key: str) -> bool:
+        """Whether the resource runs on a node that failed to restore an image with the write."""
+        _, where, ids = self.unrestored.get((r, key), (0, None, ()))
+        return w in ids and self.state[r] in ("Online", *PENDING) and self.host(r) == where
 
     def agrees(self, w: int, r: str, key: str, *, assumed: bool = False) -> bool:
         """Whether the checkpoint is known to have equal data, and its host too; or is only assumed to have it."""
@@ -208,9 +216,8 @@ class JudgedModel(Model):
             return "shared-key"
         if any(first < d[0] < until and w in d[3] and saves for d in self.damaged):
             return "checkpoint-damaged"
-        for (name, _), (tick, where, ids) in self.unrestored.items():
-            runs = self.state[name] in ("Online", *PENDING) and self.host(name) == where
-            if by is None and made < tick < until and w in ids and runs:
+        for (name, key), (tick, *_) in self.unrestored.items():
+            if made < tick < until and self.runs_unrestored(w, name, key):
                 return "restore-failed"
         bare = not any(
             covers(c[1], write["key"]) and c[2] <= made and (c[3] is None or c[3] > made) for c in self.coverage

@@ -15,6 +15,7 @@ from tests.reference.timeline import (
     Timeline,
     generate,
     to_yaml,
+    with_failed_restores,
     with_offline,
     with_policies,
     with_updates,
@@ -55,6 +56,12 @@ def test_reference_agrees_under_majority_quorum(batch: int) -> None:
         assert not differences(seed, with_votes), f"seed {seed}"
 
 
+@pytest.mark.parametrize("batch", range(BATCHES))
+def test_reference_agrees_when_restores_of_a_shared_key_fail(batch: int) -> None:
+    for seed in range(batch, sizes.REFERENCE, BATCHES):
+        assert not differences(seed, with_failed_restores), f"seed {seed}"
+
+
 RARE = {
     "a dependent fails while it stops": (2853, with_policies),
     "a dependent and its dependency fail while they stop": (2174, with_policies),
@@ -70,6 +77,7 @@ RARE = {
     "a short write error lies within a long one": (3896, generate),
     "overlapping write errors reject a database update": (949, with_updates),
     "a dependent fails after its dependency used up its restarts": (1650, with_votes),
+    "two restores of a shared key fail, and one resource stops": (859272901, generate),
 }
 
 
@@ -104,7 +112,7 @@ def test_the_generator_reaches_every_fate_and_cause() -> None:
 
 
 def check_seed(seed: int) -> Counter[str]:
-    kinds = (generate, with_policies, with_updates, with_offline, with_votes)
+    kinds = (generate, with_policies, with_updates, with_offline, with_votes, with_failed_restores)
     for kind in kinds:
         found = differences(seed, kind)
         assert not found, f"{kind.__name__}: {found}"

@@ -101,6 +101,23 @@ def with_offline(seed: int) -> Timeline:
     return timeline
 
 
+def with_failed_restores(seed: int) -> Timeline:
+    """The timeline of a seed, in which all resources checkpoint one key, and one node cannot restore it."""
+    timeline, rng = generate(seed), random.Random(f"restores {seed}")
+    for spec in timeline["resources"].values():
+        spec["checkpoints"] = [A]
+
+    opening = (
+        {"kind": "open", "node": rng.choice(timeline["nodes"]), "key": A},
+        {"kind": "app", "resource": "R", "key": A, "value": "v", "data": 7},
+        {"kind": "move", "group": "G", "node": "N2"},
+    )
+    acts = timeline["acts"]
+    for index, act in enumerate(opening):
+        acts[index] = {"at": acts[index]["at"], "label": acts[index]["label"], **act}
+    return timeline
+
+
 def with_votes(seed: int) -> Timeline:
     """The timeline of a seed on Server 2012 R2 without a witness; of three nodes only one comes and goes."""
     timeline, rng = with_policies(seed), random.Random(f"votes {seed}")

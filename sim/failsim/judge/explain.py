@@ -314,17 +314,22 @@ def _saved_over(record: WriteRecord) -> bool:
 
 def _describe_failed_restore(record: WriteRecord, resource: str) -> Iterator[str]:
     """Describe a failed restore and its consequence."""
-    failed = record.unrestored
+    own_failures = (each for each in record.failed_restores.values() if each.resource == resource)
+    failed = max(own_failures, key=lambda each: each.id, default=record.unrestored)
     assert failed is not None
     error = f"{failed.error.name} ({failed.error.number}), event 1024"
     yield (
         f"The change was saved, but at {format_clock(failed.at)}, {failed.node} could not restore the checkpoint: "
-        f"{error}. {resource} started with the local registry data of {failed.node}."
+        f"{error}. {failed.resource} started with the local registry data of {failed.node}."
     )
-    if record.displaced is None:
+
+    save = record.displaced
+    if save is None:
         yield f"The next save on {failed.node} will overwrite the checkpoint with that data."
+    elif isinstance(save, Saved) and save.resource != failed.resource:
+        yield f"At {format_clock(save.at)}, the cluster saved the checkpoint of {save.resource} without the change."
     else:
-        yield f"At {format_clock(record.displaced.at)}, the cluster overwrote the checkpoint with that data."
+        yield f"At {format_clock(save.at)}, the cluster overwrote the checkpoint with that data."
 
 
 def _describe_revert(undoing: Event, later: Sequence[Event] = ()) -> str:

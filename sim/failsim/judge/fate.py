@@ -135,6 +135,8 @@ def _judge_partly_held(monitor: Monitor, record: WriteRecord, holder: str, confl
             continue
         if not _may_hold(monitor, event, (resource, key)):
             fate = Fate.LOST if isinstance(record.undone, Restored) else Fate.STRANDED
+            if fate is Fate.STRANDED and (resource, key) in _find_running_unrestored(monitor, record):
+                return Judgment(fate, Cause.RESTORE_FAILED, resource)  # this checkpoint had the write too
             return Judgment(fate, Cause.SHARED_KEY, resource, held_by=holder)
         unknown.append(resource)
 
@@ -216,6 +218,15 @@ def _hosts(monitor: Monitor, resource: str, node: str | None) -> bool:
     return state in (ONLINE, *PENDING) and host == node
 
 
+def _find_running_unrestored(monitor: Monitor, record: WriteRecord) -> list[Checkpoint]:
+    """The checkpoints that had the write, but could not be restored on the node that now hosts their resource."""
+    return [
+        (resource, key)
+        for resource, key in monitor.list_unrestored(record)
+        if _hosts(monitor, resource, monitor.unrestored[resource, key].node)
+    ]
+
+
 class CauseContext(Frozen):
     """A lost or stranded write, and the resource that decides its fate."""
 
@@ -244,11 +255,8 @@ class CauseContext(Frozen):
 
     @property
     def unrestored(self) -> bool:
-        """Whether the image contained the write but could not be restored on the current owner node."""
-        failed = self.record.unrestored
-        if failed is None or self.monitor.unrestored.get((failed.resource, failed.key)) is not failed:
-            return False
-        return _hosts(self.monitor, failed.resource, failed.node)
+        """Whether an image contained the write but could not be restored on the current owner node."""
+        return bool(_find_running_unrestored(self.monitor, self.record))
 
     @property
     def overruled(self) -> bool:

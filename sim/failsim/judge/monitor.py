@@ -464,7 +464,14 @@ class Monitor(Ledger):
     def _not_restored(self, event: events.RestoreFailed) -> None:
         place = event.resource, event.key
         self.unrestored[place] = event
-        self._note_unexplained(self._in_image(place), unrestored=event)
+        for write in self._in_image(place):
+            record = self.records[write]
+            if not record.explained:
+                self._note(write, unrestored=event, failed_restores={**record.failed_restores, place: event})
+
+    def list_unrestored(self, record: WriteRecord) -> list[Checkpoint]:
+        """The checkpoints whose latest restore failed, and would have restored this write."""
+        return [place for place, failed in record.failed_restores.items() if self.unrestored.get(place) is failed]
 
     def _note_database_damage(self, event: events.DatabaseDamaged) -> None:
         for write in self._open:

@@ -185,10 +185,9 @@ def _fate_state(monitor: Monitor, record: WriteRecord, *, may_be_listed: bool) -
 
     # The cause is still open. Keep whether each possible cause has occurred, but not its event.
     saved_in = frozenset(where for where, writes in monitor.held.items() if event.write in writes)
-    unrestored = None if record.unrestored is None else (record.unrestored.resource, record.unrestored.key)
-    is_still_unrestored = unrestored is not None and monitor.unrestored.get(unrestored) is record.unrestored
+    unrestored = frozenset(monitor.list_unrestored(record))
     image_faults = record.failed is not None, record.damaged is not None, record.displaced is not None
-    accidents = *image_faults, is_overridden, is_still_unrestored, event.write in monitor.doubted
+    accidents = *image_faults, is_overridden, unrestored, event.write in monitor.doubted
     return _how_ended(record), reach, resource_states, record.savers, saved_in, accidents
 
 

@@ -75,7 +75,8 @@ class WriteRecord(Frozen, kw_only=True):
     - `outrun`: for each resource that was online there, the failure that took it down before any save had the write.
     - `failed`: the failed save that would have contained it.
     - `unread`: for each resource that was online there, a save that could not read the key.
-    - `damaged`: damage to an image that contained it. `unrestored`: a failed restore of such an image.
+    - `damaged`: damage to an image that contained it. `unrestored`: the last failed restore of such an image.
+    - `failed_restores`: the same for each checkpoint, because several can cover one key.
     - `displaced`: a save without it that replaced such an image or began a new checkpoint.
     - `overridden`: the forced start that discarded it, or the split brain in which it was made.
 
@@ -103,6 +104,7 @@ class WriteRecord(Frozen, kw_only=True):
     undone: RevertEvent | events.Write | None = None
     replaced: events.Write | None = None
     secured: frozenset[str] = frozenset()
+    failed_restores: Mapping[tuple[str, KeyPath], events.RestoreFailed] = {}
 
     @property
     def ended(self) -> bool:
