@@ -36,6 +36,7 @@ LOCKED = fault("open-key", "B", key=KEY)
 NO_SAVES = {"saves_on_change": False, "saves_on_offline": False}
 SLOW_SAVE = {"checkpoint_save": "20s"}
 OFFLINE = {"state": "Offline"}
+THIRD_ROLE = {"I": {"owner": "C", "resources": {"Third": {"checkpoints": [KEY]}}}}
 OUTSIDE = {"outside": "PC"}
 CUT_OFF = at(1, split("AB", "C"))
 SET_PROPERTY = "cluster res App /priv Size=1"
@@ -181,6 +182,27 @@ SHARED_KEYS = {
     "shared, one restore fails": (case(LOCKED, edit("A"), TO_B, roles=sharing("A")), "stranded (restore-failed)"),
     "shared, both restores fail, and one resource stops": (
         case(LOCKED, edit("A"), TO_B, "Move-ClusterGroup H", "Stop-ClusterGroup H", roles=sharing("A"), release=2003),
+        "stranded (restore-failed)",
+    ),
+    "shared, one restore fails, and a third checkpoint lacks the write": (
+        case(LOCKED, edit("A"), TO_B, roles=sharing("A") | THIRD_ROLE, nodes="ABC"),
+        "stranded (shared-key)",
+    ),
+    "shared, one of two failed restores is repeated with success": (
+        case(
+            LOCKED,
+            fault("open-key", "C", key=KEY),
+            edit("A"),
+            TO_B,
+            fault("close-key", "B", key=KEY),
+            STOP,
+            START,
+            "Move-ClusterGroup H -Node C",
+            TO_A,
+            REMOVE,
+            roles=sharing("A"),
+            nodes="ABC",
+        ),
         "stranded (restore-failed)",
     ),
     "shared, edited on both": (case(edit("A"), edit("B"), roles=sharing("B")), "kept, kept"),

@@ -126,8 +126,8 @@ class JudgedModel(Model):
             return "unknown", "shared-key"
         if undone is not None and undone[1] in self.res:
             return "lost", "shared-key"
-        r, key = next(each for each in against if not self.agrees(w, *each, assumed=True))
-        return "stranded", "restore-failed" if self.runs_unrestored(w, r, key) else "shared-key"
+        certain = [each for each in against if not self.agrees(w, *each, assumed=True)]
+        return "stranded", "restore-failed" if all(self.runs_unrestored(w, *each) for each in certain) else "shared-key"
 
     def runs_unrestored(self, w: int, r: str, key: str) -> bool:
         """Whether the resource runs on a node that failed to restore an image with the write."""

@@ -17,6 +17,7 @@ from failsim.history.events import (
     ProcessEnded,
     ResourceState,
     Restored,
+    RestoreFailed,
     Saved,
     SaveFailed,
     Write,
@@ -24,6 +25,7 @@ from failsim.history.events import (
 from failsim.history.fates import Cause, Fate
 from failsim.history.faults import DISK, kinds_of
 from failsim.judge import explain_database
+from failsim.judge.fate import find_running_unrestored
 from failsim.judge.history_index import HistoryIndex
 from failsim.judge.monitor import Monitor
 from failsim.judge.outages.stops import Stops, describe_faults
@@ -280,9 +282,11 @@ def _accident(reading: HistoryIndex, record: WriteRecord, resource: str, cause: 
             assert isinstance(damage, ImageDamaged)
             yield f"At {format_clock(damage.at)}, the checkpoint that contained the change was damaged."
         case Cause.RESTORE_FAILED:
-            yield from _describe_failed_restore(record, resource)
-        case Cause.CHECKPOINT_ROLLED_BACK if _saved_over(record):
-            yield from _describe_failed_restore(record, resource)
+            places = find_running_unrestored(reading.ledger, record)
+            place = next(((name, key) for name, key in places if name == resource), places[0])
+            yield from _describe_failed_restore(record, record.failed_restores[place])
+        case Cause.CHECKPOINT_ROLLED_BACK if record.unrestored and _saved_over(record):
+            yield from _describe_failed_restore(record, record.unrestored)
         case Cause.CHECKPOINT_ROLLED_BACK:
             save = record.displaced
             assert save is not None
@@ -312,11 +316,8 @@ def _saved_over(record: WriteRecord) -> bool:
     return failed is not None and save is not None and save.node == failed.node and save.id > failed.id
 
 
-def _describe_failed_restore(record: WriteRecord, resource: str) -> Iterator[str]:
+def _describe_failed_restore(record: WriteRecord, failed: RestoreFailed) -> Iterator[str]:
     """Describe a failed restore and its consequence."""
-    own_failures = (each for each in record.failed_restores.values() if each.resource == resource)
-    failed = max(own_failures, key=lambda each: each.id, default=record.unrestored)
-    assert failed is not None
     error = f"{failed.error.name} ({failed.error.number}), event 1024"
     yield (
         f"The change was saved, but at {format_clock(failed.at)}, {failed.node} could not restore the checkpoint: "

@@ -125,21 +125,24 @@ def _is_kept_elsewhere(monitor: Monitor, event: Write) -> bool:
 def _judge_partly_held(monitor: Monitor, record: WriteRecord, holder: str, conflicting: list[Checkpoint]) -> Judgment:
     """Return the fate of a write that one checkpoint holds, while others that also cover it do not.
 
-    The worst of the others decides: one that lacks the write for certain, then one whose contents are only assumed,
-    then one that can still save it.
+    The worst of the others decides: one that lacks the write for certain, then one that had it but was not restored,
+    then one whose contents are only assumed, then one that can still save it.
     """
     event = record.event
-    unknown = []
+    fate = Fate.LOST if isinstance(record.undone, Restored) else Fate.STRANDED
+    unknown, unrestored = [], []
     for resource, key in conflicting:
         if not record.ended and _hosts(monitor, resource, event.node):
             continue
-        if not _may_hold(monitor, event, (resource, key)):
-            fate = Fate.LOST if isinstance(record.undone, Restored) else Fate.STRANDED
-            if fate is Fate.STRANDED and (resource, key) in _find_running_unrestored(monitor, record):
-                return Judgment(fate, Cause.RESTORE_FAILED, resource)  # this checkpoint had the write too
+        if _may_hold(monitor, event, (resource, key)):
+            unknown.append(resource)
+        elif fate is Fate.STRANDED and (resource, key) in find_running_unrestored(monitor, record):
+            unrestored.append(resource)
+        else:
             return Judgment(fate, Cause.SHARED_KEY, resource, held_by=holder)
-        unknown.append(resource)
 
+    if unrestored:
+        return Judgment(fate, Cause.RESTORE_FAILED, unrestored[0])
     if unknown:
         return Judgment(Fate.UNKNOWN, Cause.SHARED_KEY, unknown[0])
     resource, _ = conflicting[0]
@@ -218,7 +221,7 @@ def _hosts(monitor: Monitor, resource: str, node: str | None) -> bool:
     return state in (ONLINE, *PENDING) and host == node
 
 
-def _find_running_unrestored(monitor: Monitor, record: WriteRecord) -> list[Checkpoint]:
+def find_running_unrestored(monitor: Monitor, record: WriteRecord) -> list[Checkpoint]:
     """The checkpoints that had the write, but could not be restored on the node that now hosts their resource."""
     return [
         (resource, key)
@@ -256,7 +259,7 @@ class CauseContext(Frozen):
     @property
     def unrestored(self) -> bool:
         """Whether an image contained the write but could not be restored on the current owner node."""
-        return bool(_find_running_unrestored(self.monitor, self.record))
+        return bool(find_running_unrestored(self.monitor, self.record))
 
     @property
     def overruled(self) -> bool:
