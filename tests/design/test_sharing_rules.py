@@ -2,7 +2,7 @@
 
 import pytest
 
-from failsim.design.parts import _depends_on_node_ids, _follows_node_list, split_design
+from failsim.design.parts import _depends_on_node_ids, _follows_node_list, can_be_proxy, split_design
 from tests.design.builders import (
     KEY,
     MAJORITY,
@@ -147,3 +147,16 @@ def test_role_waits_for_the_checkpoints_of_others_only_if_it_has_one(settings, w
         groups=groups, registry=registry, timing={"checkpoint_restore": "1s", "checkpoint_save": "2s"}, **settings
     )
     assert split_design(of.scenario)["App"].queue_time == seconds * 1_000_000
+
+
+@pytest.mark.parametrize(
+    ("settings", "is_allowed"),
+    [
+        ({}, True),
+        (app(**NEEDS), False),
+        ({"timing": {"global_update": "1ms"}}, False),
+        ({"groups": {"App": role() | {"preferred_owners": ["B", "A"]}}}, False),
+    ],
+)
+def test_any_dependence_on_the_nodes_rules_out_a_proxy(settings, is_allowed):
+    assert can_be_proxy(design(**settings).scenario) is is_allowed

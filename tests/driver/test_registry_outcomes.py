@@ -28,6 +28,10 @@ def list_writes(result):
         ([rf"Copy-Item {PS_KEY}\Sub {PS_KEY}\New -Recurse"], ["set New/Size", "create New/Deep/"]),
         ([rf"Copy-Item {PS_KEY}\Sub\Deep {PS_KEY}"], ["create Deep/"]),
         ([rf"Rename-Item {PS_KEY}\Sub\Deep New"], ["create Sub/New/", "delete Sub/Deep/"]),
+        (
+            [rf"Move-Item {PS_KEY}\Sub {PS_KEY}\New"],
+            ["set New/Size", "create New/Deep/", "delete Sub/Deep/", "delete Sub/Size", "delete Sub/"],
+        ),
         ([rf"reg copy {KEY}\Sub {KEY} /f"], ["set Size"]),
         ([rf"reg copy {KEY}\Sub {KEY} /s /f"], ["set Size", "create Deep/"]),
         ([EXPORT, f"reg add {KEY} /v New /f", "reg import backup"], []),

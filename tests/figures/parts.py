@@ -56,6 +56,6 @@ PARTS = {
     **sample("exports", 500, 200),
     "tests": Part("Time and number of the quick tests", "suite:quick_tests", {}),
     "mutations": Part(
-        "Mutations that the quick tests catch", "suite:caught_mutations", {"seed": 20261229, "count": 60}
+        "Mutations that the quick tests catch", "suite:caught_mutations", {"seed": 20261230, "count": 60}
     ),
 }
