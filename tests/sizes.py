@@ -84,7 +84,8 @@ QUOTED_IN_WINE = sized(2, 1_000)  # at a prompt, and as many in a batch file
 QUOTED_READ_BACK = sized(5, 1_000)  # by each of failsim's readers
 
 # runbook/
-TIMED_SCRIPTS = sized(2, 250)  # that pass --check, and are then slowed down
+TIMED_BATCHES = sized(1, 10)  # as one test, they would take so long that it counts as a hang
+TIMED_SCRIPTS = sized(2, 25)  # in each batch, that pass --check, and are then slowed down
 SLEEPS_OF_A_SCRIPT = sized(1, 10)  # ways to insert sleeps, each run with four seeds
 
 # crashes/, live/

@@ -9,6 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from itertools import count, islice
 from random import Random
+from zlib import crc32
+
+import pytest
 
 import failsim
 from failsim.explore.runs.rerun import run_scenario
@@ -110,10 +113,11 @@ def passes_check(script: str) -> bool:
     return all(decide(script, options).passed for options in (ProcedureOptions(), every))
 
 
-def generate_passing_scripts() -> Iterator[str]:
+def generate_passing_scripts(batch: int) -> Iterator[str]:
+    """No script appears twice, in one batch or in two."""
     seen = set()
     for script in map(generate_script, map(Random, count())):
-        if script not in seen and passes_check(script):
+        if crc32(script.encode()) % sizes.TIMED_BATCHES == batch and script not in seen and passes_check(script):
             yield script
         seen.add(script)
 
@@ -134,9 +138,10 @@ def run_with_varied_durations(script: str, random: Random) -> Iterator[tuple[int
         yield seed, [f"{write.fate} ({write.cause})" for write in writes if write.fails]
 
 
-def test_no_sleep_or_duration_loses_a_change_of_a_script_that_passes() -> None:
+@pytest.mark.parametrize("batch", range(sizes.TIMED_BATCHES))
+def test_no_sleep_or_duration_loses_a_change_of_a_script_that_passes(batch: int) -> None:
     runs = loops = 0
-    for script in islice(generate_passing_scripts(), sizes.TIMED_SCRIPTS):
+    for script in islice(generate_passing_scripts(batch), sizes.TIMED_SCRIPTS):
         random = Random(script)
         loops += "foreach" in script
         for _ in range(sizes.SLEEPS_OF_A_SCRIPT):
@@ -144,5 +149,5 @@ def test_no_sleep_or_duration_loses_a_change_of_a_script_that_passes() -> None:
             for seed, losses in run_with_varied_durations(slowed, random):
                 assert not losses, f"seed {seed}:\n{slowed}"
                 runs += 1
-    assert runs >= sizes.sized(1, 10_000)
+    assert runs >= sizes.sized(1, 1_000)
     assert loops >= sizes.TIMED_SCRIPTS // 8
