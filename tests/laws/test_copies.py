@@ -69,6 +69,11 @@ def test_a_current_copy_takes_over(seed: int) -> None:
     check_takeover(seed)
 
 
+def test_a_removed_node_does_not_fail_the_witness_of_its_successor() -> None:
+    """The isolated owner's check of the witness is due at the moment when another node takes the witness over."""
+    check_takeover(544_194_373)
+
+
 @pytest.mark.ci
 @pytest.mark.parametrize("seed", range(sizes.COPIES_CHECKED))
 def test_no_run_contradicts_check(seed: int) -> None:

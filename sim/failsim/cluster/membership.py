@@ -390,6 +390,8 @@ class WatchWitness(Operation):
             cluster = yield from effects.await_beat("witness_check", self.node, WitnessMissed(self.node))
             if not cluster.owns_quorum(self.node):
                 return
+            if cluster.quorum_owner not in (None, self.node):
+                return  # this node has not noticed its removal yet, and the new owner watches the witness
             if _awaits_silent_members(cluster, self.node):
                 continue
             if not cluster.witness_stopped:
