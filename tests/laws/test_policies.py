@@ -273,6 +273,26 @@ def test_default_policy_matches_the_product() -> None:
     assert quarantined(verdict) == []
 
 
+@pytest.mark.parametrize("is_added_again", [False, True])
+@pytest.mark.parametrize(("policy", "delay"), [(Policy.QUARANTINE, 200), (Policy.MERGE, 200), (Policy.MERGE, 350)])
+def test_a_checkpoint_that_is_removed_during_its_restore_undoes_nothing(policy, delay, is_added_again):
+    """The removal comes during the backup, during the merged image's save, or while that image is read back."""
+    key = r"Software\App"
+    steps = [
+        {"at": "100ms", "do": rf"reg add HKLM\{key} /v Port /d 2 /f"},
+        {"at": "1s", "do": "cluster res R /offline"},
+        {"at": "9s", "do": rf"reg add HKLM\{key} /v Mode /d live /f", "as": "edit"},
+        {"at": "10s", "do": "cluster res R /online"},
+        {"at": f"{10_000 + delay}ms", "do": f"cluster res R /removecheckpoints:{key}"},
+    ]
+    if is_added_again:
+        steps.append({"at": f"{10_001 + delay}ms", "do": f"cluster res R /addcheckpoints:{key}"})
+    cluster = {"nodes": ["N1", "N2"], "groups": {"G": {"resources": {"R": {"checkpoints": [key]}}}}}
+    registry = {"all": {rf"HKLM\{key}": {"Port": 1}}}
+    verdict = failsim.run({"cluster": cluster, "registry": registry, "steps": steps}, policy=policy)
+    assert [write.fate for write in verdict.writes["edit"]] == ["kept" if is_added_again else "unprotected"]
+
+
 def check_seed(seed: int) -> Counter[str]:
     counts: Counter[str] = Counter()
     for policy in BEYOND:

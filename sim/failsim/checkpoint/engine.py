@@ -119,6 +119,9 @@ def restore_beyond(checkpoint: Checkpoint, image: Image, policy: Policy) -> Op[W
     before, now = base, local
     while True:
         image = yield from reconciled(checkpoint, before, now, image, policy)
+        if not (yield from still_listed(checkpoint)):  # removed during the save, so there is nothing to restore
+            yield from effects.restore_impossible(checkpoint, Win32.FILE_NOT_FOUND)
+            return Win32.FILE_NOT_FOUND
         # Saving takes time, so changes made meanwhile must be reconciled in another round.
         before, now = now, (yield from effects.read_key(checkpoint.key))
         if now == before:
@@ -139,7 +142,8 @@ def reconciled(
             found = reconcile(base, local, image.tree, Policy.QUARANTINE)
         else:
             image = merged
-    if found.lost:
+    # Do not wait for the disk after a removal: the checkpoint could be added again meanwhile, with another image.
+    if found.lost and (yield from still_listed(checkpoint)):
         yield from keep_aside(checkpoint, found)
     return image
 
