@@ -50,6 +50,9 @@ def test_pasted_commands_are_judged_like_a_script(text: str, passed: bool) -> No
         (f"Enter-PSSession NODE2\n{EDIT}\nExit-PSSession", "$idle = 1", "change the node on line 1"),
         (f"PS C:\\> etsn NODE2\n[NODE2]: PS C:\\> {EDIT}", "PS C:\\> $idle = 1", "change the node on lines 1"),
         (f"{EDIT}\nSet-Widget 1", "$idle = 1", "unsupported-command"),
+        (f"net stop W32Time\n{EDIT}\nwidget.exe /apply", "set IDLE=1", "unsupported-command"),
+        (f"Stop-Service W32Time\n{EDIT}\nSet-Widget 1", "$idle = 1", "unsupported-command"),
+        ("net stop W32Time\nwidget.exe\nnet start W32Time", "set IDLE=1", "unsupported-command"),
         (EDIT.replace("live", "%MODE%"), "set IDLE=1", "unknown-value"),
         (f'cluster res "Billing Service" /off\n{EDIT}\ncluster res "Billing Service" /on', "set IDLE=1", "/online"),
     ],
@@ -78,6 +81,13 @@ def test_an_unset_variable_is_an_input_error(edit: str, idle: str) -> None:
 )
 def test_each_way_to_set_a_variable_counts(start: str) -> None:
     assert failsim.runbook("change.txt", cluster(), text=f"{start}\n$q = $p\n{EDIT}").scripted
+
+
+@pytest.mark.parametrize("start", ["", "net stop W32Time\n"])
+def test_a_suppressed_program_hides_no_loss_after_exit(start: str) -> None:
+    program = "# failsim: ignore[unsupported-command] reviewed\nwidget.exe"
+    found = answer("change.txt", f"{start}{EDIT}\n{program}\nexit\n{OFFLINE_EDIT}")
+    assert isinstance(found, str) or found.passed is False
 
 
 def test_a_null_name_does_not_set_the_default_value() -> None:

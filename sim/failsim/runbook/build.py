@@ -61,9 +61,7 @@ def _load_steps_or_script(load: Callable[..., Runbook | ScriptProcedure]) -> Run
     try:
         procedure = load()
     except ScenarioError as error:
-        if script := _load_analyzable_script(
-            load, is_unknown=error.problem.startswith(("unknown command", "variable "))
-        ):
+        if script := _load_analyzable_script(load, error):
             return script
         raise
     if isinstance(procedure, Runbook):
@@ -79,18 +77,26 @@ def _load_steps_or_script(load: Callable[..., Runbook | ScriptProcedure]) -> Run
 
 
 def _load_analyzable_script(
-    load: Callable[..., Runbook | ScriptProcedure], *, is_unknown: bool = False
+    load: Callable[..., Runbook | ScriptProcedure], error: ScenarioError | None = None
 ) -> Runbook | ScriptProcedure | None:
     """Load the text as a script; None if it runs no command, or has a line that is not analyzed or not reached.
 
     For example, `exit` ends a script, but a person opens another window and types the remaining lines.
-    `is_unknown`: the text has an unknown command or variable, so the script may have unresolved lines.
+    `error`: why the steps do not load. The script may have unresolved lines if that is an unknown command or variable,
+    or if the first of them comes after the error's line, which the interpreter has therefore understood.
     """
+    ending = {REJECTED, STOPPED}
     with suppress(ScenarioError):
         script = load(interpret=True)
         verdict = run_scenario(with_all_cases(script.scenario())).verdict()
-        codes = {entry.code for entry in (*verdict.unresolved, *verdict.not_reached) if entry.location.line}
-        is_reported = is_unknown and verdict.unresolved
-        if verdict.monitor.commands and (is_reported or codes <= {REJECTED, STOPPED}):
+        entries = [entry for entry in (*verdict.unresolved, *verdict.not_reached) if entry.location.line]
+        codes = {entry.code for entry in entries}
+        is_unknown = error and error.problem.startswith(("unknown command", "variable "))
+        is_understood = error and all(entry.location.line > error.line for entry in entries)
+        # A comment can suppress an unresolved line, so that line is no substitute for reaching the others.
+        skips_lines = any(entry.location.line and entry.code not in ending for entry in verdict.not_reached)
+        is_reported = (is_unknown or is_understood) and verdict.unresolved and not skips_lines
+        has_commands = verdict.monitor.commands or (is_understood and entries)
+        if has_commands and (is_reported or codes <= ending):
             return script
     return None
