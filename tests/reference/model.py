@@ -612,7 +612,8 @@ class Model(Scheduler):
             if self.state[r] != "Offline":
                 self.start(self.offline(r, node), node, ("off", r, node))
         yield lambda: self.have_stopped(names, node)
-        self.own(g, target if self.reaches(node, target) and self.hosts_groups(target) else node, commanded=commanded)
+        arrives = target in self.members() and self.reaches(node, target) and self.hosts_groups(target)
+        self.own(g, target if arrives else node, commanded=commanded)
 
     def reaches(self, node: str, other: str) -> bool:
         return self.service[other] == "Up"
