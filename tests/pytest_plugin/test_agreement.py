@@ -52,13 +52,19 @@ def write_suite(project, random):
 
 
 def list_warnings(*texts):
-    """A strict result shows a warning as a failure, with its code."""
+    """A strict result shows a warning as a failure, with its code. Repeated advice is shown only once."""
     messages = re.findall(r"(?:Warning|warning \(\S+\)): (.*)", "\n".join(texts))
-    return sorted({f"Warning: {message}" for message in messages})
+    return sorted({each for message in messages for each in split_errors(message.partition(" If the step must")[0])})
+
+
+def split_errors(message):
+    """A step that fails with different errors in different timings can have one warning for all of them."""
+    step, separator, errors = message.partition(" failed with ")
+    return [step + separator + error for error in errors.removesuffix(".").split(" or ")]
 
 
 @pytest.mark.ci
-@pytest.mark.parametrize("seed", range(sizes.SUITES))
+@pytest.mark.parametrize("seed", sorted({*range(sizes.SUITES), 22}))  # in 22, a step fails in two ways
 @pytest.mark.bulk
 def test_every_interface_gives_the_same_results(project, capsys, seed):
     random, is_strict, is_checked = Random(seed), bool(seed & 1), bool(seed & 2)
@@ -79,7 +85,7 @@ def test_every_interface_gives_the_same_results(project, capsys, seed):
     }
 
     # JUnit and pytest count an inconclusive result as a failure.
-    expected = {file: (passed is True, warnings) for file, (passed, warnings) in expected.items()}
+    expected = {file: (passed is True, list_warnings(*warnings)) for file, (passed, warnings) in expected.items()}
     assert called(capsys, "report", "suite", "--out", "out", "--format", "junit", *strict, *check)[0] == code
     assert expected == {
         Path(suite.get("file")): (suite.get("failures") == "0", list_warnings(*suite.itertext()))
