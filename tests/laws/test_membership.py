@@ -25,10 +25,11 @@ def test_one_partition_survives_and_the_cluster_recovers(batch: int) -> None:
         assert [*objections(history), *in_the_end(history)] == [], f"timeline {seed}"
 
 
-@pytest.mark.parametrize(("seed", "nodes"), [(3925, 7), (434, 2), (1996, 3)])
+@pytest.mark.parametrize(("seed", "nodes"), [(3925, 7), (434, 2), (1996, 3), (124_089_100, 4)])
 def test_campaign_regression_timelines(seed: int, nodes: int) -> None:
     """3925: nobody was left to take a group, and its node joined without it; 434: a refused eviction is none;
-    1996: a node that nobody had missed yet formed no cluster, and hosted a group all the same.
+    1996: a node that nobody had missed yet formed no cluster, and hosted a group all the same;
+    124089100: the quorum disk's owner crashed during a regroup's cleanup, and the others continued without the disk.
     """
     history = run(timeline(seed, nodes=(nodes, nodes)), seed=seed)[0]
     assert [*objections(history), *in_the_end(history)] == []

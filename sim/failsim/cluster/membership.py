@@ -197,8 +197,8 @@ class GoOn(Operation):
             # Somebody else was granted the disk meanwhile, which takes an arbitration shorter than a regroup.
             for node in nodes:
                 yield from stop_service(node, known=True)
-        elif nodes and cluster.counts_votes and quorum_status(cluster, nodes) is not QuorumStatus.HELD:
-            # A vote was lost during the cleanup, so the remaining nodes must win the witness or withdraw.
+        elif nodes and quorum_status(cluster, nodes) is not QuorumStatus.HELD:
+            # A vote or the quorum disk's owner was lost during the cleanup, so the others must arbitrate or withdraw.
             yield effects.SetStage(nodes, Stage.PRUNING)
             yield from self.prune()
         elif nodes:
