@@ -199,10 +199,10 @@ class JudgedModel(Model):
         state, host = write["state"][r]
         here = state == "Online" and host == node
         saves = [s for s in self.saves if made < s[0] < until and w in s[4]]
-        first = saves[0][0] if saves else until
         if by == "write" or (by == "power" and saves):  # an image can still have it, so later events count
             until, by = self.tick(), None
             saves = [s for s in self.saves if made < s[0] and w in s[4]]
+        first = saves[0][0] if saves else until
         downs = [d for d in write["downs"] if made < d[0] <= until and d[2] == node and d[1] in (None, r)]
         if write.get("overridden", until) < until:
             return "forced-quorum"

@@ -78,6 +78,7 @@ RARE = {
     "overlapping write errors reject a database update": (949, with_updates),
     "a dependent fails after its dependency used up its restarts": (1650, with_votes),
     "two restores of a shared key fail, and one resource stops": (859272901, generate),
+    "a save fails, the value is overwritten, and then the node stops": (124088969, with_votes),
 }
 
 
