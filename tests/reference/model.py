@@ -512,12 +512,11 @@ class Model(Scheduler):
         if self.state[r] == "Failed":
             self.state[r] = "Offline"
         elif self.state[r] == "OfflinePending":
+            deadline, elapsed = self.now + PATIENCE, []
+            self.after(OFFLINE, lambda: elapsed.append(True))
+            yield lambda: bool(elapsed) or self.hung[r]
             if self.hung[r]:  # the stop ends as soon as that process dies
-                yield from self.while_hung(r, PATIENCE)
-            else:
-                yield OFFLINE
-                if self.hung[r]:
-                    yield from self.while_hung(r, PATIENCE - OFFLINE)
+                yield from self.while_hung(r, deadline - self.now)
             if self.hung[r]:
                 self.failed_in_its_attempt(r, node)
                 return

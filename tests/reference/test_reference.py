@@ -79,6 +79,7 @@ RARE = {
     "a dependent fails after its dependency used up its restarts": (1650, with_votes),
     "two restores of a shared key fail, and one resource stops": (859272901, generate),
     "a save fails, the value is overwritten, and then the node stops": (124088969, with_votes),
+    "a process hangs and then dies while it stops": (175453840, with_policies),
 }
 
 
