@@ -475,6 +475,8 @@ class Model(Scheduler):
                 self.watch.setdefault((node, r), set()).add(key)
         self.unwatched = {each: n for each, n in self.unwatched.items() if each[0] != r}
         self.alive[r], self.hung[r] = self.content(r, node), False
+        if not self.alive[r]:  # the crash counts even if the node fails before the cluster notices it
+            self.availability.roles[self.res[r]["group"]].note("resource-failed")
         yield ONLINE
         if self.hung[r]:
             yield from self.while_hung(r, PATIENCE - ONLINE)
@@ -512,9 +514,8 @@ class Model(Scheduler):
         if self.state[r] == "Failed":
             self.state[r] = "Offline"
         elif self.state[r] == "OfflinePending":
-            deadline, elapsed = self.now + PATIENCE, []
-            self.after(OFFLINE, lambda: elapsed.append(True))
-            yield lambda: bool(elapsed) or self.hung[r]
+            deadline = self.now + PATIENCE
+            yield from self.wait_until(lambda: self.hung[r], OFFLINE)
             if self.hung[r]:  # the stop ends as soon as that process dies
                 yield from self.while_hung(r, deadline - self.now)
             if self.hung[r]:
@@ -541,9 +542,7 @@ class Model(Scheduler):
         return is_down and not any(proc.name in stops for proc in self.procs)
 
     def while_hung(self, r: str, limit: int) -> Process:
-        over = self.now + limit
-        self.after(limit, lambda: None)
-        yield lambda: self.now >= over or not self.hung[r]
+        return self.wait_until(lambda: not self.hung[r], limit)
 
     def failure(self, r: str, node: str) -> Process:
         self.state[r] = "Failed"

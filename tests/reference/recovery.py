@@ -140,6 +140,12 @@ class RecoveryModel(VotingModel):
         if act["node"] not in self.restarting:
             super().do_boot(act)
 
+    def do_thaw(self, act: dict[str, Any]) -> None:
+        super().do_thaw(act)
+        for proc in list(self.procs):  # the restarts that this node enables come before those that the next one does
+            if proc.name in [("restart", node) for node in self.restarting] and proc.until and proc.until():
+                self.after(0, partial(self.wake, proc))
+
     def do_force(self, act: dict[str, Any]) -> None:
         self.start_as(act, self.forced)
 

@@ -34,6 +34,12 @@ class Scheduler:
         self.count += 1
         heapq.heappush(self.heap, (self.now + delay, self.count, what))
 
+    def wait_until(self, condition: Callable[[], bool], limit: int) -> Process:
+        """Wait until the condition holds, but no longer than the limit."""
+        elapsed: list[bool] = []
+        self.after(limit, lambda: elapsed.append(True))
+        yield lambda: bool(elapsed) or condition()
+
     def tick(self) -> int:
         """A serial number for what happens: orders events within an instant."""
         self.seq += 1

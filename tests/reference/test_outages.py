@@ -82,8 +82,9 @@ def test_reference_restarts_a_dependent_that_was_already_offline() -> None:
     assert not differences(simulated(986_153_441))
 
 
-def test_reference_thaws_starting_nodes_in_the_listed_order() -> None:
-    assert not differences(simulated(942_463_298))
+@pytest.mark.parametrize("seed", [942_463_298, 754_320_639])
+def test_reference_thaws_starting_nodes_in_the_listed_order(seed: int) -> None:
+    assert not differences(simulated(seed))
 
 
 def test_reference_moves_no_group_to_a_thawed_node_that_was_removed() -> None:

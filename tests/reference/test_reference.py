@@ -80,6 +80,7 @@ RARE = {
     "two restores of a shared key fail, and one resource stops": (859272901, generate),
     "a save fails, the value is overwritten, and then the node stops": (124088969, with_votes),
     "a process hangs and then dies while it stops": (175453840, with_policies),
+    "a process crashes at its start, and then its node does": (754340524, with_policies),
 }
 
 
