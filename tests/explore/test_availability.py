@@ -272,7 +272,7 @@ def compare(seed: int, branches: int = 300) -> bool:
         return False
     reduced = _search(loaded, DEFAULT_REDUCTIONS, 100_000)
     assert set(reduced.examples) == set(full.examples), seed
-    assert set(reduced.reasons) <= set(full.reasons), seed  # merging can cover branches that the full search skips
+    assert not reduced.reasons or reduced.reasons == full.reasons, seed  # merging can cover skipped branches
     result = reduced.result()
     for name, bound in result.downtime_bounds.items():
         assert all(run.roles[name].downtime <= bound for run in runs), seed

@@ -54,7 +54,8 @@ def write_suite(project, random):
 def list_warnings(*texts):
     """A strict result shows a warning as a failure, with its code. Repeated advice is shown only once."""
     messages = re.findall(r"(?:Warning|warning \(\S+\)): (.*)", "\n".join(texts))
-    return sorted({each for message in messages for each in split_errors(message.partition(" If the step must")[0])})
+    shortened = (re.sub(r" If the step must .* If it may fail.*", "", message) for message in messages)
+    return sorted({each for message in shortened for each in split_errors(message)})
 
 
 def split_errors(message):
