@@ -83,13 +83,6 @@ def test_each_way_to_set_a_variable_counts(start: str) -> None:
     assert failsim.runbook("change.txt", cluster(), text=f"{start}\n$q = $p\n{EDIT}").scripted
 
 
-@pytest.mark.parametrize("start", ["", "net stop W32Time\n"])
-def test_a_suppressed_program_hides_no_loss_after_exit(start: str) -> None:
-    program = "# failsim: ignore[unsupported-command] reviewed\nwidget.exe"
-    found = answer("change.txt", f"{start}{EDIT}\n{program}\nexit\n{OFFLINE_EDIT}")
-    assert isinstance(found, str) or found.passed is False
-
-
 def test_a_null_name_does_not_set_the_default_value() -> None:
     result = failsim.check_procedure("change.ps1", cluster(), text=f"Set-ItemProperty {PATH} -Name $unset -Value 1")
     assert not result.passed

@@ -25,6 +25,9 @@ SESSION = re.compile(
 )
 """`etsn NODE1` or `Enter-PSSession -ComputerName NODE1`. The session lasts until one of EXIT_COMMANDS."""
 
+SESSION_END = re.compile_nocase(r"(?P<before>[^#\n]*; *)?exit(?: 0|-PSSession)?(?: +#.*)?")
+"""A line that leaves a session, with the commands `before` that."""
+
 _AT_KEY = re.compile(r"\bPS (HKLM:[^>]*)>", re.IGNORECASE)
 """A prompt whose current location is a registry key."""
 
@@ -166,8 +169,8 @@ def rewrite_sessions(text: str) -> str:
         if session := SESSION.fullmatch(line.strip()):
             line = f"{closing}Invoke-Command {session['nodes']} {{"
             closing = "} "
-        elif closing and line.strip().lower() in EXIT_COMMANDS:
-            line, closing = closing, ""
+        elif closing and (end := SESSION_END.fullmatch(line.strip())):
+            line, closing = (end["before"] or "") + closing, ""
         script.append(line)
     return _join_lines(script, is_open=bool(closing))
 

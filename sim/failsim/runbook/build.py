@@ -81,7 +81,6 @@ def _load_analyzable_script(
 ) -> Runbook | ScriptProcedure | None:
     """Load the text as a script; None if it runs no command, or has a line that is not analyzed or not reached.
 
-    For example, `exit` ends a script, but a person opens another window and types the remaining lines.
     `error`: why the steps do not load. The script may have unresolved lines if that is an unknown command or variable,
     or if the first of them comes after the error's line, which the interpreter has therefore understood.
     """

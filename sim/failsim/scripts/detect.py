@@ -154,13 +154,9 @@ def is_transcript(text: str) -> bool:
 
 def is_powershell_script(text: str) -> bool:
     """Return whether the text is valid PowerShell as written, without pasted prompts."""
-    from failsim.syntax.powershell.parser import parse_script
+    from failsim.syntax.powershell.parser import is_valid_script
 
-    try:
-        parse_script(text)
-    except ParseError:
-        return False
-    return not _is_pasted_session(text, ProcedureForm.POWERSHELL)
+    return is_valid_script(text) and not _is_pasted_session(text, ProcedureForm.POWERSHELL)
 
 
 def _is_pasted_session(text: str, form: ProcedureForm) -> bool:

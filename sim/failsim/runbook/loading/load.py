@@ -27,6 +27,7 @@ from failsim.scripts.detect import (
     ProcedureForm,
     commands_to_script,
     detect,
+    is_transcript,
     typed_lines_to_script,
 )
 from failsim.scripts.environment import ScriptEnvironment
@@ -34,6 +35,7 @@ from failsim.scripts.input_validation import check_inputs_for_shell, inputs_to_s
 from failsim.scripts.launch import start_script
 from failsim.scripts.markers import ANY_SHELL, find_suppressions, without_suppressions
 from failsim.scripts.protocol import Inputs, join_text_and_inputs
+from failsim.scripts.typed_exits import continue_after_exits
 from failsim.syntax import lazy_re as re
 from failsim.syntax.errors import ParseError
 from failsim.syntax.yaml_document import ScenarioError
@@ -102,6 +104,7 @@ def load_procedure(
             file, 1, 1, "this file is a scenario, not a script or ticket; use 'failsim run' for scenarios"
         )
 
+    is_typed = detected.form is ProcedureForm.COMMANDS or is_transcript(text)
     typed_pace = DEFAULT_DELAY if pace is None else pace
     # Only a script can run elsewhere or repeatedly, or have writes that depend on declarations, variables or the CA.
     needs_shell = each_node or on not in (None, *cluster.cluster.nodes) or inputs.writes or _NEEDS_SHELL.search(text)
@@ -119,9 +122,11 @@ def load_procedure(
             detected = detect(text, file, environment, line_by_line=False)
             if detected.form is ProcedureForm.COMMANDS:
                 raise
-    script = typed_lines_to_script(detected)
+    script, powershell = typed_lines_to_script(detected), detected.form is ProcedureForm.POWERSHELL
+    if powershell or detected.form is ProcedureForm.CMD:
+        script = continue_after_exits(script, file, powershell=powershell, is_typed=is_typed)
     procedure = load_script(script, shell=detected.form, pace=typed_pace, is_typed=interpret)
-    if detected.form is ProcedureForm.POWERSHELL:
+    if powershell:
         from failsim.scripts.powershell.self_contained import require_variables  # noqa: PLC0415 - slow to import
 
         with _locating_errors(script, file):

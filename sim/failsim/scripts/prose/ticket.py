@@ -24,7 +24,7 @@ from failsim.commands.reasons import CORRECT_NAME
 from failsim.commands.requests import Request
 from failsim.commands.requests import Shell as Tool
 from failsim.commands.side_effects import is_read_only
-from failsim.commands.transcript import EXIT_COMMANDS, SESSION, to_batch_syntax
+from failsim.commands.transcript import EXIT_COMMANDS, SESSION, SESSION_END, to_batch_syntax
 from failsim.history.account import UNCLEAR_SENTENCE, UNKNOWN_VALUE, Entry, Location, Status
 from failsim.json_types import Frozen
 from failsim.registry import EMPTY
@@ -64,6 +64,7 @@ from failsim.scripts.tickets.missed_changes import SETTLE_SENTENCE
 from failsim.scripts.tickets.node_mentions import OWNER
 from failsim.scripts.tickets.pasted.terminal_output import normalize_session
 from failsim.scripts.tickets.reader import parse_ticket
+from failsim.scripts.typed_exits import closes_shell, ends_script, starts_block
 from failsim.syntax import lazy_re as re
 from failsim.syntax.reason import Reason
 from failsim.windows.filesystem import FileSystem
@@ -290,8 +291,11 @@ class TicketRunner:
         if not isinstance(ask, ScriptEnd):
             return (self._add_node_and_label(ask, part),)
 
-        # The segment has ended. Keep its shell, because a later segment on that node may use its variables.
-        if part.sql is None:
+        # The segment has ended. Keep a shell that is still open, because a later segment may use its variables.
+        if part.sql is None and closes_shell(part.text, "", powershell=part.powershell):
+            self.ended = {where: shell for where, shell in self.ended.items() if where != (self.node, part.powershell)}
+            self.typed = tuple(each for each in self.typed if each[0] != self.node or not part.powershell)
+        elif part.sql is None:
             self.ended = {**self.ended, (str(self.node), part.powershell): self.inner}
         self.inner, self.asked, self.status = None, False, ask.status
         self.accounted, self.failed = self.accounted and ask.accounted, self.failed or ask.failed
@@ -448,7 +452,10 @@ def prose(text: str, surroundings: ScriptEnvironment) -> TicketRunner | None:
     page = get_ticket_layout(body)
     # `check_ambiguity` returns the steps first, so the slice leaves only its findings.
     ambiguities = check_ambiguity(parsed._replace(steps=steps), page, names, surroundings.node)[len(steps) :]
-    parts = (*_group_into_items([*with_guesses, *ambiguities]), *(_unresolved(*line) for line in parsed.overlooked))
+    parts = (
+        *_group_into_items([*with_guesses, *ambiguities], body),
+        *(_unresolved(*line) for line in parsed.overlooked),
+    )
 
     # Raise syntax errors now, before anything runs.
     for part in parts:
@@ -468,7 +475,7 @@ def _find_main_role(text: str, names: ClusterNames) -> str | None:
     return min(named, key=lambda name: text.find(name.lower()), default=next(iter(names.groups), None))
 
 
-_SESSION_EXIT = re.compile_nocase(r"^[\s>*|`\d.)-]*(?:exit|Exit-PSSession)[\s|`.]*$", re.MULTILINE)
+_SESSION_EXIT = re.compile_nocase(rf"^[ \t>*|`\d.)-]*+{SESSION_END.pattern}[\s|`.]*$", re.MULTILINE)
 """A line that leaves a session, with any list or quote markup: `3. exit`."""
 
 
@@ -480,7 +487,7 @@ def _assign_session_nodes(steps: Iterable[TicketStep], text: str, names: Cluster
     session_end = 0  # the line of its `exit`, or one past the last line
 
     for step in steps:
-        in_session = remote and step.line < session_end
+        in_session = remote and step.line <= session_end
         if isinstance(step, ClassifierGuess) and in_session:
             yield replace(step, places=(remote, *step.places))
         elif not isinstance(step, Instruction):
@@ -500,7 +507,7 @@ _CONTINUATIONS = (" `", "^", "|", "{", "(", ",")
 """Line endings that continue a statement on the next line."""
 
 
-def _group_into_items(steps_and_guesses: Iterable[TicketStep]) -> Iterator[TicketItem]:
+def _group_into_items(steps_and_guesses: Iterable[TicketStep], body: str) -> Iterator[TicketItem]:
     """Group consecutive instructions for the same shell and node into segments."""
     steps: list[Instruction | UnparsedInstruction] = []
     guesses: dict[int, list[ClassifierGuess]] = {}  # by the place of the step that follows them
@@ -510,7 +517,7 @@ def _group_into_items(steps_and_guesses: Iterable[TicketStep]) -> Iterator[Ticke
         else:
             steps.append(step)
 
-    for places, powershell in _split_into_runs(steps):
+    for places, powershell in _split_into_runs(steps, body):
         first = steps[places[0]]
         yield from guesses.get(places[0], ())
 
@@ -539,12 +546,16 @@ def _group_into_items(steps_and_guesses: Iterable[TicketStep]) -> Iterator[Ticke
     yield from guesses.get(len(steps), ())
 
 
-def _split_into_runs(steps: list[Instruction | UnparsedInstruction]) -> list[tuple[list[int], bool]]:
+def _split_into_runs(steps: list[Instruction | UnparsedInstruction], text: str) -> list[tuple[list[int], bool]]:
     """Return the places of the steps in each run that one shell can execute, and whether that shell is PowerShell."""
     variables = any(isinstance(step, Instruction) and re.search(r"\$\w+\s*=", step.text) for step in steps)
     runs: list[tuple[list[int], bool]] = []
     above, above_shell = None, False
     run: list[int] = []
+    lines, may_exit = text.split("\n"), re.search(r"(?i)exit|:eof|return", text)
+    blocks = [
+        at for at in range(1, len(steps)) if starts_block(steps[at].text, lines[steps[at - 1].line : steps[at].line])
+    ]
 
     for place, step in enumerate(steps):
         powershell = isinstance(step, Instruction) and is_powershell(step, variables=variables)
@@ -555,6 +566,12 @@ def _split_into_runs(steps: list[Instruction | UnparsedInstruction]) -> list[tup
             runs.append((run, powershell))
         run.append(place)
         above, above_shell = step, powershell
+
+        if may_exit:
+            block_end = next((start for start in blocks if start > place), len(steps))
+            rest = "\n".join(each.text for each in steps[place + 1 : block_end])
+            if ends_script("\n".join(steps[each].text for each in run), rest, powershell=powershell):
+                above = None
     return runs
 
 

@@ -19,6 +19,7 @@ from functools import lru_cache
 from msgspec.structs import replace
 
 from failsim.syntax import lazy_re as re
+from failsim.syntax.errors import ParseError
 from failsim.syntax.powershell import lexer
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.declarations import DeclarationParser, list_namespace_types
@@ -633,3 +634,12 @@ _CLOSED = (
     *(ast.Break, ast.Continue, ast.Background, ast.Empty, ast.Unsupported),
 )
 """Statements that need no separator: another may follow on the same line."""
+
+
+def is_valid_script(text: str) -> bool:
+    """Whether the text has no syntax error."""
+    try:
+        parse_script(text)
+    except ParseError:
+        return False
+    return True

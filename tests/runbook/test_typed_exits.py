@@ -1,0 +1,95 @@
+"""The commands after `exit` in a ticket or pasted text."""
+
+import pytest
+
+import failsim
+from tests.differential.idle_lines import answer, cluster
+from tests.differential.test_idle_lines import EDIT, OFFLINE_EDIT
+
+BATCH_LOSS = f'cluster res "Billing Service" /off\n{EDIT.replace("live", "x")}\ncluster res "Billing Service" /on'
+
+
+@pytest.mark.parametrize("start", ["", "net stop W32Time\n"])
+def test_a_suppressed_program_hides_no_loss_after_exit(start: str) -> None:
+    program = "# failsim: ignore[unsupported-command] reviewed\nwidget.exe"
+    found = answer("change.txt", f"{start}{EDIT}\n{program}\nexit\n{OFFLINE_EDIT}")
+    assert found.passed is False
+
+
+@pytest.mark.parametrize(("rest", "passed"), [(OFFLINE_EDIT, False), (EDIT.replace("Mode", "Other"), True)])
+@pytest.mark.parametrize("closing", ["exit", "Exit 0", "exit # done", "$null = 1; exit"])
+def test_a_transcript_with_variables_continues_after_exit(closing, rest, passed):
+    lines = [EDIT, closing, "$idle = 1", *rest.splitlines()]
+    result = failsim.check_procedure("change.txt", cluster(), text="\n".join(f"PS C:\\> {line}" for line in lines))
+    assert result.passed is passed
+
+
+@pytest.mark.parametrize(
+    ("prompt", "start"),
+    [
+        ("", "$idle = 1"),
+        ("", "set IDLE=1\n:start\nrem step (a"),
+        ("PS C:\\> ", "$null = New-Variable v 1"),
+        ("PS C:\\> ", "$idle = 1"),
+    ],
+)
+def test_commands_after_an_exit_that_discards_variables_are_an_input_error(prompt, start):
+    text = "\n".join(prompt + line for line in (start, EDIT, "exit", EDIT))
+    assert "commands follow an 'exit'" in answer("change.txt", text)
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        f"$idle = 1\n{EDIT}\nexit\n# done\nexit\n<# old\nnotes #>",
+        f"$idle = 1\n{EDIT}\nif ($idle) {{\nexit\n}}\n{OFFLINE_EDIT}",
+        f"$idle = 1\n{EDIT}\nexit\ntrap {{ exit 1 }}",
+        f"$idle = 1 # once; exit\n{EDIT}",
+        f"{EDIT}\nif errorlevel 1 echo failed & exit\necho done",
+        f"{EDIT}\nif errorlevel 1 goto failed\nexit\n:failed\nexit /b 1",
+        f"{EDIT}\nif errorlevel 1 (\nexit\n)\necho done",
+    ],
+)
+def test_a_pasted_script_keeps_its_exit(text):
+    assert failsim.check_procedure("change.txt", cluster(), text=text).passed
+
+
+def check_ticket(language, first, second):
+    text = f"Run:\n```{language}\n{first}\n```\nThen:\n```{language}\n{second}\n```"
+    return failsim.check_procedure("change.txt", cluster(), text=text)
+
+
+@pytest.mark.parametrize(
+    ("language", "ending"),
+    [
+        ("powershell", "\nexit"),
+        ("powershell", "; exit 0"),
+        ("powershell", "\nexit $LASTEXITCODE"),
+        ("powershell", "\ntry { exit 0 } catch { exit 1 }"),
+        ("cmd", "\ngoto :eof"),
+        ("cmd", "\n@exit"),
+        ("cmd", " & exit /b 0"),
+        ("cmd", "\nif errorlevel 1 goto failed\nexit /b 0\n:failed\nexit /b 1"),
+    ],
+)
+def test_a_ticket_continues_after_a_block_that_exits(language, ending):
+    assert check_ticket(language, EDIT + ending, BATCH_LOSS + ending).passed is False
+    assert check_ticket(language, EDIT + ending, EDIT.replace("Mode", "Other")).passed
+
+
+def test_exit_discards_the_variables_of_a_ticket():
+    use = EDIT.replace("live", "$mode")
+    assert check_ticket("powershell", "$mode = 'live'", use).passed
+    assert not check_ticket("powershell", "$mode = 'live'\nexit", use).passed
+
+
+@pytest.mark.parametrize("ending", ["exit /b 0", "exit\n:unused"])
+def test_dead_code_in_the_script_of_a_ticket_does_not_run(ending):
+    assert check_ticket("cmd", f"{EDIT}\n{ending}\n{BATCH_LOSS}", "echo done").passed
+
+
+@pytest.mark.parametrize("layout", ["$idle = 1\n{}", "On NODE1, run:\n```powershell\n{}\n```"])
+@pytest.mark.parametrize("ending", ["\nexit 0", "\nexit # back", "; exit"])
+def test_each_form_of_exit_leaves_a_remote_session(layout, ending):
+    found = answer("change.txt", layout.format(f"Enter-PSSession NODE2\nhostname{ending}\n{EDIT}"))
+    assert (found.passed, found.findings) == (True, [])
