@@ -55,6 +55,7 @@ DEFECTS = {
     ),
     "reglookup": (
         "names in UTF-16 and texts beyond ASCII are printed as their bytes",
+        "a name that is otherwise ASCII loses its Unicode tag characters",
         "empty data are printed as (null)",
         "the type 0x7FFFFFFF is printed as KEY",
         "REG_DWORD and REG_DWORD_BIG_ENDIAN have four bytes, REG_QWORD has eight",
@@ -395,6 +396,8 @@ def _unquoted(text: bytes) -> str:
 
 
 def _reglookup_name(name: str) -> str:
+    if (untagged := re.sub("[\U000e0000-\U000e007f]", "", name)).isascii():
+        return untagged
     try:
         return name.encode("latin-1").decode("latin-1")
     except UnicodeEncodeError:

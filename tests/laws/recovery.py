@@ -81,8 +81,9 @@ def find_blocked_nodes(scenario: dict[str, Any], resources: dict[str, Any], work
     array = cluster.get("storage", {}).get("Array", {"holds": ()})
     is_on_array = not resources.keys().isdisjoint(array["holds"])
     has_address = any(resource.get("type") in ("IP Address", "Virtual Machine") for resource in resources.values())
-    lost = len(cluster["nodes"]) - len(working)
-    if is_on_array and "pool" in array and (lost > 2 or lost > len(working)):
+    with_drives = working - {step.get("node") for step in scenario["steps"] if "storage" in step and "for" not in step}
+    lost = len(cluster["nodes"]) - len(with_drives)
+    if is_on_array and "pool" in array and (lost > 2 or lost > len(with_drives)):
         return working
 
     for step in scenario["steps"]:

@@ -87,3 +87,7 @@ def test_the_reason_names_the_resource_that_stays_failed_although_another_fails_
     (outage,) = failsim.run(on_disks("2003", ["Data", "Log"], steps, nodes=1)).availability.roles["A"].outages
     assert "Data failed 4 times, restart limit reached" in outage.reason
     assert "RestartThreshold 3" in outage.reason
+
+
+def test_a_member_without_its_drives_does_not_count_for_the_pool() -> None:
+    assert check_seed(564_161_674) == []
