@@ -18,6 +18,8 @@ from tests.differential.generator import NAMES, generate
 
 KINDS = ("pasted", "powershell", "batch")
 KEY, PATH = NAMES["key"], NAMES["path"]
+EDIT = f"reg add {KEY} /v Mode /d live /f"
+OFFLINE_EDIT = f"Stop-ClusterGroup 'Billing Role'\nreg delete {KEY} /v Legacy /f\nStart-ClusterGroup 'Billing Role'"
 ASSIGNMENT = {"powershell": "$idle = 1", "batch": "set IDLE=1"}
 MESSAGE = {"powershell": "Write-Host '{}'", "batch": "echo {}"}
 COMMENT = {"powershell": "# {}", "batch": "rem {}"}

@@ -7,13 +7,11 @@ import pytest
 import failsim
 from failsim.judge.fixes.suggested_cluster_commands import CommandWriter
 from tests import sizes
-from tests.differential.idle_lines import KEY, KINDS, PATH, answer, cluster, list_violations
+from tests.differential.idle_lines import EDIT, KINDS, OFFLINE_EDIT, PATH, answer, cluster, list_violations
 
-EDIT = f"reg add {KEY} /v Mode /d live /f"
 REMOVE = f"Remove-ItemProperty {PATH} -Name Absent"
 QUIET_REMOVE = f"{REMOVE} -ErrorAction SilentlyContinue"
 RESTART = f'net stop "Billing Service"\n{EDIT}\nnet start "Billing Service"'
-OFFLINE_EDIT = f"Stop-ClusterGroup 'Billing Role'\nreg delete {KEY} /v Legacy /f\nStart-ClusterGroup 'Billing Role'"
 PASTED = {
     "an ignored error": (f"{QUIET_REMOVE}\n{EDIT}", True),
     "an error": (f"{REMOVE}\n{EDIT}", False),

@@ -3,8 +3,7 @@
 import pytest
 
 import failsim
-from tests.differential.idle_lines import answer, cluster
-from tests.differential.test_idle_lines import EDIT, OFFLINE_EDIT
+from tests.differential.idle_lines import EDIT, OFFLINE_EDIT, answer, cluster
 
 BATCH_LOSS = f'cluster res "Billing Service" /off\n{EDIT.replace("live", "x")}\ncluster res "Billing Service" /on'
 
