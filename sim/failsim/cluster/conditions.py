@@ -3,6 +3,8 @@
 Conditions are data, so a driver can wait for one and a copy of the world waits for the same one.
 """
 
+from typing import ClassVar
+
 from failsim.cluster.components.health import has_health_check
 from failsim.cluster.network import Missed, NetworkLink
 from failsim.cluster.profile import longest, shortest
@@ -186,6 +188,9 @@ class HeartbeatMatters(MembershipCondition):
     missed: Missed
     most: int
 
+    UNBATCHED: ClassVar[int] = 2
+    """The beats that a batch leaves out: the one that reaches the threshold, and the last one that only counts."""
+
     @property
     def reads_progress(self) -> bool:
         return bool(self.missed)  # only then can a listener start a regroup
@@ -207,7 +212,7 @@ class HeartbeatMatters(MembershipCondition):
 
     def count_now(self, before: ClusterState, after: ClusterState, batch: int) -> int:
         was_silent, silent = before.silent(self.node), after.silent(self.node)
-        if silent != was_silent and not all(_stays_unwatched(after, link) for link in {*was_silent} ^ {*silent}):
+        if silent != was_silent and not all(stays_unwatched(after, link) for link in {*was_silent} ^ {*silent}):
             return batch
         if not silent:
             return 1  # the next beat clears any count
@@ -220,11 +225,10 @@ class HeartbeatMatters(MembershipCondition):
         counts = dict.fromkeys(silent, 0) | dict(self.missed)
         enough = heartbeat_thresholds(cluster.plan)[self.node]
         left = [enough[link.listener] - count for link, count in counts.items()]
-        # Leave out two beats: the one that reaches the threshold, and the last one before it that only counts.
-        return max(0, min(left) - 2)
+        return max(0, min(left) - self.UNBATCHED)
 
 
-def _stays_unwatched(cluster: ClusterState, link: NetworkLink) -> bool:
+def stays_unwatched(cluster: ClusterState, link: NetworkLink) -> bool:
     """Return whether one end must start and join before the link is watched again, which takes longer than a beat."""
     plan = cluster.plan
     if plan.clocks or shortest(plan.timing["service_start"]) <= longest(plan.timing["heartbeat"]):

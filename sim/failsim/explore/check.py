@@ -648,7 +648,9 @@ def _with_availability(
         unfinished=unfinished,
         covers=(),  # the reductions do not preserve outages
         assumed_settings=select_assumptions(*checked.assumed_settings, *search.notes),  # a slice leaves out roles
-        hints=SearchHints(branches, search.bounds, tuple(run.taken for run in search.worst.values())),
+        hints=SearchHints(
+            branches, search.bounds, tuple(run.taken for run in search.worst.values()), search.has_loose_bounds
+        ),
         availability=availability if scenario.case is None else None,  # one case does not stand for the others
     )
 

@@ -68,6 +68,8 @@ class FutureEvents(Frozen):
     """The nodes that will not lose power."""
     lists_failed_steps: bool = True
     """Whether the warnings about rejected commands will be read at the end."""
+    edits_database: bool = True
+    """Whether the cluster database may be edited at any time, including the past."""
 
 
 ANY_FUTURE = FutureEvents()
@@ -87,7 +89,7 @@ def state_key(monitor: Monitor, ahead: FutureEvents = ANY_FUTURE) -> object:
         tuple(sorted(records)),  # by name, so that the order in which the steps wrote does not split states
         _name_pairs(monitor.superseding, names),
         _cluster(monitor),
-        _write_context(monitor) if has_writes_to_judge else None,
+        _write_context(monitor, ahead) if has_writes_to_judge else None,
         _registry_state(monitor, names, ahead),
         _anomaly_state(monitor, names, ahead),
         _account(monitor, names, ahead),
@@ -241,10 +243,10 @@ def _resource_at_write(record: WriteRecord, resource: str) -> object:
 # --- everything else ----------------------------------------------------------------------------------------------
 
 
-def _write_context(monitor: Monitor) -> object:
+def _write_context(monitor: Monitor, ahead: FutureEvents) -> object:
     """Return what is read only to judge a write. The last node to stop decides which copy of the database counts."""
     unwatched = frozenset([(place, ended.node) for place, ended in monitor.unwatched.items()])
-    return monitor.last_down, monitor.quorum_owner, unwatched
+    return (monitor.last_down, monitor.quorum_owner, unwatched) if ahead.edits_database else unwatched
 
 
 def _cluster(monitor: Monitor) -> object:

@@ -96,6 +96,14 @@ class Script(Frozen):
         return self.shell in ("prose", "commands")
 
     @property
+    def is_restart(self) -> bool:
+        """Whether it is a single `Restart-Computer` command with literal arguments and no time limit."""
+        name, *words = self.text.lower().split(" ")
+        switches = ("-computername", "-wait", "-for", "-force", "-confirm:$false")
+        has_plain_words = (word in switches or re.fullmatch(r"\w[\w.-]*", word) for word in words)
+        return name == "restart-computer" and all(has_plain_words)
+
+    @property
     def code(self) -> str:
         """The text with its comments and the words of its messages blanked."""
         return blank_prose(self.text, self.shell)

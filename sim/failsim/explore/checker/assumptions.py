@@ -16,7 +16,7 @@ from failsim.explore.checker.covering.symmetry import NO_SLICE, Twins, TwinState
 from failsim.explore.checker.failure_reduction import DEADLY, has_dead_process
 from failsim.explore.checker.members.peers import Peers, find_peers
 from failsim.explore.checker.recovery.scope import has_plain_scripts
-from failsim.explore.checker.roles.other_roles import OtherRoles
+from failsim.explore.checker.roles.other_roles import FIRST_OWNER, OtherRoles
 from failsim.explore.checker.slicing import check_step, remove_groups
 from failsim.explore.checker.slicing_plan import Slice
 from failsim.explore.runs.rerun import get_run_monitor
@@ -31,7 +31,8 @@ class SearchAssumption(StrEnum):
               irrelevant. This keeps the states of different groups independent.
     `no-joins`, `no-failures`: no Cluster service starts, and no resource fails. See `members.peers`.
     `plain-scripts`: scripts only start, stop and move nodes and roles. See `recovery.scope`.
-    `quorum`: the cluster always has a member, so no outdated copy of the votes is read. See `recovery.states`.
+    `quorum`: a cluster that has survived its last failure keeps a member, so no outdated copy is read again. See
+              `recovery.states`.
     """
 
     ALIVE = "alive"
@@ -77,7 +78,7 @@ def choose_start(assumptions: Assumptions, scenario: Scenario, choices: Choices)
     others = find_other_roles(assumptions)
     if others is None or not others.first_owners:
         return scenario
-    owner = choices.pick_node("first-owner", others.first_owners)
+    owner = choices.pick_node(FIRST_OWNER, others.first_owners)
     return replace(scenario, cluster=others.with_first_owner(scenario.cluster, owner))
 
 
@@ -106,8 +107,6 @@ def hold(assumptions: Assumptions, world: World, before: ClusterState | None = N
         raise AssumptionViolated(SearchAssumption.ALIVE)
     if world.scripts and SearchAssumption.PLAIN_SCRIPTS in assumptions and not has_plain_scripts(world):
         raise AssumptionViolated(SearchAssumption.PLAIN_SCRIPTS)
-    if SearchAssumption.QUORUM in assumptions and not world.cluster.view.members:
-        raise AssumptionViolated(SearchAssumption.QUORUM)
     if SearchAssumption.NO_JOINS in assumptions:
         cluster = world.cluster
         if any(node.state is NodeStatus.JOINING for node in cluster.nodes.values()):

@@ -74,6 +74,9 @@ UNKNOWN = Guarantee(None)
 MIN_SOUGHT = 2_000
 """The search for the worst runs may take this many branches, or a quarter of those that merging took."""
 
+CLOSE_ENOUGH = 0.9
+"""No worse run is sought for a role that has reached this part of a loose bound."""
+
 FIRST_SLACK = 1_000_000
 """How far the worst run is first assumed to be below its bound: one heartbeat, whose phase merging has forgotten."""
 
@@ -124,7 +127,8 @@ class AvailabilitySearch:
     `PathSearch`. `is_finished`: there can be no other problem. `merges_at`: the branches at which merging starts.
     `bounds`: each role's largest downtime, or more. `worst`: the run with its largest downtime so far. `endings`: if
     set, merging fills it. `seeks_worst`: whether to spend some time on closing the gap between those two.
-    `notes`: those that any path or run has recorded.
+    `notes`: those that any path or run has recorded. `graph`: the merged states of a maintenance scenario, if complete.
+    `has_loose_bounds`: they come from a search that has added runs, so that no run is expected to reach them.
     """
 
     def __init__(self, work: CheckJob, merges_at: int = MANY) -> None:
@@ -135,13 +139,14 @@ class AvailabilitySearch:
         self.bounds: dict[str, int] = {}
         self.worst: dict[str, RunResult] = {}
         self.endings: Endings | None = None
-        self.seeks_worst = True
+        self.seeks_worst, self.has_loose_bounds = True, False
+        self.graph: RecoveryGraph | None = None
         self.notes: dict[ScenarioNote, None] = {}
         self._reached: dict[str, int] = {}  # the downtimes in `worst`
         self._sought: Collection[str] = ()  # the roles whose worst run is being searched for
         self._search = work.search()
         self._search.monitor = AvailabilityMonitor
-        self._search.path.is_maintenance = recovers = _shares_recoveries(work) and not has_other_scripts(work)
+        self._search.path.is_maintenance = recovers = shares_recoveries(work) and not has_other_scripts(work)
         self._search.fingerprints = (RecoveryFingerprints if recovers else AvailabilityFingerprints)(work.assumptions)
         self.reasons = self._search.reasons
 
@@ -242,6 +247,7 @@ class AvailabilitySearch:
         if self.endings is not None:
             self.endings.is_complete = True
         if isinstance(merged, RecoveryGraph):
+            self.graph = merged
             return self._follow_graph(merged, working, max(MIN_SOUGHT, branches // 4))
 
         raise_bounds(self.bounds, merged.bounds)
@@ -367,7 +373,7 @@ def has_other_scripts(work: CheckJob) -> bool:
     return work.scenario.scripted and SearchAssumption.PLAIN_SCRIPTS not in work.assumptions
 
 
-def _shares_recoveries(work: CheckJob) -> bool:
+def shares_recoveries(work: CheckJob) -> bool:
     return Reduction.RECOVERED in work.reductions and is_maintenance(work.scenario, work.policy)
 
 
@@ -385,6 +391,6 @@ def search_availability(
 
     if Reduction.MEMBERS in work.reductions and may_have_peers(work.scenario):
         work = replace(work, assumptions=work.assumptions | {SearchAssumption.NO_JOINS, SearchAssumption.NO_FAILURES})
-    if _shares_recoveries(work):
+    if shares_recoveries(work):
         work = replace(work, assumptions=work.assumptions | {SearchAssumption.QUORUM, SearchAssumption.PLAIN_SCRIPTS})
     return Optimism(work).search(attempt)

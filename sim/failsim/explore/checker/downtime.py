@@ -70,9 +70,11 @@ class AvailabilityMonitor(Monitor):
                 self.edges.setdefault(role, ())
             if role in self.edges:
                 was_up = len(self.edges[role]) % 2 == 0
-                is_up = role in self.service.counting and self.service.serves_clients(role)
-                if is_up != was_up:
+                if self._is_up(role) != was_up:
                     self.edges[role] += (instant(now),)
+
+    def _is_up(self, role: str) -> bool:
+        return role in self.service.counting and self.service.serves_clients(role)
 
     def availability(self, zone: Zone) -> Availability:
         """Return the worst figures in the zone. A role's ended outages count as one, without an explanation."""

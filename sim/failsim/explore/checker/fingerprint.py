@@ -27,6 +27,7 @@ from typing import Any
 
 import msgspec
 
+from failsim.cluster.components.copies import Resynchronize
 from failsim.cluster.effects import Await, AwaitBeat, Operation, Sleep, StartProcess, StopProcess
 from failsim.cluster.group import LiveMigration, MoveGroup, OnlineGroup
 from failsim.cluster.membership import HearNode, RenewReservation, TakeGroup, WatchWitness
@@ -335,7 +336,9 @@ class Fingerprints:
             answers = []  # all that remains is to stop
         elif kind is SaveOnChange:
             answers = drop_finished_saves(answers)
-        elif flight is not None and kind in RESET_BY_BEAT and type(flight.effect) is AwaitBeat:
+        elif kind is Resynchronize:  # its current wait tells how far it is
+            answers = []
+        elif flight is not None and issubclass(kind, RESET_BY_BEAT) and type(flight.effect) is AwaitBeat:
             return self._flight(flight)
 
         if flight is not None:
@@ -502,7 +505,7 @@ _WALKS: dict[type, Walk] = {
     RunningOperation: Fingerprints._operation,
     PendingEffect: Fingerprints._flight,
     Beats: Fingerprints._beats,
-    Databases: Fingerprints._databases,
+    Databases: lambda self, databases: self._databases(databases),  # a subclass overrides it
     SimulatedMachine: Fingerprints._machine,
 }
 """The walker for each type. Other types are walked field by field."""

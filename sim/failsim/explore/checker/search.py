@@ -27,10 +27,19 @@ from failsim.cluster.plan import ClusterPlan
 from failsim.driver.core.witness_holder import list_holders
 from failsim.driver.execution.scripts import started_without_power
 from failsim.driver.run import ActiveRun
-from failsim.explore.checker.assumptions import Assumptions, assume_peers, choose_start, hold, prepare
+from failsim.explore.checker.assumptions import (
+    Assumptions,
+    AssumptionViolated,
+    SearchAssumption,
+    assume_peers,
+    choose_start,
+    hold,
+    prepare,
+)
 from failsim.explore.checker.fingerprint import Fingerprint, Fingerprints
 from failsim.explore.checker.path import PathPruned, SleepSet, SymbolicPath
 from failsim.explore.checker.recovery.holders import list_distinct_holders
+from failsim.explore.checker.recovery.stages import is_settled
 from failsim.explore.checker.region import PathRegion
 from failsim.explore.checker.symbolic_choices import SymbolicChoices
 from failsim.explore.checker.symbolic_clock import SymbolicClock
@@ -321,7 +330,11 @@ class PathSearch:
         return True
 
     def _step(self, run: ActiveRun) -> bool:
-        return run.step()
+        keeps_members = SearchAssumption.QUORUM in self.assumptions and is_settled(run.world)
+        has_stepped = run.step()
+        if keeps_members and not is_settled(run.world):
+            raise AssumptionViolated(SearchAssumption.QUORUM)
+        return has_stepped
 
     def _ended(self, run: ActiveRun) -> Leaf | None:
         history = tuple(run.end())

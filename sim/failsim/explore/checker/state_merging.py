@@ -23,6 +23,7 @@ from msgspec import Struct
 from failsim.driver.run import ActiveRun
 from failsim.explore.checker.failure_reduction import forget_failures, forget_flushes
 from failsim.explore.checker.fingerprint import Bounds, Fingerprint, Times
+from failsim.explore.checker.position import STEP
 from failsim.explore.checker.region import PathRegion
 from failsim.explore.checker.search import OpenBranch, PathSearch, ResumePoint
 from failsim.explore.runs.accounts import MergedAccounts
@@ -119,17 +120,23 @@ class MergingSearch(PathSearch):
 
     def follow(self) -> Iterator[int]:
         """Resume every state, yielding the number of queued states after each branch."""
+        steps = len(self.scenario.steps)
+        done = 0
         while True:
             for leaf in self.ways():
                 if leaf is not None:
                     self.reasons[repr(leaf.broken)] = 1  # an internal error; the main search will raise it
-                yield len(self._waiting)
+                STEP.set(f"step {min(done + 1, steps)} of {steps}")
+                try:
+                    yield len(self._waiting)
+                finally:
+                    STEP.set("")
             if not self._waiting:
                 return
 
             *_, self._current, state = heapq.heappop(self._waiting)
             state.waits = False
-            region = self._resume(state)
+            region, done = self._resume(state), sum(index < steps for index in state.run.world.done)
             self._add(OpenBranch(ResumePoint(state.run, region, asleep=frozenset())))
 
     def _resume(self, state: MergedState) -> PathRegion:

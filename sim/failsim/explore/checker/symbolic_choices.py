@@ -18,9 +18,24 @@ from failsim.explore.checker.partial_order import find_independent, to_be_first
 from failsim.explore.checker.path import PathPruned, SymbolicPath
 from failsim.explore.checker.recovery.holders import list_distinct_holders
 from failsim.explore.checker.vote_reduction import may_votes_matter
+from failsim.json_types import Frozen
 
 RATES = ("mtbf/", "repair/")
 """The choices of `failure_rates:`. They have too many options to search; each run says that they are not covered."""
+
+FAULT = "fault"
+
+
+class Mark(Frozen):
+    """A choice of a node, which is then the `value`, or of a duration. `cluster`: the state in which it was made.
+
+    The subject `FAULT` marks the start of an optional fault, with the number of finished steps and all `picks` so far.
+    """
+
+    subject: str
+    value: str | int | None = None
+    cluster: ClusterState | None = None
+    picks: dict[str, int] = {}
 
 
 class SymbolicChoices(Choices):
@@ -28,10 +43,10 @@ class SymbolicChoices(Choices):
 
     `alike`: treat the faults of one `may:` entry as interchangeable. `reduced`: skip equivalent orders of simultaneous
     operations. `only`: if given, the names or sites (`order`) of the open choices; all others take their default.
-    `peers`: None if the `members` reduction is off.
+    `peers`: None if the `members` reduction is off. `trail`: in a maintenance scenario, the latest marks.
     """
 
-    __slots__ = ("alike", "only", "path", "peers", "pinned", "reduced")
+    __slots__ = ("alike", "only", "path", "peers", "pinned", "reduced", "trail")
 
     def __init__(
         self,
@@ -49,10 +64,11 @@ class SymbolicChoices(Choices):
         self.reduced = reduced
         self.only = only
         self.peers: Peers | None = None
+        self.trail: tuple[Mark, ...] = ()
 
     def copy(self) -> SymbolicChoices:
         other = SymbolicChoices(self.path, self.pinned, alike=self.alike, reduced=self.reduced, only=self.only)
-        other._counts, other.peers = dict(self._counts), self.peers
+        other._counts, other.peers, other.trail = dict(self._counts), self.peers, self.trail
         return other
 
     @property
@@ -112,7 +128,17 @@ class SymbolicChoices(Choices):
         if subject == "next-holder" and self.path.is_maintenance and world:
             distinct = [nodes.index(node) for node in list_distinct_holders(world, nodes)]
             return nodes[self._pick_among(subject, len(nodes), distinct)]
-        return nodes[self._pick_peer(subject, nodes)]
+        node = nodes[self._pick_peer(subject, nodes)]
+        self._mark(Mark(subject, node, world.cluster if world else None))
+        return node
+
+    def note_step(self, index: int, world: World) -> None:
+        if index >= (world.recorder.ledger.step_count or 0):
+            self._mark(Mark(FAULT, len(world.done), world.cluster, dict(self.path.region.picks)))
+
+    def _mark(self, mark: Mark) -> None:
+        if self.path.is_maintenance:
+            self.trail += (mark,)
 
     def _pick_peer(self, subject: str, nodes: Sequence[str]) -> int:
         # An empty `possible` gives every node a branch.
@@ -141,6 +167,7 @@ class SymbolicChoices(Choices):
     def between(self, subject: str, low: int, high: int, drawn: int | None = None) -> int:
         if low == high:
             return low
+        self._mark(Mark(subject))
         name = self._next_name(subject)
         pinned = self._fixed_value(name, low, high)
         if pinned is not None:

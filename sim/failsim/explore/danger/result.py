@@ -63,3 +63,4 @@ class SearchHints(Frozen):
     branches: int = 0
     bounds: dict[str, int] = {}
     worst: tuple[dict[str, int], ...] = ()
+    has_loose_bounds: bool = False

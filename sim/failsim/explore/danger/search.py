@@ -14,6 +14,7 @@ from msgspec.structs import replace
 from failsim.checkpoint.policy import Policy
 from failsim.driver.core.choices import ChoiceSource, default_choice
 from failsim.explore.check import Check, check
+from failsim.explore.checker.availability import CLOSE_ENOUGH
 from failsim.explore.checker.search import INTERRUPTED, Progress, StopSearch, run_until_stopped
 from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.danger.probes import Placement, Probe, place_faults, run_probe
@@ -137,7 +138,10 @@ class _DangerSearch:
                 self._probe(choices | placed, placement[0], others)
 
     def _may_be_worse(self, role: str) -> bool:
-        return role not in self.worst or self.worst[role][0] != self.bounds[role]
+        bound = self.bounds[role]
+        if role not in self.worst or bound is None:
+            return True
+        return self.worst[role][0] < (CLOSE_ENOUGH * bound if self.checked.hints.has_loose_bounds else bound)
 
     def _vary_worst(self, role: str) -> Iterator[dict[str, int]]:
         """Yield changes of one choice, each to the role's worst run at that time."""

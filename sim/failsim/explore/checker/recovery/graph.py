@@ -8,6 +8,7 @@ Units:    microseconds.
 """
 
 from collections.abc import Callable, Iterator
+from functools import partial
 from itertools import combinations, count
 from operator import sub
 
@@ -17,6 +18,7 @@ from failsim.cluster.quarantine import LetDepartureLapse
 from failsim.cluster.resource import LetFailoverLapse, LetFailureLapse
 from failsim.driver.core.beats import BeatSeries
 from failsim.driver.core.pending_effects import PendingEffect
+from failsim.driver.core.world import World
 from failsim.driver.execution.steps import AwaitStep
 from failsim.driver.handlers.varied_times import has_running_script
 from failsim.driver.run import ActiveRun
@@ -37,6 +39,7 @@ from failsim.explore.checker.recovery.states import RecoveryFingerprints
 from failsim.explore.checker.region import PathRegion
 from failsim.explore.checker.search import PathSearch
 from failsim.explore.checker.state_merging import START, Aspect, MergedState
+from failsim.explore.checker.symbolic_choices import Mark, SymbolicChoices
 from failsim.explore.checker.symbolic_time import SymbolicTime, instant
 from failsim.explore.runs.endings import Endings
 from failsim.history.expect import Expect, ExpectedRole
@@ -46,6 +49,9 @@ from failsim.judge.expectations import availability_failures
 from failsim.judge.warnings import list_failed_steps
 
 LAPSES = (LetDepartureLapse, LetFailoverLapse, LetFailureLapse)
+
+END = -2
+"""The key of the state after the end of a run."""
 
 Downtimes = dict[str, dict[int, int]]
 """For each role, its largest downtime if its outage ends at a state's time, by position. A role that is up has one."""
@@ -126,6 +132,22 @@ class Outlook(Frozen):
         return self.aspects.union(("failure", failure.key) for failure in failures)
 
 
+class Edge(Frozen):
+    """A path from one state to the next, or to the `END`. The `gains` of a route add up to each role's downtime.
+
+    The last edge has the worst downtime of its runs. Each other edge subtracts what its runs had less than the worst
+    of its target. `trail`: the choices on the way.
+    """
+
+    target: int
+    gains: dict[str, int]
+    trail: tuple[Mark, ...]
+
+
+def get_gain(role: str, edge: Edge) -> int:
+    return edge.gains.get(role, 0)
+
+
 class LocatedFingerprint(Fingerprint):
     outlook: Outlook
 
@@ -151,19 +173,19 @@ class RecoveryGraph(AvailabilityMerging):
         super().__init__(search, endings)
         self.fingerprints = TimelessFingerprints(search.assumptions)
         self.compares_steps = True
-        # By key: the largest downtimes of the state, those of each path from it, and the largest at any end.
+        # By key: the largest downtimes of the state, those of each path from it, and each role's longest route.
         self._carried: dict[int, Downtimes] = {}
-        self._arrivals: dict[int, list[tuple[int, Downtimes]]] = {START: []}
-        self._worst: dict[int, dict[str, int]] = {}
+        self._arrivals: dict[int, list[tuple[int, Downtimes, tuple[Mark, ...]]]] = {START: []}
+        self._worst: dict[str, dict[int, tuple[int, Edge]]] = {}
 
     def follow(self) -> Iterator[int]:
         yield from super().follow()
-        has_grown = True
-        while has_grown:  # propagate the worst ends backward
-            has_grown = False
-            for key, arrivals in reversed(self._arrivals.items()):
-                for arrival in arrivals:
-                    has_grown |= bool(raise_bounds(self._worst.setdefault(key, {}), self._bound(*arrival)))
+        # A state is listed after its last resumption, so most edges lead to a state that is earlier in this table.
+        self._edges = {
+            key: [Edge(target, self._subtract(target, downtimes), trail) for target, downtimes, trail in arrivals]
+            for key, arrivals in reversed(self._arrivals.items())
+        }
+        self._worst = {role: self.find_longest(partial(get_gain, role)) for role in self.bounds}
         self._aspects = self.outcomes()
         self.start = Outlook(self._aspects[START], self.bounds)
 
@@ -180,29 +202,66 @@ class RecoveryGraph(AvailabilityMerging):
         found = self.fingerprints.of(run, region)
         if not self.covers(found):
             return None
-        return Outlook(self._aspects[found.key], self._bound(found.key, self.fingerprints.downtimes))
+        gains = self._subtract(found.key, self.fingerprints.downtimes)
+        ahead = ((role, longest[found.key][0]) for role, longest in self._worst.items() if found.key in longest)
+        return Outlook(self._aspects[found.key], {role: downtime + gains.get(role, 0) for role, downtime in ahead})
 
-    def _bound(self, key: int, downtimes: Downtimes) -> dict[str, int]:
-        """Return each role's largest final downtime: that of the state, minus what these runs have less so far."""
-        worst = dict(self._worst.get(key, {}))
-        for role in worst.keys() & downtimes.keys():
-            worst[role] -= min(map(sub, self._carried[key][role].values(), downtimes[role].values()))
-        return worst
+    def _subtract(self, key: int, downtimes: Downtimes) -> dict[str, int]:
+        """Return by how much these downtimes exceed those that the state carries, which is nothing at best."""
+        if key == END:
+            return {role: each[0] for role, each in downtimes.items()}
+        carried = self._carried[key]
+        return {role: max(map(sub, each.values(), carried[role].values())) for role, each in downtimes.items()}
+
+    def find_longest(self, weigh: Callable[[Edge], int | None]) -> dict[int, tuple[int, Edge]]:
+        """Return the length and the first edge of the longest route from each state. Empty if a cycle has a length.
+
+        `weigh` returns the length of an edge, or None to leave it out.
+        """
+        weighed = [(key, edge, weigh(edge)) for key, edges in self._edges.items() for edge in edges]
+        longest = {END: (0, Edge(END, {}, ()))}
+        for _ in range(len(self._edges) + 1):
+            has_grown = False
+            for key, edge, length in weighed:
+                if length is not None and edge.target in longest:
+                    total = length + longest[edge.target][0]
+                    if key not in longest or total > longest[key][0]:
+                        longest[key], has_grown = (total, edge), True
+            if not has_grown:
+                return longest
+        return {}
+
+    def find_worst_route(self, weigh: Callable[[Edge], int | None]) -> tuple[int, list[Mark]] | None:
+        """Return the length and the choices of the longest route from the start; None if there is no limit."""
+        longest, key, route = self.find_longest(weigh), START, []
+        if START not in longest:
+            return None
+        while key != END:
+            edge = longest[key][1]
+            route += edge.trail
+            key = edge.target
+        return longest[START][0], route
 
     def _step(self, run: ActiveRun) -> bool:
-        has_stepped = run.step()
-        skip_counting(run.world)
+        has_stepped = super()._step(run)
+        skip_counting(run.world, self.path)
         return has_stepped
 
     def _note_end(self, worst: Availability) -> None:
         untimed = {name: replace(role, outages=as_outages(0)) for name, role in worst.roles.items()}
         super()._note_end(replace(worst, roles=untimed))
         raise_bounds(self.bounds, list_downtimes(worst))
-        raise_bounds(self._worst.setdefault(self._current, {}), list_downtimes(worst))
+        assert self.path.world is not None
+        self._arrive(self.path.world, END, {role: {0: downtime} for role, downtime in list_downtimes(worst).items()})
+
+    def _arrive(self, world: World, key: int, downtimes: Downtimes) -> None:
+        assert isinstance(world.choices, SymbolicChoices)
+        self._arrivals[self._current].append((key, downtimes, world.choices.trail))
+        world.choices.trail = ()
 
     def _fingerprint(self, run: ActiveRun) -> Fingerprint:
         found, downtimes = super()._fingerprint(run), self.fingerprints.downtimes
-        self._arrivals[self._current].append((found.key, downtimes))
+        self._arrive(run.world, found.key, downtimes)
         monitor = get_monitor(run.world)
         # A running script may still handle its error.
         if self._endings is not None and not (monitor.is_disturbed or has_running_script(run.world)):

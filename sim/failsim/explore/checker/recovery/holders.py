@@ -11,19 +11,8 @@ from collections.abc import Sequence
 from failsim.commands.requests import NodeVerb, OnNode
 from failsim.driver.core.witness_holder import CORE_GROUP
 from failsim.driver.core.world import World
-from failsim.scenario.model import After, Do, Fault, FaultKind, Script
-
-NODE_FAILURES = frozenset({FaultKind.CRASH, FaultKind.STOP_SERVICE})
-
-
-def list_failures(world: World) -> list[Fault]:
-    """Return the failures of nodes that are still to come."""
-    remaining = [step.act for index, step in enumerate(world.steps) if index not in world.done]
-    return [act for act in remaining if isinstance(act, Fault) and act.kind in NODE_FAILURES]
-
-
-def awaits_script(world: World) -> bool:
-    return any(isinstance(step.act, Script) for index, step in enumerate(world.steps) if index not in world.done)
+from failsim.explore.checker.recovery.stages import SEPARATIONS, awaits_script, is_united, list_failures
+from failsim.scenario.model import After, Do, Script
 
 
 def keeps_majority(world: World, nodes: Sequence[str], failures: int = 0) -> bool:
@@ -31,6 +20,7 @@ def keeps_majority(world: World, nodes: Sequence[str], failures: int = 0) -> boo
     cluster, plan, quorum = world.cluster, world.plan, world.plan.quorum
     return (
         tuple(nodes) == cluster.active()
+        and is_united(cluster)
         and not awaits_script(world)  # it may ask who the holder is, or restart any node
         and len(cluster.votes.nodes.difference(nodes)) + failures <= 1
         and cluster.votes.suffice(nodes, witness=True)
@@ -50,7 +40,7 @@ def list_distinct_holders(world: World, nodes: Sequence[str]) -> Sequence[str]:
         return nodes[:1]
 
     (failure,), restarts = failures, _list_restarts(world)
-    if restarts is None or failure.nodes or failure.owner_of:
+    if restarts is None or failure.nodes or failure.owner_of or failure.kind in SEPARATIONS:
         return nodes
     others = [node for node in (*restarts, *nodes) if node in nodes and node != failure.node]
     return [node for node in nodes if node in (failure.node, *others[:1])]
@@ -61,6 +51,8 @@ def _list_restarts(world: World) -> list[str] | None:
     restarts = []
     for index, step in enumerate(world.steps):
         act = step.act
+        if isinstance(act, Script) and index not in world.done:
+            return None
         for command in act.commands if isinstance(act, Do) else ():
             assert isinstance(act, Do)
             request, shutdown = command.request, command.shutdown

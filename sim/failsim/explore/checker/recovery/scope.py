@@ -1,22 +1,24 @@
 """Which scenarios count as maintenance. What a script does shows only in its runs, so a search verifies it."""
 
 from failsim.checkpoint.policy import Policy
+from failsim.cluster import database
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import Profile
 from failsim.cluster.state import Mode
-from failsim.commands.requests import GroupVerb, OnGroup, OnNode, OnResource, Request
+from failsim.commands.requests import GroupVerb, OnGroup, OnNode, OnResource, Request, SetValue
 from failsim.commands.side_effects import is_read_only
 from failsim.driver.core.witness_holder import CORE_GROUP
 from failsim.driver.core.world import World
-from failsim.explore.checker.recovery.holders import NODE_FAILURES
+from failsim.explore.checker.recovery.stages import NODE_FAILURES, SEPARATIONS
+from failsim.registry import overlap, physical
 from failsim.scenario.model import Act, Do, Fault, FaultKind, Scenario, Script
 from failsim.scenario.script_protocol import Execute
 
-FAULTS = NODE_FAILURES | {FaultKind.BOOT, FaultKind.START_SERVICE, FaultKind.FAIL}
+FAULTS = NODE_FAILURES | SEPARATIONS | {FaultKind.BOOT, FaultKind.START_SERVICE, FaultKind.FAIL}
 
 
 def is_maintenance(scenario: Scenario, policy: Policy | None) -> bool:
-    """Return whether the scenario has optional faults, and only starts, stops, moves and fails nodes and roles."""
+    """Return whether the scenario has optional faults, and only edits values or changes states of nodes and roles."""
     plan = scenario.cluster
     is_plain = plan.profile is not Profile.NT4 and (policy or plan.policy) is Policy.OVERWRITE and not plan.clocks
     has_more = scenario.operator or scenario.failure_rates or scenario.recorded or scenario.choices
@@ -29,8 +31,15 @@ def _is_plain_act(scenario: Scenario, act: Act) -> bool:
     if isinstance(act, Script):
         return scenario.case is None and scenario.expect.changes is None and not (act.resource or act.inputs.writes)
     if isinstance(act, Do):
-        return all(_is_plain_request(scenario.cluster, command.request) for command in act.commands)
-    return isinstance(act, Fault) and act.kind in FAULTS and not (act.site or act.affects_witness)
+        requests = (command.request for command in act.commands)
+        return all(_is_plain_request(scenario.cluster, request) or _is_edit(scenario, request) for request in requests)
+    return isinstance(act, Fault) and act.kind in FAULTS and not (act.site or act.affects_witness or act.network)
+
+
+def _is_edit(scenario: Scenario, request: Request) -> bool:
+    """Return whether a request sets a value outside the cluster database, in a scenario that is no procedure."""
+    is_procedure = scenario.case is not None or scenario.expect.changes is not None
+    return isinstance(request, SetValue) and not (is_procedure or overlap(physical(request.target.key), database.ROOT))
 
 
 def _is_plain_request(plan: ClusterPlan, request: Request) -> bool:

@@ -1,14 +1,15 @@
 """Fingerprints of a maintenance scenario, without the traces that earlier failovers and restarts have left.
 
 Holds:    runs with equal fingerprints and times have the same availability and outcome. Each method says why its part
-          is never read. All rely on `is_maintenance`: nothing is written, and no two running nodes are ever separated.
+          is never read. All rely on `is_maintenance`: no quorum is forced, and the cluster database is not edited.
 """
 
 from msgspec.structs import replace
 
 from failsim.cluster.quarantine import LetDepartureLapse
-from failsim.cluster.state import ClusterState, MembershipView, Stage
-from failsim.commands.requests import Failback, OnNode
+from failsim.cluster.state import ClusterState, MembershipView, NodeStatus
+from failsim.commands.requests import Failback, OnNode, SetValue
+from failsim.driver.core.databases import Databases
 from failsim.driver.core.pending_effects import PendingEffect, RunningOperation
 from failsim.driver.core.world import World
 from failsim.driver.handlers.varied_times import has_running_script
@@ -16,10 +17,11 @@ from failsim.driver.run import ActiveRun
 from failsim.explore.checker.assumptions import SearchAssumption
 from failsim.explore.checker.downtime import AvailabilityFingerprints
 from failsim.explore.checker.fingerprint import POLLS, Fingerprint
-from failsim.explore.checker.recovery.holders import awaits_script, keeps_majority, list_failures
+from failsim.explore.checker.recovery.holders import keeps_majority
+from failsim.explore.checker.recovery.stages import awaits_script, is_calm, is_regrouping, is_settled
 from failsim.explore.checker.region import PathRegion
 from failsim.judge.state_key import FutureEvents
-from failsim.scenario.model import Do
+from failsim.scenario.model import Act, Do
 from failsim.simulated.disk import QuorumDisk
 
 ANY_DEPARTURE = -1
@@ -27,15 +29,15 @@ ANY_DEPARTURE = -1
 HOLDER_TIMERS = ("reservation_renewal", "witness_check")
 
 
-def _is_regrouping(cluster: ClusterState) -> bool:
-    return bool(cluster.forming) or any(node.stage is not Stage.STABILIZED for node in cluster.nodes.values())
-
-
 def _may_fail_back(world: World) -> bool:
     requests = (command.request for step in world.steps if isinstance(step.act, Do) for command in step.act.commands)
     return awaits_script(world) or any(
         isinstance(each, OnNode) and each.failback is not Failback.NO for each in requests
     )
+
+
+def _writes(act: Act) -> bool:
+    return isinstance(act, Do) and any(isinstance(command.request, SetValue) for command in act.commands)
 
 
 def _with_current_copies(cluster: ClusterState) -> ClusterState:
@@ -51,20 +53,25 @@ def _with_current_copies(cluster: ClusterState) -> ClusterState:
 
 
 class RecoveryFingerprints(AvailabilityFingerprints):
-    """See the module. `_is_any_holder`: see `holders`. `_is_settled`: no node will be lost any more."""
+    """See the module. `_is_any_holder`: see `holders`. `_is_settled`: no node will be lost any more.
+
+    `_keeps_members`: nor will quorum, as the search assumes. What a stopped node has missed is then never read.
+    """
 
     def of(self, run: ActiveRun, region: PathRegion) -> Fingerprint:
         world = self._current = run.world
         cluster, active = world.cluster, world.cluster.active()
-        is_calm = not (_is_regrouping(cluster) or list_failures(world))
         has_holder = cluster.quorum_owner == cluster.reservation.holder == cluster.view.owner in active
-        self._is_any_holder = is_calm and has_holder and keeps_majority(world, active)
-        self._is_settled = is_calm and active == cluster.view.members
+        self._is_any_holder = has_holder and is_calm(world) and keeps_majority(world, active)
+        self._is_settled = is_settled(world)
+        self._keeps_members = self._is_settled and SearchAssumption.QUORUM in self._assumptions
         return super().of(run, region)
 
     def _future(self, open_steps: frozenset[int]) -> FutureEvents:
-        """No step writes. `RecoveryGraph` collects the rejected commands before it merges their runs."""
-        return replace(super()._future(frozenset()), lists_failed_steps=has_running_script(self._current))
+        """Few steps write. `RecoveryGraph` collects the rejected commands before it merges their runs."""
+        world = self._current
+        future = super()._future(frozenset(number for number in open_steps if _writes(world.steps[number - 1].act)))
+        return replace(future, lists_failed_steps=has_running_script(world), edits_database=False)
 
     def _operation(self, running: RunningOperation) -> int:
         """Once no departure can be added, none leads to a quarantine. Its expiry only delays the end of the run."""
@@ -97,16 +104,24 @@ class RecoveryFingerprints(AvailabilityFingerprints):
         return super()._is_read(series)
 
     def _disk(self, disk: QuorumDisk) -> object:
-        """Older images and claims are read only after damage or by a rival owner."""
+        """Older images and claims are read only after damage, or by a save."""
         world = self._current
+        if world.saves or any(saves for _, saves in world.late.values()):
+            return super()._disk(disk)
         images = [disk.newest(each) for name in world.plan.resources for each in world.list_checkpoints(name)]
         return bool(disk.owner), bool(disk.tenure.writer), self._list(images)
 
+    def _databases(self, databases: Databases) -> object:
+        if self._keeps_members and (databases.missed_states or databases.outdated_images):
+            databases = databases.copy()
+            databases.missed_states, databases.outdated_images = frozenset(), {}
+        return super()._databases(databases)
+
     def _cluster(self, cluster: ClusterState) -> object:
         """Epochs, revisions and versions of the votes are only compared, and only a regroup remembers one."""
-        if _is_regrouping(cluster):
+        if is_regrouping(cluster):
             return super()._cluster(cluster)
-        if SearchAssumption.QUORUM in self._assumptions:
+        if self._keeps_members:
             cluster = _with_current_copies(cluster)
         revisions = sorted({cluster.witness_revision, *(node.revision for node in cluster.nodes.values())})
         may_fail_back = any(node.drained for node in cluster.nodes.values()) and _may_fail_back(self._current)
@@ -122,6 +137,7 @@ class RecoveryFingerprints(AvailabilityFingerprints):
                 view=relative(node.view),
                 revision=revisions.index(node.revision),
                 drained=node.drained if may_fail_back else (),
+                leaving=node.leaving and node.state is not NodeStatus.DOWN,  # its next start resets this
                 departed=0 if self._is_settled else node.departed,
                 departures=() if self._is_settled else node.departures,
             )

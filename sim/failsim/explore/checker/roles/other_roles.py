@@ -5,6 +5,7 @@ Proof:    by induction over that run. Placement does not depend on load, and a p
           that steps name. The other roles affect it only in these ways:
           1. A drain and a graceful stop wait while they are busy. A role's own part verifies that it is busy only for
              a limited time after the last change of membership (`Watch`). So the wait can take any time up to that.
+             The reply to a drain can then wait for a silent owner node, which also has a limit.
           2. The run ends only when they are idle, and a `may:` fault can occur until then. The same limit applies.
           3. A node cannot join while a failed member that owns one of them is still in the view. That is a choice.
           4. They can be ahead in the queue for checkpoint images. The part's plan has slower restores instead.
@@ -23,12 +24,13 @@ from failsim.checkpoint.effects import Op
 from failsim.cluster.components.blockers import may_block
 from failsim.cluster.conditions import MEMBERSHIP, AllHosted, Condition
 from failsim.cluster.effects import AgreeOnVotes, Await, AwaitHour, Lapse, Operation
+from failsim.cluster.group import HasReachableHost
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.quorum import MayStart
 from failsim.cluster.state import ClusterState, Mode
 from failsim.driver.core.pending_effects import IN_FLIGHT, PendingEffect, RunningOperation
 from failsim.driver.core.world import CompletionHandlers, EffectHandlers, Interpreter, World
-from failsim.driver.execution.completion import AwaitUntil
+from failsim.driver.execution.completion import AwaitRoute, AwaitUntil
 from failsim.driver.execution.steps import AwaitStep
 from failsim.driver.interpreter import INTERPRETER
 from failsim.driver.quiescence import is_quiescent
@@ -39,20 +41,25 @@ from failsim.json_types import Frozen
 SUBJECT = "other-roles"
 """The subject of `Watch`, and the site of the choices that a whole cluster does not have."""
 
+FIRST_OWNER, NEXT_HOST = "first-owner", "next-host"
+"""Where a stand-in starts, and where it goes from a paused node."""
+
 
 class NotSeparable(Exception):  # noqa: N818 - control flow, not an error
     """A role can affect the others more than their searches assume."""
 
 
 class MembersChanged(Condition):
-    """A node has joined or left, has begun to leave, or was paused or resumed. That can make any role busy."""
+    """A node has joined, left or begun to leave, or was paused, resumed or separated. That can make any role busy."""
 
-    before: tuple[tuple[str, bool, bool], ...]
+    before: tuple[object, ...]
 
     @classmethod
     def since(cls, cluster: ClusterState) -> MembersChanged:
         nodes = cluster.nodes
-        return cls(tuple([(name, nodes[name].paused, nodes[name].leaving) for name in cluster.view.members]))
+        members = [(name, nodes[name].paused, nodes[name].leaving, nodes[name].frozen) for name in cluster.view.members]
+        outcasts = [name for name in nodes if cluster.is_up(name) and name not in cluster.view.members]
+        return cls((*members, *outcasts, cluster.cuts))
 
     @property
     def reads(self) -> tuple[str, ...]:
@@ -106,11 +113,13 @@ class OtherRoles(Frozen):
     """The assumption that the roles outside a part are busy for less than `busy_time` after a change of membership.
 
     `watched`: the part's groups that other parts leave out. They must keep to that time too.
-    `first_owners`: if the watched group stands for several (`alike`), the nodes on which it can start.
+    `reply_time`: for how much longer a drain can wait if their owner node is silent.
+    `first_owners`: if the watched group is a stand-in (`stand_in`), the nodes on which it can start.
     """
 
     busy_time: int
     watched: tuple[str, ...]
+    reply_time: int = 0
     first_owners: tuple[str, ...] = ()
 
     def with_first_owner(self, plan: ClusterPlan, owner: str) -> ClusterPlan:
@@ -125,13 +134,13 @@ class OtherRoles(Frozen):
         performers: EffectHandlers = {
             AwaitUntil: self._perform,
             AgreeOnVotes: self._perform,
-            Await: _await,
+            Await: self._await,
             AwaitOthers: World.park,
         }
         landings: CompletionHandlers = {
             AwaitUntil: self._after_own_roles,
             AwaitOthers: self._after_others,
-            Await: _after_await,
+            Await: self._after_await,
         }
         world._interpreter = Interpreter(
             {**INTERPRETER.performers, **performers}, {**INTERPRETER.landings, **landings}, INTERPRETER.notices
@@ -149,7 +158,7 @@ class OtherRoles(Frozen):
 
         # A change wakes it with the answer None, and the time starts again.
         clock, change = world.clock, MembersChanged.since(world.cluster)
-        length = world.choices.between(f"{SUBJECT}/{running.subject}", 0, self.busy_time)
+        length = world.choices.between(f"{SUBJECT}/{running.subject}", 0, self.busy_time + self.reply_time)
         pending = PendingEffect(running, AwaitOthers(effect), length=length, condition=change, answer=True)
         if isinstance(clock, SymbolicClock) and clock.path.borders:
             # No delay is then the border of a short one. Scheduling it as usual would fork on that.
@@ -169,6 +178,27 @@ class OtherRoles(Frozen):
 
     def _after_others(self, world: World, running: RunningOperation, pending: PendingEffect) -> object:
         return (_perform_as_usual if pending.answer else self._perform)(world, running, pending.effect.effect)
+
+    def _await(self, world: World, running: RunningOperation, effect: Await) -> object:
+        answer = _perform_as_usual(world, running, effect)
+        return answer if answer is IN_FLIGHT else self._end_wait(world, running, effect.condition)
+
+    def _after_await(self, world: World, running: RunningOperation, pending: PendingEffect) -> object:
+        return self._end_wait(world, running, pending.effect.condition)
+
+    def _end_wait(self, world: World, running: RunningOperation, condition: Condition) -> object:
+        """Return the cluster, unless a node is joining and another role keeps it out (point 3 of the proof)."""
+        cluster = world.cluster
+        if type(condition) is MayStart and _has_failed_member(cluster):
+            later = MayStartAfterRegroup(condition.node)
+            if not later.holds(cluster) and world.choices.pick(f"{SUBJECT}/join", 2):
+                return world.park(running, Await(later), later)
+        # This is the only move whose target is never a choice. A stand-in must be able to reach each node.
+        if type(condition) is HasReachableHost and self.first_owners and condition.group in self.watched:
+            nodes = cluster.candidates(condition.group) if cluster.is_paused(condition.node) else ()
+            if nodes:
+                return with_preferred_owners(cluster, condition.group, (world.choices.pick_node(NEXT_HOST, nodes),))
+        return cluster
 
     def after_step(self, world: World) -> None:
         """Verify what the other parts assume of this one. Raises NotSeparable."""
@@ -204,22 +234,10 @@ def _perform_as_usual(world: World, running: RunningOperation, effect: object) -
     return INTERPRETER.performers[type(effect)](world, running, effect)
 
 
-def _await(world: World, running: RunningOperation, effect: Await) -> object:
-    answer = _perform_as_usual(world, running, effect)
-    return answer if answer is IN_FLIGHT else _delay_join(world, running, effect)
-
-
-def _after_await(world: World, running: RunningOperation, pending: PendingEffect) -> object:
-    return _delay_join(world, running, pending.effect)
-
-
-def _delay_join(world: World, running: RunningOperation, effect: Await) -> object:
-    """End a wait, unless it is that of a joining node and another role keeps the node out (point 3 of the proof)."""
-    if type(effect.condition) is MayStart and _has_failed_member(world.cluster):
-        later = MayStartAfterRegroup(effect.condition.node)
-        if not later.holds(world.cluster) and world.choices.pick(f"{SUBJECT}/join", 2):
-            return world.park(running, Await(later), later)
-    return world.cluster
+def with_preferred_owners(cluster: ClusterState, group: str, nodes: tuple[str, ...]) -> ClusterState:
+    groups = cluster.plan.groups
+    plan = replace(cluster.plan, groups={**groups, group: replace(groups[group], preferred_owners=nodes)})
+    return replace(cluster, plan=plan)
 
 
 def _has_failed_member(cluster: ClusterState) -> bool:
@@ -239,6 +257,10 @@ def _has_other_effects(world: World) -> bool:
         return True
     # A role that a drain cannot move keeps the node from being paused.
     if any(node.mode is Mode.SPLIT or (node.drained and not node.paused) for node in cluster.nodes.values()):
+        return True
+    # The loss of another role's owner node would end the wait for a reply.
+    is_awaiting_reply = any(isinstance(flight.effect, AwaitRoute) for flight in world.clock.flights)
+    if is_awaiting_reply and _has_failed_member(cluster):
         return True
     # A role that has stayed on a removed node also keeps a node from joining, but may move before the regroup.
     is_stranded = any(group.owner not in cluster.view.members for group in cluster.groups.values())

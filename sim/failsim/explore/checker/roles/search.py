@@ -6,18 +6,28 @@ Never:    a proof of a warning. A command may be rejected only after a delay tha
 Checked:  `tests/explore/test_roles.py` compares with the joint search, and with seeded runs.
 """
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from functools import partial
 from itertools import count, product
 from operator import sub
+from typing import Self
 
 from failsim.driver.core.choices import SeededSource
-from failsim.explore.checker.availability import AvailabilitySearch, search_availability
+from failsim.driver.core.world import END_OF_TIME
+from failsim.explore.checker.availability import (
+    CLOSE_ENOUGH,
+    AvailabilitySearch,
+    search_availability,
+    shares_recoveries,
+)
 from failsim.explore.checker.downtime import SPARED
-from failsim.explore.checker.roles.alike import group_alike, unite
-from failsim.explore.checker.roles.other_roles import NotSeparable, OtherRoles
+from failsim.explore.checker.position import naming_roles
+from failsim.explore.checker.recovery.graph import Edge, Outlook, get_gain
+from failsim.explore.checker.roles.other_roles import NotSeparable
+from failsim.explore.checker.roles.routes import follow_route
 from failsim.explore.checker.roles.split import RolePart, split_job
+from failsim.explore.checker.roles.stand_in import StandIn, find_stand_ins
 from failsim.explore.checker.search import Reduction, StopSearch
 from failsim.explore.checker.state_merging import Aspect
 from failsim.explore.checker.strategy import CheckJob
@@ -25,9 +35,10 @@ from failsim.explore.runs.endings import Endings
 from failsim.explore.runs.outcome import QUORUM
 from failsim.explore.runs.rerun import RunResult
 from failsim.history import events
+from failsim.history.expect import ExpectedRole
 from failsim.json_types import Frozen
 
-JOINT_BRANCHES = 5_000
+JOINT_BRANCHES = 1_500
 """The joint search, whose bounds are tighter, gets this many branches, divided by the number of parts."""
 
 SEEDS = 6
@@ -41,13 +52,13 @@ class _Decided(Exception):  # noqa: N818 - control flow, not an error
 class _Findings(Frozen):
     """What the runs of a part can have, at most."""
 
-    aspects: set[Aspect]
+    aspects: frozenset[Aspect]
     bounds: dict[str, int]
     endings: Endings
 
-    def renamed(self, old: str, new: str) -> "_Findings":
-        bounds = {new if role == old else role: most for role, most in self.bounds.items()}
-        return _Findings({_rename(aspect, old, new) for aspect in self.aspects}, bounds, self.endings)
+    @classmethod
+    def of(cls, search: AvailabilitySearch) -> Self:
+        return cls(frozenset(search.suspected.union(search.examples)), search.bounds, search.endings or Endings())
 
 
 class SearchByRoles(AvailabilitySearch):
@@ -73,28 +84,39 @@ class SearchByRoles(AvailabilitySearch):
             self._adopt(found)
 
     def _search_parts(self, parts: list[RolePart], working: Callable[[], None]) -> list[_Findings]:
-        """Search alike roles as one, and then each part for which that is too coarse."""
-        shared: dict[OtherRoles, _Findings] = {}
-        for alike in group_alike(parts) if self.work.scenario.may else ():  # without `may:`, each search is short
-            names = [part.role for part in alike]
-            united = self._search_part(unite(alike), names, working)
-            for part in alike:
-                own = united.renamed(names[0], part.role)
-                if self._is_confirmed(own) and not any(outcome.failures for outcome in own.endings.outcomes):
-                    shared[part.others] = own
-        return [shared.get(part.others) or self._search_part(part, [part.role], working) for part in parts]
+        """Search the ordinary roles as one, and then each part for which that is too coarse."""
+        proven: dict[str, _Findings] = {}
+        is_shared = shares_recoveries(self.work)  # otherwise there is no graph of states, and each search is short
+        for stand_in in find_stand_ins(self.work.scenario, parts) if is_shared else ():
+            search = self._search_part(stand_in, stand_in.roles, working)
+            for role in stand_in.roles:
+                own = self._read_role(search, stand_in, role, working)
+                if own and self._is_confirmed(own) and not any(outcome.failures for outcome in own.endings.outcomes):
+                    proven[role] = own
 
-    def _search_part(self, part: RolePart, names: list[str], working: Callable[[], None]) -> _Findings:
+        found = list(proven.values())
+        for part in parts:
+            if not proven.keys() >= set(part.others.watched):
+                search = self._search_part(part, (part.role,), working)
+                for role in part.scenario.cluster.groups:
+                    self._follow_worst(search, partial(get_gain, role), role, role, working)
+                found.append(_Findings.of(search))
+        return found
+
+    def _search_part(self, part: RolePart, names: Sequence[str], working: Callable[[], None]) -> AvailabilitySearch:
         """Search a part to its end, and look for its problems in the whole cluster, with its role under each name."""
 
         def explore(search: AvailabilitySearch) -> None:
             search.endings, search.seeks_worst = Endings(), False
+            if isinstance(part, StandIn):
+                search.use_monitor(part.make_monitor())
             # A known loss of quorum needs no second run.
             search.examples |= {aspect: run for aspect, run in self.examples.items() if aspect[1] == QUORUM}
             search.explore(working)
 
         job = part.make_job(self.work)
-        search, stop_reason = search_availability(job, explore, merges_at=1)
+        with naming_roles(names if isinstance(part, StandIn) else part.others.watched):
+            search, stop_reason = search_availability(job, explore, merges_at=1)
         if stop_reason is not None:
             raise StopSearch(stop_reason)
         if search.reasons:
@@ -105,14 +127,49 @@ class SearchByRoles(AvailabilitySearch):
             while _rename(aspect, part.role, name) not in self.examples and (result := next(runs, None)):
                 self.add_run(result)
                 working()
-        return _Findings(search.suspected.union(search.examples), search.bounds, search.endings or Endings())
+        return search
+
+    def _read_role(
+        self, search: AvailabilitySearch, stand_in: StandIn, role: str, working: Callable[[], None]
+    ) -> _Findings | None:
+        """Return what the search of a stand-in shows about one of its roles; None if it has no bound."""
+        bound = self._follow_worst(search, stand_in.weigh(role), stand_in.role, role, working)
+        if bound is None:
+            return None
+        found = _Findings.of(search)
+        aspects = frozenset(_rename(aspect, stand_in.role, role) for aspect in found.aspects)
+        bounds = {name: most for name, most in found.bounds.items() if name != stand_in.role} | {role: bound}
+        # A role that can stay down exceeds every limit.
+        outlook = Outlook(aspects, {role: END_OF_TIME if ("problem", role) in aspects else bound})
+        return _Findings(outlook.list_possible(self.expect), bounds, found.endings)
+
+    def _follow_worst(
+        self,
+        search: AvailabilitySearch,
+        weigh: Callable[[Edge], int | None],
+        searched: str,
+        role: str,
+        working: Callable[[], None],
+    ) -> int | None:
+        """Return the length of a part's longest route, after trying to repeat it in the whole cluster."""
+        worst = search.graph and search.graph.find_worst_route(weigh)
+        if worst is None:
+            return None
+        bound, route = worst
+        limit = self.expect.roles.get(role, ExpectedRole()).max_downtime
+        runs = follow_route(self.work, route, searched, role)
+        is_wanted = limit is not None and (self.seeks_worst or bound > limit)
+        while is_wanted and self._reached[role] < CLOSE_ENOUGH * bound and (result := next(runs, None)):
+            self.add_run(result)
+            working()
+        return bound
 
     def _is_confirmed(self, found: _Findings) -> bool:
         return all(aspect[0] == SPARED or aspect in self.examples for aspect in found.aspects)
 
     def _adopt(self, found: list[_Findings]) -> None:
         """Finish with the results of the parts."""
-        self.is_finished = True
+        self.is_finished = self.has_loose_bounds = True
         self.reasons.clear()
         self.suspected = {aspect for each in found for aspect in each.aspects}
         for role in self.bounds:

@@ -11,6 +11,7 @@ from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import Profile, Window, longest, shortest
 from failsim.cluster.properties import isolation_period
 from failsim.commands.requests import FOREVER, NodeVerb, OnGroup, OnNode, OnResource, Request
+from failsim.explore.checker.recovery.stages import SEPARATIONS
 from failsim.explore.checker.roles.other_roles import OtherRoles
 from failsim.explore.checker.roles.projection import find_parts, keep_groups, list_read_keys
 from failsim.explore.checker.slicing_plan import PLAIN_FAULTS, STATED_PREFIXES
@@ -18,9 +19,9 @@ from failsim.explore.checker.strategy import CheckJob
 from failsim.history.expect import ExpectedRole
 from failsim.json_types import Frozen
 from failsim.registry import physical
-from failsim.scenario.model import Do, Fault, FaultKind, Scenario
+from failsim.scenario.model import Act, Do, Fault, FaultKind, Scenario, Script
 
-FAULTS = PLAIN_FAULTS | {FaultKind.SHARE_OFFLINE, FaultKind.SHARE_ONLINE}
+FAULTS = PLAIN_FAULTS | SEPARATIONS | {FaultKind.HEAL, FaultKind.SHARE_OFFLINE, FaultKind.SHARE_ONLINE}
 
 RESTORE = "checkpoint_restore"
 
@@ -54,8 +55,10 @@ def split_job(work: CheckJob) -> list[RolePart]:
     parts = [groups for groups in candidates if not any(groups < other for other in candidates)]
     in_all = frozenset.intersection(*parts)
     times = [_guess_busy_time(plan, group) for group in plan.groups if group not in in_all]
+    is_separated = any(isinstance(act, Fault) and act.kind in SEPARATIONS for act in scenario.acts)
+    reply_time = longest(plan.timing["call_timeout"]) if is_separated else 0
     return [
-        RolePart(_project(scenario, groups), OtherRoles(max(times), tuple(sorted(groups - in_all))))
+        RolePart(project(scenario, groups), OtherRoles(max(times), tuple(sorted(groups - in_all)), reply_time))
         for groups in parts
         if times
     ]
@@ -86,13 +89,24 @@ def _has_plain_steps(scenario: Scenario) -> bool:
     is_repeated = any(
         one.node == other.node or None in (one.node, other.node) for one, other in combinations(drains, 2)
     )
-    # The reply to a drain also waits for owner nodes that are cut off.
-    faults = FAULTS if drains else FAULTS | {FaultKind.PARTITION, FaultKind.HEAL}
     return (
-        all(isinstance(act, Do) or (isinstance(act, Fault) and act.kind in faults) for act in scenario.acts)
+        all(map(_is_plain_act, scenario.acts))
         and all(isinstance(request, OnNode | OnGroup | OnResource) for request in requests)
         and all(drain.wait == FOREVER or (drain.wait is None and not is_repeated) for drain in drains)
     )
+
+
+def _is_plain_act(act: Act) -> bool:
+    if isinstance(act, Script):
+        return act.is_restart
+    return isinstance(act, Do) or (isinstance(act, Fault) and act.kind in FAULTS)
+
+
+def list_freezes(scenario: Scenario) -> list[int]:
+    """Return the longest duration of each freeze that can occur, in microseconds; 0 for one that never ends."""
+    optional = (may.acts[0] for may in scenario.may for _ in range(may.at_most))
+    acts = (*(step.act for step in scenario.steps for _ in range(step.repeat)), *optional)
+    return [longest(act.lasts or 0) for act in acts if isinstance(act, Fault) and act.kind is FaultKind.FREEZE]
 
 
 def _list_requests(scenario: Scenario) -> list[Request]:
@@ -124,7 +138,7 @@ def _guess_busy_time(plan: ClusterPlan, group: str) -> int:
     return isolation_period(plan, group) + move * (2 + len(plan.rivals.get(group, ())))
 
 
-def _project(scenario: Scenario, groups: frozenset[str]) -> Scenario:
+def project(scenario: Scenario, groups: frozenset[str]) -> Scenario:
     """Return the scenario with only these groups."""
     whole, expect = scenario.cluster, scenario.expect
     plan = keep_groups(whole, groups)

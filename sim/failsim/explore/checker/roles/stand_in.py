@@ -1,0 +1,201 @@
+"""One search for all ordinary roles, so that the changes of membership are searched once.
+
+The *stand-in* is a role with one resource. It can start on any of their nodes, move to any member, and take any time up
+to that of the slowest role to start or stop. Its graph of states is then read once for each role.
+
+Holds:    the stand-in has the runs of each ordinary role, and `StandIn.weigh` adds up to at least the role's downtime.
+Proof:    1. No resource of an ordinary role fails, and all start and stop together. So the cluster sees only whether
+             the role is starting, up, stopping or stopped. A move that interrupts a start lets each resource settle,
+             and then stops it, as a shorter start and a stop would.
+          2. Preferred owners and anti-affinity that is not enforced decide only to which member the role moves.
+          3. While its node runs, a start or a stop takes at most as long as the longest chain of dependencies. The
+             rest of an outage is spent waiting, which is all that `WaitMonitor` measures.
+Checked:  `tests/explore/test_roles.py`, and the search `split-roles` of `tests/bulk/searches.py`.
+Units:    microseconds.
+"""
+
+from collections import defaultdict
+from collections.abc import Callable, Hashable
+from functools import cache
+
+from msgspec.structs import replace
+
+from failsim.cluster.components.health import has_health_check
+from failsim.cluster.migration import find_machine
+from failsim.cluster.plan import ClusterPlan, ResourcePlan
+from failsim.cluster.profile import Window, longest, shortest
+from failsim.cluster.properties import enforces_anti_affinity, group_property, priority, site_order
+from failsim.cluster.state import PENDING
+from failsim.explore.checker.downtime import AvailabilityMonitor
+from failsim.explore.checker.failure_reduction import list_stated_timeouts
+from failsim.explore.checker.recovery.graph import Edge
+from failsim.explore.checker.roles.other_roles import FIRST_OWNER, NEXT_HOST, with_preferred_owners
+from failsim.explore.checker.roles.projection import depends_on_registry, find_parts
+from failsim.explore.checker.roles.split import RolePart, list_freezes, project
+from failsim.explore.checker.symbolic_choices import Mark
+from failsim.history.events import Begin
+from failsim.history.expect import ExpectedRole
+from failsim.registry import physical
+from failsim.scenario.model import Scenario
+
+START, STOP = "resource_online", "resource_offline"
+
+ANTI_AFFINITY = "AntiAffinityClassNames"
+
+
+class StandIn(RolePart):
+    """The part in which one role stands for these `roles` of the `whole` cluster. It has the name of the first."""
+
+    whole: ClusterPlan
+    roles: tuple[str, ...]
+
+    @property
+    def resource(self) -> str:
+        return self.whole.groups[self.role].resources[0]
+
+    def make_monitor(self) -> type[AvailabilityMonitor]:
+        stand_in = self
+
+        class WaitMonitor(AvailabilityMonitor):
+            """It counts as the stand-in's downtime only the time in which no start or stop makes progress."""
+
+            def __init__(self, begin: Begin) -> None:
+                super().__init__(begin)
+                self.limited.append(stand_in.role)
+                self._note_edges(0)
+
+            def _is_up(self, role: str) -> bool:
+                state, owner = self.around[stand_in.resource]
+                is_working = role == stand_in.role and state in PENDING and owner not in self.service.frozen
+                return is_working or super()._is_up(role)
+
+        return WaitMonitor
+
+    def weigh(self, role: str) -> Callable[[Edge], int | None]:
+        """Return the function that gives an edge's downtime for this role, or None if the role cannot take the edge."""
+        lengths = {f"{timer}/{self.resource}": _measure(self.whole, role, timer) for timer in (START, STOP)}
+
+        def weigh_edge(edge: Edge) -> int | None:
+            if not all(self._allows(role, mark) for mark in edge.trail):
+                return None
+            return edge.gains.get(self.role, 0) + sum(lengths.get(mark.subject, 0) for mark in edge.trail)
+
+        return weigh_edge
+
+    def _allows(self, role: str, mark: Mark) -> bool:
+        """Return whether the role can make this choice. A rival may be anywhere, so it may have to avoid any node."""
+        if mark.subject == FIRST_OWNER:
+            return mark.value == self.whole.first_owner(role)
+        name, preferred = self.role, self.whole.groups[role].preferred_owners
+        if mark.subject not in (f"owner/{name}", NEXT_HOST) or not preferred or self.whole.rivals.get(role):
+            return True
+        assert mark.cluster is not None
+        cluster, owner = with_preferred_owners(mark.cluster, name, preferred), mark.cluster.groups[name].owner
+        # The members take over from an owner that does not answer. One that is up can move the role itself.
+        for is_possible, after in ((not cluster.answers(owner), owner), (cluster.is_up(owner), None)):
+            heir = is_possible and cluster.heir(name, besides=owner, after=after)
+            if heir and mark.value in cluster.by_chance(name, heir, besides=owner, moved=after is None):
+                return True
+        return False
+
+
+def find_stand_ins(scenario: Scenario, parts: list[RolePart]) -> list[StandIn]:
+    """Return a stand-in for each set of ordinary roles that have the same expectations, apart from their downtime."""
+    plan = scenario.cluster
+    shared = frozenset(parts[0].scenario.cluster.groups).difference(parts[0].others.watched)
+    groups = {
+        name: replace(group, properties={key: each for key, each in group.properties.items() if key != ANTI_AFFINITY})
+        for name, group in plan.groups.items()
+    }
+    needed = find_parts(plan if enforces_anti_affinity(plan) else replace(plan, groups=groups))
+
+    alike: defaultdict[Hashable, list[str]] = defaultdict(list)
+    for part in parts:
+        roles = part.others.watched
+        if all(needed[role] - shared == {role} and _is_ordinary(scenario, part, role) for role in roles):
+            for role in roles:
+                # Its sites would keep the stand-in from some members, so it keeps the role's preferences instead.
+                group = plan.groups[role]
+                placement = _has_sites(plan, role) and (group.preferred_owners, site_order(plan, role, None))
+                alike[placement, _expect(scenario, role)].append(role)
+    return [_make_stand_in(scenario, shared, parts[0], tuple(dict.fromkeys(roles))) for roles in alike.values()]
+
+
+def _has_sites(plan: ClusterPlan, role: str) -> bool:
+    return any(site_order(plan, role, node) for node in plan.nodes)
+
+
+def _expect(scenario: Scenario, role: str) -> ExpectedRole:
+    return replace(scenario.expect.roles.get(role, ExpectedRole()), max_downtime=None)
+
+
+def _is_ordinary(scenario: Scenario, part: RolePart, role: str) -> bool:
+    """Return whether the proof applies to the role."""
+    plan = scenario.cluster
+    names = plan.groups[role].resources
+    timeout = min([shortest(plan.timing["pending_timeout"]), *list_stated_timeouts(plan)])
+    is_placed_freely = (
+        priority(plan, role) > 0
+        and not (plan.groups[role].preferred_owners and group_property(plan, role, "AutoFailbackType"))
+        and not (plan.rivals.get(role) and _has_sites(plan, role))
+        and not find_machine(plan, role)
+    )
+    return (
+        bool(names)
+        and is_placed_freely
+        and all(_is_ordinary_resource(scenario, plan.resources[name]) for name in names)
+        and not depends_on_registry(part.scenario)
+        and max(_measure(plan, role, START), _measure(plan, role, STOP)) + sum(list_freezes(scenario)) < timeout
+    )
+
+
+def _is_ordinary_resource(scenario: Scenario, resource: ResourcePlan) -> bool:
+    plan, name = scenario.cluster, resource.name
+    is_bound = resource.possible_owners is not None or resource.off_subnet or resource.volumes or resource.is_volume
+    is_special = name in plan.availability_groups or name in plan.alternatives or name in scenario.expect.resources
+    may_fail = resource.failed or (list_freezes(scenario) and has_health_check(plan, name))
+    takes_time = all(shortest(plan.timer_of(name, timer)) for timer in (START, STOP))
+    # A restore can be an anomaly if the nodes differ.
+    copies = ({root.at(physical(key)) for root in scenario.machines.values()} for key in resource.checkpoints)
+    is_in_sync = all(len(trees) == 1 for trees in copies)
+    return resource.online and takes_time and is_in_sync and not (is_bound or is_special or may_fail)
+
+
+def _measure(plan: ClusterPlan, role: str, timer: str) -> int:
+    """Return the longest time for which the role's resources start, or stop, one after the other."""
+    # Each restore may have to queue behind one of every other resource.
+    queued = sum(bool(resource.checkpoints) for resource in plan.resources.values())
+    transfer = queued * longest(plan.timing["checkpoint_restore"]) if timer == START else 0
+
+    @cache
+    def finish(name: str) -> int:
+        resource = plan.resources[name]
+        own = longest(plan.timer_of(name, timer)) + transfer * len(resource.checkpoints)
+        return own + max(map(finish, resource.depends_on), default=0)
+
+    return max(map(finish, plan.groups[role].resources))
+
+
+def _make_stand_in(scenario: Scenario, shared: frozenset[str], part: RolePart, roles: tuple[str, ...]) -> StandIn:
+    whole, name = scenario.cluster, roles[0]
+    group = replace(whole.groups[name], resources=whole.groups[name].resources[:1], owner=whole.first_owner(name))
+    if not _has_sites(whole, name):
+        group = replace(group, preferred_owners=(), properties={})
+
+    # A frozen node finishes a start or stop late, but only its last step is held until the node resumes.
+    frozen = sum(list_freezes(scenario))
+    slowest = {timer: frozen + max(_measure(whole, role, timer) for role in roles) for timer in (START, STOP)}
+    timing = {timer: Window(1, length) for timer, length in slowest.items()}
+    resource = ResourcePlan(name=group.resources[0], group=name, timing={**timing})
+
+    rest = project(scenario, shared)
+    plan, expect = rest.cluster, rest.expect
+    plan = replace(plan, groups={**plan.groups, name: group}, resources={**plan.resources, resource.name: resource})
+    expect = replace(expect, roles={**expect.roles, name: _expect(scenario, name)} if scenario.expect.roles else {})
+    others = replace(
+        part.others,
+        busy_time=max(part.others.busy_time, 2 * sum(slowest.values()) + 1),
+        watched=(name,),
+        first_owners=tuple(dict.fromkeys(map(whole.first_owner, roles))),
+    )
+    return StandIn(replace(rest, cluster=plan, expect=expect), others, whole, roles)
