@@ -86,6 +86,10 @@ class SymbolicChoices(Choices):
             self.path.asleep = self.path.asleep and frozenset()  # empty the sleep set; None stays None
             return self._pick_among(subject, len(tied))
 
+        interrupting = getattr(world.clock, "interrupting", None)
+        if interrupting in tied:
+            return self._pick_awake(subject, tied, [tied.index(interrupting)], world)
+
         if self.path.write_runs is not None and not self.path.follows:
             self.path.write_runs.note_tie(world, tied)
         possible: Sequence[int] = to_be_first(world, tied) if self.reduced else range(len(tied))

@@ -5,6 +5,8 @@ is a third branch beside the two orders.
 
 Borders:  if the path has `borders`, a coincidental tie gets no branch. It is equivalent to one of the orders, unless
           something else runs at that instant; effects that could interleave with that then complete with it.
+          State merging needs no disjoint branches. It lets such an effect interrupt at each point instead, because to
+          run it first or last would only repeat one of the orders.
 Units:    microseconds.
 """
 
@@ -21,9 +23,10 @@ class SymbolicClock:
 
     `ready`: those that have landed, and whose operations run at this instant. `queue`: those that need the quorum disk,
     which the first one holds. `_maybe_due`: those just scheduled with a length that is zero or symbolic.
+    `interrupting`: the one that must run next. `_is_interruptible`: an operation has run since that was decided.
     """
 
-    __slots__ = ("_maybe_due", "_order", "flights", "instant", "path", "queue", "ready")
+    __slots__ = ("_is_interruptible", "_maybe_due", "_order", "flights", "instant", "interrupting", "path", "queue", "ready")
 
     def __init__(self, path: SymbolicPath) -> None:
         self.path = path
@@ -33,6 +36,8 @@ class SymbolicClock:
         self.queue: list[PendingEffect] = []
         self._maybe_due: list[PendingEffect] = []
         self._order = 0
+        self.interrupting: PendingEffect | None = None
+        self._is_interruptible = False
 
     @property
     def now(self) -> int:
@@ -46,7 +51,7 @@ class SymbolicClock:
     def copy(self, running: dict[int, RunningOperation]) -> SymbolicClock:
         assert not self._maybe_due, "a clock is copied between two steps, when all that belongs to the instant is done"
         other = SymbolicClock(self.path)
-        other.instant, other._order = self.instant, self._order
+        other.instant, other._order, other._is_interruptible = self.instant, self._order, self._is_interruptible
         other.flights = self.flights.copy(running)
         other.ready = [flight.copy(running[flight.running.number]) for flight in self.ready]
         for waiting in self.queue:
@@ -111,9 +116,29 @@ class SymbolicClock:
                 self._fire(flight)
             self.drain()
 
-        if self.path.borders and (is_same_instant or len(self.ready) > 1):
+        if self.path.asleep is not None:  # only state merging has a sleep set
+            self.interrupting = self._interrupt() if is_same_instant and self._is_interruptible else None
+            self._is_interruptible = False
+        elif self.path.borders and (is_same_instant or len(self.ready) > 1):
             self._land_coinciding()
         return True
+
+    def _interrupt(self) -> PendingEffect | None:
+        """Choose an effect that completes now, before the ready operations go on; or none."""
+        candidates = list(filter(self._may_come_between, self._list_scheduled()))
+        if not candidates:
+            return None
+        now, offset = instant(self.instant)
+        dues = (instant(_due(flight)) for flight in candidates)
+        self.path.before_fork()
+        number = self.path.decide([(), *([(due, now, offset - due_offset)] for due, due_offset in dues)])
+        if not number:
+            return None
+        flight = candidates[number - 1]
+        self._keep_time_symbolic(flight)
+        self._fire(flight)
+        self.drain()
+        return flight
 
     def _land_coinciding(self) -> None:
         """Complete the effects that may coincide with this instant and interleave with the ready ones."""
@@ -143,6 +168,7 @@ class SymbolicClock:
 
     def drain(self) -> None:
         """Give the disk to the next transfer, and complete the effects that take no time."""
+        self._is_interruptible = True
         if self.path.is_maintenance:
             for flight in self.flights:  # a beat that no longer matters would only be parked when it is due
                 flight.parked |= not flight.matters

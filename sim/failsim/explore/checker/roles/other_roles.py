@@ -22,7 +22,7 @@ from msgspec.structs import replace
 
 from failsim.checkpoint.effects import Op
 from failsim.cluster.components.blockers import may_block
-from failsim.cluster.conditions import MEMBERSHIP, AllHosted, Condition
+from failsim.cluster.conditions import AllHosted, Condition
 from failsim.cluster.effects import AgreeOnVotes, Await, AwaitHour, Lapse, Operation
 from failsim.cluster.group import HasReachableHost
 from failsim.cluster.plan import ClusterPlan
@@ -49,24 +49,17 @@ class NotSeparable(Exception):  # noqa: N818 - control flow, not an error
     """A role can affect the others more than their searches assume."""
 
 
-class MembersChanged(Condition):
-    """A node has joined, left or begun to leave, or was paused, resumed or separated. That can make any role busy."""
+class Members(Frozen):
+    """Which nodes are members, leaving, paused or separated. A change of that can make any role busy."""
 
-    before: tuple[object, ...]
+    state: tuple[object, ...]
 
     @classmethod
-    def since(cls, cluster: ClusterState) -> MembersChanged:
+    def of(cls, cluster: ClusterState) -> Members:
         nodes = cluster.nodes
         members = [(name, nodes[name].paused, nodes[name].leaving, nodes[name].frozen) for name in cluster.view.members]
         outcasts = [name for name in nodes if cluster.is_up(name) and name not in cluster.view.members]
         return cls((*members, *outcasts, cluster.cuts))
-
-    @property
-    def reads(self) -> tuple[str, ...]:
-        return (MEMBERSHIP,)
-
-    def holds(self, cluster: ClusterState) -> bool:
-        return self != self.since(cluster)
 
 
 class MayStartAfterRegroup(MayStart):
@@ -91,7 +84,7 @@ class Phase(Enum):
 class Watch(Operation):
     """Follows the part's roles from one change of membership to the next."""
 
-    change: MembersChanged
+    members: Members
     phase: Phase
     length: int = 0
 
@@ -145,7 +138,7 @@ class OtherRoles(Frozen):
         world._interpreter = Interpreter(
             {**INTERPRETER.performers, **performers}, {**INTERPRETER.landings, **landings}, INTERPRETER.notices
         )
-        world.start(Watch(None, MembersChanged.since(world.cluster), Phase.IDLE), ())
+        world.start(Watch(None, Members.of(world.cluster), Phase.IDLE), ())
 
     def _perform(self, world: World, running: RunningOperation, effect: AwaitUntil | AgreeOnVotes) -> object:
         """Let a drain or a graceful stop wait for the other roles, once the part's own are done."""
@@ -156,20 +149,23 @@ class OtherRoles(Frozen):
         if not may_wait:
             return _perform_as_usual(world, running, effect)
 
-        # A change wakes it with the answer None, and the time starts again.
-        clock, change = world.clock, MembersChanged.since(world.cluster)
-        length = world.choices.between(f"{SUBJECT}/{running.subject}", 0, self.busy_time + self.reply_time)
-        pending = PendingEffect(running, AwaitOthers(effect), length=length, condition=change, answer=True)
+        pending = PendingEffect(running, AwaitOthers(effect), parked=True)
+        world.clock.launch(pending)
+        self._restart_wait(world, pending)
+        return IN_FLIGHT
+
+    def _restart_wait(self, world: World, pending: PendingEffect) -> None:
+        """Choose for how long the other roles are busy from now on. On a frozen node, they make no progress."""
+        clock, host = world.clock, pending.running.operation.host
+        if host is not None and world.cluster.nodes[host].frozen:
+            clock.reschedule(pending, None, pending.order)
+            return
+        length = world.choices.between(f"{SUBJECT}/{pending.running.subject}", 0, self.busy_time + self.reply_time)
         if isinstance(clock, SymbolicClock) and clock.path.borders:
             # No delay is then the border of a short one. Scheduling it as usual would fork on that.
-            pending.parked = True
-            clock.launch(pending)
             pending.parked, pending.due = False, clock.path.ends(length)  # type: ignore[assignment]
-        elif length:
-            clock.launch(pending)
         else:
-            return _perform_as_usual(world, running, effect)
-        return IN_FLIGHT
+            clock.reschedule(pending, length, pending.order)
 
     def _after_own_roles(self, world: World, running: RunningOperation, pending: PendingEffect) -> object:
         if isinstance(pending.condition, AllHosted):
@@ -177,7 +173,7 @@ class OtherRoles(Frozen):
         return INTERPRETER.landings[AwaitUntil](world, running, pending)
 
     def _after_others(self, world: World, running: RunningOperation, pending: PendingEffect) -> object:
-        return (_perform_as_usual if pending.answer else self._perform)(world, running, pending.effect.effect)
+        return _perform_as_usual(world, running, pending.effect.effect)
 
     def _await(self, world: World, running: RunningOperation, effect: Await) -> object:
         answer = _perform_as_usual(world, running, effect)
@@ -206,8 +202,13 @@ class OtherRoles(Frozen):
             raise NotSeparable
         watch = world.about(SUBJECT)[0].operation
         assert isinstance(watch, Watch)
-        change = MembersChanged.since(world.cluster)
-        has_changed = change != watch.change
+        members = Members.of(world.cluster)
+        has_changed = members != watch.members
+        if has_changed:
+            for pending in world.clock.flights.under(AwaitOthers):
+                if pending.effect.effect is not None:
+                    self._restart_wait(world, pending)
+            world.clock.drain()
 
         # Roles can react to a change until its instant ends.
         if has_changed or watch.phase is Phase.BUSY:
@@ -221,7 +222,7 @@ class OtherRoles(Frozen):
 
         if has_changed or phase is not watch.phase:
             world.kill(lambda operation: operation is watch, SUBJECT)
-            world.start(Watch(None, change, phase, 0 if phase is Phase.IDLE else self.busy_time), ())
+            world.start(Watch(None, members, phase, 0 if phase is Phase.IDLE else self.busy_time), ())
 
     def _is_busy(self, world: World) -> bool:
         """Return whether a watched group is moving or pending, or has a timer other than a poll."""
