@@ -30,7 +30,7 @@ import msgspec
 from failsim.cluster.components.copies import Resynchronize
 from failsim.cluster.effects import Await, AwaitBeat, Operation, Sleep, StartProcess, StopProcess
 from failsim.cluster.group import LiveMigration, MoveGroup, OnlineGroup
-from failsim.cluster.membership import HearNode, RenewReservation, TakeGroup, WatchWitness
+from failsim.cluster.membership import GoOn, HearNode, RenewReservation, TakeGroup, WatchWitness
 from failsim.cluster.node import Boot, LeaveCluster, Reboot, StartService
 from failsim.cluster.reservation import DiskReservation
 from failsim.cluster.resource import BringOnline, TakeOffline
@@ -336,6 +336,8 @@ class Fingerprints:
             answers = []  # all that remains is to stop
         elif kind is SaveOnChange:
             answers = drop_finished_saves(answers)
+        elif isinstance(side := running.operation, GoOn):  # across a wait, it keeps only what concerns its own nodes
+            answers = [_describe_side(each, side.nodes) if type(each) is ClusterState else each for each in answers]
         elif kind is Resynchronize:  # its current wait tells how far it is
             answers = []
         elif flight is not None and issubclass(kind, RESET_BY_BEAT) and type(flight.effect) is AwaitBeat:
@@ -485,6 +487,11 @@ class Fingerprints:
     def _scalar(self, value: object) -> object:
         """Return the key of a number or string of a special type, such as a script's `[long]`: value and attributes."""
         return value, self._object(value)
+
+
+def _describe_side(cluster: ClusterState, nodes: tuple[str, ...]) -> object:
+    records = ((cluster.is_active(node), cluster.nodes[node].stage, cluster.nodes[node].view) for node in nodes)
+    return cluster.resets, *records
 
 
 Walk = Callable[["Fingerprints", Any], object]

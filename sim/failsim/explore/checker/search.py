@@ -25,6 +25,7 @@ from msgspec.structs import replace
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.plan import ClusterPlan
 from failsim.driver.core.witness_holder import list_holders
+from failsim.driver.core.world import World
 from failsim.driver.execution.scripts import started_without_power
 from failsim.driver.run import ActiveRun
 from failsim.explore.checker.assumptions import (
@@ -323,11 +324,15 @@ class PathSearch:
 
             ready = len(world.clock.ready)
             # Fingerprints are expensive, so states are compared only after a fork, and not while replaying a prefix.
-            should_compare = may_converge and (not ready or ready > TIED) and not path.follows
+            should_compare = may_converge and not path.follows and (not ready or self._has_many_orders(world))
             if should_compare and not self._should_continue(run):
                 return False
             may_converge = may_converge and ready > 0
         return True
+
+    def _has_many_orders(self, world: World) -> bool:
+        """Return whether it pays to compare states before this instant has ended."""
+        return len(world.clock.ready) > TIED
 
     def _step(self, run: ActiveRun) -> bool:
         keeps_members = SearchAssumption.QUORUM in self.assumptions and is_settled(run.world)

@@ -123,9 +123,12 @@ class SymbolicClock:
             self._land_coinciding()
         return True
 
+    def list_interruptions(self) -> list[PendingEffect]:
+        return list(filter(self._may_come_between, self._list_scheduled()))
+
     def _interrupt(self) -> PendingEffect | None:
         """Choose an effect that completes now, before the ready operations go on; or none."""
-        candidates = list(filter(self._may_come_between, self._list_scheduled()))
+        candidates = self.list_interruptions()
         if not candidates:
             return None
         now, offset = instant(self.instant)

@@ -34,12 +34,13 @@ from failsim.explore.checker.downtime import (
 from failsim.explore.checker.failure_reduction import forget_failures, forget_flushes
 from failsim.explore.checker.fingerprint import Fingerprint
 from failsim.explore.checker.path import SymbolicPath
-from failsim.explore.checker.recovery.heartbeats import skip_counting
+from failsim.explore.checker.recovery.heartbeats import end_abandoned_regroups, skip_counting
 from failsim.explore.checker.recovery.states import RecoveryFingerprints
 from failsim.explore.checker.region import PathRegion
 from failsim.explore.checker.search import PathSearch
 from failsim.explore.checker.state_merging import START, Aspect, MergedState
 from failsim.explore.checker.symbolic_choices import Mark, SymbolicChoices
+from failsim.explore.checker.symbolic_clock import SymbolicClock
 from failsim.explore.checker.symbolic_time import SymbolicTime, instant
 from failsim.explore.runs.endings import Endings
 from failsim.history.expect import Expect, ExpectedRole
@@ -197,7 +198,7 @@ class RecoveryGraph(AvailabilityMerging):
 
     def locate(self, run: ActiveRun, region: PathRegion) -> Outlook | None:
         """Return the outlook of these runs, or None if no state includes them. This changes `run`."""
-        for simplify in (skip_counting, forget_failures, forget_flushes):
+        for simplify in (skip_counting, end_abandoned_regroups, forget_failures, forget_flushes):
             simplify(run.world)
         found = self.fingerprints.of(run, region)
         if not self.covers(found):
@@ -245,7 +246,13 @@ class RecoveryGraph(AvailabilityMerging):
     def _step(self, run: ActiveRun) -> bool:
         has_stepped = super()._step(run)
         skip_counting(run.world, self.path)
+        end_abandoned_regroups(run.world)
         return has_stepped
+
+    def _has_many_orders(self, world: World) -> bool:
+        """Here most timers can coincide, and each of them can interrupt each order of the others."""
+        assert isinstance(world.clock, SymbolicClock)
+        return len(world.clock.ready) + len(world.clock.list_interruptions()) > 1
 
     def _note_end(self, worst: Availability) -> None:
         untimed = {name: replace(role, outages=as_outages(0)) for name, role in worst.roles.items()}

@@ -14,7 +14,8 @@ from typing import ClassVar
 from msgspec.structs import replace
 
 from failsim.cluster.conditions import HeartbeatMatters, stays_unwatched
-from failsim.cluster.membership import HearNode
+from failsim.cluster.effects import Operation
+from failsim.cluster.membership import GoOn, HearNode
 from failsim.cluster.network import Missed
 from failsim.cluster.state import ClusterState
 from failsim.driver.core.beats import BeatSeries
@@ -66,6 +67,20 @@ def skip_counting(world: World, path: SymbolicPath | None = None) -> None:
             flight.parked, flight.matters, flight.counting = True, False, 0
         elif flight.counting == 0 and isinstance(flight.running.operation, Detection):
             _restart(world, flight, HearNode, HeartbeatMatters, ())  # its next beat only stops a removed node
+
+
+def end_abandoned_regroups(world: World) -> None:
+    """End the arbitration of a side whose nodes have all stopped. It could only notice a later freeze."""
+    cluster = world.cluster
+
+    def is_abandoned(operation: Operation) -> bool:
+        return isinstance(operation, GoOn) and not any(
+            cluster.nodes[node].view.has_membership_of(operation.view) for node in operation.nodes
+        )
+
+    # One that has installed the next view is past its last wait.
+    if any(map(is_abandoned, world.by_operation)) and not list_failures(world):
+        world.kill(is_abandoned)
 
 
 def _batch(world: World, flight: PendingEffect) -> bool:
