@@ -3,9 +3,9 @@
 Holds:    if no part raises `NotSeparable`, the part has each run of the whole cluster, without the other roles.
 Proof:    by induction over that run. Placement does not depend on load, and a part has its roles' rivals and the roles
           that steps name. The other roles affect it only in these ways:
-          1. A drain and a graceful stop wait while they are busy. A role's own part verifies that it is busy only for
-             a limited time after the last change of membership (`Watch`). So the wait can take any time up to that.
-             The reply to a drain can then wait for a silent owner node, which also has a limit.
+          1. A drain waits while they are busy. A role's own part verifies that it is busy only for a limited time
+             after the last change of membership (`Watch`). So the wait can take any time up to that, and then as long
+             as a reply can wait for a silent owner node. A graceful stop likewise waits until they have left its node.
           2. The run ends only when they are idle, and a `may:` fault can occur until then. The same limit applies.
           3. A node cannot join while a failed member that owns one of them is still in the view. That is a choice.
           4. They can be ahead in the queue for checkpoint images. The part's plan has slower restores instead.
@@ -22,7 +22,7 @@ from msgspec.structs import replace
 
 from failsim.checkpoint.effects import Op
 from failsim.cluster.components.blockers import may_block
-from failsim.cluster.conditions import AllHosted, Condition
+from failsim.cluster.conditions import AllHosted, Condition, GroupLeft
 from failsim.cluster.effects import AgreeOnVotes, Await, AwaitHour, Lapse, Operation
 from failsim.cluster.group import HasReachableHost
 from failsim.cluster.plan import ClusterPlan
@@ -102,16 +102,29 @@ class Watch(Operation):
         return frozenset()
 
 
+class WatchLeave(Operation):
+    """Runs while a role of the part keeps a node that is not frozen from stopping."""
+
+    node: str
+    length: int
+
+    def run(self) -> Op[None]:
+        yield Lapse(self.length)
+        raise NotSeparable
+
+
 class OtherRoles(Frozen):
     """The assumption that the roles outside a part are busy for less than `busy_time` after a change of membership.
 
     `watched`: the part's groups that other parts leave out. They must keep to that time too.
+    `leave_time`: the same for the time that they take to leave a node that is stopping.
     `reply_time`: for how much longer a drain can wait if their owner node is silent.
     `first_owners`: if the watched group is a stand-in (`stand_in`), the nodes on which it can start.
     """
 
     busy_time: int
     watched: tuple[str, ...]
+    leave_time: int
     reply_time: int = 0
     first_owners: tuple[str, ...] = ()
 
@@ -160,7 +173,8 @@ class OtherRoles(Frozen):
         if host is not None and world.cluster.nodes[host].frozen:
             clock.reschedule(pending, None, pending.order)
             return
-        length = world.choices.between(f"{SUBJECT}/{pending.running.subject}", 0, self.busy_time + self.reply_time)
+        most = self.busy_time + self.reply_time if host is None else self.leave_time
+        length = world.choices.between(f"{SUBJECT}/{pending.running.subject}", 0, most)
         if isinstance(clock, SymbolicClock) and clock.path.borders:
             # No delay is then the border of a short one. Scheduling it as usual would fork on that.
             pending.parked, pending.due = False, clock.path.ends(length)  # type: ignore[assignment]
@@ -205,10 +219,9 @@ class OtherRoles(Frozen):
         members = Members.of(world.cluster)
         has_changed = members != watch.members
         if has_changed:
-            for pending in world.clock.flights.under(AwaitOthers):
-                if pending.effect.effect is not None:
-                    self._restart_wait(world, pending)
-            world.clock.drain()
+            self._restart_waits(world)
+        if not self.first_owners:  # the roles of a stand-in are known to keep to that time
+            self._watch_leaves(world)
 
         # Roles can react to a change until its instant ends.
         if has_changed or watch.phase is Phase.BUSY:
@@ -223,6 +236,25 @@ class OtherRoles(Frozen):
         if has_changed or phase is not watch.phase:
             world.kill(lambda operation: operation is watch, SUBJECT)
             world.start(Watch(None, members, phase, 0 if phase is Phase.IDLE else self.busy_time), ())
+
+    def _restart_waits(self, world: World) -> None:
+        """Any change can make the other roles busy again. They are delayed in leaving a node only while it is frozen."""
+        for pending in world.clock.flights.under(AwaitOthers):
+            host = pending.running.operation.host
+            is_affected = host is None or world.cluster.nodes[host].frozen != pending.parked
+            if pending.effect.effect is not None and is_affected:
+                self._restart_wait(world, pending)
+        world.clock.drain()
+
+    def _watch_leaves(self, world: World) -> None:
+        cluster = world.cluster
+        for node, record in cluster.nodes.items():
+            watch = WatchLeave(None, node, self.leave_time)
+            own = (GroupLeft(node, group) for group in self.watched if cluster.groups[group].owner == node)
+            if record.leaving and cluster.is_active(node) and not all(left.holds(cluster) for left in own):
+                world.start(watch, ())
+            elif watch in world.by_operation:
+                world.kill(watch.__eq__, node)
 
     def _is_busy(self, world: World) -> bool:
         """Return whether a watched group is moving or pending, or has a timer other than a poll."""

@@ -38,7 +38,7 @@ from failsim.history import events
 from failsim.history.expect import ExpectedRole
 from failsim.json_types import Frozen
 
-JOINT_BRANCHES = 1_500
+JOINT_BRANCHES = 1_000
 """The joint search, whose bounds are tighter, gets this many branches, divided by the number of parts."""
 
 SEEDS = 6

@@ -54,13 +54,19 @@ def split_job(work: CheckJob) -> list[RolePart]:
     candidates = dict.fromkeys(groups | shared for groups in needed.values())
     parts = [groups for groups in candidates if not any(groups < other for other in candidates)]
     in_all = frozenset.intersection(*parts)
-    times = [_guess_busy_time(plan, group) for group in plan.groups if group not in in_all]
+    moves = {group: _guess_move_time(plan, group) for group in plan.groups if group not in in_all}
+    if not moves:
+        return []
+
+    # A group can finish one move and make another, and then make way for each rival.
+    busy_time = max(
+        isolation_period(plan, group) + move * (2 + len(plan.rivals.get(group, ()))) for group, move in moves.items()
+    )
     is_separated = any(isinstance(act, Fault) and act.kind in SEPARATIONS for act in scenario.acts)
-    reply_time = longest(plan.timing["call_timeout"]) if is_separated else 0
+    limits = max(moves.values()), longest(plan.timing["call_timeout"]) if is_separated else 0
     return [
-        RolePart(project(scenario, groups), OtherRoles(max(times), tuple(sorted(groups - in_all)), reply_time))
+        RolePart(project(scenario, groups), OtherRoles(busy_time, tuple(sorted(groups - in_all)), *limits))
         for groups in parts
-        if times
     ]
 
 
@@ -128,14 +134,14 @@ def _list_named_groups(scenario: Scenario) -> Iterator[str]:
     yield from (resources[name].group if name in resources else "" for name in named if name)
 
 
-def _guess_busy_time(plan: ClusterPlan, group: str) -> int:
-    """Return a time in which the group can finish one move and make another. The search verifies it."""
+def _guess_move_time(plan: ClusterPlan, group: str) -> int:
+    """Return a time in which the group can stop and start. The search verifies the limits that follow from it."""
     restore = longest(plan.timing[RESTORE]) * sum(map(len, plan.checkpoints.values()))
     move = 1 + (longest(plan.timing["live_migration"]) if prefers_live(plan, group) else 0)
     for name in plan.groups[group].resources:
         move += longest(plan.timer_of(name, "resource_offline")) + longest(plan.timer_of(name, "resource_online"))
         move += restore * len(plan.resources[name].checkpoints)
-    return isolation_period(plan, group) + move * (2 + len(plan.rivals.get(group, ())))
+    return move
 
 
 def project(scenario: Scenario, groups: frozenset[str]) -> Scenario:
