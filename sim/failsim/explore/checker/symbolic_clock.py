@@ -26,7 +26,17 @@ class SymbolicClock:
     `interrupting`: the one that must run next. `_is_interruptible`: an operation has run since that was decided.
     """
 
-    __slots__ = ("_is_interruptible", "_maybe_due", "_order", "flights", "instant", "interrupting", "path", "queue", "ready")
+    __slots__ = (
+        "_is_interruptible",
+        "_maybe_due",
+        "_order",
+        "flights",
+        "instant",
+        "interrupting",
+        "path",
+        "queue",
+        "ready",
+    )
 
     def __init__(self, path: SymbolicPath) -> None:
         self.path = path

@@ -238,7 +238,7 @@ class OtherRoles(Frozen):
             world.start(Watch(None, members, phase, 0 if phase is Phase.IDLE else self.busy_time), ())
 
     def _restart_waits(self, world: World) -> None:
-        """Any change can make the other roles busy again. They are delayed in leaving a node only while it is frozen."""
+        """Any change can make the other roles busy again. Only a freeze delays them in leaving a node."""
         for pending in world.clock.flights.under(AwaitOthers):
             host = pending.running.operation.host
             is_affected = host is None or world.cluster.nodes[host].frozen != pending.parked

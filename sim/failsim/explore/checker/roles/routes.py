@@ -1,18 +1,25 @@
-"""Runs of the whole cluster that follow the worst route of a part, to show how close its bound on downtime is.
+"""Runs of the whole cluster that imitate what the search of a part has found: a problem, or its worst downtime.
 
-Never:    part of a proof. A route may have no run, because its times are merged and the other roles are left out.
+Never:    part of a proof. There may be no such run, because the other roles do not cause every delay of a part.
 """
 
 from collections.abc import Iterator, Sequence
+from functools import partial
+from itertools import product
+from operator import sub
 
 from failsim.cluster.conditions import Hosted
 from failsim.cluster.state import ClusterState
-from failsim.driver.core.choices import Choices, PinnedSource
+from failsim.driver.core.choices import Choices, PinnedSource, SeededSource
 from failsim.driver.run import ActiveRun
 from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.checker.symbolic_choices import FAULT, Mark
 from failsim.explore.runs.rerun import RunResult
+from failsim.history import events
 from failsim.simulated.backend import SimulatedBackend
+
+SEEDS = 6
+"""How many placements of the other roles are tried to confirm a problem."""
 
 OF_MEMBERSHIP = ("may/", "witness-holder/", "next-holder/", "no-vote/")
 """The choices that mean the same in a part and in the whole cluster."""
@@ -67,3 +74,38 @@ def follow_route(whole: CheckJob, route: Sequence[Mark], searched: str, role: st
 def _describe(cluster: ClusterState, role: str) -> object:
     nodes = [(node.state, node.system) for node in cluster.nodes.values()]
     return nodes, cluster.groups[role].owner, cluster.groups[role].moving, Hosted(role).holds(cluster)
+
+
+def repeat_example(
+    whole: CheckJob, part: CheckJob, choices: dict[str, int], role: str, name: str
+) -> Iterator[RunResult]:
+    """Yield runs of the whole cluster with a part's choices, in which the role has this name.
+
+    The steps take other times there, so the faults are moved with each of them in turn, or to just before it. Other
+    roles may be on the node that fails, so the other nodes are tried too, and the witness moves with the fault.
+    """
+    faults = {choice: value for choice, value in choices.items() if choice.startswith("may/")}
+    entries = [choice.rpartition("/") for choice in faults if choice.count("/") == 2]  # as in may/1/1
+    starts = {at: faults.get(at, 0) for at in (f"{entry}/at/{number}" for entry, _, number in entries)}
+    rest = {choice: value for choice, value in choices.items() if choice not in faults}
+    in_part = _list_times(part.run(rest))
+    rest = {choice.replace(f"/{role}/", f"/{name}/"): value for choice, value in rest.items()}
+
+    def place(seed: int, choice: str, low: int, high: int) -> int:
+        is_open = seed and choice.startswith("owner/") and not (seed % 2 and f"/{name}/" in choice)
+        return SeededSource(seed)(choice, low, high) if is_open else low
+
+    count = len(whole.scenario.cluster.nodes)
+    of_nodes = ("witness-holder/1", *(f"{entry}/node/{number}" for entry, _, number in entries))
+    for seed, turn in product(range(SEEDS), range(count if entries else 1)):
+        source, turned = partial(place, seed), {each: (choices.get(each, 0) + turn) % count for each in of_nodes}
+        times = _list_times(whole.run(rest | turned, source))
+        before = (time - 1 - min(starts.values()) for time in times if starts)
+        for shift in dict.fromkeys((0, *map(sub, times, in_part), *before)):
+            moved = {choice: max(0, time + shift) for choice, time in starts.items()}
+            yield whole.run(rest | faults | turned | moved, source)
+
+
+def _list_times(result: RunResult) -> list[int]:
+    """Return the times of the commands and of the nodes' changes, which a part has in common with the whole cluster."""
+    return [event.at for event in result.history if isinstance(event, events.Command | events.NodeState)]

@@ -6,14 +6,12 @@ Never:    a proof of a warning. A command may be rejected only after a delay tha
 Checked:  `tests/explore/test_roles.py` compares with the joint search, and with seeded runs.
 """
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from functools import partial
 from itertools import count, product
-from operator import sub
 from typing import Self
 
-from failsim.driver.core.choices import SeededSource
 from failsim.driver.core.world import END_OF_TIME
 from failsim.explore.checker.availability import (
     CLOSE_ENOUGH,
@@ -25,24 +23,18 @@ from failsim.explore.checker.downtime import SPARED
 from failsim.explore.checker.position import naming_roles
 from failsim.explore.checker.recovery.graph import Edge, Outlook, get_gain
 from failsim.explore.checker.roles.other_roles import NotSeparable
-from failsim.explore.checker.roles.routes import follow_route
+from failsim.explore.checker.roles.routes import follow_route, repeat_example
 from failsim.explore.checker.roles.split import RolePart, split_job
 from failsim.explore.checker.roles.stand_in import StandIn, find_stand_ins
 from failsim.explore.checker.search import Reduction, StopSearch
 from failsim.explore.checker.state_merging import Aspect
-from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.runs.endings import Endings
 from failsim.explore.runs.outcome import QUORUM
-from failsim.explore.runs.rerun import RunResult
-from failsim.history import events
 from failsim.history.expect import ExpectedRole
 from failsim.json_types import Frozen
 
 JOINT_BRANCHES = 1_000
 """The joint search, whose bounds are tighter, gets this many branches, divided by the number of parts."""
-
-SEEDS = 6
-"""How many placements of the other roles are tried to confirm a problem."""
 
 
 class _Decided(Exception):  # noqa: N818 - control flow, not an error
@@ -122,9 +114,11 @@ class SearchByRoles(AvailabilitySearch):
         if search.reasons:
             raise NotSeparable
 
-        for name, (aspect, example) in product(names, search.examples.items()):
-            runs = _propose_runs(self.work, job, example.taken, part.role, name)
-            while _rename(aspect, part.role, name) not in self.examples and (result := next(runs, None)):
+        pairs = product(names, search.examples.items())
+        wanted = {_rename(aspect, part.role, name): (name, example) for name, (aspect, example) in pairs}
+        for aspect, (name, example) in wanted.items():
+            runs = repeat_example(self.work, job, example.taken, part.role, name)
+            while aspect not in self.examples and (result := next(runs, None)):
                 self.add_run(result)
                 working()
         return search
@@ -185,30 +179,3 @@ class SearchByRoles(AvailabilitySearch):
 def _rename(aspect: Aspect, old: str, new: str) -> Aspect:
     kind, subject = aspect
     return kind, new if subject == old else subject.replace(f"roles: {old}:", f"roles: {new}:", 1)
-
-
-def _propose_runs(
-    whole: CheckJob, part: CheckJob, choices: dict[str, int], role: str, name: str
-) -> Iterator[RunResult]:
-    """Yield runs of the whole cluster with a part's choices, in which the role has this name.
-
-    The steps take other times there, so the faults are moved with each of them in turn.
-    """
-    faults = {choice: value for choice, value in choices.items() if choice.startswith("may/")}
-    rest = {choice: value for choice, value in choices.items() if choice not in faults}
-    in_part = _list_times(part.run(rest))
-    rest = {choice.replace(f"/{role}/", f"/{name}/"): value for choice, value in rest.items()}
-
-    def place(seed: int, choice: str, low: int, high: int) -> int:
-        is_open = seed and choice.startswith("owner/") and not (seed % 2 and f"/{name}/" in choice)
-        return SeededSource(seed)(choice, low, high) if is_open else low
-
-    for source in (partial(place, seed) for seed in range(SEEDS)):
-        for shift in dict.fromkeys((0, *map(sub, _list_times(whole.run(rest, source)), in_part))):
-            moved = {choice: time + shift for choice, time in faults.items() if "/at/" in choice}
-            yield whole.run(rest | faults | moved, source)
-
-
-def _list_times(result: RunResult) -> list[int]:
-    """Return the times of the commands and of the nodes' changes, which a part has in common with the whole cluster."""
-    return [event.at for event in result.history if isinstance(event, events.Command | events.NodeState)]
