@@ -6,7 +6,7 @@ exactly. If one is cut short, the results are not compared, but no run may contr
 
 import json
 from collections import Counter
-from itertools import count
+from itertools import chain, count
 from random import Random
 from unittest.mock import patch
 
@@ -17,8 +17,7 @@ from failsim.design.search import review
 from failsim.explore.check import check
 from failsim.explore.checker.assumptions import initial_assumptions
 from failsim.explore.checker.availability import search_availability
-from failsim.explore.checker.roles.search import SearchByRoles
-from failsim.explore.checker.search import Reduction, StopSearch, gc_disabled
+from failsim.explore.checker.search import ALL, Reduction, StopSearch, gc_disabled
 from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.runs.rerun import run_scenario
 from failsim.judge.expectations import availability_failures
@@ -81,17 +80,19 @@ def make_design(random):
     return document
 
 
-def make_steps(random, node, *, can_drain):
+def make_steps(random, node, nodes, *, can_drain):
     yield {"do": f"Suspend-ClusterNode {node}{' -Drain -Wait' if can_drain and random.random() < 0.85 else ''}"}
     if random.random() < 0.7:
-        yield {"fault": "reboot", "node": node}
+        other = random.choice([each for each in nodes if each != node])
+        command = {"do": f"Restart-Computer -ComputerName {node} -Wait -Force", "on": other}
+        yield random.choice([{"fault": "reboot", "node": node}] * 2 + [command])
     yield {"wait": random.choice(["10s", "2min", "5min"])}
     yield {"do": f"Resume-ClusterNode {node}{' -Failback Immediate' if can_drain and random.random() < 0.2 else ''}"}
 
 
 def make_fault(random, cluster):
-    kind = random.choice(["crash"] * 6 + ["stop-service", "freeze", "partition", "fail", "witness-offline"])
-    duration = random.choice([{}, {"for": "20s"}, {"for": "3min"}, {"for": "3min"}])
+    kind = random.choice(["crash"] * 3 + ["freeze", "partition"] * 2 + ["stop-service", "fail", "witness-offline"])
+    duration = random.choice([{}, {"for": "20s"}, {"for": "3min"}, {"for": {"between": ["2s", "30s"]}}])
     if kind == "witness-offline" and cluster["quorum"] != QUORUMS[0]:
         return {"fault": kind, **duration}
     if kind in ("fail", "witness-offline"):
@@ -104,9 +105,43 @@ def make_night(random):
     cluster = document["cluster"]
     patched = random.sample(cluster["nodes"], random.choice([1, 1, 2]))
     can_drain = cluster["release"] >= "2012"
-    document["steps"] = [step for node in patched for step in make_steps(random, node, can_drain=can_drain)]
+    steps = (make_steps(random, node, cluster["nodes"], can_drain=can_drain) for node in patched)
+    document["steps"] = list(chain.from_iterable(steps))
+    if random.random() < 0.15:
+        edit = {"do": r"reg add HKLM\SOFTWARE\App0 /v Port /d 1 /f", "on": {"owner_of": "Role0"}, "as": "port"}
+        document["steps"][:0] = [edit, {"wait": random.choice(["100ms", "1min"])}]
     document["may"] = [make_fault(random, cluster)]
+    return with_expectations(random, document)
 
+
+def make_ordinary_night(random):
+    """Return a night whose roles can share a stand-in, and that is small enough to search them together too."""
+    nodes = ["N1", "N2", "N3", "N4"][: random.choice([3, 3, 3, 4])]
+    release = random.choice(["2012 R2", "2016", "2022"])
+    cluster = {"release": release, "nodes": nodes, "quorum": random.choice(QUORUMS), "groups": {}}
+    for number in range(2):
+        timing = {f"resource_{state}": f"{random.choice([2, 9, 40])}s" for state in ("online", "offline")}
+        resources = {f"App{number}": {"timing": timing, "checkpoints": [rf"SOFTWARE\App{number}"]}}
+        if random.random() < 0.4:
+            resources[f"App{number}"]["depends_on"] = [f"Disk{number}"]
+            resources[f"Disk{number}"] = {"type": "Physical Disk"}
+        role = cluster["groups"][f"Role{number}"] = {"owner": random.choice(nodes[:2]), "resources": resources}
+        if random.random() < 0.5:
+            role["preferred_owners"] = random.sample(nodes, 2)
+    if random.random() < 0.25:
+        for role in cluster["groups"].values():
+            role["properties"] = {"AntiAffinityClassNames": ["Apart"]}
+    if release >= "2016" and random.random() < 0.2:
+        cluster["sites"] = {"East": nodes[:2], "West": nodes[2:]}
+
+    may = {"fault": random.choice(["crash", "crash", "stop-service", "freeze", "partition"])}
+    may |= {"node": random.choice(nodes), "for": random.choice(["8s", "25s", "3min"])}
+    steps = list(make_steps(random, "N1", nodes, can_drain=True))
+    return with_expectations(random, {"cluster": cluster, "steps": steps, "may": [may]})
+
+
+def with_expectations(random, document):
+    cluster = document["cluster"]
     roles = {role: {"max_downtime": random.choice(["45s", "4min", "1d", "1d", "1d"])} for role in cluster["groups"]}
     for expected in roles.values():
         expected |= random.choice([{}, {}, {"online": True}, {"max_failovers": random.choice([0, 1, 2])}])
@@ -124,17 +159,18 @@ def list_failed(scenario, availabilities):
 
 
 @gc_disabled()
-def compare_night(document, branches, *, is_exact=True):
+def compare_night(document, branches, reductions=BASIC):
     scenario = failsim.loads(json.dumps(document))
     checked = check(scenario, progress=stop_after(branches))
     if not checked.complete:
         return Counter(["nights without an answer", "skipped"])
 
-    work, watch = CheckJob(scenario, None, None, BASIC, initial_assumptions(scenario)), stop_after(branches)
+    work, watch = CheckJob(scenario, None, None, reductions, initial_assumptions(scenario)), stop_after(branches)
     reference, stopped = search_availability(work, lambda search: search.explore(watch))
 
     # Even a reference that was cut short has found some bad runs.
-    runs = [*reference.examples.values(), *(run_scenario(scenario, seed=seed) for seed in range(NIGHT_RUNS))]
+    runs = [*reference.examples.values(), *reference.worst.values()]
+    runs += (run_scenario(scenario, seed=seed) for seed in range(NIGHT_RUNS))
     examples = (failsim.replay(shown.replay, scenario).availability for shown in checked.failing.values())
     failed, (always, bounds) = list_failed(scenario, examples), summarize(checked.availability)
     for run in runs:
@@ -150,10 +186,11 @@ def compare_night(document, branches, *, is_exact=True):
     if stopped or reference.reasons:
         return Counter({"nights with runs only": 1, "skipped": 1, "seeded runs": NIGHT_RUNS})
     expected = {failure.key for failure in reference.failures()}, *summarize(reference.result())
-    if not is_exact:  # a bound may then be higher than the reference's, but never lower
+    if checked.hints.has_loose_bounds:  # a bound may then be higher than the reference's, but never lower
         bounds = {role: min(bound, expected[-1].get(role, bound)) for role, bound in bounds.items()}
     assert (failed, always, bounds) == expected, f"{failed, always, bounds}, but the reference has {expected}"
-    return Counter({f"nights that {'pass' if checked.passed else 'fail'}": 1, "seeded runs": NIGHT_RUNS})
+    counts = Counter({f"nights that {'pass' if checked.passed else 'fail'}": 1, "seeded runs": NIGHT_RUNS})
+    return counts + Counter({"decided role by role": int(checked.hints.has_loose_bounds)})
 
 
 def choose_failures(random, design):
@@ -207,9 +244,7 @@ def check_seed(seed, branches=BRANCHES):
 
 def check_split_seed(seed):
     """Search each role alone from the start. Otherwise only nights that are too large for the reference do that."""
-    with (
-        patch("failsim.explore.checker.roles.search.JOINT_BRANCHES", 0),
-        patch.object(SearchByRoles, "_adopt", autospec=True, side_effect=SearchByRoles._adopt) as adopt,
-    ):
-        counts = compare_night(make_night(Random(seed)), BRANCHES, is_exact=False)
-    return counts + Counter({"decided role by role": int(adopt.called)})
+    with patch("failsim.explore.checker.roles.search.JOINT_BRANCHES", 0):
+        if seed % 2:
+            return compare_night(make_night(Random(seed)), BRANCHES)
+        return compare_night(make_ordinary_night(Random(seed)), 4 * BRANCHES, ALL - {Reduction.ROLES})

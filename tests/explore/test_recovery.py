@@ -30,13 +30,11 @@ def test_the_worst_run_waits_for_twenty_whole_heartbeats():
 @pytest.mark.parametrize(
     "change",
     [
-        {"may": {"fault": "freeze", "node": "A"}},
-        {"may": {"fault": "partition", "node": "A"}},
         {"steps": [{"do": "Start-ClusterNode A -ForceQuorum"}]},
-        {"steps": [{"do": r"reg add HKLM\SOFTWARE\App /v Port /d 1 /f"}]},
+        {"steps": [{"do": r"reg add HKLM\Cluster /v Port /d 1 /f"}]},
     ],
 )
-def test_writes_and_separated_nodes_are_not_maintenance(change):
+def test_forced_quorum_and_database_edits_are_not_maintenance(change):
     assert is_maintenance(night(), None)
     assert not is_maintenance(night(**change), None)
 
@@ -57,9 +55,23 @@ def test_the_next_node_to_restart_stands_for_the_holders_that_do_not_fail(change
     assert "".join(list_distinct_holders(world, world.plan.nodes)) == holders
 
 
+BRIEFLY = {"for": {"between": ["2s", "25s"]}}
+EDIT = {"do": r"reg add HKLM\SOFTWARE\App /v Port /d 1 /f", "on": "A", "as": "port"}
+
+
 @pytest.mark.slow
-def test_a_patch_night_has_the_same_results_without_the_reduction():
-    reduced, full = (search(night(), reductions) for reductions in (ALL, ALL - {Reduction.RECOVERED}))
+@pytest.mark.parametrize(
+    "change",
+    [
+        {},
+        {"may": {"fault": "freeze", "node": "A", **BRIEFLY}, "steps": [{"do": "Move-ClusterGroup Role"}]},
+        {"may": {"fault": "partition", "node": "A", **BRIEFLY}, "steps": [{"wait": "1s"}]},
+        {"may": CRASH | {"node": "A"}, "steps": [EDIT, {"wait": "1s"}, {"do": "Move-ClusterGroup Role"}]},
+    ],
+    ids=["crash", "freeze", "partition", "edit"],
+)
+def test_a_patch_night_has_the_same_results_without_the_reduction(change):
+    reduced, full = (search(night(**change), reductions) for reductions in (ALL, ALL - {Reduction.RECOVERED}))
     assert (reduced.examples.keys(), reduced.bounds) == (full.examples.keys(), full.bounds)
     assert reduced.endings.accounts == full.endings.accounts
     assert reduced.endings.outcomes.keys() == full.endings.outcomes.keys()

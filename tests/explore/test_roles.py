@@ -9,9 +9,9 @@ import failsim
 from failsim.explore.check import check
 from failsim.explore.checker.assumptions import find_other_roles
 from failsim.explore.checker.roles import search
-from failsim.explore.checker.roles.alike import group_alike, unite
 from failsim.explore.checker.roles.other_roles import NotSeparable
 from failsim.explore.checker.roles.split import split_job
+from failsim.explore.checker.roles.stand_in import find_stand_ins
 from failsim.explore.checker.search import DEFAULT_REDUCTIONS, Reduction
 from failsim.explore.checker.strategy import CheckJob
 
@@ -50,7 +50,8 @@ def at_once(monkeypatch):
 
 
 DELAYS = {
-    "drain": ([CRASH, DRAIN, BOOT], SLOW | BOUND, {"other-roles/2/1": 60 * SECOND, "other-roles/2/2": 100_100_000}),
+    # The wait starts again when N1 is paused, and when N3 is removed.
+    "drain": ([CRASH, DRAIN, BOOT], SLOW | BOUND, {f"other-roles/2/{count}": 100_100_000 for count in (1, 2, 3)}),
     "stop": (
         [CRASH, {"wait": "1min"}, {"do": "Stop-ClusterNode N1"}, BOOT],
         SLOW | BOUND,
@@ -97,8 +98,10 @@ RIVAL = {"AntiAffinityClassNames": "pair"}
         ([{"fault": "fail", "resource": "SlowApp"}], ["A B Slow", "Slow Web"]),
         ([{"fault": "crash", "node": {"owner_of": "Slow"}}], ["A B Slow", "Slow Web"]),
         ([{"expect": {"roles": {"all": {"online": True}}}}], []),
-        ([{"fault": "freeze", "node": "N1"}], []),
-        ([{"fault": "partition", "node": "N2"}, DRAIN], []),
+        ([{"fault": "freeze", "node": "N1"}], ["A B", "Slow", "Web"]),
+        ([{"fault": "partition", "node": "N2"}, DRAIN], ["A B", "Slow", "Web"]),
+        ([{"do": "Restart-Computer -ComputerName N1 -Wait -Force", "on": "N2"}], ["A B", "Slow", "Web"]),
+        ([{"script": "Restart-Computer -ComputerName (Get-ClusterGroup Slow).OwnerNode"}], []),
         ([{"do": r"reg add HKLM\SOFTWARE\Slow /v Port /d 1 /f"}], []),
     ],
 )
@@ -114,13 +117,26 @@ ALIKE = (
 )
 
 
-def test_one_role_has_the_runs_of_those_that_are_alike():
+def test_a_stand_in_has_the_runs_of_the_ordinary_roles():
     groups = ALIKE | role("Bound", "N4", possible_owners=["N4"]) | role("Manual", "N4", {"Priority": 0})
     whole = make_job([CRASH], groups, expect={"quorum": "kept"})
-    (alike,) = group_alike(split_job(whole))
-    assert [part.role for part in alike] == ["Web", "B", "C"]
-    as_c = {"first-owner/1": 2, "resource_online/WebApp/1": 30 * SECOND}
-    assert downtime(unite(alike).make_job(whole), as_c) == whole.run({}).verdict().availability.roles["C"].downtime
+    (stand_in,) = find_stand_ins(whole.scenario, split_job(whole))
+    assert stand_in.roles == ("Web", "B", "C")
+    as_c = {"first-owner/1": 2, "resource_online/WebApp/1": 30_100_000}
+    assert downtime(stand_in.make_job(whole), as_c) == whole.run({}).verdict().availability.roles["C"].downtime
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("at_once")
+def test_a_stand_in_gives_each_role_its_own_moves_and_times():
+    groups = role("Web", "N1", timing={"resource_online": "9s"}) | role("B", "N1", timing={"resource_online": "30s"})
+    groups["B"]["preferred_owners"] = ["N1", "N4"]  # so the second drain never moves it
+    steps = [DRAIN, {"do": "Suspend-ClusterNode N2 -Drain -Wait"}]
+    job = make_job(steps, groups, may=[CRASH], expect={"roles": {"all": {"max_downtime": "1h"}}})
+    by_roles, joint = (check(job.scenario, reductions=DEFAULT_REDUCTIONS - off) for off in (set(), {Reduction.ROLES}))
+    assert by_roles.hints.has_loose_bounds
+    for name, bound in joint.availability.downtime_bounds.items():
+        assert bound <= by_roles.availability.downtime_bounds[name] <= bound + SECOND
 
 
 @pytest.mark.usefixtures("at_once")

@@ -17,7 +17,7 @@ DRAIN = "try {{ Suspend-ClusterNode A -Drain -Wait -ErrorAction Stop }} catch {{
 
 @pytest.mark.parametrize(
     ("text", "is_plain"),
-    [("Restart-Computer B -Force -Wait", True), (WRITE, False), ("Start-ClusterNode B -ForceQuorum", False)],
+    [("Restart-Computer B -Force -Wait; sleep 1", True), (WRITE, False), ("Start-ClusterNode B -ForceQuorum", False)],
 )
 def test_each_command_of_a_script_is_verified(text, is_plain):
     scenario = night(steps=[{"script": text}])

@@ -63,6 +63,8 @@ class _DangerSearch:
 
     def explore(self) -> None:
         self._find_failing(self._probe_examples(self.checked))
+        if self.checked.hints.has_loose_bounds:  # no run may come close, and each role makes a run slower
+            self.effort = min(self.effort, EFFORT // len(self.work.scenario.cluster.groups))
         if any(map(self._may_be_worse, self.bounds)):
             self._probe_periods({}, _choose_longest)
         for role in self.worst:

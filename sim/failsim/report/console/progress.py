@@ -18,6 +18,7 @@ from rich.progress import (
 )
 from rich.text import Text
 
+from failsim.explore.checker.position import describe_position
 from failsim.judge.wording import format_count
 from failsim.log_text import make_log_safe
 from failsim.report.console.terminal import console
@@ -76,7 +77,8 @@ def search_progress() -> Iterator[tuple[Callable[[Iterable[tuple[str, str]]], No
     def line(done: int, left: int) -> str:
         so_far = "; ".join(f"{label} {' or '.join(fates)}" for label, fates in found.items())
         done_so_far = f"{format_count(done, 'timing')} checked in {format_count(steps, 'search step')}"
-        return f"{done_so_far}, at least {left:,} to go{f'; found so far: {so_far}' if so_far else ''}"
+        ahead = f"now at {position}" if (position := describe_position()) else f"at least {left:,} to go"
+        return f"{done_so_far}, {ahead}{f'; found so far: {so_far}' if so_far else ''}"
 
     def draw(done: int, left: int) -> None:
         nonlocal last, steps

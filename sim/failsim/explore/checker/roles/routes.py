@@ -3,7 +3,7 @@
 Never:    part of a proof. There may be no such run, because the other roles do not cause every delay of a part.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 from itertools import product
 from operator import sub
@@ -26,15 +26,20 @@ OF_MEMBERSHIP = ("may/", "witness-holder/", "next-holder/", "no-vote/")
 
 
 class _Follower(Choices):
-    """Choices that send a role to these nodes in turn, and let everything else take as long as it can."""
+    """Choices that send a role to these nodes in turn, and let everything take as long as it can.
 
-    def __init__(self, whole: CheckJob, pinned: dict[str, int], role: str, owners: Sequence[object]) -> None:
+    With a `seed`, the other roles are placed at random.
+    """
+
+    def __init__(self, whole: CheckJob, pinned: dict[str, int], role: str, owners: Sequence[object], seed: int) -> None:
         timers = (*whole.scenario.cluster.timing.spans, "for")
-        super().__init__(
-            PinnedSource(
-                pinned | whole.scenario.choices, lambda name, low, high: high if name.split("/")[0] in timers else low
-            )
-        )
+
+        def choose(name: str, low: int, high: int) -> int:
+            if seed and name.startswith("owner/"):
+                return SeededSource(seed)(name, low, high)
+            return high if name.partition("/")[0] in timers else low
+
+        super().__init__(PinnedSource(pinned | whole.scenario.choices, choose))
         self.subject, self.owners = f"owner/{role}", iter(owners)
 
     def pick_node(self, subject: str, nodes: Sequence[str], drawn: int | None = None) -> str:
@@ -47,33 +52,47 @@ class _Follower(Choices):
 def follow_route(whole: CheckJob, route: Sequence[Mark], searched: str, role: str) -> Iterator[RunResult]:
     """Yield runs in which the role moves as the `searched` one does, and the first fault finds it in the same state."""
     owners = [mark.value for mark in route if mark.subject == f"owner/{searched}"]
-    fault = next((mark for mark in route if mark.subject == FAULT), None)
-    if fault is None:
-        yield whole.run_with(_Follower(whole, {}, role, owners))
-        return
-
-    assert fault.cluster is not None
-    wanted = fault.value, _describe(fault.cluster, searched)
+    fault = next((mark for mark in route if mark.subject == FAULT), Mark(FAULT))
     picks = {name: value for name, value in fault.picks.items() if name.startswith(OF_MEMBERSHIP)}
-    undisturbed = _Follower(whole, {name: picks[name] for name in picks if not name.startswith("may/")}, role, owners)
+    undisturbed = {name: value for name, value in picks.items() if not name.startswith("may/")}
+    entries = dict.fromkeys(name.split("/")[1] for name in picks.keys() - undisturbed.keys())
+
+    for seed in range(SEEDS if whole.scenario.cluster.rivals.get(role) else 1):  # a rival can be in the way
+        follow = partial(_Follower, whole, role=role, owners=owners, seed=seed)
+        for time in _list_moments(whole, follow(undisturbed), fault, searched, role):
+            yield whole.run_with(follow(picks | {f"may/{entry}/at/1": max(0, time) for entry in sorted(entries)}))
+
+
+def _list_moments(whole: CheckJob, choices: Choices, fault: Mark, searched: str, role: str) -> Iterable[int]:
+    """Return the times for a fault, with the most promising first.
+
+    Routes can merge after the fault, so the worst may begin later than this one, while the role is still in that state.
+    """
+    if fault.cluster is None:
+        return (0,)
     run = ActiveRun(
-        whole.scenario, policy=whole.policy, until=whole.until, source=undisturbed, make_backend=SimulatedBackend
+        whole.scenario, policy=whole.policy, until=whole.until, source=choices, make_backend=SimulatedBackend
     )
-    world, times, has_stepped = run.world, [], True
+    wanted_role, wanted_nodes = _describe(fault.cluster, searched)
+    world, has_stepped = run.world, True
+    times: list[int] = []
+    later: dict[int, int] = {}  # by the number of finished steps
     while has_stepped:
-        since, is_wanted = world.now, (len(world.done), _describe(world.cluster, role)) == wanted
+        since, done, (of_role, of_nodes) = world.now, len(world.done), _describe(world.cluster, role)
         has_stepped = run.step()
-        times += (since, world.now) if is_wanted else ()
+        if (done, of_role, of_nodes) == (fault.value, wanted_role, wanted_nodes):
+            times += since, world.now
+        elif times and of_role != wanted_role:
+            break
+        elif times and world.now > since:
+            later[done] = world.now - 1
+    return dict.fromkeys((times[-1] - 1, *reversed(later.values()), times[0] + 1, times[0], times[-1]) if times else ())
 
-    entries = dict.fromkeys(name.split("/")[1] for name in picks if name.startswith("may/"))
-    for time in dict.fromkeys((times[-1] - 1, times[0] + 1, times[0], times[-1]) if times else ()):
-        at = {f"may/{entry}/at/1": max(0, time) for entry in entries}
-        yield whole.run_with(_Follower(whole, picks | at, role, owners))
 
-
-def _describe(cluster: ClusterState, role: str) -> object:
+def _describe(cluster: ClusterState, role: str) -> tuple[object, object]:
+    group = cluster.groups[role]
     nodes = [(node.state, node.system) for node in cluster.nodes.values()]
-    return nodes, cluster.groups[role].owner, cluster.groups[role].moving, Hosted(role).holds(cluster)
+    return (group.owner, group.moving, Hosted(role).holds(cluster)), nodes
 
 
 def repeat_example(
