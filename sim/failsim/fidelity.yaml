@@ -770,7 +770,7 @@ chapters:
         pins:
           - tests/runbook/test_timing.py::test_edit_after_a_direct_stop_depends_on_the_health_check
       - id: script-races
-        statement: 'A script can be delayed for up to 60 s before a command, and so can a failback or a drain without -Wait. The cluster can take 20 s to start or stop a resource, or longer than a script waits. A direct start or stop always takes no time.'
+        statement: 'A script can be delayed for up to 60 s before a command, and so can a failback or a drain without -Wait. The cluster can take 20 s to start or stop a resource, or longer than a script waits. A direct start or stop always takes no time. A step with only Restart-Computer has none of these delays.'
         source: ['fact 64', 'fact 160', 'fact 201', 'our default']
         strength: assumed
         code: [failsim.driver.handlers.varied_times.take_command_delay, failsim.driver.handlers.varied_times.delay_moves, failsim.driver.handlers.varied_times.draw_pending_time, failsim.driver.handlers.varied_times.extend_pending_time]

@@ -234,7 +234,8 @@ class RecoveryGraph(AvailabilityMerging):
 
     def find_worst_route(self, weigh: Callable[[Edge], int | None]) -> tuple[int, list[Mark]] | None:
         """Return the length and the choices of the longest route from the start; None if there is no limit."""
-        longest, key, route = self.find_longest(weigh), START, []
+        longest, key = self.find_longest(weigh), START
+        route: list[Mark] = []
         if START not in longest:
             return None
         while key != END:

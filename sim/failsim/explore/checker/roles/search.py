@@ -146,7 +146,7 @@ class SearchByRoles(AvailabilitySearch):
         working: Callable[[], None],
     ) -> int | None:
         """Return the length of a part's longest route, after trying to repeat it in the whole cluster."""
-        worst = search.graph and search.graph.find_worst_route(weigh)
+        worst = None if search.graph is None else search.graph.find_worst_route(weigh)
         if worst is None:
             return None
         bound, route = worst
