@@ -1,5 +1,7 @@
 """Small designs, and reviews with stated answers, which test a rule without the cost of a search."""
 
+from msgspec.structs import replace
+
 from failsim.api import load_designs
 from failsim.design.failures import list_combinations
 from failsim.design.results import Answer, Cell, Survival, Survives
@@ -70,7 +72,11 @@ def stated(answers, *, others=None, **settings):
     of = design(**settings)
     combinations = {str(each): each for each in list_combinations(of)}
     cells = (
-        Cell(combinations[name], {each: answer if each == "App" else yes() for each in of.roles}, answer)
+        Cell(
+            combinations[name],
+            {each: answer if each == "App" else yes() for each in of.roles},
+            replace(answer, downtime=None),
+        )
         for name, answer in (dict.fromkeys(combinations, others) | answers).items()
         if answer
     )

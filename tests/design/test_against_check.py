@@ -1,7 +1,7 @@
 """On random designs, `survive` agrees with `check` of the whole cluster on the scenarios that it writes.
 
 Each design is reviewed for up to four similar failures, and two cells are checked. A cell is checked with its
-last equivalent failure, whose answer comes from another search. A search that ends at `design.search.PATIENCE`
+last equivalent failure, whose answer comes from another search. A search that ends at `design.searches.PATIENCE`
 answers "no or chance", which is counted separately.
 """
 

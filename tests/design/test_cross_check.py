@@ -65,6 +65,39 @@ def test_every_restart_waits_for_the_checkpoints_of_other_roles(own, other):
         assert whole[name].downtime <= answer.downtime, name
 
 
+@pytest.mark.slow
+@pytest.mark.usefixtures("unchecked")
+def test_roles_on_a_volume_wait_for_each_other_after_its_restart():
+    volume = role("Volume", type="Cluster Shared Volume", properties={"RestartThreshold": 0})
+    users = {f"{name} role": role(name, checkpoints=[rf"SOFTWARE\{name}"]) | {"storage": "Volume"} for name in "XYZ"}
+    found = searched(
+        "resource Volume",
+        groups={"CSV": volume | {"properties": {"FailoverThreshold": 0}}, **users},
+        registry={"all": {rf"HKLM\SOFTWARE\{name}": {"Port": 1} for name in "XYZ"}},
+        timing={"checkpoint_restore": "9s"},
+    )
+    (cell,) = found.cells
+    whole = run_example(found.design, cell.combination, slowest_for="X role").run.verdict().availability.roles
+    for name in users:
+        assert whole[name].downtime <= cell.roles[name].downtime, name
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("unchecked")
+@pytest.mark.parametrize(("writer", "expected"), [({}, "chance"), ({"possible_owners": ["A"]}, "yes")])
+def test_role_that_waits_for_its_site_can_find_its_copy_left_behind(writer, expected):
+    (cell,) = searched(
+        "link East-West, then site West",
+        sites=SITES,
+        storage={"SAN": {"holds": ["Data", "Logs"], "sites": list(SITES), "replication": "synchronous"}},
+        groups={
+            "App": role("Data", type="Physical Disk", possible_owners=["A"]),
+            "Jobs": role("Logs", type="Physical Disk", **writer),
+        },
+    ).cells
+    assert cell.roles["App"].survives == expected
+
+
 @pytest.mark.parametrize(
     ("name", "answer", "difference", "passed"),
     [

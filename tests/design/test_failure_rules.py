@@ -9,7 +9,7 @@ from failsim.api import load_designs
 from failsim.cluster.generation import SECOND
 from failsim.design.components import find_unplaced_storage
 from failsim.design.failures import Order, list_combinations
-from failsim.design.lost import confirm_loss, find_lost_resources, loses_quorum
+from failsim.design.lost import confirm_loss, find_lost_roles, loses_quorum
 from failsim.design.results import Survives
 from tests.design.builders import (
     CHANCE,
@@ -128,19 +128,19 @@ EITHER_ADDRESS = {"networks": TWO_NETWORKS, "groups": {"App": {"resources": ADDR
 @pytest.mark.parametrize(
     ("settings", "name", "lost"),
     [
-        (on_san(), "storage SAN", ["Data"]),
+        (on_san(), "storage SAN", ["App"]),
         (on_san(), "node A", []),
         (app(type="Physical Disk", state="Offline"), "storage Web", []),
-        ({"sites": SITES} | on_san(sites=["East"]), "site East", ["Data"]),
+        ({"sites": SITES} | on_san(sites=["East"]), "site East", ["App"]),
         ({"sites": SITES} | on_san(sites=["East"]), "site West", []),
         ({"sites": SITES} | on_san(sites=["East"]), "link East-West", []),
         (EITHER_ADDRESS, "network LAN", []),
-        (EITHER_ADDRESS, "network LAN and network WAN", ["IPLAN", "IPWAN"]),
+        (EITHER_ADDRESS, "network LAN and network WAN", ["App"]),
     ],
 )
-def test_resources_that_no_node_can_start(settings, name, lost):
+def test_roles_that_no_node_can_start(settings, name, lost):
     of = design(**settings)
-    assert list(find_lost_resources(of.scenario.cluster, failure(of, name))) == lost
+    assert list(find_lost_roles(of.scenario.cluster, failure(of, name))) == lost
 
 
 @pytest.mark.parametrize(

@@ -10,7 +10,6 @@ import failsim
 from failsim.api import load_designs
 from failsim.design import search
 from failsim.design.failures import list_combinations
-from failsim.design.parts import split_with_writers
 from failsim.explore.checker.search import DEFAULT_REDUCTIONS
 from failsim.explore.runs.rerun import run_scenario
 from tests.design.builders import SITES, TWO_DISKS, WITNESS_APART, design, failure, role, searched
@@ -29,19 +28,19 @@ def compare(of, chosen):
     for combination in chosen:
         (scenario,) = failsim.variants(text=search.Survival(of, ()).scenario_text(combination))
         roles = run_scenario(scenario, seed=1).verdict().availability.roles
-        for name in reviewer.parts:
+        for name in of.roles:
             with patch.object(search, "LEAST_REPLACED", 1):
-                if not reviewer._derive(name, combination):
+                _, proxy = reviewer._select(name, combination)
+                if not (proxy and reviewer._derive(proxy, combination)):
                     counts["own search"] += 1
                     continue
                 answer = reviewer._answer_for(name, combination)
             expected, where = own._answer_for(name, combination), (name, str(combination))
             if expected.survives != "inconclusive":
                 assert (answer.survives, answer.downtime) == (expected.survives, expected.downtime), where
-            if name in roles:
-                assert answer.survives != ("no" if roles[name].online else "yes"), where
-                assert answer.downtime is None or roles[name].downtime <= answer.downtime, where
-                counts["recovers" if expected.downtime else str(expected.survives)] += 1
+            assert answer.survives != ("no" if roles[name].online else "yes"), where
+            assert answer.downtime is None or roles[name].downtime <= answer.downtime, where
+            counts["recovers" if expected.downtime else str(expected.survives)] += 1
     return counts
 
 
@@ -92,7 +91,7 @@ def test_start_times_add_no_search():
     of = design(groups={f"In{seconds}": taking(f"Web{seconds}", seconds) for seconds in (5, 10, 60)})
     with patch.object(search.PartSearch, "run", autospec=True, side_effect=search.PartSearch.run) as run:
         (cell,) = search.review(of, only=lambda each: str(each) == "node A").cells
-    assert run.call_count == 1
+    assert run.call_count == 2  # the other is for quorum
     assert [cell.downtime - answer.downtime for answer in cell.roles.values()] == [55_000_000, 50_000_000, 0]
 
 
@@ -143,8 +142,9 @@ def test_writers_are_searched_together_only_if_a_stale_copy_can_be_needed(nodes,
         timing={"replica_synchronization": synchronization},
         **TWO_DISKS,
     )
-    parts = split_with_writers(of.scenario).values()
-    assert [list(part.plan.groups) for part in parts] == ([["App", "Jobs"]] * 2 if is_joint else [])
+    reviewer = search._Reviewer(of, search.Searches(1, lambda: None), AT_MOST, DEFAULT_REDUCTIONS)
+    part, _ = reviewer._select("App", failure(of, "link SiteA-SiteB, then node A"))
+    assert list(part.plan.groups) == (["App", "Jobs"] if is_joint else ["App"])
 
 
 @pytest.mark.slow

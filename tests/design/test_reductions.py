@@ -172,7 +172,7 @@ def test_shared_search_lists_its_own_nodes_in_order():
         assert answer.reason.startswith("N2 and N3 crashed")
 
 
-def test_mirrored_sites_share_a_search_unless_the_witness_decides():
+def test_roles_in_different_sites_have_their_own_answers():
     roles = {node: {"owner": node, "resources": {f"App{node}": {"possible_owners": [node]}}} for node in ("E", "W")}
     cluster = {
         "release": 2022,

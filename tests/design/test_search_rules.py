@@ -10,6 +10,7 @@ from failsim.design import diagram, searches
 from failsim.design.failures import Order
 from failsim.design.recovery import find_longest_recovery
 from failsim.design.search import review
+from failsim.explore.checker.availability import AvailabilitySearch
 from failsim.judge.outages import Obstacle, ObstacleKind
 from tests.design.builders import (
     CHANCE,
@@ -112,6 +113,28 @@ def test_phases_of_the_longest_recovery_from_a_single_failure(settings, name, ph
     assert (recovery.failure, recovery.downtime, list(recovery.phases)) == (name, 500, phases)
 
 
+def test_pause_of_a_virtual_machine_is_not_detection():
+    storage = {"SAN": {"holds": ["Web"], "sites": list(SITES), "replication": "synchronous", "shared_volume": False}}
+    settings = app(type="Virtual Machine") | {"sites": SITES, "storage": storage}
+    phases = find_longest_recovery(stated({"storage SAN in East": yes(2000)}, **settings)).phases
+    assert (phases["pause"], phases["detection"]) == (1800, 5)
+
+
+@pytest.mark.parametrize(("name", "expected"), [("storage SAN", "no"), ("link East-West", "chance")])
+def test_search_stops_once_its_runs_decide_the_answer(monkeypatch, name, expected):
+    stops, search = [], searches.search_availability
+
+    def record(work, *arguments):
+        found = search(work, *arguments)
+        stops.extend(found[1] for _ in work.scenario.expect.roles)
+        return found
+
+    monkeypatch.setattr(searches, "search_availability", record)
+    (cell,) = searched(name, sites=SITES, **on_san(sites=["East"])).cells
+    assert (cell.survives, stops) == (expected, ["every role can stay down"])
+    assert cell.quorum.survives != "inconclusive"
+
+
 @pytest.mark.parametrize(
     ("settings", "name", "answer", "examples"),
     [
@@ -158,6 +181,15 @@ def test_search_of_a_lost_network_can_stop_once_the_role_stays_down(monkeypatch,
     monkeypatch.setattr("failsim.design.search.PATIENCE", patience)
     (cell,) = searched("network LAN", networks=LAN, quorum=MAJORITY, **app(possible_owners=["A"])).cells
     assert (cell.survives, cell.roles["App"].can_fail) == (expected, True)
+
+
+@pytest.mark.parametrize(("owners", "is_early"), [(["A", "B"], True), (["A"], False)])
+def test_merging_starts_early_only_if_the_first_runs_recover(monkeypatch, owners, is_early):
+    merged = []
+    monkeypatch.setattr(searches, "MERGES_AT", 1)
+    monkeypatch.setattr(AvailabilitySearch, "_merge_states", lambda search, _: merged.extend(search.expect.roles))
+    searched("start of Web on A", **app(possible_owners=owners))
+    assert merged == ["App"] * is_early
 
 
 def test_isolated_nodes_lose_quorum_without_a_complete_search():

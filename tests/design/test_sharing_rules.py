@@ -12,7 +12,6 @@ from tests.design.builders import (
     TWO_DISKS,
     TWO_NETWORKS,
     TWO_ROLES,
-    WITNESS_IN_EAST,
     app,
     design,
     failure,
@@ -24,6 +23,7 @@ from tests.design.builders import (
 CHECKPOINT = {"checkpoints": [r"SOFTWARE\App"]}
 NEEDS = {"needs": {KEY: {"Installed": 1}}}
 APART = {"properties": {"AntiAffinityClassNames": "apart"}}
+RIVALS = {"App": role() | APART, "Jobs": role("Queue") | APART}
 FOUR_NODES = {"nodes": "ABCD", "sites": {"East": ["A", "B"], "West": ["C", "D"]}}
 MIRRORED = {"nodes": "AB", "sites": SITES | {"North": ["witness"]}, "quorum": MAJORITY} | on_san(
     sites=["East", "North"], replication="synchronous"
@@ -40,7 +40,10 @@ def search_key(of, role_name, name):
         (TWO_ROLES["groups"], {}, False),
         (TWO_ROLES["groups"], {"timing": {"global_update": "1ms"}}, True),
         ({"App": role(), "Cluster Group": role("Core")}, {}, True),
-        ({"App": role() | APART, "Jobs": role("Queue") | APART}, {}, True),
+        (RIVALS, {}, False),
+        (RIVALS, {"nodes": "ABC"}, True),
+        (RIVALS, {"properties": {"ClusterEnforcedAntiAffinity": 1}}, True),
+        (RIVALS, {"sites": SITES, "properties": {"PreferredSite": "West"}}, True),
         ({"App": role(), "Files": role("FS", type="Network Name", properties={"Name": "FS"})}, {}, True),
         ({"App": role(), "Jobs": role("Queue", **CHECKPOINT)}, {}, False),
         ({"App": role(**CHECKPOINT), "Jobs": role("Queue", **CHECKPOINT)}, {}, True),
@@ -103,19 +106,6 @@ def test_failures_that_share_a_search(settings, first, second, is_shared):
 def test_roles_on_neighboring_nodes_that_share_a_restart(web, queue, is_shared):
     of = design(nodes="ABC", groups={"App": role(**web), "Jobs": role("Queue", **queue) | {"owner": "B"}})
     assert (search_key(of, "App", "resource Web") == search_key(of, "Jobs", "resource Queue")) is is_shared
-
-
-@pytest.mark.parametrize(
-    ("settings", "is_shared"),
-    [
-        ({}, True),
-        ({"sites": WITNESS_IN_EAST}, False),
-        ({"properties": {"PreferredSite": "West"}}, False),
-    ],
-)
-def test_mirrored_roles_that_share_a_cut_link(settings, is_shared):
-    of = design(groups={"App": role(), "Jobs": role("Queue") | {"owner": "B"}}, **{"sites": SITES} | settings)
-    assert (search_key(of, "App", "link East-West") == search_key(of, "Jobs", "link East-West")) is is_shared
 
 
 @pytest.mark.parametrize(

@@ -104,7 +104,7 @@ def _compare_cells(
 
 def _needs_owner(survival: Survival, role: str) -> bool:
     """Return whether the role cannot fail over at all. A new local failure then adds nothing to that of its node."""
-    _, cell = survival.by_name[f"{Kind.NODE} {survival.design.scenario.cluster.first_owner(role)}"]
+    _, cell = survival.by_name[f"{Kind.NODE} {survival.design.plan.first_owner(role)}"]
     return cell.answers[role].survives is Survives.NO
 
 
@@ -155,12 +155,12 @@ def _judge_addition(combination: Combination, old_cell: Cell | None, after: Answ
 
 def _compare_settings(new: Design, old: Design, counterparts: Counterparts) -> Iterator[Difference]:
     """Yield the roles that are offline now, and the keys that lose their checkpoint. A removed role needs none."""
-    unknown = {new.scenario.cluster.resources[each.resource].group: each for each in new.scenario.unknown_checkpoints}
-    for was in old.scenario.cluster.groups:
+    unknown = {new.plan.resources[each.resource].group: each for each in new.scenario.unknown_checkpoints}
+    for was in old.plan.groups:
         roles = [role for role, names in counterparts.predecessors.items() if was in names]
         if roles and was in old.roles and set(roles).isdisjoint(new.roles):
             yield Difference(Change.INCONCLUSIVE, roles, [], "online", "offline", "an offline role is not simulated")
-        elif stopped := _list_stopped(new.scenario.cluster, old.scenario.cluster, was):
+        elif stopped := _list_stopped(new.plan, old.plan, was):
             reason = "a resource that is offline does not count as down"
             yield Difference(Change.INCONCLUSIVE, roles, [], f"{stopped[0]} online", "offline", reason)
         kept = _list_checkpoints(new, roles)
@@ -176,12 +176,12 @@ def _compare_settings(new: Design, old: Design, counterparts: Counterparts) -> I
 
 def _compare_data_loss(new: Design, old: Design, counterparts: Counterparts) -> Iterator[Difference]:
     """Yield the roles for which a lossless failover target became asynchronous, or only asynchronous ones are left."""
-    plan, old_names = new.scenario.cluster, counterparts.names[Kind.NODE]
+    plan, old_names = new.plan, counterparts.names[Kind.NODE]
     for role in new.roles:
         predecessors = counterparts.predecessors.get(role, ())
-        lossless = {node for was in predecessors for node in list_lossless_targets(old.scenario.cluster, was)}
+        lossless = {node for was in predecessors for node in list_lossless_targets(old.plan, was)}
         if lossless:  # a former owner had all data too
-            lossless.update(map(old.scenario.cluster.first_owner, predecessors))
+            lossless.update(map(old.plan.first_owner, predecessors))
         forced = [node for node, failover in find_targets(plan, role).items() if failover is Failover.FORCED]
         if list_lossless_targets(plan, role):
             forced = [node for node in forced if old_names.get(node) in lossless]
@@ -198,7 +198,7 @@ def _list_stopped(new: ClusterPlan, old: ClusterPlan, role: str) -> list[str]:
 
 
 def _list_checkpoints(design: Design, roles: list[str]) -> list[KeyPath]:
-    resources = design.scenario.cluster.resources.values()
+    resources = design.plan.resources.values()
     return [physical(key) for resource in resources if resource.group in roles for key in resource.checkpoints]
 
 

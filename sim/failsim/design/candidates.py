@@ -23,7 +23,7 @@ CLOUD = {"model": str(Model.CLOUD), "witness": "ACCOUNT"}
 
 
 def list_candidates(design: Design) -> Iterator[Candidate]:
-    if design.scenario.cluster.profile is Profile.NT4:
+    if design.plan.profile is Profile.NT4:
         return  # it has only the quorum disk, and a file with a witness would simulate a later version
     yield from _list_witness_changes(design)
     yield from _list_vote_changes(design)
@@ -32,7 +32,7 @@ def list_candidates(design: Design) -> Iterator[Candidate]:
 
 def _list_witness_changes(design: Design) -> Iterator[Candidate]:
     """Offer a witness that fails with nothing else. It is never a disk, which a pool does not support."""
-    plan, cluster = design.scenario.cluster, design.document["cluster"]
+    plan, cluster = design.plan, design.document["cluster"]
     holder = plan.storage_of.get(WITNESS)
     places = [design.witness_site, *(plan.storage[holder].sites if holder else ())]
     if not plan.quorum.has_witness:
@@ -65,7 +65,7 @@ def _list_witness_changes(design: Design) -> Iterator[Candidate]:
 
 def _list_vote_changes(design: Design) -> Iterator[Candidate]:
     """Change `quorum`, and the properties that state the same, because the two must agree."""
-    plan, cluster = design.scenario.cluster, design.document["cluster"]
+    plan, cluster = design.plan, design.document["cluster"]
     stated = cluster.get("quorum", {})
     if plan.stated_quorum.dynamic is False:
         properties = {
@@ -91,7 +91,7 @@ def _list_vote_changes(design: Design) -> Iterator[Candidate]:
 
 def _list_manual_site_nodes(design: Design) -> list[str]:
     """Return the nodes of the sites in which no role runs, and to which none fails over automatically."""
-    plan = design.scenario.cluster
+    plan = design.plan
     hosts = set(map(plan.first_owner, design.all_roles))
     for role in design.all_roles:
         hosts.update(node for node, failover in find_targets(plan, role).items() if failover is Failover.AUTOMATIC)
@@ -100,7 +100,7 @@ def _list_manual_site_nodes(design: Design) -> list[str]:
 
 
 def _list_storage_changes(design: Design) -> Iterator[Candidate]:
-    plan, storage = design.scenario.cluster, design.document["cluster"].get("storage", {})
+    plan, storage = design.plan, design.document["cluster"].get("storage", {})
     occupied = list(dict.fromkeys(plan.sites.values()))
     copied = {
         name: storage[name] | {"sites": list(dict.fromkeys([*each.sites, *occupied])), "replication": "synchronous"}

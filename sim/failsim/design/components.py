@@ -17,7 +17,7 @@ from failsim.syntax.yaml_writer import write
 
 def with_redundant(designs: Sequence[Design], patterns: Iterable[str]) -> list[Design]:
     """Mark the storage and networks with these names as redundant. Raises ValueError if no design has one."""
-    known = [failure.names[0] for design in designs for failure in list_components(design.scenario.cluster)]
+    known = [failure.names[0] for design in designs for failure in list_components(design.plan)]
     names = _match_names(patterns, known, "storage or network")
     return [replace(design, redundant=design.redundant.union(names)) for design in designs]
 
@@ -47,12 +47,11 @@ def _match_names(patterns: Iterable[str], known: Sequence[str], kind: str) -> li
 
 def list_hints(survival: Survival) -> Iterator[str]:
     """Say how to accept the risk of the first storage, and the first network, whose failure can keep a role down."""
-    plan = survival.design.scenario.cluster
     fatal = [cell.combination for cell in survival.cells if cell.can_fail]
     for kind in (Kind.STORAGE, Kind.NETWORK):
-        if names := [each.failures[0].names[0] for each in fatal if kind in each.kinds]:
+        if names := [each.first.names[0] for each in fatal if kind in each.kinds]:
             name = names[0]
-            edit = _describe_edit(plan, name if kind is Kind.STORAGE else None, redundant=True)
+            edit = _describe_edit(survival.design.plan, name if kind is Kind.STORAGE else None, redundant=True)
             more = " Repeat this for the others; --redundant also takes wildcards." if len(set(names)) > 1 else ""
             yield f'If {kind} {name} is redundant, accept the risk with --redundant "{name}", or {edit}.{more}'
 
@@ -74,13 +73,13 @@ def find_unplaced_storage(plan: ClusterPlan, role: str, combination: Combination
 def explain_unknown_site(design: Design, storage: str) -> str:
     """`storage` is `WITNESS` for a witness disk that no storage holds."""
     subject = "the witness disk" if storage == WITNESS else f"storage {storage}"
-    edit = _describe_edit(design.scenario.cluster, storage, sites=["SITE"])
+    edit = _describe_edit(design.plan, storage, sites=["SITE"])
     return f"the site of {subject} is unknown; {edit} (if it has copies, list each site and set 'replication')"
 
 
 def explain_data_share(design: Design, role: str, combination: Combination) -> str | None:
     """Say what to declare, if the role's data is on the witness's server and a failure cuts off that server's site."""
-    plan, site = design.scenario.cluster, design.witness_site
+    plan, site = design.plan, design.witness_site
     if not any(each.kind in (Kind.SITE, Kind.LINK) and site in each.names for each in combination.failures):
         return None
     for engine in design.engines_on_witness_server:

@@ -5,9 +5,10 @@ Holds:    the single points of failure are "none" only if every single failure w
 
 from collections.abc import Sequence
 
-from failsim.design.failures import Kind, Order, list_combinations
+from failsim.design.failures import Kind, list_combinations
 from failsim.design.recovery import PHASES, Recovery, find_longest_recovery
 from failsim.design.remedies import list_remedies
+from failsim.design.requirements import is_in_class
 from failsim.design.results import Survival, Survives, format_bound
 from failsim.design.suggestions import Suggestion
 from failsim.history.notes import summarize_names
@@ -39,11 +40,11 @@ def conclude(survival: Survival, suggestions: Sequence[Suggestion] = ()) -> Conc
     fatal: dict[Kind, list[str]] = {}
     undecided = []
     for combination in list_combinations(survival.design):
-        if combination.order is not Order.SINGLE or combination.is_local:
+        if not is_in_class(combination, "single"):
             break
-        _, cell = survival.by_name.get(str(combination), (None, None))
+        cell = survival.find_cell(combination)
         if cell and cell.can_fail:
-            fatal.setdefault(combination.kinds[0], []).append(str(combination))
+            fatal.setdefault(combination.first.kind, []).append(str(combination))
         elif not cell or cell.survives is not Survives.YES:
             undecided.append(str(combination))
 
@@ -51,7 +52,7 @@ def conclude(survival: Survival, suggestions: Sequence[Suggestion] = ()) -> Conc
     local = [name for name, (combination, cell) in survival.by_name.items() if combination.is_local and cell.can_fail]
     if local:
         text["Local failures that can keep a role down"] = f"{summarize_names(local)}."
-    if auxiliary := [name for name, each in survival.design.scenario.cluster.resources.items() if each.auxiliary]:
+    if auxiliary := [name for name, each in survival.design.plan.resources.items() if each.auxiliary]:
         text["Auxiliary resources"] = f"{summarize_names(auxiliary)}. A role that lacks only these has no downtime."
     if recovery := find_longest_recovery(survival):
         text["Longest recovery found" if undecided else "Longest recovery"] = _describe_recovery(recovery)
@@ -68,7 +69,7 @@ def conclude(survival: Survival, suggestions: Sequence[Suggestion] = ()) -> Conc
 
 def _describe_weak_points(survival: Survival, fatal: dict[Kind, list[str]], undecided: list[str]) -> str:
     found = "; ".join(map(summarize_names, fatal.values()))
-    if not any(cell.combination.order is Order.SINGLE and not cell.combination.is_local for cell in survival.cells):
+    if not any(is_in_class(cell.combination, "single") for cell in survival.cells):
         return "not tried."
     if undecided and survival.by_name.keys().isdisjoint(undecided):
         return f"{found or 'none among those tried'}. Not tried: {format_count(len(undecided), 'single failure')}."
@@ -78,7 +79,7 @@ def _describe_weak_points(survival: Survival, fatal: dict[Kind, list[str]], unde
     if found:
         return f"{found}."
     accepted = [f"{summarize_names(survival.accepted)} (accepted as redundant)"] if survival.accepted else []
-    untried = [*accepted, *list_undeclared(survival.design.scenario.cluster)]
+    untried = [*accepted, *list_undeclared(survival.design.plan)]
     return f"none found. Not tried: {join_with_and(untried)}." if untried else "none found."
 
 

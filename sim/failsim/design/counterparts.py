@@ -26,7 +26,7 @@ class Counterparts:
     """
 
     def __init__(self, new: Design, old: Design) -> None:
-        plan, old_plan = new.scenario.cluster, old.scenario.cluster
+        plan, old_plan = new.plan, old.plan
         self._new, self._old = _list_names(new), _list_names(old)
         self.names = {kind: _match(names, self._old[kind]) for kind, names in self._new.items()}
 
@@ -48,7 +48,7 @@ class Counterparts:
             resources.update(_match(added, removed))
 
         self._moves = [(plan.first_owner(role), old_plan.first_owner(was)) for role, was in sorted(self.moved)]
-        self._old_failures = {_identify_old(each.failures[0]) for each in list_combinations(old)}
+        self._old_failures = {_identify_old(each.first) for each in list_combinations(old)}
 
     def identify(self, combination: Combination, *, is_old: bool = False) -> Hashable:
         """Return a key that is equal for the same failures in both designs."""
@@ -82,7 +82,7 @@ def _identify_old(failure: Failure) -> Hashable:
 
 
 def _list_names(design: Design) -> dict[str, Collection[str]]:
-    plan = design.scenario.cluster
+    plan = design.plan
     return {
         "role": plan.groups,
         Kind.NODE: plan.nodes,

@@ -31,7 +31,7 @@ MAX_SEEDS = 12
 
 def build_diagram(survival: Survival) -> JsonObject:
     """Return one design's data for `survival.js`. A failure refers to `answers` by number, once for each role."""
-    design, plan = survival.design, survival.design.scenario.cluster
+    design, plan = survival.design, survival.design.plan
     answers = InternTable[object]()
     similar = Counter[object]()
     causes: dict[object, int] = {}

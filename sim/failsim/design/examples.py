@@ -6,7 +6,8 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from failsim.design.failures import Combination
+from failsim.cluster.network import WITNESS
+from failsim.design.failures import Combination, Kind, is_outside
 from failsim.design.model import Design
 from failsim.explore.deciding import find_deciding
 from failsim.explore.runs.rerun import RunResult, run_scenario
@@ -32,24 +33,32 @@ class Example(NamedTuple):
     run: RunResult
 
 
-def build_scenario(design: Design, combination: Combination) -> Scenario:
-    """Return the scenario of these failures in the whole cluster, without expectations."""
-    plan = design.scenario.cluster
-    sections = combination.to_sections(plan)
+def build_scenario(design: Design, combination: Combination, part: Scenario | None = None) -> Scenario:
+    """Return the scenario of these failures in the whole cluster, or in a part of it, without expectations."""
+    base, sections = part or design.at_rest, combination.to_sections(design.plan)
     until = parse_time(sections["until"]) if "until" in sections else None
-    loader = StepLoader(Source(NO_FILE, None), plan, stored=True, sites=design.sites)
-    return replace(design.at_rest, steps=loader.steps(to_yaml_node(sections["steps"]), until), until=until)
+    # A witness disk whose site is unknown is also tried in the failed site.
+    sites = design.sites | {
+        failure.names[0]: (*design.sites[failure.names[0]], WITNESS)
+        for failure in combination.failures
+        if failure.kind is Kind.SITE and WITNESS in failure.stops and design.has_unplaced_witness
+    }
+    loader = StepLoader(Source(NO_FILE, None), base.cluster, stored=True, sites=sites)
+    is_elsewhere = is_outside(base.cluster, combination.first)
+    return replace(
+        base, steps=() if is_elsewhere else loader.steps(to_yaml_node(sections["steps"]), until), until=until
+    )
 
 
 def run_example(design: Design, combination: Combination, slowest_for: str | None = None) -> Example:
     """Return the default run, or the one with the slowest timers for a role. The design keeps it for later calls."""
-    plan = design.scenario.cluster
+    plan = design.plan
 
     def choose_slowest(name: str, _: int, high: int) -> int:
         if name != "witness-holder/1" or slowest_for is None:
             return high
         # A takeover is slowest if the witness must change hands too.
-        stopped = combination.failures[0].stops.intersection(plan.nodes)
+        stopped = combination.first.stops.intersection(plan.nodes)
         return plan.nodes.index(min(stopped, default=plan.first_owner(slowest_for)))
 
     examples: dict[object, Example] = vars(design).setdefault("examples", {})

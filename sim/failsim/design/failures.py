@@ -64,7 +64,7 @@ class Order(StrEnum):
 class Failure(Frozen):
     """The failure of one component. `names` has two sites for a link. `stops`: the nodes, and perhaps `WITNESS`.
 
-    `storage`: the storage that fails, or that has a copy in the failed site. `witness_site`: only for a link.
+    `storage`: the storage that fails, or that has a copy in the failed site.
     `node` or `site`: the only place where it fails, such as a pool's member or the site of one copy.
     `is_local`: only an owner loses its path to the storage, its adapter, or the ability to start the resource.
     """
@@ -73,7 +73,6 @@ class Failure(Frozen):
     names: tuple[str, ...] = ()
     stops: frozenset[str] = frozenset()
     storage: frozenset[str] = frozenset()
-    witness_site: str | None = None
     node: str | None = None
     site: str | None = None
     is_local: bool = False
@@ -134,6 +133,10 @@ class Combination(Frozen, dict=True):
     def __str__(self) -> str:
         return (", then " if self.order is Order.THEN else " and ").join(map(str, self.failures))
 
+    @property
+    def first(self) -> Failure:
+        return self.failures[0]
+
     @cached_property
     def kinds(self) -> tuple[Kind, ...]:
         """The class of each failure, which is `LOCAL` whatever component a local failure affects."""
@@ -141,12 +144,12 @@ class Combination(Frozen, dict=True):
 
     @property
     def is_local(self) -> bool:
-        return self.failures[0].is_local
+        return self.first.is_local
 
     @cached_property
     def stops_by_phase(self) -> tuple[frozenset[str], ...]:
         """The members that stop at the same time, for each such time."""
-        first, last = self.failures[0].stops, self.failures[-1].stops
+        first, last = self.first.stops, self.failures[-1].stops
         return (first, last) if self.order is Order.THEN else (first | last,)
 
     def to_sections(self, plan: ClusterPlan) -> dict[str, Any]:
@@ -191,7 +194,7 @@ def list_combinations(design: Design) -> Iterator[Combination]:
 
 
 def _list_failures(design: Design) -> Iterator[Failure]:
-    plan = design.scenario.cluster
+    plan = design.plan
     yield from (Failure(Kind.NODE, (node,), frozenset({node})) for node in plan.nodes)
     sites = []
     for site, members in design.sites.items():
@@ -200,7 +203,7 @@ def _list_failures(design: Design) -> Iterator[Failure]:
         if stops or copies:
             sites.append(site)
             yield Failure(Kind.SITE, (site,), stops, copies)
-    yield from (Failure(Kind.LINK, pair, witness_site=design.witness_site) for pair in combinations(sites, 2))
+    yield from (Failure(Kind.LINK, pair) for pair in combinations(sites, 2))
     if plan.quorum.has_witness:
         yield Failure(Kind.WITNESS, (), frozenset({WITNESS}))
     yield from (Failure(Kind.RESOURCE, (name,)) for name, resource in plan.resources.items() if resource.online)
@@ -220,7 +223,7 @@ def _split_storage(plan: ClusterPlan, whole: Failure) -> list[Failure]:
 
 def _list_local_failures(design: Design) -> Iterator[Failure]:
     """Yield what each owner can lose alone, with repeats. A pool has no paths, because its members fail already."""
-    plan = design.scenario.cluster
+    plan = design.plan
     untried = find_untried_adapter(design)
     owners = {name: plan.first_owner(each.group) for name, each in plan.resources.items() if each.online}
     for component in list_components(plan):
@@ -233,7 +236,7 @@ def _list_local_failures(design: Design) -> Iterator[Failure]:
 
 def find_untried_adapter(design: Design) -> str | None:
     """Return the only network between more than three nodes. An owner's isolation then has too many timings."""
-    plan = design.scenario.cluster
+    plan = design.plan
     if len(plan.nodes) <= 3 or len(plan.internal_networks) != 1 or not plan.declared_networks:
         return None
     return None if is_accepted(design, Failure(Kind.NETWORK, plan.internal_networks)) else plan.internal_networks[0]
@@ -247,7 +250,7 @@ def list_components(plan: ClusterPlan) -> Iterator[Failure]:
 
 def is_accepted(design: Design, component: Failure) -> bool:
     """Return whether the cluster file or the caller says that this storage or network is redundant."""
-    plan, (name,) = design.scenario.cluster, component.names
+    plan, (name,) = design.plan, component.names
     is_stated = plan.all_storage[name].redundant if component.storage else name in plan.redundant_networks
     return is_stated or name in design.redundant
 

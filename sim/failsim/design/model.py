@@ -12,7 +12,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from failsim.cluster.network import WITNESS
-from failsim.cluster.plan import ResourceType
+from failsim.cluster.plan import ClusterPlan, ResourceType
 from failsim.cluster.profile import Profile
 from failsim.explore.shrink import read_document
 from failsim.history.assumptions import WITNESS_SERVER
@@ -75,10 +75,14 @@ class Design(Frozen, dict=True):
             scenario = of_document(to_yaml_node(document), Path(folder))
         return replace(self, name=name, scenario=scenario, document=document)
 
+    @property
+    def plan(self) -> ClusterPlan:
+        return self.scenario.cluster
+
     @cached_property
     def sites(self) -> Sites:
         """The members of each site, which can include the witness."""
-        return load_sites(Source(NO_FILE, None), to_yaml_node(self.document["cluster"]), self.scenario.cluster.nodes)
+        return load_sites(Source(NO_FILE, None), to_yaml_node(self.document["cluster"]), self.plan.nodes)
 
     @property
     def witness_site(self) -> str | None:
@@ -87,14 +91,14 @@ class Design(Frozen, dict=True):
     @property
     def has_unplaced_witness(self) -> bool:
         """Whether neither `sites` nor `storage` says where the witness is."""
-        plan = self.scenario.cluster
+        plan = self.plan
         is_stored = any(WITNESS in storage.holds and storage.sites for storage in plan.storage.values())
         return plan.quorum.has_witness and not (self.witness_site or plan.witness_host or is_stored)
 
     @cached_property
     def engines_on_witness_server(self) -> list[str]:
         """The SQL Server resources whose `data_root` is a share on the server that has the witness."""
-        plan = self.scenario.cluster
+        plan = self.plan
         _, instances = expand_sql_server(
             Source(NO_FILE, None), to_yaml_node(self.document["cluster"] | {"nodes": list(plan.nodes)})
         )
@@ -114,7 +118,7 @@ class Design(Frozen, dict=True):
     @property
     def notes(self) -> list[ScenarioNote]:
         """The notes about the cluster's settings. `Survival.notes` adds what the runs assume."""
-        plan, notes = self.scenario.cluster, [note for note in self.at_rest.notes if note.code != DEFAULT_RELEASE]
+        plan, notes = self.plan, [note for note in self.at_rest.notes if note.code != DEFAULT_RELEASE]
         if self.scenario.operator:
             notes.append(UNUSED)
         if plan.witness_server and not plan.witness_host:
@@ -131,7 +135,7 @@ class Design(Frozen, dict=True):
     @cached_property
     def all_roles(self) -> tuple[str, ...]:
         """The roles that are meant to run: those with a resource that is online or failed at the start."""
-        plan = self.scenario.cluster
+        plan = self.plan
         wanted = {resource.group for resource in plan.resources.values() if resource.online or resource.failed}
         return tuple(name for name in plan.groups if name in wanted)
 

@@ -22,7 +22,7 @@ def name_designs(designs: Sequence[Design]) -> list[str]:
 
 
 def list_features(design: Design) -> list[str]:
-    plan = design.scenario.cluster
+    plan = design.plan
     where = [f"witness in {design.witness_site}"] if design.witness_site and plan.quorum.has_witness else []
     return [format_count(len(plan.nodes), "node"), str(plan.release or plan.profile), plan.quorum.model, *where]
 

@@ -9,7 +9,7 @@ Holds:    a role behaves in its part as in the whole cluster, because the part h
 Checked:  `tests/design/test_against_check.py` and `test_reductions.py`.
 """
 
-from collections.abc import Hashable
+from collections.abc import Hashable, Sequence
 from functools import lru_cache
 from itertools import groupby
 
@@ -20,8 +20,9 @@ from failsim.cluster.profile import Profile, longest
 from failsim.cluster.properties import isolation_period, pending_timeout
 from failsim.cluster.state import find_reachable
 from failsim.design.failures import Combination, Kind, Order, is_outside
-from failsim.design.sharing.writers import find_needed_writers, find_shared_resources
+from failsim.design.sharing.writers import find_other_writers, find_shared_resources
 from failsim.explore.checker.roles.projection import (
+    affects_all,
     depends_on_registry,
     describe_roles,
     find_parts,
@@ -49,36 +50,37 @@ class _Layout(Frozen):
 class Part:
     """A cluster with only some of the roles. `shape` is equal for parts that differ only in names and nodes.
 
+    `subjects`: the groups whose answers come from this part. The others are in it only because they affect those.
     `queue_time`: the microseconds for which the checkpoints of the other roles can delay one takeover.
-    `sites`: a number for each site with nodes, which it shares with the corresponding site of other parts.
     `proxy_of`: the real part of a proxy, whose keys leave out the order of the nodes. `shared`: see `sharing.writers`.
     """
 
-    def __init__(self, scenario: Scenario, groups: frozenset[str], *, proxy_of: "Part | None" = None) -> None:
-        is_proxy = proxy_of is not None
+    def __init__(
+        self, scenario: Scenario, groups: frozenset[str], subjects: Sequence[str] = (), proxy_of: "Part | None" = None
+    ) -> None:
         self.plan = plan = keep_groups(scenario.cluster, groups)
         self.scenario = Scenario(title=scenario.title, cluster=plan, registry=scenario.registry)
-        self.sites = _number_sites(plan, is_proxy=is_proxy)
+        self.subjects = subjects
         self._names = (*plan.groups, *plan.resources, *plan.all_storage)
 
         # A failed resource moves its role along the node list, but the roles of a lost node may go anywhere.
-        self.shape: Hashable = describe_roles(plan)
-        self._after_resource = self._after_node = _lay_out(plan, self.sites, is_ordered=not is_proxy)
+        roles: Hashable = describe_roles(plan)
+        self._after_resource = self._after_node = _lay_out(plan, is_ordered=not proxy_of)
         if depends_on_registry(self.scenario):  # then no names are interchangeable
-            self.shape = groups
+            roles = groups
             self._after_resource = self._after_node = _Layout("", tuple(zip(plan.nodes)), is_ordered=True)
         elif not _depends_on_node_ids(plan) and not _follows_node_list(plan):
-            self._after_node = _lay_out(plan, self.sites, is_ordered=False)
+            self._after_node = _lay_out(plan, is_ordered=False)
 
         self.shared: dict[str, bool] = proxy_of.shared if proxy_of else find_shared_resources(scenario.cluster, plan)
-        self.shape = self.shape, is_proxy, *map(self.shared.get, plan.resources)
+        self.queue_time: int = proxy_of.queue_time if proxy_of else queue_time(scenario.cluster, plan)
+        self.shape = roles, not proxy_of, *map(self.shared.get, plan.resources), *map(subjects.count, plan.groups)
         layout = self._after_resource
         self._undisturbed = (self.shape, layout.description), sum(layout.twins, ()) + self._names
-        self.queue_time: int = proxy_of.queue_time if proxy_of else queue_time(scenario.cluster, plan)
 
     def identify(self, combination: Combination) -> tuple[Hashable, tuple[str, ...]]:
         """Return the key of this search, and the names that correspond to those of other searches with that key."""
-        plan, first = self.plan, combination.failures[0]
+        plan, first = self.plan, combination.first
         layout = self._after_resource if first.kind in FAIL_RESOURCES else self._after_node
         if is_outside(plan, first):
             return self._undisturbed
@@ -87,48 +89,22 @@ class Part:
         nodes, positions = _arrange_nodes(layout, phases)
 
         # Describe the other effects of each phase, with positions instead of the names of resources and storage.
-        effects: list[Hashable] = [(first.kind, self.sites.get(first.site or "", first.site))] if first.place else []
+        effects: list[Hashable] = [(first.kind, first.site)] if first.place else []
         for number, failure in enumerate(combination.failures):
             phase = number if combination.order is Order.THEN else 0
-            if failure.kind is Kind.LINK:
-                ends = frozenset((self.sites.get(end, end), end == failure.witness_site) for end in failure.names)
-                effects.append((phase, ends))
-            elif failure.kind is Kind.NETWORK:
-                effects.append(failure.names)
+            if failure.kind in (Kind.LINK, Kind.NETWORK):
+                effects.append((phase, failure.names))
             elif failure.kind is Kind.RESOURCE:
                 effects.append(list(plan.resources).index(failure.names[0]))
             elif failure.storage:
                 # A site takes only its own copy.
-                site = self.sites.get(failure.names[0], failure.names) if failure.kind is Kind.SITE else None
+                site = failure.names if failure.kind is Kind.SITE else None
                 effects += ((phase, site, at) for at, name in enumerate(plan.all_storage) if name in failure.storage)
         return (self.shape, layout.description, layout.is_ordered, positions, *effects), nodes + self._names
 
 
-def _number_sites(plan: ClusterPlan, *, is_proxy: bool) -> dict[str, int]:
-    """Number the sites. Unless a setting tells them apart by name, the one in which the first role starts is 0."""
-    properties = plan.properties, *(group.properties for group in plan.groups.values())
-    # The reason for a storage failure names sites in its text, but that of a proxy is never used.
-    is_mirrored = (
-        is_proxy
-        and WITNESS not in plan.storage_of
-        and all(
-            storage.replication == "synchronous" and set(storage.sites) == set(plan.sites.values())
-            for storage in plan.storage.values()
-            if storage.sites
-        )
-    )
-    is_fixed = (
-        (plan.has_local_storage and not is_mirrored)
-        or _depends_on_node_ids(plan)
-        or any("PreferredSite" in each for each in properties)
-    )
-    nodes = plan.nodes if is_fixed else (*map(plan.first_owner, plan.groups), *plan.nodes)
-    sites = dict.fromkeys(filter(None, map(plan.sites.get, nodes)))
-    return {site: number for number, site in enumerate(sites)}
-
-
-def _lay_out(plan: ClusterPlan, sites: dict[str, int], *, is_ordered: bool) -> _Layout:
-    described = {node: repr((sites.get(plan.sites.get(node, "")), _describe_node(plan, node))) for node in plan.nodes}
+def _lay_out(plan: ClusterPlan, *, is_ordered: bool) -> _Layout:
+    described = {node: repr((plan.sites.get(node), _describe_node(plan, node))) for node in plan.nodes}
     nodes = list(plan.nodes)
     if not is_ordered:
         nodes.sort(key=described.__getitem__)
@@ -202,17 +178,27 @@ def split_design(scenario: Scenario) -> dict[str, Part]:
     return _build_parts(scenario, find_parts(scenario.cluster))
 
 
+def find_quorum_part(scenario: Scenario) -> Part:
+    """Return the part in which quorum is searched. It usually has no role."""
+    plan = scenario.cluster
+    needed = (part for group, part in find_parts(plan).items() if affects_all(plan, group))
+    return Part(scenario, frozenset().union(*needed))
+
+
 def split_with_writers(scenario: Scenario) -> dict[str, Part]:
-    """Return the larger part of each group that `find_needed_writers` ties to others."""
+    """Return the larger part of each group that `find_other_writers` ties to others."""
     plan, own = scenario.cluster, find_parts(scenario.cluster)
-    writers = {group: find_needed_writers(plan, group) for group in plan.groups}
+    writers = {group: find_other_writers(plan, group) for group in plan.groups}
     tied = (group for group in plan.groups if any(map(writers.get, own[group])))
     needed = {group: frozenset(find_reachable(group, lambda each: own[each] | writers[each])) for group in tied}
     return _build_parts(scenario, needed)
 
 
 def _build_parts(scenario: Scenario, needed: dict[str, frozenset[str]]) -> dict[str, Part]:
-    parts = {groups: Part(scenario, groups) for groups in dict.fromkeys(needed.values())}
+    parts = {
+        groups: Part(scenario, groups, [name for name in needed if needed[name] == groups])
+        for groups in dict.fromkeys(needed.values())
+    }
     return {group: parts[groups] for group, groups in needed.items()}
 
 

@@ -3,15 +3,17 @@
 The downtime is the bound that the search proved. Its phases are measured in a run with the slowest timers.
 """
 
+from operator import itemgetter
+
 from failsim.design.examples import run_example
 from failsim.design.failures import Combination
-from failsim.design.model import Design
 from failsim.design.requirements import is_in_class
 from failsim.design.results import Survival
 from failsim.json_types import Frozen
 from failsim.judge.outages.phases import measure_phases
 
 PHASES = {
+    "pause": "paused without storage",
     "detection": "to detect the failure",
     "isolation": "for the resiliency period",
     "takeover": "before the restart or failover",
@@ -38,7 +40,7 @@ def find_slowest_failure(survival: Survival) -> tuple[int, str, Combination] | N
         for role, answer in cell.roles.items()
         if answer.downtime
     ]
-    return max(recoveries, key=lambda recovery: recovery[0], default=None)
+    return max(recoveries, key=itemgetter(0), default=None)
 
 
 def find_longest_recovery(survival: Survival) -> Recovery | None:
@@ -46,14 +48,10 @@ def find_longest_recovery(survival: Survival) -> Recovery | None:
     if not (slowest := find_slowest_failure(survival)):
         return None
     downtime, role, combination = slowest
-    if phases := _measure_phases(survival.design, combination, role):
+    run = run_example(survival.design, combination, slowest_for=role).run
+    phases = {}
+    if outages := run.verdict().availability.roles[role].outages:
+        phases = measure_phases(run.history, outages[0], role, survival.design.plan.groups[role].resources)
         phases["margin"] = downtime - sum(phases.values())
     seconds = {name: length / 1_000_000 for name, length in phases.items() if length > 0}
     return Recovery(str(combination), role, downtime / 1_000_000, seconds)
-
-
-def _measure_phases(design: Design, combination: Combination, role: str) -> dict[str, int]:
-    plan = design.scenario.cluster
-    run = run_example(design, combination, slowest_for=role).run
-    outages = run.verdict().availability.roles[role].outages
-    return measure_phases(run.history, outages[0], role, plan.groups[role].resources) if outages else {}

@@ -19,7 +19,7 @@ Remedy = tuple[str, str]
 
 def list_remedies(survival: Survival) -> list[str]:
     """Return the advice for a stopped witness, and for each single failure that can keep a role down."""
-    plan = survival.design.scenario.cluster
+    plan = survival.design.plan
     remedies: list[Remedy] = []
     if plan.stopped_witness:
         remedies.append(
@@ -29,7 +29,7 @@ def list_remedies(survival: Survival) -> list[str]:
         lost = {role: answer for role, answer in cell.answers.items() if answer.can_fail}
         if combination.order is not Order.SINGLE or not lost:
             continue
-        (failure,) = combination.failures
+        failure = combination.first
         if failure.kind in (Kind.STORAGE, Kind.NETWORK, Kind.WITNESS) and not failure.is_local:
             remedies += _advise_on_component(plan, failure)
             continue

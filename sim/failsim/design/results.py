@@ -6,7 +6,7 @@ from functools import cached_property
 from math import ceil
 
 from failsim.design.examples import Example, Margins, find_deciding_in, run_example
-from failsim.design.failures import Combination, Kind, Order, is_accepted, list_components
+from failsim.design.failures import Combination, Failure, Kind, Order, is_accepted, list_components
 from failsim.design.model import Design
 from failsim.history.notes import ScenarioNote, merge_notes, notes_to_json, select_assumptions
 from failsim.json_types import Frozen, JsonObject
@@ -157,7 +157,7 @@ class Survival(Frozen, dict=True):
         """The worst answer for `one_node`, `one_then_another` and `two_at_once`, which cover node failures only."""
         of_nodes = [cell for cell in self.cells if set(cell.combination.kinds) == {Kind.NODE}]
         # A cluster of one node has no pairs, and no node is left after its failure.
-        untried = Survives.NO if len(self.design.scenario.cluster.nodes) == 1 else Survives.INCONCLUSIVE
+        untried = Survives.NO if len(self.design.plan.nodes) == 1 else Survives.INCONCLUSIVE
         return {
             name: worst([cell.survives for cell in of_nodes if cell.combination.order is order] or [untried])
             for name, order in SUMMARY.items()
@@ -168,12 +168,12 @@ class Survival(Frozen, dict=True):
         """Runs of the first cells, and of the worst of each kind. A kind has one that is survived, if there is any."""
         if self.is_interrupted:
             return []
-        plan = self.design.scenario.cluster
+        plan = self.design.plan
         by_kind: dict[Hashable, Combination] = {}
         for cell in self.cells:
             each, is_survived = cell.combination, cell.survives is Survives.YES
             if len(each.failures) == 1:
-                by_kind.setdefault((each.kinds, each.failures[0].kind, is_survived), each)
+                by_kind.setdefault((each.kinds, each.first.kind, is_survived), each)
             elif is_survived and set(each.kinds) == {Kind.NODE}:
                 by_kind.setdefault(each.order, each)
         for each in sorted(self.margins, key=lambda each: min(self.margins[each].values())):
@@ -208,7 +208,7 @@ class Survival(Frozen, dict=True):
     @property
     def accepted(self) -> list[str]:
         """The redundant components, such as `storage SAN`, whose failure was not tried."""
-        return [str(each) for each in list_components(self.design.scenario.cluster) if is_accepted(self.design, each)]
+        return [str(each) for each in list_components(self.design.plan) if is_accepted(self.design, each)]
 
     @cached_property
     def by_name(self) -> dict[str, tuple[Combination, Cell]]:
@@ -219,9 +219,14 @@ class Survival(Frozen, dict=True):
             for combination in (cell.combination, *cell.equivalent)
         }
 
+    def find_cell(self, failure: Combination | Failure) -> Cell | None:
+        """Return None if the failure was not tried."""
+        _, cell = self.by_name.get(str(failure), (None, None))
+        return cell
+
     def is_worse_than_parts(self, combination: Combination, cell: Cell) -> bool:
         """Return whether a role fares worse in `cell` than it does in this design after each of the failures alone."""
-        alone = [self.by_name[name][1] for name in map(str, combination.failures) if name in self.by_name]
+        alone = list(filter(None, map(self.find_cell, combination.failures)))
         return any(
             answer.survives.rank < worst(single.answers[role].survives for single in alone).rank
             for role, answer in cell.answers.items()
@@ -231,7 +236,7 @@ class Survival(Frozen, dict=True):
         """Return a YAML scenario that expects every role to come back. It needs `design.files` beside it."""
         design = self.design
         # `online` also needs the auxiliary resources. Any limit on the downtime needs only that the role comes back.
-        with_auxiliary = {each.group for each in design.scenario.cluster.resources.values() if each.auxiliary}
+        with_auxiliary = {each.group for each in design.plan.resources.values() if each.auxiliary}
         roles = {
             role: {"max_downtime": "8760h"} if role in with_auxiliary else {"online": True} for role in design.roles
         }
@@ -239,7 +244,7 @@ class Survival(Frozen, dict=True):
             {
                 "scenario": f"Failure of {combination}",
                 **design.document,
-                **combination.to_sections(design.scenario.cluster),
+                **combination.to_sections(design.plan),
                 "expect": {"roles": roles} if roles else {"quorum": "kept"},
             }
         )

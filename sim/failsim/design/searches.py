@@ -3,34 +3,39 @@
 Holds:    the answers do not depend on the number of processes, because no choice of a search does.
 """
 
-from collections.abc import Callable, Hashable
+from collections.abc import Callable, Hashable, Iterator
 from concurrent.futures import BrokenExecutor, Executor, Future, wait
 from contextlib import ExitStack, suppress
 from itertools import count
 
 from failsim.design.lost import confirm_loss
 from failsim.design.results import Answer, Survives
-from failsim.design.sharing.courses import Courses, Tracking
-from failsim.design.sharing.queue import count_transfers
-from failsim.design.sharing.writers import add_writers
-from failsim.explore.checker.availability import AvailabilitySearch, Guarantee, search_availability
-from failsim.explore.checker.downtime import AvailabilityMonitor
+from failsim.design.sharing.courses import Courses
+from failsim.design.sharing.monitor import Sharing
+from failsim.explore.checker.availability import UNKNOWN, AvailabilitySearch, search_availability
+from failsim.explore.checker.downtime import SPARED
 from failsim.explore.checker.search import INTERRUPTED, StopSearch, gc_disabled, incomplete_reasons
 from failsim.explore.checker.strategy import POLL, CheckJob
 from failsim.explore.runs.executors import process_pool
 from failsim.explore.runs.outcome import QUORUM
 from failsim.json_types import Frozen
-from failsim.judge.outages.parts import Part
 
-MERGES_AT = 1_000
-"""State merging starts again from the beginning, which doubles the time of a search with fewer branches."""
+MERGES_AT = 100
+"""The branches at which state merging starts, again from the beginning, if every role recovers in the first runs.
+
+Resources that start or stop side by side have many orders, which only merging keeps from multiplying. If a role stays
+down, merging waits for `PATIENCE`: it follows every retry, and one run that recovers would already decide the answer.
+"""
+
+PATIENCE = 1_000
+"""The branches to search after storage or a network is lost, if every role can stay down. Restarts have many orders."""
 
 POOL_AFTER = 400
 """The branches after which other processes are worth the time that they take to start."""
 
 
 class Answers(dict[str, Answer]):
-    """By role, and under `QUORUM` for quorum. `courses`: those of a proxy, if its search is complete.
+    """By role, or under `QUORUM` for quorum. `courses`: those of a proxy, if its search is complete.
 
     `transfers`: the most checkpoint images that a run transfers; see `sharing.queue`.
     """
@@ -40,50 +45,50 @@ class Answers(dict[str, Answer]):
 
 
 class PartSearch(Frozen):
-    """The search of one part and failure, which can be sent to another process. `lost`: see `confirm_loss`.
-
-    `is_queued`: other roles have checkpoints too, so the transfers are counted.
-    """
+    """The search of one part and failure, which can be sent to another process. `lost`: see `confirm_loss`."""
 
     work: CheckJob
     lost: set[str]
     patience: int
     at_most: int
-    refusals: dict[str, tuple[Part, ...]] = {}
-    shared: tuple[str, ...] = ()
-    tracking: Tracking | None = None
-    is_queued: bool = False
+    sharing: Sharing
 
     @gc_disabled()
     def run(self, on_branch: Callable[[], None] = lambda: None) -> Answers:
-        """Search to the end, or for `patience` branches if every role has a run in which it stays down."""
-        problems = {("problem", subject) for subject in self.work.scenario.expect.roles or [QUORUM]}
-        branches = count(1)
-        courses: Courses = {}
-        monitor = self.tracking.make_monitor(courses) if self.tracking else AvailabilityMonitor
-        transfers = {0}
-        if self.is_queued:
-            monitor = count_transfers(monitor, transfers.add)
+        """Search to the end, or until every role has a run in which it stays down and no more is needed.
+
+        That is enough for a lost role, and after `patience` branches. With a run that recovers, it proves `chance`.
+        """
+        scenario, sharing, branches = self.work.scenario, self.sharing, count(1)
+        subjects = list(scenario.expect.roles) or [QUORUM]
+        failing = {("problem", subject) for subject in subjects}
+        decisive = failing.union((SPARED, subject) for subject in subjects if subject not in self.lost)
 
         def working(search: AvailabilitySearch) -> None:
             on_branch()
             if (taken := next(branches)) > self.at_most:
                 raise StopSearch(f"--at-most {self.at_most} was reached")
-            if taken > self.patience and problems <= search.examples.keys():
+            if search.examples and failing.isdisjoint(search.examples):
+                search.merges_at = MERGES_AT
+            # A proxy's roles need all of its courses.
+            is_decided = decisive <= search.examples.keys() and not sharing.tracking
+            if is_decided or (taken > self.patience and failing <= search.examples.keys()):
                 raise StopSearch("every role can stay down")
 
         def explore(search: AvailabilitySearch) -> None:
-            search.use_monitor(add_writers(monitor, self.work.scenario.cluster, self.shared))
+            search.use_monitor(sharing.make_monitor(scenario.cluster))
             working(search)
             search.explore(lambda: working(search))
 
-        search, stopped = search_availability(self.work, explore, MERGES_AT)
+        search, stopped = search_availability(self.work, explore, PATIENCE)
         if stopped == INTERRUPTED:
             raise KeyboardInterrupt
-        answers = _read_answers(search, incomplete_reasons(0, search.reasons, self.at_most, stopped), courses)
-        for subject in self.lost:
-            answers[subject] = confirm_loss(answers[subject], self.refusals.get(subject, ()))
-        answers.transfers = max(transfers)
+        doubts = incomplete_reasons(0, search.reasons, self.at_most, stopped)
+        doubts += tuple(entry.why for run in search.examples.values() for entry in run.verdict().passed_over)
+        answers = Answers(_read_answers(search, doubts, subjects))
+        answers.courses, answers.transfers = None if doubts else sharing.courses, sharing.transfers
+        for subject in self.lost.intersection(subjects):
+            answers[subject] = confirm_loss(answers[subject])
         return answers
 
 
@@ -136,20 +141,18 @@ class Searches(ExitStack):
                 self._futures = {key: pool.submit(build().run) for key, build in self.waiting.items()}
 
 
-def _read_answers(search: AvailabilitySearch, doubts: tuple[str, ...], courses: Courses) -> Answers:
-    doubts += tuple(entry.why for run in search.examples.values() for entry in run.verdict().passed_over)
+def _read_answers(
+    search: AvailabilitySearch, doubts: tuple[str, ...], subjects: list[str]
+) -> Iterator[tuple[str, Answer]]:
     checked = search.result().proven_in(None) if doubts else search.result()
-    answers = Answers()
-    answers.courses = None if doubts else courses
-    for subject in (*search.expect.roles, QUORUM):
-        guarantee = checked.keeps_quorum if subject == QUORUM else checked.comes_back.get(subject, Guarantee(None))
+    for subject in subjects:
+        guarantee = checked.keeps_quorum if subject == QUORUM else checked.comes_back.get(subject, UNKNOWN)
         if guarantee.always:
-            answers[subject] = Answer(Survives.YES, checked.downtime_bounds.get(subject))
+            yield subject, Answer(Survives.YES, checked.downtime_bounds.get(subject))
         elif guarantee.always is None:
-            answers[subject] = Answer(Survives.INCONCLUSIVE, reason=next(iter(doubts), ""))
+            yield subject, Answer(Survives.INCONCLUSIVE, reason=next(iter(doubts), ""))
         else:
             outage = search.examples["problem", subject].verdict().availability.find_problem(subject)
             obstacles, parts = (outage.obstacles, outage.parts) if outage else ((), ())
             survives = {True: Survives.CHANCE, False: Survives.NO, None: Survives.INCONCLUSIVE}[guarantee.sometimes]
-            answers[subject] = Answer(survives, None, guarantee.reason, obstacles, can_fail=True, parts=parts)
-    return answers
+            yield subject, Answer(survives, None, guarantee.reason, obstacles, can_fail=True, parts=parts)

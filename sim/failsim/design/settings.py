@@ -17,7 +17,7 @@ from failsim.sql_server.node_values import is_engine_state
 
 def describe_setting_changes(design: Design) -> list[str]:
     """Return a sentence for each value that a failover reverts, and then for each that it leaves different."""
-    plan = design.scenario.cluster
+    plan = design.plan
     checkpoints = [
         (resource.group, physical(key)) for resource in plan.resources.values() for key in resource.checkpoints
     ]

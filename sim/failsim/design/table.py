@@ -102,7 +102,7 @@ def _make_rows(
 
 def _needs_components(design: Design, conclusion: Conclusion) -> bool:
     """Whether only undeclared storage or networks can still be a single point of failure."""
-    return not (conclusion.fatal or conclusion.undecided) and any(list_undeclared(design.scenario.cluster))
+    return not (conclusion.fatal or conclusion.undecided) and any(list_undeclared(design.plan))
 
 
 def _write_caption(results: Sequence[Survival], rows: list[tuple[str, list[Entry]]], hidden: int, *, full: bool) -> str:
@@ -140,7 +140,7 @@ def _group_failures(results: Sequence[Survival], *, full: bool) -> list[list[Com
     ranks = {}
     shows_all = any(map(is_restricted, results))  # each failure was asked for
     for name, combination in combinations.items():
-        cells = [_find_cell(result, combination) for result in results]
+        cells = [result.find_cell(combination) for result in results]
         reviewed = [(result, cell) for result, cell in zip(results, cells, strict=True) if cell]
         size = len(combination.failures)
 
@@ -163,7 +163,7 @@ def _group_failures(results: Sequence[Survival], *, full: bool) -> list[list[Com
 
         # Rank by the number of failures, then whether any node is left, the worst answer, and how much is stopped.
         stopped = {member for failure in combination.failures for member in failure.stops or [str(failure)]}
-        leaves_no_node = all(stopped.issuperset(result.design.scenario.cluster.nodes) for result, _ in reviewed)
+        leaves_no_node = all(stopped.issuperset(result.design.plan.nodes) for result, _ in reviewed)
         ranks[name] = (
             size,
             combination.is_local,
@@ -178,24 +178,19 @@ def _group_failures(results: Sequence[Survival], *, full: bool) -> list[list[Com
 
 
 def _find_downtime(results: Sequence[Survival], combination: Combination) -> int:
-    return max(cell.downtime or 0 for result in results if (cell := _find_cell(result, combination)))
-
-
-def _find_cell(result: Survival, combination: Combination) -> Cell | None:
-    _, cell = result.by_name.get(str(combination), (None, None))
-    return cell
+    return max(cell.downtime or 0 for result in results if (cell := result.find_cell(combination)))
 
 
 def _label(group: Sequence[Combination]) -> str:
     first, *others = group
     if len(first.failures) == 1 and len(group) <= MAX_NAMES and not first.is_local:
-        return " or ".join([str(first), *(other.failures[0].target for other in others)])
+        return " or ".join([str(first), *(other.first.target for other in others)])
     return f"{first} (+{len(others)})" if others else str(first)
 
 
 def _make_entry(result: Survival, group: Sequence[Combination], reasons: dict[str, int]) -> Entry:
     """Return a row's entry for one design, and number its reason in `reasons`."""
-    cells = [cell for combination in group if (cell := _find_cell(result, combination))]
+    cells = [cell for combination in group if (cell := result.find_cell(combination))]
     if not cells:
         return Entry("", "-")
     first = cells[0]
@@ -248,7 +243,7 @@ def _list_defaults(design: Design) -> Iterator[str]:
 
 def list_assumptions(design: Design) -> Iterator[str]:
     """Yield what the review itself assumes."""
-    plan = design.scenario.cluster
+    plan = design.plan
     yield from _list_defaults(design)
     if design.sites and design.has_unplaced_witness:
         yield "A witness that is in no site stays reachable from every site."
@@ -271,7 +266,7 @@ def list_assumptions(design: Design) -> Iterator[str]:
 
 def list_left_out(result: Survival) -> Iterator[str]:
     """Yield the failures that this design can have, but that the review does not try."""
-    plan = result.design.scenario.cluster
+    plan = result.design.plan
     if result.accepted:
         yield f"{summarize_names(result.accepted)} (accepted as redundant)"
     if excluded := result.design.excluded_roles:

@@ -4,13 +4,10 @@ Holds:    the course so far is part of the fingerprint, so a complete search fin
           The search stops at the first run to which the argument in `proxies` does not apply.
 """
 
-from failsim.explore.checker.downtime import AvailabilityMonitor
 from failsim.explore.checker.search import StopSearch
-from failsim.explore.checker.zone import Zone
 from failsim.history import events
 from failsim.history.service_state import ServiceState
 from failsim.json_types import Frozen
-from failsim.judge.availability import Availability
 
 
 class Move(Frozen):
@@ -30,15 +27,15 @@ Courses = dict[Course, int]
 """The longest downtime of each course, in microseconds."""
 
 
-class _CourseState(ServiceState):
-    """`is_starting`: from a recorded start until the role is up."""
+class PartState(ServiceState):
+    """Adds the course and the count of `transfers`. `is_starting`: from a recorded start until the role is up."""
 
     moves: tuple[Move, ...]
     starts: tuple[str, ...]
 
     def __init__(self, begin: events.Begin) -> None:
         super().__init__(begin)
-        self.moves, self.starts, self.view, self.is_starting = (), (), self.members, False
+        self.moves, self.starts, self.view, self.is_starting, self.transfers = (), (), self.members, False, 0
 
 
 class Tracking(Frozen):
@@ -48,34 +45,9 @@ class Tracking(Frozen):
     resources: tuple[str, ...]
     failing: tuple[str, ...]
 
-    def make_monitor(self, courses: Courses) -> type[AvailabilityMonitor]:
-        """Return a monitor that adds each finished run to `courses`."""
-        tracking = self
-
-        class CourseMonitor(AvailabilityMonitor):
-            service: _CourseState
-
-            def __init__(self, begin: events.Begin) -> None:
-                super().__init__(begin)
-                self.service = _CourseState(begin)
-
-            def take(self, event: events.AnyEvent) -> events.AnyEvent:
-                event = super().take(event)
-                if tracking.is_irregular(self.service, event, self.begin):
-                    raise StopSearch("the roles need their own searches")
-                tracking.record(self.service, event)
-                return event
-
-            def availability(self, zone: Zone) -> Availability:
-                availability = super().availability(zone)
-                role = availability.roles[tracking.role]
-                course = Course(self.service.moves, self.service.starts, role.serves_clients)
-                courses[course] = max(role.downtime, courses.get(course, 0))
-                return availability
-
-        return CourseMonitor
-
-    def record(self, state: _CourseState, event: events.AnyEvent) -> None:
+    def record(self, state: PartState, event: events.AnyEvent, begin: events.Begin) -> None:
+        if self._is_irregular(state, event, begin):
+            raise StopSearch("the roles need their own searches")
         match event:
             case events.View():
                 state.view = frozenset(event.members)
@@ -87,7 +59,7 @@ class Tracking(Frozen):
             case events.ResourceState() if state.is_up(self.role):
                 state.is_starting = False
 
-    def is_irregular(self, state: _CourseState, event: events.AnyEvent, begin: events.Begin) -> bool:
+    def _is_irregular(self, state: PartState, event: events.AnyEvent, begin: events.Begin) -> bool:
         """Return whether start times or the choice between like nodes can change what follows this event."""
         owner = state.moves[-1].target if state.moves else begin.groups[self.role].owner
         match event:

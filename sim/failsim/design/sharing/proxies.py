@@ -26,8 +26,7 @@ from failsim.design.failures import Combination, Kind
 from failsim.design.parts import Part, can_be_proxy
 from failsim.design.results import Answer, Survives
 from failsim.design.sharing.courses import Courses, Move, Tracking
-from failsim.driver.core.witness_holder import CORE_GROUP
-from failsim.explore.checker.roles.projection import find_parts
+from failsim.explore.checker.roles.projection import affects_all, find_parts
 from failsim.judge.outages.parts import Phrase
 
 START = "resource_online"
@@ -51,13 +50,13 @@ class Proxy(Part):
             for name, time in start_times.items()
         }
         plan = replace(real, groups=real.groups | {role: group}, resources=real.resources | slower)
-        super().__init__(replace(own.scenario, cluster=plan), find_parts(plan)[role], proxy_of=own)
+        super().__init__(replace(own.scenario, cluster=plan), find_parts(plan)[role], [role], own)
         self._saved = {name: start_times[name] - time for name, time in _find_serial_starts(real, role).items()}
         self.rivals = [name for name, rivals in real.rivals.items() if rivals and name != role]
         self._list_targets = cache(self._find_targets)
 
     def track(self, combination: Combination) -> Tracking:
-        first = combination.failures[0]
+        first = combination.first
         return Tracking(self.role, tuple(self._saved), first.names if first.kind is Kind.RESOURCE else ())
 
     def derive(
@@ -98,7 +97,7 @@ class Proxy(Part):
         ahead = {route[len(made)] for route in routes if route != made == route[: len(made)]}
         if not ahead:
             return
-        if combination.failures[0].kind in (Kind.NETWORK, Kind.STORAGE):  # these can separate peers
+        if combination.first.kind in (Kind.NETWORK, Kind.STORAGE):  # these can separate peers
             yield None
         peers = {node: _describe_peer(self.plan, node, combination) for node in self.plan.nodes}
         for members in {move.members for move in ahead}:
@@ -194,6 +193,4 @@ def _is_simple(plan: ClusterPlan, role: str) -> bool:
     checkpointed = {resource.group for resource in plan.resources.values() if resource.checkpoints}
     if len(checkpointed) > 1 or plan.witness_network_name or enforces_anti_affinity(plan):
         return False
-    if any(name.lower() == CORE_GROUP for name in (role, *plan.rivals)):
-        return False
-    return plan.witness_resource not in plan.groups[role].resources
+    return not any(affects_all(plan, name) for name in (role, *plan.rivals))

@@ -6,34 +6,23 @@ Holds:    the queue is served in order, and a resource has one transfer in it at
 Assumed:  the wait makes no failure count expire, which would allow more restarts.
 """
 
-from collections.abc import Callable
-
+from failsim.cluster.components.volumes import find_named_volumes
 from failsim.cluster.plan import ClusterPlan
+from failsim.design.failures import Combination, Kind
 from failsim.design.parts import Part
-from failsim.explore.checker.downtime import AvailabilityMonitor
 from failsim.history import events
 
 TRANSFERS = (events.Restored, events.RestoreFailed, events.SaveStarted, events.Quarantined)
+"""The events that `sharing.monitor` counts, one for each transfer."""
 
 
-def count_transfers(base: type[AvailabilityMonitor], report: Callable[[int], None]) -> type[AvailabilityMonitor]:
-    """Return a monitor that reports how many transfers its run has made, after each one."""
-
-    class QueueMonitor(base):  # type: ignore[valid-type,misc]
-        def take(self, event: events.AnyEvent) -> events.AnyEvent:
-            taken: events.AnyEvent = super().take(event)
-            if isinstance(event, TRANSFERS):
-                self.service.transfers = getattr(self.service, "transfers", 0) + 1
-                report(self.service.transfers)
-            return taken
-
-    return QueueMonitor
-
-
-def bound_wait(whole: ClusterPlan, part: Part, failures: int, transfers: int) -> int:
-    """Return the microseconds for which the part can wait, if a run has this many failures and transfers."""
-    if not part.queue_time:
+def bound_wait(whole: ClusterPlan, part: Part, combination: Combination, transfers: int) -> int:
+    """Return the microseconds for which the part can wait, if a run has this many transfers."""
+    # The restart of a resource disturbs no other role, unless that role is on it.
+    is_alone = combination.kinds == (Kind.RESOURCE,) and combination.first.names[0] not in find_named_volumes(whole)
+    if is_alone or not part.queue_time:
         return 0
+    failures = len(combination.failures)
     others = [len(keys) for name, keys in whole.checkpoints.items() if keys and name not in part.plan.resources]
     # A transfer that a failure interrupts is not counted, so allow for a whole takeover after each failure.
     transfers = max(transfers, failures * sum(map(len, part.plan.checkpoints.values())))

@@ -1,0 +1,60 @@
+"""The monitor of a part's search. It also records what `courses`, `queue` and `writers` need."""
+
+from msgspec import Struct
+
+from failsim.cluster.plan import ClusterPlan
+from failsim.design.sharing.courses import Course, Courses, PartState, Tracking
+from failsim.design.sharing.queue import TRANSFERS
+from failsim.explore.checker.downtime import AvailabilityMonitor
+from failsim.explore.checker.zone import Zone
+from failsim.history import events
+from failsim.judge.availability import Availability
+
+
+class Sharing(Struct):
+    """What one search must account for, and what its runs have shown so far.
+
+    `shared`: the resources that stop serving when their site is removed. `is_queued`: other roles have checkpoints.
+    `transfers`: the most checkpoint images that a run transfers. `courses`: only with `tracking`.
+    """
+
+    shared: tuple[str, ...]
+    is_queued: bool
+    tracking: Tracking | None
+    transfers: int = 0
+    courses: Courses = {}
+
+    def make_monitor(self, plan: ClusterPlan) -> type[AvailabilityMonitor]:
+        sharing, tracking = self, self.tracking
+
+        class PartMonitor(AvailabilityMonitor):
+            service: PartState
+
+            def __init__(self, begin: events.Begin) -> None:
+                super().__init__(begin)
+                self.service = PartState(begin)
+
+            def take(self, event: events.AnyEvent) -> events.AnyEvent:
+                event, state = super().take(event), self.service
+                if tracking:
+                    tracking.record(state, event, self.begin)
+                if sharing.is_queued and isinstance(event, TRANSFERS):
+                    state.transfers += 1
+                    sharing.transfers = max(sharing.transfers, state.transfers)
+                if isinstance(event, events.View):
+                    sites, online = set(map(plan.sites.get, event.members)), state.online
+                    state.ended |= {
+                        name for name in online.keys() & sharing.shared if plan.sites.get(online[name]) not in sites
+                    }
+                    self._note_edges(event.at)
+                return event
+
+            def availability(self, zone: Zone) -> Availability:
+                availability = super().availability(zone)
+                if tracking:
+                    role = availability.roles[tracking.role]
+                    course = Course(self.service.moves, self.service.starts, role.serves_clients)
+                    sharing.courses[course] = max(role.downtime, sharing.courses.get(course, 0))
+                return availability
+
+        return PartMonitor
