@@ -107,3 +107,60 @@ def random_unequal_design(random):
         if random.random() < 0.5:
             role["properties"]["AntiAffinityClassNames"] = "apart"
     return document
+
+
+def random_fleet_design(random):
+    """Return a design like those in production: several roles of one or two kinds, on three to five nodes or on two."""
+    nodes = [f"N{number}" for number in range(1, random.choice([2, 3, 4, 4, 5]) + 1)]
+    quorum = random.choice([*QUORUMS, {"model": "CloudWitness", "witness": "contoso"}])
+    cluster = {"release": random.choice(["2016", "2022"]), "nodes": nodes, "quorum": quorum, "groups": {}}
+    storage = {"holds": []}
+    if random.random() < 0.5:
+        cluster["sites"] = {"East": nodes[: len(nodes) // 2], "West": nodes[len(nodes) // 2 :]}
+        storage["sites"] = random.choice([["East"], ["East", "West"], ["East", "West"]])
+        if len(storage["sites"]) > 1:
+            storage["replication"] = random.choice(["synchronous", "synchronous", "asynchronous"])
+            cluster["timing"] = {"replica_synchronization": random.choice(["0s", "2min"])}
+    elif random.random() < 0.3:
+        storage["pool"] = True
+    if random.random() < 0.15:
+        cluster["properties"] = {"ClusterEnforcedAntiAffinity": 1}
+
+    owners = cluster["sites"]["East"] if storage.get("replication") == "asynchronous" else nodes
+    is_virtual, has_checkpoints = random.random() < 0.4, random.random() < 0.3
+    if is_virtual:
+        volume = {"Volume": {"type": "Cluster Shared Volume"}}
+        cluster["groups"]["CSV"] = {"owner": random.choice(owners), "resources": volume}
+        storage["holds"].append("Volume")
+    for number in range(random.choice([3, 3, 4])):
+        role = cluster["groups"][f"Role{number}"] = random_placement(random, nodes, owners)
+        start = random.choice(["5s", "20s", "60s", {"between": ["5s", "20s"]}])
+        base, main = f"Base{number}", {"timing": {"resource_online": start}, "depends_on": [f"Base{number}"]}
+        if random.random() < 0.15:
+            main["possible_owners"] = sorted({role["owner"], random.choice(nodes)})
+        if is_virtual:
+            role["resources"] = {base: {"type": "Virtual Machine Configuration"}}
+            main["type"] = "Virtual Machine"
+            role["storage"] = random.choice(["Volume", "SAN"])
+        else:
+            role["resources"] = {base: {"type": "Physical Disk"}}
+            main["checkpoints"] = [rf"SOFTWARE\App{number}"] if has_checkpoints else []
+            storage["holds"].append(base)
+        role["resources"][f"Main{number}"] = main
+    cluster["storage"] = {"SAN": storage}
+
+    if random.random() < 0.25:
+        remote = {nodes[-1]: {"commit": random.choice(["synchronous", "asynchronous"])}}
+        cluster["sql_server"] = {"version": 2019, "availability_group": "Sales", "replicas": remote}
+    registry = {"all": {rf"HKLM\SOFTWARE\App{number}": {"Port": 80} for number in range(4)}}
+    return {"cluster": cluster, "registry": registry}
+
+
+def random_placement(random, nodes, owners):
+    """Return a role without resources."""
+    role = {"owner": random.choice(owners), "properties": {"Priority": random.choice([1000, 2000, 2000, 3000])}}
+    if random.random() < 0.4:
+        role["preferred_owners"] = random.sample(nodes, 2)
+    if random.random() < 0.35:
+        role["properties"]["AntiAffinityClassNames"] = "apart"
+    return role
