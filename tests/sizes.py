@@ -44,6 +44,7 @@ PLACEMENTS = sized(12, 3_000)  # scenarios with fault domains, anti-affinity and
 SUPERSEDED = sized(6, 2_000)  # procedures that are run again without the writes that supersede others
 ADVICE = sized(8, 60)  # timelines in which the advice is followed: each reaches other rules
 DESIGNS = sized(2, 80)  # random designs, in which `survive` is compared with `check`
+FLEET_DESIGNS = sized(3, 150)  # larger random designs, with the features of production clusters
 REDUCED_DESIGNS = sized(1, 30)  # random designs that are reviewed with and without the reductions for nodes
 
 # registry/, scenario/, fuzz/, hives/, wine/, inventory/

@@ -83,6 +83,9 @@ SEARCHES: dict[str, Search] = {
     "availability": Search("Reductions do not change availability", "tests.explore.test_availability:check_seed"),
     "designs": Search("survive agrees with check", "tests.design.test_against_check:compare"),
     "design-reductions": Search("Reductions change no answer of survive", "tests.design.test_reductions:compare_seed"),
+    "fleet-designs": Search(
+        "Reviews of larger designs agree with runs", "tests.design.test_fleet_designs:compare_seed"
+    ),
     "proxies": Search("A proxy gives each role its own answer", "tests.design.test_proxies:compare_seed"),
     "unequal-roles": Search("Reductions change no result for unequal roles", "tests.bulk.unequal_roles:check_seed"),
     "split-roles": Search("Searching each role alone changes no answer", "tests.bulk.unequal_roles:check_split_seed"),

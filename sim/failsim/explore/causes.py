@@ -187,6 +187,7 @@ class _Problem:
         starting = self._describe_slowest(during, "OnlinePending", "start", "resource_online")
 
         for phase, words, reasons in (
+            ("pause", "a pause without storage", ["AutomaticCriticalErrorActionTimeout limits it"]),
             ("detection", "detecting the failure", detection),
             ("isolation", "waiting for the isolated node", self._describe(_RESILIENCY)),
             ("takeover", "waiting to start", waiting),

@@ -8,7 +8,7 @@ from collections import Counter
 from collections.abc import Container, Sequence
 from operator import attrgetter
 
-from failsim.history.events import AnyEvent, GroupIsolated, Regroup, ResourceState
+from failsim.history.events import AnyEvent, CriticalPause, GroupIsolated, Regroup, ResourceState
 from failsim.judge.outages import Outage
 
 
@@ -20,8 +20,9 @@ def select_events(history: Sequence[AnyEvent], outage: Outage) -> Sequence[AnyEv
 
 
 def measure_phases(history: Sequence[AnyEvent], outage: Outage, role: str, resources: Container[str]) -> dict[str, int]:
-    """Return the lengths of `detection`, of the wait (`isolation` or `takeover`) and of `start`, which add up.
+    """Return the lengths of `pause`, `detection`, the wait (`isolation` or `takeover`) and `start`, which add up.
 
+    A virtual machine that is paused without its storage has not failed, so the cluster has nothing to detect yet.
     The wait includes the stops of resources, and the delay between a failed start and the next attempt.
     """
     lengths: Counter[str] = Counter()
@@ -36,9 +37,12 @@ def measure_phases(history: Sequence[AnyEvent], outage: Outage, role: str, resou
                 # A crash takes its resources offline before any other node has noticed it.
                 if phase != "detection" or event.state != "Offline":
                     phase = "start" if any(starting.values()) else "wait"
+            case CriticalPause() if event.resource in resources:
+                phase = "pause" if event.state == "paused" else "detection"
             case Regroup() if phase == "detection":
                 phase = "wait"
             case GroupIsolated() if event.group == role:
                 waiting = "isolation"
     lengths[phase] += outage.start + outage.length - since
-    return {"detection": lengths["detection"], waiting: lengths["wait"], "start": lengths["start"]}
+    lengths[waiting] = lengths["wait"]
+    return {name: lengths[name] for name in ("pause", "detection", waiting, "start")}
