@@ -5,10 +5,12 @@ from msgspec.structs import replace
 from failsim.cluster import database
 from failsim.cluster.application import check_service_disabled, service_key
 from failsim.cluster.components.critical_pause import PAUSE_SETTINGS
+from failsim.cluster.group import cold_start_nodes
 from failsim.cluster.migration import MIGRATION_SETTINGS
 from failsim.cluster.network import WITNESS
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import longest
+from failsim.cluster.properties import enforces_anti_affinity
 from failsim.cluster.state import find_reachable
 from failsim.driver.core.witness_holder import CORE_GROUP
 from failsim.explore.checker.slicing_plan import saves_when_disturbed
@@ -36,11 +38,23 @@ def find_parts(plan: ClusterPlan) -> dict[str, frozenset[str]]:
     return {group: frozenset(find_reachable(group, influences.__getitem__)) for group in plan.groups}
 
 
+def affects_all(plan: ClusterPlan, group: str) -> bool:
+    """Return whether the group can affect quorum, and so every other group."""
+    has_witness = {plan.witness_network_name, plan.witness_resource} & set(plan.groups[group].resources)
+    return group.lower() == CORE_GROUP or bool(has_witness) or plan.timing["global_update"] != 0
+
+
+def _avoids_rivals(plan: ClusterPlan, group: str) -> bool:
+    """Unless it is enforced, anti-affinity only chooses between nodes that can take the group.
+
+    With two nodes, a group that leaves one has no choice. It has one only when a cluster forms with a preferred site.
+    """
+    return len(plan.nodes) > 2 or enforces_anti_affinity(plan) or bool(cold_start_nodes(plan, group))
+
+
 def _can_affect(plan: ClusterPlan, other: str, group: str) -> bool:
     """Return whether `other` can change where or when `group` comes online."""
-    if other.lower() == CORE_GROUP or other in plan.rivals.get(group, ()) or plan.timing["global_update"] != 0:
-        return True
-    if {plan.witness_network_name, plan.witness_resource} & set(plan.groups[other].resources):
+    if affects_all(plan, other) or (other in plan.rivals.get(group, ()) and _avoids_rivals(plan, group)):
         return True
     volumes = (volume for name in plan.groups[group].resources for volume in plan.resources[name].volumes)
     if any(volume in plan.groups[other].resources for volume in volumes):
