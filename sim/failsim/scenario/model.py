@@ -95,13 +95,11 @@ class Script(Frozen):
         """Whether a person enters its commands one by one, and so outlasts the failure of a node."""
         return self.shell in ("prose", "commands")
 
-    @property
-    def is_restart(self) -> bool:
-        """Whether it is a single `Restart-Computer` command with literal arguments and no time limit."""
+    def only_restarts(self, nodes: Iterable[str]) -> bool:
+        """Return whether it is a single `Restart-Computer` command for one of these nodes, without a time limit."""
         name, *words = self.text.lower().split(" ")
-        switches = ("-computername", "-wait", "-for", "-force", "-confirm:$false")
-        has_plain_words = (word in switches or re.fullmatch(r"\w[\w.-]*", word) for word in words)
-        return name == "restart-computer" and all(has_plain_words)
+        switches = "-computername", "-wait", "-for", "powershell", "winrm", "wmi", "-force", "-confirm:$false"
+        return name == "restart-computer" and set(words) <= {*switches, *map(str.lower, nodes)}
 
     @property
     def code(self) -> str:

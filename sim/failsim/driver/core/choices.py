@@ -123,6 +123,10 @@ class Choices:
     def note_step(self, index: int, world: Any) -> None:
         """Called just before a step starts, for a subclass that aims its choices at steps."""
 
+    def is_interruptible(self, world: Any) -> bool:
+        """Return whether a search can add an effect to this instant, which ties even the independent ones."""
+        return False
+
     def first(self, subject: str, tied: Sequence[Any], world: Any) -> int:
         """Return the index of the effect that runs first among those due at the same instant."""
         return self.pick(subject, len(tied))

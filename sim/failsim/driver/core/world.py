@@ -422,6 +422,8 @@ class World:
         if self.is_recorded:
             ready = [pending for pending in ready if not isinstance(pending.effect, StepStart)] or ready[:1]
         tied, subject = ties.find_ties(self, [pending.running.operation for pending in ready])
+        if self.choices.is_interruptible(self):
+            tied = list(range(len(ready)))
         if len(tied) == 1:
             return ready[0]
         options = [ready[index] for index in tied]

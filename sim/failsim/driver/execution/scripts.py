@@ -145,7 +145,7 @@ def _begin(world: World, _: RunningOperation, effect: BeginScript) -> None:
     # An earlier repetition of this step may have postponed the end of the run.
     added_run_time = world.scripts[effect.index].added_run_time if effect.index in world.scripts else 0
     # A step that only restarts a node cannot race with a resource, so it has the timings of the fault `reboot`.
-    is_late = act.is_restart and not world.expects_changes
+    is_late = act.only_restarts(world.plan.nodes) and not world.expects_changes
     world.scripts[effect.index] = RunningScript(
         machine, act.node, inquiry, open_start=open_start, added_run_time=added_run_time, is_late=is_late
     )

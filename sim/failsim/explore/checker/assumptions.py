@@ -62,7 +62,9 @@ def assume_peers(assumptions: Assumptions, scenario: Scenario) -> Peers:
     """Return the peers that the assumptions allow."""
     if SearchAssumption.NO_JOINS not in assumptions:
         return Peers({})
-    return find_peers(scenario, as_owners=SearchAssumption.NO_FAILURES in assumptions)
+    others = find_other_roles(assumptions)
+    has_stand_in = others is not None and bool(others.first_owners)  # its roles can prefer any of the peers
+    return find_peers(scenario, as_owners=SearchAssumption.NO_FAILURES in assumptions and not has_stand_in)
 
 
 def find_slice(assumptions: Assumptions) -> Slice | None:

@@ -17,6 +17,7 @@ from failsim.explore.checker.members.peers import Peers
 from failsim.explore.checker.partial_order import find_independent, to_be_first
 from failsim.explore.checker.path import PathPruned, SymbolicPath
 from failsim.explore.checker.recovery.holders import list_distinct_holders
+from failsim.explore.checker.symbolic_clock import SymbolicClock
 from failsim.explore.checker.vote_reduction import may_votes_matter
 from failsim.json_types import Frozen
 
@@ -81,14 +82,17 @@ class SymbolicChoices(Choices):
             max(0, int(count) - self._counts.get(subject, 0)) for subject, _, count in named if count.isdecimal()
         )
 
+    def is_interruptible(self, world: World) -> bool:
+        return isinstance(world.clock, SymbolicClock) and world.clock.is_open
+
     def first(self, subject: str, tied: Sequence[PendingEffect], world: World) -> int:
         if not self._is_open(f"{subject}/{self._counts.get(subject, 0) + 1}"):
             self.path.asleep = self.path.asleep and frozenset()  # empty the sleep set; None stays None
             return self._pick_among(subject, len(tied))
 
-        interrupting = getattr(world.clock, "interrupting", None)
-        if interrupting in tied:
-            return self._pick_awake(subject, tied, [tied.index(interrupting)], world)
+        if isinstance(clock := world.clock, SymbolicClock) and clock.is_open:
+            forced = [index for index, flight in enumerate(tied) if flight is clock.interrupting]
+            return self._pick_awake(subject, tied, forced or range(len(tied)), world)
 
         if self.path.write_runs is not None and not self.path.follows:
             self.path.write_runs.note_tie(world, tied)

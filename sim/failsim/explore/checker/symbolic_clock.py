@@ -6,7 +6,7 @@ is a third branch beside the two orders.
 Borders:  if the path has `borders`, a coincidental tie gets no branch. It is equivalent to one of the orders, unless
           something else runs at that instant; effects that could interleave with that then complete with it.
           State merging needs no disjoint branches. It lets such an effect interrupt at each point instead, because to
-          run it first or last would only repeat one of the orders.
+          run it first or last would only repeat one of the orders. While one can, no order of the others is skipped.
 Units:    microseconds.
 """
 
@@ -23,16 +23,18 @@ class SymbolicClock:
 
     `ready`: those that have landed, and whose operations run at this instant. `queue`: those that need the quorum disk,
     which the first one holds. `_maybe_due`: those just scheduled with a length that is zero or symbolic.
-    `interrupting`: the one that must run next. `_is_interruptible`: an operation has run since that was decided.
+    `is_open`: another effect can interrupt the ready ones. `interrupting`: one that has, and so must run next.
+    `_has_run`: an operation has run since that was decided.
     """
 
     __slots__ = (
-        "_is_interruptible",
+        "_has_run",
         "_maybe_due",
         "_order",
         "flights",
         "instant",
         "interrupting",
+        "is_open",
         "path",
         "queue",
         "ready",
@@ -47,7 +49,7 @@ class SymbolicClock:
         self._maybe_due: list[PendingEffect] = []
         self._order = 0
         self.interrupting: PendingEffect | None = None
-        self._is_interruptible = False
+        self.is_open = self._has_run = False
 
     @property
     def now(self) -> int:
@@ -61,7 +63,7 @@ class SymbolicClock:
     def copy(self, running: dict[int, RunningOperation]) -> SymbolicClock:
         assert not self._maybe_due, "a clock is copied between two steps, when all that belongs to the instant is done"
         other = SymbolicClock(self.path)
-        other.instant, other._order, other._is_interruptible = self.instant, self._order, self._is_interruptible
+        other.instant, other._order, other._has_run = self.instant, self._order, self._has_run
         other.flights = self.flights.copy(running)
         other.ready = [flight.copy(running[flight.running.number]) for flight in self.ready]
         for waiting in self.queue:
@@ -127,8 +129,10 @@ class SymbolicClock:
             self.drain()
 
         if self.path.asleep is not None:  # only state merging has a sleep set
-            self.interrupting = self._interrupt() if is_same_instant and self._is_interruptible else None
-            self._is_interruptible = False
+            is_offered = is_same_instant and self._has_run
+            candidates = self.list_interruptions() if is_offered or len(self.ready) > 1 else []
+            self.interrupting = self._interrupt(candidates) if is_offered and candidates else None
+            self.is_open, self._has_run = bool(candidates), False
         elif self.path.borders and (is_same_instant or len(self.ready) > 1):
             self._land_coinciding()
         return True
@@ -136,11 +140,8 @@ class SymbolicClock:
     def list_interruptions(self) -> list[PendingEffect]:
         return list(filter(self._may_come_between, self._list_scheduled()))
 
-    def _interrupt(self) -> PendingEffect | None:
+    def _interrupt(self, candidates: list[PendingEffect]) -> PendingEffect | None:
         """Choose an effect that completes now, before the ready operations go on; or none."""
-        candidates = self.list_interruptions()
-        if not candidates:
-            return None
         now, offset = instant(self.instant)
         dues = (instant(_due(flight)) for flight in candidates)
         self.path.before_fork()
@@ -181,7 +182,7 @@ class SymbolicClock:
 
     def drain(self) -> None:
         """Give the disk to the next transfer, and complete the effects that take no time."""
-        self._is_interruptible = True
+        self._has_run = True
         if self.path.is_maintenance:
             for flight in self.flights:  # a beat that no longer matters would only be parked when it is due
                 flight.parked |= not flight.matters

@@ -70,7 +70,7 @@ def skip_counting(world: World, path: SymbolicPath | None = None) -> None:
 
 
 def end_abandoned_regroups(world: World) -> None:
-    """End the arbitration of a side whose nodes have all stopped. It could only notice a later freeze."""
+    """End the arbitration of a side whose nodes have all left its view. It could only notice a later freeze."""
     cluster = world.cluster
 
     def is_abandoned(operation: Operation) -> bool:

@@ -18,7 +18,7 @@ def list_failures(world: World) -> list[Fault]:
 def awaits_script(world: World) -> bool:
     """Return whether a script is still to come that may do more than restart a node."""
     remaining = (step.act for index, step in enumerate(world.steps) if index not in world.done)
-    return any(isinstance(act, Script) and not act.is_restart for act in remaining)
+    return any(isinstance(act, Script) and not act.only_restarts(world.plan.nodes) for act in remaining)
 
 
 def is_separated(cluster: ClusterState) -> bool:

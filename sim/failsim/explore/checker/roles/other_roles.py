@@ -24,7 +24,7 @@ from failsim.checkpoint.effects import Op
 from failsim.cluster.components.blockers import may_block
 from failsim.cluster.conditions import AllHosted, Condition, GroupLeft
 from failsim.cluster.effects import AgreeOnVotes, Await, AwaitHour, Lapse, Operation
-from failsim.cluster.group import HasReachableHost
+from failsim.cluster.group import HasReachableHost, can_hand_over
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.quorum import MayStart
 from failsim.cluster.state import ClusterState, Mode
@@ -204,15 +204,33 @@ class OtherRoles(Frozen):
             if not later.holds(cluster) and world.choices.pick(f"{SUBJECT}/join", 2):
                 return world.park(running, Await(later), later)
         # This is the only move whose target is never a choice. A stand-in must be able to reach each node.
-        if type(condition) is HasReachableHost and self.first_owners and condition.group in self.watched:
-            nodes = cluster.candidates(condition.group) if cluster.is_paused(condition.node) else ()
-            if nodes:
-                return with_preferred_owners(cluster, condition.group, (world.choices.pick_node(NEXT_HOST, nodes),))
+        if self.first_owners and (nodes := self._list_hosts(cluster, condition)):
+            return with_preferred_owners(cluster, self.watched[0], (world.choices.pick_node(NEXT_HOST, nodes),))
         return cluster
+
+    def _list_hosts(self, cluster: ClusterState, condition: Condition | None) -> tuple[str, ...]:
+        """Return where a stand-in that waits on a paused node can go now.
+
+        A role waits for the one node that it prefers. So this raises NotSeparable if only some are within reach.
+        """
+        if not (type(condition) is HasReachableHost and condition.group in self.watched):
+            return ()
+        group, host = condition.group, condition.node
+        nodes = cluster.candidates(group) if cluster.is_paused(host) else ()
+        reachable = tuple(node for node in nodes if can_hand_over(cluster, group, host, node))
+        if reachable and reachable != nodes:
+            raise NotSeparable
+        return reachable
+
+    def _delays_leave_from_afar(self, cluster: ClusterState) -> bool:
+        """A node that is stopping also waits for a role that has left it, while that role moves again."""
+        leaving = [node for node in cluster.view.members if cluster.nodes[node].leaving and cluster.is_up(node)]
+        groups = (cluster.groups[group] for group in self.watched)
+        return any(group.moving and group.owner != node for group in groups for node in leaving)
 
     def after_step(self, world: World) -> None:
         """Verify what the other parts assume of this one. Raises NotSeparable."""
-        if _has_other_effects(world):
+        if _has_other_effects(world) or self._delays_leave_from_afar(world.cluster):
             raise NotSeparable
         watch = world.about(SUBJECT)[0].operation
         assert isinstance(watch, Watch)
@@ -222,6 +240,9 @@ class OtherRoles(Frozen):
             self._restart_waits(world)
         if not self.first_owners:  # the roles of a stand-in are known to keep to that time
             self._watch_leaves(world)
+        else:
+            for pending in world.clock.flights:
+                self._list_hosts(world.cluster, pending.condition)
 
         # Roles can react to a change until its instant ends.
         if has_changed or watch.phase is Phase.BUSY:
@@ -254,7 +275,7 @@ class OtherRoles(Frozen):
             if record.leaving and cluster.is_active(node) and not all(left.holds(cluster) for left in own):
                 world.start(watch, ())
             elif watch in world.by_operation:
-                world.kill(watch.__eq__, node)
+                world.kill(lambda operation: type(operation) is WatchLeave, node)
 
     def _is_busy(self, world: World) -> bool:
         """Return whether a watched group is moving or pending, or has a timer other than a poll."""

@@ -79,7 +79,10 @@ class SearchByRoles(AvailabilitySearch):
         """Search the ordinary roles as one, and then each part for which that is too coarse."""
         proven: dict[str, _Findings] = {}
         is_shared = shares_recoveries(self.work)  # otherwise there is no graph of states, and each search is short
-        for stand_in in find_stand_ins(self.work.scenario, parts) if is_shared else ():
+        stand_ins = find_stand_ins(self.work.scenario, parts) if is_shared else []
+        # Each search verifies what all others assume, so they must have the same limit.
+        busy_time = max(each.others.busy_time for each in (*parts, *stand_ins))
+        for stand_in in (each.with_busy_time(busy_time) for each in stand_ins):
             search = self._search_part(stand_in, stand_in.roles, working)
             for role in stand_in.roles:
                 own = self._read_role(search, stand_in, role, working)
@@ -89,7 +92,7 @@ class SearchByRoles(AvailabilitySearch):
         found = list(proven.values())
         for part in parts:
             if not proven.keys() >= set(part.others.watched):
-                search = self._search_part(part, (part.role,), working)
+                search = self._search_part(part.with_busy_time(busy_time), (part.role,), working)
                 for role in part.scenario.cluster.groups:
                     self._follow_worst(search, partial(get_gain, role), role, role, working)
                 found.append(_Findings.of(search))

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 from itertools import combinations
+from typing import Self
 
 from msgspec.structs import replace
 
@@ -35,6 +36,9 @@ class RolePart(Frozen):
     @property
     def role(self) -> str:
         return self.others.watched[0]
+
+    def with_busy_time(self, busy_time: int) -> Self:
+        return replace(self, others=replace(self.others, busy_time=busy_time))
 
     def make_job(self, whole: CheckJob) -> CheckJob:
         return replace(whole, scenario=self.scenario).assuming(self.others)
@@ -96,15 +100,15 @@ def _has_plain_steps(scenario: Scenario) -> bool:
         one.node == other.node or None in (one.node, other.node) for one, other in combinations(drains, 2)
     )
     return (
-        all(map(_is_plain_act, scenario.acts))
+        all(_is_plain_act(scenario.cluster, act) for act in scenario.acts)
         and all(isinstance(request, OnNode | OnGroup | OnResource) for request in requests)
         and all(drain.wait == FOREVER or (drain.wait is None and not is_repeated) for drain in drains)
     )
 
 
-def _is_plain_act(act: Act) -> bool:
+def _is_plain_act(plan: ClusterPlan, act: Act) -> bool:
     if isinstance(act, Script):
-        return act.is_restart
+        return act.only_restarts(plan.nodes)
     return isinstance(act, Do) or (isinstance(act, Fault) and act.kind in FAULTS)
 
 

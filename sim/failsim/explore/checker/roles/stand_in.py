@@ -4,10 +4,11 @@ The *stand-in* is a role with one resource. It can start on any of their nodes, 
 to that of the slowest role to start or stop. Its graph of states is then read once for each role.
 
 Holds:    the stand-in has the runs of each ordinary role, and `StandIn.weigh` adds up to at least the role's downtime.
-Proof:    1. No resource of an ordinary role fails, and all start and stop together. So the cluster sees only whether
-             the role is starting, up, stopping or stopped. A move that interrupts a start lets each resource settle,
-             and then stops it, as a shorter start and a stop would.
-          2. Preferred owners and anti-affinity that is not enforced decide only to which member the role moves.
+Proof:    1. No resource of an ordinary role fails or saves, and all start and stop together. So the cluster sees only
+             whether the role is starting, up, stopping or stopped. A move that interrupts a start lets each resource
+             settle, and then stops it, as a shorter start and a stop would.
+          2. Preferred owners and anti-affinity that is not enforced decide only to which member the role moves. Where
+             they could also decide when, `other_roles` ends the search.
           3. While its node runs, a start or a stop takes at most as long as the longest chain of dependencies. The
              rest of an outage is spent waiting, which is all that `WaitMonitor` measures.
 Checked:  `tests/explore/test_roles.py`, and the search `split-roles` of `tests/bulk/searches.py`.
@@ -32,6 +33,7 @@ from failsim.explore.checker.recovery.graph import Edge
 from failsim.explore.checker.roles.other_roles import FIRST_OWNER, NEXT_HOST, with_preferred_owners
 from failsim.explore.checker.roles.projection import depends_on_registry, find_parts
 from failsim.explore.checker.roles.split import RolePart, list_freezes, project
+from failsim.explore.checker.slicing_plan import saves_when_disturbed
 from failsim.explore.checker.symbolic_choices import Mark
 from failsim.history.events import Begin
 from failsim.history.expect import ExpectedRole
@@ -153,12 +155,13 @@ def _is_ordinary_resource(scenario: Scenario, resource: ResourcePlan) -> bool:
     plan, name = scenario.cluster, resource.name
     is_bound = resource.possible_owners is not None or resource.off_subnet or resource.volumes or resource.is_volume
     is_special = name in plan.availability_groups or name in plan.alternatives or name in scenario.expect.resources
+    saves = resource.checkpoints and saves_when_disturbed(plan)
     may_fail = resource.failed or (list_freezes(scenario) and has_health_check(plan, name))
     takes_time = all(shortest(plan.timer_of(name, timer)) for timer in (START, STOP))
     # A restore can be an anomaly if the nodes differ.
     copies = ({root.at(physical(key)) for root in scenario.machines.values()} for key in resource.checkpoints)
     is_in_sync = all(len(trees) == 1 for trees in copies)
-    return resource.online and takes_time and is_in_sync and not (is_bound or is_special or may_fail)
+    return resource.online and takes_time and is_in_sync and not (is_bound or is_special or saves or may_fail)
 
 
 def _measure(plan: ClusterPlan, role: str, timer: str) -> int:
