@@ -95,6 +95,12 @@ class Script(Frozen):
         """Whether a person enters its commands one by one, and so outlasts the failure of a node."""
         return self.shell in ("prose", "commands")
 
+    def only_restarts(self, nodes: Iterable[str]) -> bool:
+        """Return whether it is a single `Restart-Computer` command for one of these nodes, without a time limit."""
+        name, *words = self.text.lower().split(" ")
+        switches = "-computername", "-wait", "-for", "powershell", "winrm", "wmi", "-force", "-confirm:$false"
+        return name == "restart-computer" and set(words) <= {*switches, *map(str.lower, nodes)}
+
     @property
     def code(self) -> str:
         """The text with its comments and the words of its messages blanked."""

@@ -27,9 +27,10 @@ from typing import Any
 
 import msgspec
 
+from failsim.cluster.components.copies import Resynchronize
 from failsim.cluster.effects import Await, AwaitBeat, Operation, Sleep, StartProcess, StopProcess
 from failsim.cluster.group import LiveMigration, MoveGroup, OnlineGroup
-from failsim.cluster.membership import HearNode, RenewReservation, TakeGroup, WatchWitness
+from failsim.cluster.membership import GoOn, HearNode, RenewReservation, TakeGroup, WatchWitness
 from failsim.cluster.node import Boot, LeaveCluster, Reboot, StartService
 from failsim.cluster.reservation import DiskReservation
 from failsim.cluster.resource import BringOnline, TakeOffline
@@ -335,7 +336,11 @@ class Fingerprints:
             answers = []  # all that remains is to stop
         elif kind is SaveOnChange:
             answers = drop_finished_saves(answers)
-        elif flight is not None and kind in RESET_BY_BEAT and type(flight.effect) is AwaitBeat:
+        elif isinstance(side := running.operation, GoOn):  # across a wait, it keeps only what concerns its own nodes
+            answers = [_describe_side(each, side.nodes) if type(each) is ClusterState else each for each in answers]
+        elif kind is Resynchronize:  # its current wait tells how far it is
+            answers = []
+        elif flight is not None and issubclass(kind, RESET_BY_BEAT) and type(flight.effect) is AwaitBeat:
             return self._flight(flight)
 
         if flight is not None:
@@ -484,6 +489,11 @@ class Fingerprints:
         return value, self._object(value)
 
 
+def _describe_side(cluster: ClusterState, nodes: tuple[str, ...]) -> object:
+    records = ((cluster.is_active(node), cluster.nodes[node].stage, cluster.nodes[node].view) for node in nodes)
+    return cluster.resets, *records
+
+
 Walk = Callable[["Fingerprints", Any], object]
 
 _WALKS: dict[type, Walk] = {
@@ -502,7 +512,7 @@ _WALKS: dict[type, Walk] = {
     RunningOperation: Fingerprints._operation,
     PendingEffect: Fingerprints._flight,
     Beats: Fingerprints._beats,
-    Databases: Fingerprints._databases,
+    Databases: lambda self, databases: self._databases(databases),  # a subclass overrides it
     SimulatedMachine: Fingerprints._machine,
 }
 """The walker for each type. Other types are walked field by field."""

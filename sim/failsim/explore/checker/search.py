@@ -25,12 +25,22 @@ from msgspec.structs import replace
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.plan import ClusterPlan
 from failsim.driver.core.witness_holder import list_holders
+from failsim.driver.core.world import World
 from failsim.driver.execution.scripts import started_without_power
 from failsim.driver.run import ActiveRun
-from failsim.explore.checker.assumptions import Assumptions, assume_peers, choose_start, hold, prepare
+from failsim.explore.checker.assumptions import (
+    Assumptions,
+    AssumptionViolated,
+    SearchAssumption,
+    assume_peers,
+    choose_start,
+    hold,
+    prepare,
+)
 from failsim.explore.checker.fingerprint import Fingerprint, Fingerprints
 from failsim.explore.checker.path import PathPruned, SleepSet, SymbolicPath
 from failsim.explore.checker.recovery.holders import list_distinct_holders
+from failsim.explore.checker.recovery.stages import is_settled
 from failsim.explore.checker.region import PathRegion
 from failsim.explore.checker.symbolic_choices import SymbolicChoices
 from failsim.explore.checker.symbolic_clock import SymbolicClock
@@ -314,14 +324,22 @@ class PathSearch:
 
             ready = len(world.clock.ready)
             # Fingerprints are expensive, so states are compared only after a fork, and not while replaying a prefix.
-            should_compare = may_converge and (not ready or ready > TIED) and not path.follows
+            should_compare = may_converge and not path.follows and (not ready or self._has_many_orders(world))
             if should_compare and not self._should_continue(run):
                 return False
             may_converge = may_converge and ready > 0
         return True
 
+    def _has_many_orders(self, world: World) -> bool:
+        """Return whether it pays to compare states before this instant has ended."""
+        return len(world.clock.ready) > TIED
+
     def _step(self, run: ActiveRun) -> bool:
-        return run.step()
+        keeps_members = SearchAssumption.QUORUM in self.assumptions and is_settled(run.world)
+        has_stepped = run.step()
+        if keeps_members and not is_settled(run.world):
+            raise AssumptionViolated(SearchAssumption.QUORUM)
+        return has_stepped
 
     def _ended(self, run: ActiveRun) -> Leaf | None:
         history = tuple(run.end())

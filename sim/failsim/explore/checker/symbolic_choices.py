@@ -17,10 +17,26 @@ from failsim.explore.checker.members.peers import Peers
 from failsim.explore.checker.partial_order import find_independent, to_be_first
 from failsim.explore.checker.path import PathPruned, SymbolicPath
 from failsim.explore.checker.recovery.holders import list_distinct_holders
+from failsim.explore.checker.symbolic_clock import SymbolicClock
 from failsim.explore.checker.vote_reduction import may_votes_matter
+from failsim.json_types import Frozen
 
 RATES = ("mtbf/", "repair/")
 """The choices of `failure_rates:`. They have too many options to search; each run says that they are not covered."""
+
+FAULT = "fault"
+
+
+class Mark(Frozen):
+    """A choice of a node, which is then the `value`, or of a duration. `cluster`: the state in which it was made.
+
+    The subject `FAULT` marks the start of an optional fault, with the number of finished steps and all `picks` so far.
+    """
+
+    subject: str
+    value: str | int | None = None
+    cluster: ClusterState | None = None
+    picks: dict[str, int] = {}
 
 
 class SymbolicChoices(Choices):
@@ -28,10 +44,10 @@ class SymbolicChoices(Choices):
 
     `alike`: treat the faults of one `may:` entry as interchangeable. `reduced`: skip equivalent orders of simultaneous
     operations. `only`: if given, the names or sites (`order`) of the open choices; all others take their default.
-    `peers`: None if the `members` reduction is off.
+    `peers`: None if the `members` reduction is off. `trail`: in a maintenance scenario, the latest marks.
     """
 
-    __slots__ = ("alike", "only", "path", "peers", "pinned", "reduced")
+    __slots__ = ("alike", "only", "path", "peers", "pinned", "reduced", "trail")
 
     def __init__(
         self,
@@ -49,10 +65,11 @@ class SymbolicChoices(Choices):
         self.reduced = reduced
         self.only = only
         self.peers: Peers | None = None
+        self.trail: tuple[Mark, ...] = ()
 
     def copy(self) -> SymbolicChoices:
         other = SymbolicChoices(self.path, self.pinned, alike=self.alike, reduced=self.reduced, only=self.only)
-        other._counts, other.peers = dict(self._counts), self.peers
+        other._counts, other.peers, other.trail = dict(self._counts), self.peers, self.trail
         return other
 
     @property
@@ -65,10 +82,17 @@ class SymbolicChoices(Choices):
             max(0, int(count) - self._counts.get(subject, 0)) for subject, _, count in named if count.isdecimal()
         )
 
+    def is_interruptible(self, world: World) -> bool:
+        return isinstance(world.clock, SymbolicClock) and world.clock.is_open
+
     def first(self, subject: str, tied: Sequence[PendingEffect], world: World) -> int:
         if not self._is_open(f"{subject}/{self._counts.get(subject, 0) + 1}"):
             self.path.asleep = self.path.asleep and frozenset()  # empty the sleep set; None stays None
             return self._pick_among(subject, len(tied))
+
+        if isinstance(clock := world.clock, SymbolicClock) and clock.is_open:
+            forced = [index for index, flight in enumerate(tied) if flight is clock.interrupting]
+            return self._pick_awake(subject, tied, forced or range(len(tied)), world)
 
         if self.path.write_runs is not None and not self.path.follows:
             self.path.write_runs.note_tie(world, tied)
@@ -112,7 +136,17 @@ class SymbolicChoices(Choices):
         if subject == "next-holder" and self.path.is_maintenance and world:
             distinct = [nodes.index(node) for node in list_distinct_holders(world, nodes)]
             return nodes[self._pick_among(subject, len(nodes), distinct)]
-        return nodes[self._pick_peer(subject, nodes)]
+        node = nodes[self._pick_peer(subject, nodes)]
+        self._mark(Mark(subject, node, world.cluster if world else None))
+        return node
+
+    def note_step(self, index: int, world: World) -> None:
+        if index >= (world.recorder.ledger.step_count or 0):
+            self._mark(Mark(FAULT, len(world.done), world.cluster, dict(self.path.region.picks)))
+
+    def _mark(self, mark: Mark) -> None:
+        if self.path.is_maintenance:
+            self.trail += (mark,)
 
     def _pick_peer(self, subject: str, nodes: Sequence[str]) -> int:
         # An empty `possible` gives every node a branch.
@@ -141,6 +175,7 @@ class SymbolicChoices(Choices):
     def between(self, subject: str, low: int, high: int, drawn: int | None = None) -> int:
         if low == high:
             return low
+        self._mark(Mark(subject))
         name = self._next_name(subject)
         pinned = self._fixed_value(name, low, high)
         if pinned is not None:

@@ -14,6 +14,7 @@ from msgspec.structs import replace
 from failsim.checkpoint.policy import Policy
 from failsim.driver.core.choices import ChoiceSource, default_choice
 from failsim.explore.check import Check, check
+from failsim.explore.checker.availability import CLOSE_ENOUGH
 from failsim.explore.checker.search import INTERRUPTED, Progress, StopSearch, run_until_stopped
 from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.danger.probes import Placement, Probe, place_faults, run_probe
@@ -62,6 +63,8 @@ class _DangerSearch:
 
     def explore(self) -> None:
         self._find_failing(self._probe_examples(self.checked))
+        if self.checked.hints.has_loose_bounds:  # no run may come close, and each role makes a run slower
+            self.effort = min(self.effort, EFFORT // len(self.work.scenario.cluster.groups))
         if any(map(self._may_be_worse, self.bounds)):
             self._probe_periods({}, _choose_longest)
         for role in self.worst:
@@ -137,7 +140,10 @@ class _DangerSearch:
                 self._probe(choices | placed, placement[0], others)
 
     def _may_be_worse(self, role: str) -> bool:
-        return role not in self.worst or self.worst[role][0] != self.bounds[role]
+        bound = self.bounds[role]
+        if role not in self.worst or bound is None:
+            return True
+        return self.worst[role][0] < (CLOSE_ENOUGH * bound if self.checked.hints.has_loose_bounds else bound)
 
     def _vary_worst(self, role: str) -> Iterator[dict[str, int]]:
         """Yield changes of one choice, each to the role's worst run at that time."""

@@ -3,8 +3,9 @@
 Holds:    if no part raises `NotSeparable`, the part has each run of the whole cluster, without the other roles.
 Proof:    by induction over that run. Placement does not depend on load, and a part has its roles' rivals and the roles
           that steps name. The other roles affect it only in these ways:
-          1. A drain and a graceful stop wait while they are busy. A role's own part verifies that it is busy only for
-             a limited time after the last change of membership (`Watch`). So the wait can take any time up to that.
+          1. A drain waits while they are busy. A role's own part verifies that it is busy only for a limited time
+             after the last change of membership (`Watch`). So the wait can take any time up to that, and then as long
+             as a reply can wait for a silent owner node. A graceful stop likewise waits until they have left its node.
           2. The run ends only when they are idle, and a `may:` fault can occur until then. The same limit applies.
           3. A node cannot join while a failed member that owns one of them is still in the view. That is a choice.
           4. They can be ahead in the queue for checkpoint images. The part's plan has slower restores instead.
@@ -21,14 +22,15 @@ from msgspec.structs import replace
 
 from failsim.checkpoint.effects import Op
 from failsim.cluster.components.blockers import may_block
-from failsim.cluster.conditions import MEMBERSHIP, AllHosted, Condition
+from failsim.cluster.conditions import AllHosted, Condition, GroupLeft
 from failsim.cluster.effects import AgreeOnVotes, Await, AwaitHour, Lapse, Operation
+from failsim.cluster.group import HasReachableHost, can_hand_over
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.quorum import MayStart
 from failsim.cluster.state import ClusterState, Mode
 from failsim.driver.core.pending_effects import IN_FLIGHT, PendingEffect, RunningOperation
 from failsim.driver.core.world import CompletionHandlers, EffectHandlers, Interpreter, World
-from failsim.driver.execution.completion import AwaitUntil
+from failsim.driver.execution.completion import AwaitRoute, AwaitUntil
 from failsim.driver.execution.steps import AwaitStep
 from failsim.driver.interpreter import INTERPRETER
 from failsim.driver.quiescence import is_quiescent
@@ -39,27 +41,25 @@ from failsim.json_types import Frozen
 SUBJECT = "other-roles"
 """The subject of `Watch`, and the site of the choices that a whole cluster does not have."""
 
+FIRST_OWNER, NEXT_HOST = "first-owner", "next-host"
+"""Where a stand-in starts, and where it goes from a paused node."""
+
 
 class NotSeparable(Exception):  # noqa: N818 - control flow, not an error
     """A role can affect the others more than their searches assume."""
 
 
-class MembersChanged(Condition):
-    """A node has joined or left, has begun to leave, or was paused or resumed. That can make any role busy."""
+class Members(Frozen):
+    """Which nodes are members, leaving, paused or separated. A change of that can make any role busy."""
 
-    before: tuple[tuple[str, bool, bool], ...]
+    state: tuple[object, ...]
 
     @classmethod
-    def since(cls, cluster: ClusterState) -> MembersChanged:
+    def of(cls, cluster: ClusterState) -> Members:
         nodes = cluster.nodes
-        return cls(tuple([(name, nodes[name].paused, nodes[name].leaving) for name in cluster.view.members]))
-
-    @property
-    def reads(self) -> tuple[str, ...]:
-        return (MEMBERSHIP,)
-
-    def holds(self, cluster: ClusterState) -> bool:
-        return self != self.since(cluster)
+        members = [(name, nodes[name].paused, nodes[name].leaving, nodes[name].frozen) for name in cluster.view.members]
+        outcasts = [name for name in nodes if cluster.is_up(name) and name not in cluster.view.members]
+        return cls((*members, *outcasts, cluster.cuts))
 
 
 class MayStartAfterRegroup(MayStart):
@@ -84,7 +84,7 @@ class Phase(Enum):
 class Watch(Operation):
     """Follows the part's roles from one change of membership to the next."""
 
-    change: MembersChanged
+    members: Members
     phase: Phase
     length: int = 0
 
@@ -102,15 +102,30 @@ class Watch(Operation):
         return frozenset()
 
 
+class WatchLeave(Operation):
+    """Runs while a role of the part keeps a node that is not frozen from stopping."""
+
+    node: str
+    length: int
+
+    def run(self) -> Op[None]:
+        yield Lapse(self.length)
+        raise NotSeparable
+
+
 class OtherRoles(Frozen):
     """The assumption that the roles outside a part are busy for less than `busy_time` after a change of membership.
 
     `watched`: the part's groups that other parts leave out. They must keep to that time too.
-    `first_owners`: if the watched group stands for several (`alike`), the nodes on which it can start.
+    `leave_time`: the same for the time that they take to leave a node that is stopping.
+    `reply_time`: for how much longer a drain can wait if their owner node is silent.
+    `first_owners`: if the watched group is a stand-in (`stand_in`), the nodes on which it can start.
     """
 
     busy_time: int
     watched: tuple[str, ...]
+    leave_time: int
+    reply_time: int = 0
     first_owners: tuple[str, ...] = ()
 
     def with_first_owner(self, plan: ClusterPlan, owner: str) -> ClusterPlan:
@@ -125,18 +140,18 @@ class OtherRoles(Frozen):
         performers: EffectHandlers = {
             AwaitUntil: self._perform,
             AgreeOnVotes: self._perform,
-            Await: _await,
+            Await: self._await,
             AwaitOthers: World.park,
         }
         landings: CompletionHandlers = {
             AwaitUntil: self._after_own_roles,
             AwaitOthers: self._after_others,
-            Await: _after_await,
+            Await: self._after_await,
         }
         world._interpreter = Interpreter(
             {**INTERPRETER.performers, **performers}, {**INTERPRETER.landings, **landings}, INTERPRETER.notices
         )
-        world.start(Watch(None, MembersChanged.since(world.cluster), Phase.IDLE), ())
+        world.start(Watch(None, Members.of(world.cluster), Phase.IDLE), ())
 
     def _perform(self, world: World, running: RunningOperation, effect: AwaitUntil | AgreeOnVotes) -> object:
         """Let a drain or a graceful stop wait for the other roles, once the part's own are done."""
@@ -147,20 +162,24 @@ class OtherRoles(Frozen):
         if not may_wait:
             return _perform_as_usual(world, running, effect)
 
-        # A change wakes it with the answer None, and the time starts again.
-        clock, change = world.clock, MembersChanged.since(world.cluster)
-        length = world.choices.between(f"{SUBJECT}/{running.subject}", 0, self.busy_time)
-        pending = PendingEffect(running, AwaitOthers(effect), length=length, condition=change, answer=True)
+        pending = PendingEffect(running, AwaitOthers(effect), parked=True)
+        world.clock.launch(pending)
+        self._restart_wait(world, pending)
+        return IN_FLIGHT
+
+    def _restart_wait(self, world: World, pending: PendingEffect) -> None:
+        """Choose for how long the other roles are busy from now on. On a frozen node, they make no progress."""
+        clock, host = world.clock, pending.running.operation.host
+        if host is not None and world.cluster.nodes[host].frozen:
+            clock.reschedule(pending, None, pending.order)
+            return
+        most = self.busy_time + self.reply_time if host is None else self.leave_time
+        length = world.choices.between(f"{SUBJECT}/{pending.running.subject}", 0, most)
         if isinstance(clock, SymbolicClock) and clock.path.borders:
             # No delay is then the border of a short one. Scheduling it as usual would fork on that.
-            pending.parked = True
-            clock.launch(pending)
             pending.parked, pending.due = False, clock.path.ends(length)  # type: ignore[assignment]
-        elif length:
-            clock.launch(pending)
         else:
-            return _perform_as_usual(world, running, effect)
-        return IN_FLIGHT
+            clock.reschedule(pending, length, pending.order)
 
     def _after_own_roles(self, world: World, running: RunningOperation, pending: PendingEffect) -> object:
         if isinstance(pending.condition, AllHosted):
@@ -168,16 +187,62 @@ class OtherRoles(Frozen):
         return INTERPRETER.landings[AwaitUntil](world, running, pending)
 
     def _after_others(self, world: World, running: RunningOperation, pending: PendingEffect) -> object:
-        return (_perform_as_usual if pending.answer else self._perform)(world, running, pending.effect.effect)
+        return _perform_as_usual(world, running, pending.effect.effect)
+
+    def _await(self, world: World, running: RunningOperation, effect: Await) -> object:
+        answer = _perform_as_usual(world, running, effect)
+        return answer if answer is IN_FLIGHT else self._end_wait(world, running, effect.condition)
+
+    def _after_await(self, world: World, running: RunningOperation, pending: PendingEffect) -> object:
+        return self._end_wait(world, running, pending.effect.condition)
+
+    def _end_wait(self, world: World, running: RunningOperation, condition: Condition) -> object:
+        """Return the cluster, unless a node is joining and another role keeps it out (point 3 of the proof)."""
+        cluster = world.cluster
+        if type(condition) is MayStart and _has_failed_member(cluster):
+            later = MayStartAfterRegroup(condition.node)
+            if not later.holds(cluster) and world.choices.pick(f"{SUBJECT}/join", 2):
+                return world.park(running, Await(later), later)
+        # This is the only move whose target is never a choice. A stand-in must be able to reach each node.
+        if self.first_owners and (nodes := self._list_hosts(cluster, condition)):
+            return with_preferred_owners(cluster, self.watched[0], (world.choices.pick_node(NEXT_HOST, nodes),))
+        return cluster
+
+    def _list_hosts(self, cluster: ClusterState, condition: Condition | None) -> tuple[str, ...]:
+        """Return where a stand-in that waits on a paused node can go now.
+
+        A role waits for the one node that it prefers. So this raises NotSeparable if only some are within reach.
+        """
+        if not (type(condition) is HasReachableHost and condition.group in self.watched):
+            return ()
+        group, host = condition.group, condition.node
+        nodes = cluster.candidates(group) if cluster.is_paused(host) else ()
+        reachable = tuple(node for node in nodes if can_hand_over(cluster, group, host, node))
+        if reachable and reachable != nodes:
+            raise NotSeparable
+        return reachable
+
+    def _delays_leave_from_afar(self, cluster: ClusterState) -> bool:
+        """A node that is stopping also waits for a role that has left it, while that role moves again."""
+        leaving = [node for node in cluster.view.members if cluster.nodes[node].leaving and cluster.is_up(node)]
+        groups = (cluster.groups[group] for group in self.watched)
+        return any(group.moving and group.owner != node for group in groups for node in leaving)
 
     def after_step(self, world: World) -> None:
         """Verify what the other parts assume of this one. Raises NotSeparable."""
-        if _has_other_effects(world):
+        if _has_other_effects(world) or self._delays_leave_from_afar(world.cluster):
             raise NotSeparable
         watch = world.about(SUBJECT)[0].operation
         assert isinstance(watch, Watch)
-        change = MembersChanged.since(world.cluster)
-        has_changed = change != watch.change
+        members = Members.of(world.cluster)
+        has_changed = members != watch.members
+        if has_changed:
+            self._restart_waits(world)
+        if not self.first_owners:  # the roles of a stand-in are known to keep to that time
+            self._watch_leaves(world)
+        else:
+            for pending in world.clock.flights:
+                self._list_hosts(world.cluster, pending.condition)
 
         # Roles can react to a change until its instant ends.
         if has_changed or watch.phase is Phase.BUSY:
@@ -191,7 +256,26 @@ class OtherRoles(Frozen):
 
         if has_changed or phase is not watch.phase:
             world.kill(lambda operation: operation is watch, SUBJECT)
-            world.start(Watch(None, change, phase, 0 if phase is Phase.IDLE else self.busy_time), ())
+            world.start(Watch(None, members, phase, 0 if phase is Phase.IDLE else self.busy_time), ())
+
+    def _restart_waits(self, world: World) -> None:
+        """Any change can make the other roles busy again. Only a freeze delays them in leaving a node."""
+        for pending in world.clock.flights.under(AwaitOthers):
+            host = pending.running.operation.host
+            is_affected = host is None or world.cluster.nodes[host].frozen != pending.parked
+            if pending.effect.effect is not None and is_affected:
+                self._restart_wait(world, pending)
+        world.clock.drain()
+
+    def _watch_leaves(self, world: World) -> None:
+        cluster = world.cluster
+        for node, record in cluster.nodes.items():
+            watch = WatchLeave(None, node, self.leave_time)
+            own = (GroupLeft(node, group) for group in self.watched if cluster.groups[group].owner == node)
+            if record.leaving and cluster.is_active(node) and not all(left.holds(cluster) for left in own):
+                world.start(watch, ())
+            elif watch in world.by_operation:
+                world.kill(lambda operation: type(operation) is WatchLeave, node)
 
     def _is_busy(self, world: World) -> bool:
         """Return whether a watched group is moving or pending, or has a timer other than a poll."""
@@ -204,22 +288,10 @@ def _perform_as_usual(world: World, running: RunningOperation, effect: object) -
     return INTERPRETER.performers[type(effect)](world, running, effect)
 
 
-def _await(world: World, running: RunningOperation, effect: Await) -> object:
-    answer = _perform_as_usual(world, running, effect)
-    return answer if answer is IN_FLIGHT else _delay_join(world, running, effect)
-
-
-def _after_await(world: World, running: RunningOperation, pending: PendingEffect) -> object:
-    return _delay_join(world, running, pending.effect)
-
-
-def _delay_join(world: World, running: RunningOperation, effect: Await) -> object:
-    """End a wait, unless it is that of a joining node and another role keeps the node out (point 3 of the proof)."""
-    if type(effect.condition) is MayStart and _has_failed_member(world.cluster):
-        later = MayStartAfterRegroup(effect.condition.node)
-        if not later.holds(world.cluster) and world.choices.pick(f"{SUBJECT}/join", 2):
-            return world.park(running, Await(later), later)
-    return world.cluster
+def with_preferred_owners(cluster: ClusterState, group: str, nodes: tuple[str, ...]) -> ClusterState:
+    groups = cluster.plan.groups
+    plan = replace(cluster.plan, groups={**groups, group: replace(groups[group], preferred_owners=nodes)})
+    return replace(cluster, plan=plan)
 
 
 def _has_failed_member(cluster: ClusterState) -> bool:
@@ -239,6 +311,10 @@ def _has_other_effects(world: World) -> bool:
         return True
     # A role that a drain cannot move keeps the node from being paused.
     if any(node.mode is Mode.SPLIT or (node.drained and not node.paused) for node in cluster.nodes.values()):
+        return True
+    # The loss of another role's owner node would end the wait for a reply.
+    is_awaiting_reply = any(isinstance(flight.effect, AwaitRoute) for flight in world.clock.flights)
+    if is_awaiting_reply and _has_failed_member(cluster):
         return True
     # A role that has stayed on a removed node also keeps a node from joining, but may move before the regroup.
     is_stranded = any(group.owner not in cluster.view.members for group in cluster.groups.values())

@@ -6,32 +6,35 @@ Never:    a proof of a warning. A command may be rejected only after a delay tha
 Checked:  `tests/explore/test_roles.py` compares with the joint search, and with seeded runs.
 """
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from functools import partial
 from itertools import count, product
-from operator import sub
+from typing import Self
 
-from failsim.driver.core.choices import SeededSource
-from failsim.explore.checker.availability import AvailabilitySearch, search_availability
+from failsim.driver.core.world import END_OF_TIME
+from failsim.explore.checker.availability import (
+    CLOSE_ENOUGH,
+    AvailabilitySearch,
+    search_availability,
+    shares_recoveries,
+)
 from failsim.explore.checker.downtime import SPARED
-from failsim.explore.checker.roles.alike import group_alike, unite
-from failsim.explore.checker.roles.other_roles import NotSeparable, OtherRoles
+from failsim.explore.checker.position import naming_roles
+from failsim.explore.checker.recovery.graph import Edge, Outlook, get_gain
+from failsim.explore.checker.roles.other_roles import NotSeparable
+from failsim.explore.checker.roles.routes import follow_route, repeat_example
 from failsim.explore.checker.roles.split import RolePart, split_job
+from failsim.explore.checker.roles.stand_in import StandIn, find_stand_ins
 from failsim.explore.checker.search import Reduction, StopSearch
 from failsim.explore.checker.state_merging import Aspect
-from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.runs.endings import Endings
 from failsim.explore.runs.outcome import QUORUM
-from failsim.explore.runs.rerun import RunResult
-from failsim.history import events
+from failsim.history.expect import ExpectedRole
 from failsim.json_types import Frozen
 
-JOINT_BRANCHES = 5_000
+JOINT_BRANCHES = 1_000
 """The joint search, whose bounds are tighter, gets this many branches, divided by the number of parts."""
-
-SEEDS = 6
-"""How many placements of the other roles are tried to confirm a problem."""
 
 
 class _Decided(Exception):  # noqa: N818 - control flow, not an error
@@ -41,13 +44,13 @@ class _Decided(Exception):  # noqa: N818 - control flow, not an error
 class _Findings(Frozen):
     """What the runs of a part can have, at most."""
 
-    aspects: set[Aspect]
+    aspects: frozenset[Aspect]
     bounds: dict[str, int]
     endings: Endings
 
-    def renamed(self, old: str, new: str) -> "_Findings":
-        bounds = {new if role == old else role: most for role, most in self.bounds.items()}
-        return _Findings({_rename(aspect, old, new) for aspect in self.aspects}, bounds, self.endings)
+    @classmethod
+    def of(cls, search: AvailabilitySearch) -> Self:
+        return cls(frozenset(search.suspected.union(search.examples)), search.bounds, search.endings or Endings())
 
 
 class SearchByRoles(AvailabilitySearch):
@@ -73,46 +76,97 @@ class SearchByRoles(AvailabilitySearch):
             self._adopt(found)
 
     def _search_parts(self, parts: list[RolePart], working: Callable[[], None]) -> list[_Findings]:
-        """Search alike roles as one, and then each part for which that is too coarse."""
-        shared: dict[OtherRoles, _Findings] = {}
-        for alike in group_alike(parts) if self.work.scenario.may else ():  # without `may:`, each search is short
-            names = [part.role for part in alike]
-            united = self._search_part(unite(alike), names, working)
-            for part in alike:
-                own = united.renamed(names[0], part.role)
-                if self._is_confirmed(own) and not any(outcome.failures for outcome in own.endings.outcomes):
-                    shared[part.others] = own
-        return [shared.get(part.others) or self._search_part(part, [part.role], working) for part in parts]
+        """Search the ordinary roles as one, and then each part for which that is too coarse."""
+        proven: dict[str, _Findings] = {}
+        is_shared = shares_recoveries(self.work)  # otherwise there is no graph of states, and each search is short
+        stand_ins = find_stand_ins(self.work.scenario, parts) if is_shared else []
+        # Each search verifies what all others assume, so they must have the same limit.
+        busy_time = max(each.others.busy_time for each in (*parts, *stand_ins))
+        for stand_in in (each.with_busy_time(busy_time) for each in stand_ins):
+            search = self._search_part(stand_in, stand_in.roles, working)
+            for role in stand_in.roles:
+                own = self._read_role(search, stand_in, role, working)
+                if own and self._is_confirmed(own) and not any(outcome.failures for outcome in own.endings.outcomes):
+                    proven[role] = own
 
-    def _search_part(self, part: RolePart, names: list[str], working: Callable[[], None]) -> _Findings:
+        found = list(proven.values())
+        for part in parts:
+            if not proven.keys() >= set(part.others.watched):
+                search = self._search_part(part.with_busy_time(busy_time), (part.role,), working)
+                for role in part.scenario.cluster.groups:
+                    self._follow_worst(search, partial(get_gain, role), role, role, working)
+                found.append(_Findings.of(search))
+        return found
+
+    def _search_part(self, part: RolePart, names: Sequence[str], working: Callable[[], None]) -> AvailabilitySearch:
         """Search a part to its end, and look for its problems in the whole cluster, with its role under each name."""
 
         def explore(search: AvailabilitySearch) -> None:
             search.endings, search.seeks_worst = Endings(), False
+            if isinstance(part, StandIn):
+                search.use_monitor(part.make_monitor())
             # A known loss of quorum needs no second run.
             search.examples |= {aspect: run for aspect, run in self.examples.items() if aspect[1] == QUORUM}
             search.explore(working)
 
         job = part.make_job(self.work)
-        search, stop_reason = search_availability(job, explore, merges_at=1)
+        with naming_roles(names if isinstance(part, StandIn) else part.others.watched):
+            search, stop_reason = search_availability(job, explore, merges_at=1)
         if stop_reason is not None:
             raise StopSearch(stop_reason)
         if search.reasons:
             raise NotSeparable
 
-        for name, (aspect, example) in product(names, search.examples.items()):
-            runs = _propose_runs(self.work, job, example.taken, part.role, name)
-            while _rename(aspect, part.role, name) not in self.examples and (result := next(runs, None)):
+        pairs = product(names, search.examples.items())
+        wanted = {_rename(aspect, part.role, name): (name, example) for name, (aspect, example) in pairs}
+        for aspect, (name, example) in wanted.items():
+            runs = repeat_example(self.work, job, example.taken, part.role, name)
+            while aspect not in self.examples and (result := next(runs, None)):
                 self.add_run(result)
                 working()
-        return _Findings(search.suspected.union(search.examples), search.bounds, search.endings or Endings())
+        return search
+
+    def _read_role(
+        self, search: AvailabilitySearch, stand_in: StandIn, role: str, working: Callable[[], None]
+    ) -> _Findings | None:
+        """Return what the search of a stand-in shows about one of its roles; None if it has no bound."""
+        bound = self._follow_worst(search, stand_in.weigh(role), stand_in.role, role, working)
+        if bound is None:
+            return None
+        found = _Findings.of(search)
+        aspects = frozenset(_rename(aspect, stand_in.role, role) for aspect in found.aspects)
+        bounds = {name: most for name, most in found.bounds.items() if name != stand_in.role} | {role: bound}
+        # A role that can stay down exceeds every limit.
+        outlook = Outlook(aspects, {role: END_OF_TIME if ("problem", role) in aspects else bound})
+        return _Findings(outlook.list_possible(self.expect), bounds, found.endings)
+
+    def _follow_worst(
+        self,
+        search: AvailabilitySearch,
+        weigh: Callable[[Edge], int | None],
+        searched: str,
+        role: str,
+        working: Callable[[], None],
+    ) -> int | None:
+        """Return the length of a part's longest route, after trying to repeat it in the whole cluster."""
+        worst = None if search.graph is None else search.graph.find_worst_route(weigh)
+        if worst is None:
+            return None
+        bound, route = worst
+        limit = self.expect.roles.get(role, ExpectedRole()).max_downtime
+        runs = follow_route(self.work, route, searched, role)
+        is_wanted = limit is not None and (self.seeks_worst or bound > limit)
+        while is_wanted and self._reached[role] < CLOSE_ENOUGH * bound and (result := next(runs, None)):
+            self.add_run(result)
+            working()
+        return bound
 
     def _is_confirmed(self, found: _Findings) -> bool:
         return all(aspect[0] == SPARED or aspect in self.examples for aspect in found.aspects)
 
     def _adopt(self, found: list[_Findings]) -> None:
         """Finish with the results of the parts."""
-        self.is_finished = True
+        self.is_finished = self.has_loose_bounds = True
         self.reasons.clear()
         self.suspected = {aspect for each in found for aspect in each.aspects}
         for role in self.bounds:
@@ -128,30 +182,3 @@ class SearchByRoles(AvailabilitySearch):
 def _rename(aspect: Aspect, old: str, new: str) -> Aspect:
     kind, subject = aspect
     return kind, new if subject == old else subject.replace(f"roles: {old}:", f"roles: {new}:", 1)
-
-
-def _propose_runs(
-    whole: CheckJob, part: CheckJob, choices: dict[str, int], role: str, name: str
-) -> Iterator[RunResult]:
-    """Yield runs of the whole cluster with a part's choices, in which the role has this name.
-
-    The steps take other times there, so the faults are moved with each of them in turn.
-    """
-    faults = {choice: value for choice, value in choices.items() if choice.startswith("may/")}
-    rest = {choice: value for choice, value in choices.items() if choice not in faults}
-    in_part = _list_times(part.run(rest))
-    rest = {choice.replace(f"/{role}/", f"/{name}/"): value for choice, value in rest.items()}
-
-    def place(seed: int, choice: str, low: int, high: int) -> int:
-        is_open = seed and choice.startswith("owner/") and not (seed % 2 and f"/{name}/" in choice)
-        return SeededSource(seed)(choice, low, high) if is_open else low
-
-    for source in (partial(place, seed) for seed in range(SEEDS)):
-        for shift in dict.fromkeys((0, *map(sub, _list_times(whole.run(rest, source)), in_part))):
-            moved = {choice: time + shift for choice, time in faults.items() if "/at/" in choice}
-            yield whole.run(rest | faults | moved, source)
-
-
-def _list_times(result: RunResult) -> list[int]:
-    """Return the times of the commands and of the nodes' changes, which a part has in common with the whole cluster."""
-    return [event.at for event in result.history if isinstance(event, events.Command | events.NodeState)]
