@@ -28,13 +28,7 @@ from failsim.driver.core.choices import PinnedSource, default_choice
 from failsim.driver.run import RunError, make_choice_source
 from failsim.explore.checker import strategy
 from failsim.explore.checker.assumptions import initial_assumptions
-from failsim.explore.checker.availability import (
-    AvailabilitySearch,
-    CheckedAvailability,
-    has_other_scripts,
-    search_availability,
-)
-from failsim.explore.checker.covering.symmetry import Twins
+from failsim.explore.checker.availability import AvailabilitySearch, CheckedAvailability, search_availability
 from failsim.explore.checker.members.peers import may_have_peers
 from failsim.explore.checker.optimism import Optimism
 from failsim.explore.checker.recovery.scope import is_maintenance
@@ -168,7 +162,7 @@ class Check(Frozen, kw_only=True, dict=True):
     `warnings`: under a disturbance, the likely mistakes of all schedules.
     `questions`: those that any schedule of a procedure asks.
     `availability`: None for a procedure.
-    `covers`: other disturbances of the same scenario with the same result, if the search is complete.
+    `covers`: always empty; a released name.
     `unlabeled`: the changes of steps without a label that do not survive in the default run or in a random one.
     `fault_notes`: the warnings about faults that have no effect in the default run.
     `run_warnings`: the failed steps of all schedules, and the other warnings of the default run and the examples.
@@ -245,7 +239,7 @@ class Check(Frozen, kw_only=True, dict=True):
         is_same_release = changed.cluster.release == self.scenario.cluster.release
         if not (self.passed and changed.expect.stated and is_small and is_same_release):
             return ""
-        other = check(changed, policy=self.policy, until=self.until, at_most=4 * REPEATED_TIMINGS)
+        other = check(changed, policy=self.policy, until=self.until, at_most=4 * REPEATED_TIMINGS, only_expected=True)
         if other.interrupted:
             raise KeyboardInterrupt
         return f"this expectation can fail: {next(iter(other.failing))}" if other.failing else ""
@@ -358,17 +352,19 @@ def check(
     progress: Progress | None = None,
     news: OutcomeCallback | None = None,
     merge: StartMerging | None = None,
+    only_expected: bool = False,
 ) -> Check:
     """Explore every schedule, on every cluster that the scenario allows.
 
+    With `only_expected`, availability is searched only if the scenario expects something of it.
     `news` receives each new outcome. After Ctrl-C or `StopSearch`, return the results so far.
     """
     if scenario.applications:
         reason = f"{scenario.recording_note}; test other timings with failsim.Simulation"
         return replace(skip_check(scenario, policy, at_most, reason), left=(reason,), unfinished=(reason,))
 
-    if scenario.operator:  # it watches every role, and tells the nodes apart by their order
-        reductions -= {Reduction.SLICED, Reduction.NODES}
+    if scenario.operator:  # it watches every role
+        reductions -= {Reduction.SLICED}
 
     def check_variant(variant: Scenario) -> Check:
         # Optimistic assumptions are made only with all reductions, though those of groups and nodes may be off.
@@ -393,8 +389,6 @@ def check(
         if samples is not None and _needs_one_search(work):
             searched = search, stop_reason, _ = _search_availability(work, at_most, on_progress, None)
             checked = searcher.reuse(work, search, stop_reason, samples)
-            if has_other_scripts(search.work):
-                searched = None
         if checked is None:
             checked = searcher.search(work, news)
         if samples is not None and checked.unfinished and not checked.interrupted:
@@ -402,7 +396,7 @@ def check(
         if variant.tolerate is not None and any(map(may_be_unavoidable, checked.failing)):
             checked = _with_windows(checked, work, progress)
         # Only a procedure has a `case`. It gets the search for availability only if it expects something of it.
-        if variant.case is None or variant.expect.has_availability:
+        if variant.expect.has_availability or not (variant.case or only_expected):
             searched = searched or _search_availability(work, at_most, on_progress, checked)
             checked = _with_availability(checked, at_most, samples, *searched)
         return checked
@@ -590,8 +584,6 @@ def _search_availability(
         branches = 0
         search.seeks_worst = not any(may.excluded for may in scenario.may)  # such a check needs only the verdict
         if checked is None:
-            if has_other_scripts(search.work):
-                raise StopSearch("the search for writes goes first")
             search.endings = Endings()
         elif checked.interrupted:
             raise StopSearch(INTERRUPTED)
@@ -604,12 +596,16 @@ def _needs_one_search(work: CheckJob) -> bool:
     """Return whether the search for availability can answer for the search for writes (`Reduction.KNOWN`).
 
     Holds:    its states include all that the other search keeps, so its endings include every outcome and account.
-              The exception is `members.peers`, which preserves only outages.
+              The exceptions are `members.peers`, which preserves only outages, and `recovery`, which forgets the
+              rejected commands that fail `changes:`.
     """
-    scenario = work.scenario
-    has_writes = any(_may_write(step.act) for step in scenario.steps) and not is_maintenance(scenario, work.policy)
-    is_asked = scenario.expect.has_availability and scenario.expect.changes is None and scenario.case is None
-    return Reduction.KNOWN in work.reductions and is_asked and not has_writes and not may_have_peers(scenario)
+    scenario, expect = work.scenario, work.scenario.expect
+    if Reduction.KNOWN not in work.reductions or not expect.has_availability or may_have_peers(scenario):
+        return False
+    recovers = is_maintenance(scenario, work.policy)
+    # A lost write is found far sooner in a slice, so the search for writes goes first if there is any.
+    has_writes = (scenario.scripted or not recovers) and work.run({}).monitor.courses
+    return not has_writes and not (recovers and expect.changes is not None)
 
 
 def _with_availability(
@@ -646,7 +642,6 @@ def _with_availability(
         interrupted=interrupted,
         failing=checked.failing | failing,
         unfinished=unfinished,
-        covers=(),  # the reductions do not preserve outages
         assumed_settings=select_assumptions(*checked.assumed_settings, *search.notes),  # a slice leaves out roles
         hints=SearchHints(branches, search.bounds, tuple(run.taken for run in search.worst.values())),
         availability=availability if scenario.case is None else None,  # one case does not stand for the others
@@ -698,7 +693,6 @@ def _with_alternatives(checked: Check, check_variant: Callable[[Scenario], Check
         temporary=tuple(dict.fromkeys(temporary)),
         warnings=tuple(dict.fromkeys(warnings)),
         loss_windows=tuple(dict.fromkeys(windows)),
-        covers=() if others else checked.covers,
         hints=replace(checked.hints, bounds={}) if others else checked.hints,
         availability=availability.proven_in(None) if availability and unfinished else availability,
     )
@@ -744,7 +738,7 @@ class _Searcher(Frozen):
 
         is_sliced = Reduction.SLICED in work.reductions and runs.sole is None
         removable = frozenset(work.scenario.cluster.groups if is_sliced else ())
-        optimism = Optimism(work, removable, may_have_twins=Reduction.NODES in work.reductions)
+        optimism = Optimism(work, removable)
         confirmed = Tally()  # outcomes of the slice that were reproduced on the full cluster
 
         def attempt(job: CheckJob, sliced: Slice | None) -> Check | None:
@@ -752,13 +746,13 @@ class _Searcher(Frozen):
             part = PartialSearch(Tally(), [()])  # `[()]` is the root of the search
             if sliced is None:
                 part.tally.merge(confirmed)
-                stop_reason = self._explore(job, optimism.twins, runs, part, news)
+                stop_reason = self._explore(job, runs, part, news)
                 outcomes, stop_reason = self._shorten(job, runs, part, stop_reason)
                 return _build_result(work, runs, part, outcomes, self.at_most, stop_reason, optimism.needed)
 
             # An outcome of the slice counts only after a run on the full cluster has shown it too.
             slice_runs = RunCache(job)
-            stop_reason = self._explore(job, optimism.twins, slice_runs, part, None)
+            stop_reason = self._explore(job, slice_runs, part, None)
             outcomes, stop_reason = self._shorten(job, slice_runs, part, stop_reason)
             confirmed, all_confirmed = confirm_outcomes(job, sliced, runs, outcomes, thorough=stop_reason is None)
             if news is not None:
@@ -788,24 +782,28 @@ class _Searcher(Frozen):
             return _build_result(work, runs, PartialSearch(Tally(), [()]), {}, self.at_most, stop_reason)
         if endings is None or not endings.is_complete:
             return None
+        if work.scenario.scripted and any(outcome.writes for outcome in endings.outcomes):
+            return None  # a script writes only in some runs, and the search for writes finds the shortest of them
 
         tally = Tally(accounts=endings.accounts)
-        for result in (runs.made({}), *search.examples.values(), *samples.runs):
-            outcome = summarize_outcome(result.verdict())
-            choices = {name: value for name, value in result.taken.items() if name not in work.scenario.choices}
-            paths = 0 if outcome in tally.found else endings.outcomes.get(outcome, 1)
-            tally.count(outcome, OutcomeCount(paths, ExampleSchedule.of(choices, result.history), 0))
-            tally.accounts.add(result.monitor)
-        if not all(map(tally.shows, endings.outcomes)):
+
+        def shows_all(results: Iterable[RunResult]) -> bool:
+            """Count these runs, and return whether each ending now has one."""
+            for result in results:
+                outcome = summarize_outcome(result.verdict())
+                choices = {name: value for name, value in result.taken.items() if name not in work.scenario.choices}
+                paths = 0 if outcome in tally.found else endings.outcomes.get(outcome, 1)
+                tally.count(outcome, OutcomeCount(paths, ExampleSchedule.of(choices, result.history), 0))
+                tally.accounts.add(result.monitor)
+            return all(map(tally.shows, endings.outcomes))
+
+        if not (shows_all((runs.made({}), *search.examples.values())) or shows_all(samples.runs)):
             return None
         part = PartialSearch(tally, [])
         return _build_result(work, runs, part, shorten_witnesses(work, runs, tally, None), self.at_most, None)
 
-    def _explore(
-        self, work: CheckJob, twins: Twins | None, runs: RunCache, part: PartialSearch, news: OutcomeCallback | None
-    ) -> str | None:
+    def _explore(self, work: CheckJob, runs: RunCache, part: PartialSearch, news: OutcomeCallback | None) -> str | None:
         """Explore up to the limit, and collect the results in `part`. Return the reason if it is stopped earlier."""
-        work = work.assuming(twins)
 
         def explore() -> None:
             if runs.sole is not None:
@@ -817,8 +815,6 @@ class _Searcher(Frozen):
             remaining = self.at_most - part.tally.schedules
             if part.beyond and remaining > 0:
                 strategy.explore_in_parallel(work, part, remaining, self.jobs, self.progress, news)
-            if twins is not None:
-                part.covers += twins.list_covered(work.scenario, part.tally.found, part.tally.accounts)
 
         return run_until_stopped(explore, lambda: part.beyond)
 
@@ -896,7 +892,6 @@ def _build_result(
         warnings=tuple(accounts.warnings),
         run_warnings=tuple(sorted(accounts.failed_steps, key=lambda note: (len(note.key), note.text))),
         questions=tuple(accounts.questions),
-        covers=() if unfinished else part.covers,
         policy=work.policy,
         until=work.until,
         assumed_settings=tuple(sorted(accounts.assumed_settings, key=lambda note: (note.text, note.brief))),

@@ -1,7 +1,6 @@
 """The restart loop of every search: start with the most optimistic job, and give up whatever a run contradicts.
 
-The optimism has three parts: the job has `assumptions`, groups are left out (`slicing`), and nodes are taken to be
-interchangeable (`covering.symmetry`).
+The optimism has two parts: the job has `assumptions`, and groups are left out (`slicing`).
 
 Holds:    each restart gives up some of the optimism, so the loop ends.
 """
@@ -13,7 +12,6 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from failsim.explore.checker.assumptions import AssumptionViolated
-from failsim.explore.checker.covering.symmetry import Twins, plan_twins
 from failsim.explore.checker.slicing import GroupsNeeded
 from failsim.explore.checker.slicing_plan import Slice, plan_slice
 from failsim.explore.checker.strategy import CheckJob
@@ -25,14 +23,12 @@ class Optimism(Struct):
     """The remaining assumptions of a search.
 
     `work`: the job for the full cluster. `removable`: the groups that a slice may leave out. `restless`: see `Slice`.
-    `twins`: those of the current attempt. `needed`: why the slice had to grow.
+    `needed`: why the slice had to grow.
     """
 
     work: CheckJob
     removable: frozenset[str] = frozenset()
     restless: bool = False
-    may_have_twins: bool = False
-    twins: Twins | None = None
     needed: list[GroupsNeeded] = []
 
     def search(self, attempt: Callable[[CheckJob, Slice | None], T | None]) -> T:
@@ -43,7 +39,6 @@ class Optimism(Struct):
         while True:
             work = self.work
             sliced = plan_slice(work.scenario, work.policy, self.removable, restless=self.restless)
-            self.twins = plan_twins(work.scenario, sliced) if self.may_have_twins else None
             try:
                 result = attempt(work.assuming(sliced), sliced)
                 if result is not None:
@@ -51,10 +46,7 @@ class Optimism(Struct):
                 assert sliced is not None, "the full cluster always gives a result"
                 self.removable = frozenset()
             except GroupsNeeded as needed:
-                if self.twins is not None and self.twins.is_refuted_by(needed):
-                    self.may_have_twins = False
-                else:
-                    self.removable -= needed.groups
-                    self.needed.append(needed.with_traceback(None))
+                self.removable -= needed.groups
+                self.needed.append(needed.with_traceback(None))
             except AssumptionViolated as violated:
                 self.work = replace(work, assumptions=work.assumptions - {violated.assumption})

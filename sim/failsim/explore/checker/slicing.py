@@ -309,9 +309,6 @@ class SliceState(Frozen):
         if is_varied(world) and self._is_settling(world):
             _require_groups(self.adrift)
 
-    def guard_nodes(self, nodes: tuple[str, ...]) -> tuple[str, ...]:
-        return nodes
-
     def guard(
         self, world: World, found: dict[str, T], sources: Callable[[], Iterable[tuple[str, str]]]
     ) -> dict[str, T]:

@@ -24,14 +24,12 @@ from failsim.driver.core.choices import Choices, ChoiceSource, PinnedSource, def
 from failsim.driver.handlers.faults import parameters
 from failsim.driver.run import ActiveRun
 from failsim.explore.checker.assumptions import Assumptions, choose_start, find_other_roles, find_slice
-from failsim.explore.checker.covering.restarts import RestartSearch
-from failsim.explore.checker.covering.symmetry import Twins
 from failsim.explore.checker.fingerprint import Fingerprint
 from failsim.explore.checker.roles.other_roles import OtherRoles
 from failsim.explore.checker.search import ALL, DEFAULT_REDUCTIONS, Leaf, PathSearch, Progress, Reduction, gc_disabled
 from failsim.explore.checker.slicing import check_step, remove_groups
 from failsim.explore.checker.slicing_plan import Slice
-from failsim.explore.checker.state_merging import START, Aspect
+from failsim.explore.checker.state_merging import START, Aspect, MergingSearch
 from failsim.explore.checker.tally import MANY_DEVIATIONS, ExampleSchedule, OutcomeCount, Tally
 from failsim.explore.runs.executors import process_pool
 from failsim.explore.runs.open_choices import windows
@@ -62,13 +60,13 @@ POLL = 0.2
 FEW, FAILURES = 50, 400
 """Limits on the search for a shorter schedule: in general, and if only faults deviate or one order is dropped."""
 
-StartMerging = Callable[[PathSearch], RestartSearch]
+StartMerging = Callable[[PathSearch], MergingSearch]
 """Starts the state merging of a search that finds failures.
 
 `scripts.runbook.disturbances.risk` measures its windows in the same pass.
 """
 
-MERGE_AFTER_FAILURE: ContextVar[StartMerging] = ContextVar("merge", default=RestartSearch)
+MERGE_AFTER_FAILURE: ContextVar[StartMerging] = ContextVar("merge", default=MergingSearch)
 """The default of `merge`. Only programs written for 0.4.0 set it; failsim passes the argument."""
 
 OutcomeCallback = Callable[[Outcome], None]
@@ -84,7 +82,7 @@ class CheckJob(Frozen):
     reductions: frozenset[Reduction] = DEFAULT_REDUCTIONS
     assumptions: Assumptions = frozenset()
 
-    def assuming(self, assumption: Slice | Twins | OtherRoles | None) -> CheckJob:
+    def assuming(self, assumption: Slice | OtherRoles | None) -> CheckJob:
         return self if assumption is None else replace(self, assumptions=self.assumptions | {assumption})
 
     def search(
@@ -169,15 +167,11 @@ class RunCache:
 
 
 class PartialSearch(Struct):
-    """The results of part of a search, its unexplored branches, and the reasons for undecided ones.
-
-    `covers`: other disturbances that have the same outcomes.
-    """
+    """The results of part of a search, its unexplored branches, and the reasons for undecided ones."""
 
     tally: Tally
     beyond: list[tuple[int, ...]]
     reasons: dict[str, int] = {}
-    covers: tuple[Fault, ...] = ()
 
 
 def count_only_run(
@@ -258,15 +252,13 @@ def _merge_states(
     crashed = {act.node for may in work.scenario.may for act in may.acts if isinstance(act, Fault)} - {None}
     is_failing = any(outcome.failures for outcome in part.tally.found) or get_failing_node(work.scenario) in crashed
     merge = merge or MERGE_AFTER_FAILURE.get()
-    merged = merge(search) if is_failing else RestartSearch(search)
+    merged = merge(search) if is_failing else MergingSearch(search)
     for left in merged.follow():
         working(left)
     if merged.reasons:
         return None
 
     part.tally.accounts.merge(merged.accounts)
-    if merged.restart is not None and merged.covers_failure:
-        part.covers += (replace(merged.restart, lasts=None),)
     if max(part.tally.shortest.values(), default=0) > MANY_DEVIATIONS:
         _count_default_run(part.tally, work.run({}))  # so that no branch is explored only to shorten its schedule
 

@@ -20,12 +20,12 @@ from failsim.cluster.generation import SECOND
 from failsim.cluster.profile import shortest
 from failsim.driver.core.world import World
 from failsim.driver.run import ActiveRun
-from failsim.explore.checker.covering.restarts import RestartSearch
 from failsim.explore.checker.fingerprint import Fingerprint, Fingerprints
 from failsim.explore.checker.optimism import Optimism
 from failsim.explore.checker.region import PathRegion
 from failsim.explore.checker.search import PathSearch, Progress, Reduction, StopSearch
 from failsim.explore.checker.slicing_plan import Slice
+from failsim.explore.checker.state_merging import MergingSearch
 from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.checker.symbolic_time import Instant, instant
 from failsim.explore.checker.zone import FINITE_LIMIT
@@ -98,7 +98,7 @@ class _TimedFingerprints(Fingerprints):
         return super()._world(world), tuple(relative_times), causes, monitor.have_steps_interfered
 
 
-class WindowSearch(RestartSearch):
+class WindowSearch(MergingSearch):
     """State merging that also collects the bounds of every losing run. `search` continues with its fingerprints."""
 
     def __init__(self, search: PathSearch) -> None:
@@ -106,7 +106,7 @@ class WindowSearch(RestartSearch):
         timed.keep(search.fingerprints)  # so that no new state gets the id of an earlier one
         search.fingerprints = timed
         super().__init__(search)
-        self.losses, self._losses_if_down = Losses(), Losses()
+        self.losses = Losses()
         self.is_complete = False
 
         # Whether a step can follow its predecessor without any delay.
@@ -123,23 +123,10 @@ class WindowSearch(RestartSearch):
         yield from super().follow()
         self.is_complete = not self.reasons
         self.losses.unresolved |= self.accounts.unresolved
-        self._losses_if_down.unresolved |= self.accounts.unresolved
 
-    @property
-    def has_same_windows(self) -> bool:
-        """Whether the windows are the same if a restarting node stays down."""
-        return self.covers_failure and self._losses_if_down == self.losses
-
-    def _end(self, run: ActiveRun) -> None:
-        super()._end(run)
-        self._add_losses(run, self.losses)
-
-    def _end_if_down(self, run: ActiveRun) -> None:
-        super()._end_if_down(run)
-        self._add_losses(run, self._losses_if_down)
-
-    def _add_losses(self, run: ActiveRun, losses: Losses) -> None:
-        """Record the losses of a finished run, with the disturbance times that its path allows."""
+    def _ended(self, run: ActiveRun) -> None:
+        """Also record the losses of the run, with the disturbance times that its path allows."""
+        super()._ended(run)
         if self._is_redundant(run):
             return
         monitor, steps = get_run_monitor(run.world), self.scenario.steps
@@ -154,7 +141,7 @@ class WindowSearch(RestartSearch):
         if last_step_at is not None:
             end = instant(last_step_at if fails_over else last_step_at + QUIET)
 
-        for write, loss in losses.add(verdict).items():
+        for write, loss in self.losses.add(verdict).items():
             loss.only_unsaved &= _has_disturbance_ended_save(verdict, write)
             if disturbed_at is None or end is None or self._subtract(disturbed_at, end).high >= 0:
                 loss.open_ended = True
