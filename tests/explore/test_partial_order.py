@@ -192,3 +192,41 @@ iGo5OL0oeCjo5-aXpZbkWznWwspHULF_AAA
 
 def test_old_token_replays_the_same_with_more_ties() -> None:
     assert failsim.replay(STORED).diverged is None
+
+
+def make_two_roles(steps: list[dict[str, Any]], **properties: object) -> Any:
+    """Each role has two services that need one disk, and one of them has a checkpoint."""
+    groups = {
+        role: {
+            "owner": "A",
+            "properties": properties,
+            "resources": {
+                f"{role}Disk": {"properties": {"RestartThreshold": 0}},
+                f"{role}App": {"depends_on": [f"{role}Disk"], "checkpoints": [rf"SOFTWARE\{role}"]},
+                f"{role}Agent": {"depends_on": [f"{role}Disk"]},
+            },
+        }
+        for role in "GH"
+    }
+    quorum = {"model": "CloudWitness", "witness": "store", "witness_owner": "C"}
+    cluster = {"release": 2022, "nodes": ["A", "B", "C"], "quorum": quorum, "groups": groups}
+    return load({"cluster": cluster, "steps": steps})
+
+
+DRAIN = [{"do": "Suspend-ClusterNode A -Drain -Wait"}]
+BOTH_FAIL = [{"at": "1s", "fault": "unavailable", "resource": f"{role}Disk", "node": "A"} for role in "GH"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("properties", [{}, {"AntiAffinityClassNames": "pair"}], ids=["independent", "rivals"])
+@pytest.mark.parametrize("steps", [DRAIN, BOTH_FAIL], ids=["drain", "failures"])
+def test_roles_that_move_together_end_alike_in_every_order(steps, properties) -> None:
+    scenario = make_two_roles(steps, **properties)
+    assert compared(scenario, at_most=40) > 0
+
+
+def test_resources_that_wait_for_the_same_dependency_start_in_one_order() -> None:
+    resources = {"Disk": {}, **{name: {"depends_on": ["Disk"]} for name in "PQR"}}
+    cluster = {"release": 2022, "nodes": ["A", "B"], "groups": {"G": {"resources": resources}}}
+    scenario = load({"cluster": cluster, "steps": [{"do": "Move-ClusterGroup G -Node B"}]})
+    assert len(list(PathSearch(scenario).ways())) == 1

@@ -16,6 +16,7 @@ from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import longest, shortest
 from failsim.cluster.properties import resource_property
 from failsim.cluster.resource import HandleFailure, LetFailoverLapse, LetFailureLapse, Recover
+from failsim.cluster.state import ClusterState, State
 from failsim.commands.requests import (
     CopyItem,
     CopyKey,
@@ -108,6 +109,23 @@ def forget_failures(world: World) -> None:
         if group.failovers:
             cluster = state.with_group(cluster, name, failovers=(), failed_on=())
     world.cluster = cluster  # no operation waits on these fields
+
+
+def drop_unread_state(recovery: Recover, answers: list[object]) -> list[object]:
+    """Reduce the snapshots of a recovery to what it still needs, so that the order of failures does not split states.
+
+    It remembers only the dependents that it first saw running. Its own resource and node tell which branches it took.
+    """
+    name, reduced = recovery.resource, list[object]()
+    for seen in answers:
+        if type(seen) is not ClusterState:
+            reduced.append(seen)
+        elif any(reduced):
+            reduced.append((seen.plan, seen.resources.get(name), seen.is_paused(recovery.host)))
+        else:
+            running = [each for each in seen.all_dependents(name) if seen.state_of(each) is not State.OFFLINE]
+            reduced.append((running, seen.stopping_with(name)))
+    return reduced
 
 
 def _unfinished_steps(world: World) -> Iterator[Step]:

@@ -1,7 +1,7 @@
 """Partial-order reduction: decide which orders of simultaneous operations must be explored.
 
 The few operations that cause nearly all ties have a footprint here: what they read and write until their next wait.
-Every other operation is assumed to touch everything.
+Other operations of a role touch that whole role, and the rest are assumed to touch everything.
 
 Holds:    a skipped order leads to the same state and verdict as an explored one. Let `alone` be the operations tried
           first. Until one of them runs, nothing that the others do or wake at this instant conflicts with `alone`, so
@@ -14,33 +14,44 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
+from msgspec.structs import replace
+
 from failsim.checkpoint import effects as engine
 from failsim.checkpoint.policy import Policy
 from failsim.cluster import database, state
 from failsim.cluster.components.volumes import find_named_volumes
-from failsim.cluster.conditions import Settled, Stopped
+from failsim.cluster.conditions import AllHosted, Condition, NotStarting, Settled, Stopped
 from failsim.cluster.effects import Await, AwaitBeat, Operation, StartProcess, StopProcess
+from failsim.cluster.group import MoveGroup
 from failsim.cluster.membership import HearNode, RenewReservation, WatchWitness
 from failsim.cluster.profile import shortest
 from failsim.cluster.properties import enforces_anti_affinity, resource_property
-from failsim.cluster.resource import BringOnline, LetFailureLapse, Recover, TakeOffline
+from failsim.cluster.resource import BringOnline, LetFailureLapse, PollClosely, PollResource, Recover, TakeOffline
 from failsim.cluster.state import ClusterState, Stage, State
 from failsim.driver.core.copies import AwaitCopy
 from failsim.driver.core.pending_effects import PendingEffect
+from failsim.driver.core.witness_holder import CORE_GROUP
 from failsim.driver.core.world import World
 from failsim.driver.execution.completion import AwaitUntil
 from failsim.driver.execution.operator import Solvable
+from failsim.driver.execution.step_checks import AwaitExpected, AwaitInstantEnd
 from failsim.driver.execution.steps import RunStep
 from failsim.driver.handlers.node_registries import Flush
 from failsim.explore.checker.failure_reduction import list_database_roots, list_stated_timeouts
+from failsim.explore.checker.roles.projection import list_read_keys
+from failsim.history.expect import Expect
 from failsim.json_types import Frozen
+from failsim.registry import overlap, physical
 from failsim.scenario.model import After, Do
 
 DISK = "quorum disk"
 """The queue for the disk, and the lists and images of checkpoints."""
 
 MEMBERSHIP = "membership"
-"""Nodes, views, votes, who owns the quorum and the groups."""
+"""Nodes, views and votes. The owner of a group counts as a part of each of its resources."""
+
+HOLDER = "holder of the witness"
+"""Which node holds the witness. Of the operations of roles, only those that use the disk depend on that."""
 
 PLACEMENT = "placement"
 """Which roles should be online, which decides where their rivals go."""
@@ -50,10 +61,14 @@ STEPS = "steps"
 
 
 class Footprint(Frozen):
-    """The state that an operation reads, and that it writes (and may read), until its next wait."""
+    """The state that an operation reads, and that it writes (and may read), until its next wait.
+
+    `moved`: a group that it may move.
+    """
 
     reads: frozenset[str]
     writes: frozenset[str]
+    moved: str = ""
 
     def meets(self, other: Footprint) -> bool:
         """Whether the order of the two may matter."""
@@ -123,7 +138,7 @@ def _has_frozen_node(world: World) -> bool:
     return any(node.frozen for node in world.cluster.nodes.values())
 
 
-def _wakes_conflict(world: World, alone: Iterable[Footprint], others: Iterable[Footprint]) -> bool:
+def _wakes_conflict(world: World, alone: Iterable[Footprint], others: list[Footprint]) -> bool:
     """Return whether an operation that `others` wake at this instant, without `alone`, may conflict with `alone`.
 
     Waits on resources ask for them to be settled, never to be online. So if a condition can hold at all, it holds when
@@ -132,13 +147,14 @@ def _wakes_conflict(world: World, alone: Iterable[Footprint], others: Iterable[F
     cluster = world.cluster
     for touched in others:
         cluster = _assume_settled(cluster, touched)
+    moved = {touched.moved for touched in others}
 
     # A woken operation may wake others in turn.
     waiting = [flight for flight in world.clock.flights if flight.condition is not None and flight.series is None]
     if any(type(flight.condition) is Solvable for flight in waiting):
         return True  # an operator who has arrived waits for a resource to fail
     while True:
-        woken = [flight for flight in waiting if flight.condition is not None and flight.condition.holds(cluster)]
+        woken = [flight for flight in waiting if flight.condition and _may_hold(flight.condition, cluster, moved)]
         if not woken:
             return False
         waiting = [flight for flight in waiting if flight not in woken]
@@ -147,12 +163,22 @@ def _wakes_conflict(world: World, alone: Iterable[Footprint], others: Iterable[F
             if footprint is None or any(map(footprint.meets, alone)):
                 return True
             cluster = _assume_settled(cluster, footprint)
+            moved.add(footprint.moved)
+
+
+def _may_hold(condition: Condition, cluster: ClusterState, moved: set[str]) -> bool:
+    """The new owners of the `moved` groups are not known, so every condition that may read one of them can hold."""
+    if any(moved) and condition.reads is None and type(condition) is not AllHosted:
+        group = getattr(condition, "group", None)
+        if group is None or group in moved or cluster.plan.rivals.get(group):
+            return True
+    return condition.holds(cluster)
 
 
 def _assume_settled(cluster: ClusterState, touched: Footprint) -> ClusterState:
     for name in sorted(filter(cluster.resources.__contains__, touched.writes)):
         cluster = state.with_resource(cluster, name, state=State.OFFLINE)
-    return cluster
+    return state.with_group(cluster, touched.moved, moving=False) if touched.moved else cluster
 
 
 def _all_take_time(world: World) -> bool:
@@ -166,24 +192,10 @@ def compute_footprint(world: World, operation: Operation, effect: object) -> Foo
     """Return the operation's footprint when it resumes after this effect; None if it may touch anything."""
     cluster = world.cluster
     match operation:
-        case BringOnline(resource=name) | TakeOffline(resource=name) | Recover(resource=name) if (
-            name not in cluster.resources
-        ):
-            return None
-        case BringOnline() | Recover() if enforces_anti_affinity(cluster.plan):
-            return None  # it depends on the resources of other groups
-        case BringOnline(resource=name) | TakeOffline(resource=name) | Recover(resource=name) if (
-            name in find_named_volumes(cluster.plan) and (cluster.lost_volumes or isinstance(operation, Recover))
-        ):
-            return None  # the roles on the volume can lose or regain their storage
-        case TakeOffline(resource=name) if _awaits_copy(world, name):
-            return None  # whether the timeout starts again depends on the other resources on that storage
-        case BringOnline(resource=name):
-            return _footprint_of_online(world, name, effect)
-        case TakeOffline(resource=name):
-            return _footprint_of_offline(world, name, effect)
-        case Recover(resource=name) if isinstance(effect, Await) and isinstance(effect.condition, Stopped):
-            return _footprint_of_recovery(world, name)
+        case BringOnline() | TakeOffline() | Recover() | PollResource() | PollClosely():
+            return _footprint_of_resource(world, operation, operation.resource, effect)
+        case MoveGroup(group=group) if group in cluster.groups:
+            return _footprint_of_role(world, group)
         case HearNode(node=node) if isinstance(effect, AwaitBeat):
             if cluster.losses or cluster.plan.reports_networks or cluster.outcasts(node):
                 return None
@@ -191,19 +203,40 @@ def compute_footprint(world: World, operation: Operation, effect: object) -> Foo
             stable = (other for other in cluster.listeners(node) if cluster.nodes[other].stage is Stage.STABILIZED)
             if not all(cluster.is_active(node) and cluster.hears(other, node) for other in stable):
                 return None
-            return Footprint(frozenset({MEMBERSHIP}), frozenset({f"heartbeats of {node}"}))
+            return Footprint(frozenset({MEMBERSHIP, HOLDER}), frozenset({f"heartbeats of {node}"}))
         case LetFailureLapse(resource=name):
             return Footprint(frozenset(), frozenset({f"failures of {name}"}))
         case Flush(node=node):
             # Any listed operation that writes a registry also reads a checkpoint image.
             return Footprint(frozenset({DISK}), frozenset({f"flushed registry of {node}"}))
-        case RunStep(index=index) if isinstance(effect, AwaitUntil):
+        case RunStep(index=index) if isinstance(effect, AwaitUntil | AwaitExpected | AwaitInstantEnd):
             return _footprint_of_step_end(world, index)
         case RenewReservation(node=node) | WatchWitness(node=node) if isinstance(effect, AwaitBeat):
             if cluster.owns_quorum(node):
                 return None
-            return Footprint(frozenset({MEMBERSHIP}), frozenset({f"{type(operation).__name__} of {node}"}))
+            return Footprint(frozenset({MEMBERSHIP, HOLDER}), frozenset({f"{type(operation).__name__} of {node}"}))
     return None
+
+
+def _footprint_of_resource(world: World, operation: Operation, name: str, effect: object) -> Footprint | None:
+    """Return the footprint of an operation on this resource. Where no smaller one is known, it is its whole role."""
+    cluster, footprint = world.cluster, None
+    if name not in cluster.resources:
+        return None
+    if name in find_named_volumes(cluster.plan) and (cluster.lost_volumes or isinstance(operation, Recover)):
+        return None  # the roles on the volume can lose or regain their storage
+    match operation:
+        case BringOnline() | Recover() if enforces_anti_affinity(cluster.plan):
+            return None  # it depends on the resources of other groups
+        case TakeOffline() if _awaits_copy(world, name):
+            return None  # whether the timeout starts again depends on the other resources on that storage
+        case BringOnline():
+            footprint = _footprint_of_online(world, name, effect)
+        case TakeOffline():
+            footprint = _footprint_of_offline(world, name, effect)
+        case Recover() if isinstance(effect, Await) and isinstance(effect.condition, Stopped):
+            footprint = _footprint_of_recovery(world, name)
+    return footprint or _footprint_of_role(world, cluster.plan.resources[name].group)
 
 
 def _awaits_copy(world: World, resource: str) -> bool:
@@ -213,13 +246,18 @@ def _awaits_copy(world: World, resource: str) -> bool:
 
 def _footprint_of_step_end(world: World, index: int) -> Footprint | None:
     """Return the footprint of a step's end: it reads the cluster state, and the next step starts a nonzero wait."""
-    act = world.steps[index].act
-    if not isinstance(act, Do) or len(act.commands) > 1 or index in world.rounds:
-        return None
+    act, expect, plan = world.steps[index].act, world.steps[index].expect, world.plan
     following = [step.when for step in world.steps[index + 1 : index + 2]]
-    if any(isinstance(when, After) and shortest(when.delay) <= 0 for when in following):
+    if index in world.rounds or any(isinstance(when, After) and shortest(when.delay) <= 0 for when in following):
         return None
-    return Footprint(frozenset({MEMBERSHIP, *world.cluster.resources}), frozenset({STEPS}))
+    if expect is None:
+        return _make_footprint({STEPS}, plan.resources) if isinstance(act, Do) and len(act.commands) <= 1 else None
+
+    # A step that only expects something of roles reads no others, apart from the volumes that they can be on.
+    if replace(expect, roles={}, whole_roles={}, resources={}, implied=()) != Expect(in_steps=True):
+        return None
+    named = (name for name, resource in plan.resources.items() if resource.group in expect.roles | expect.whole_roles)
+    return _make_footprint({STEPS}, (*named, *expect.resources, *find_named_volumes(plan)))
 
 
 def _footprint_of_online(world: World, name: str, effect: object) -> Footprint | None:
@@ -228,9 +266,16 @@ def _footprint_of_online(world: World, name: str, effect: object) -> Footprint |
     if isinstance(effect, StartProcess):
         resource = cluster.resources[name]
         return _make_footprint({name}) if resource.process and not resource.hung else None
+    if isinstance(effect, engine.LoadImage) and _saves_plainly(world):
+        # The restored key can decide whether another resource starts.
+        restored, plan = physical(effect.checkpoint.key), world.plan
+        reads = ((each, physical(key)) for each in plan.resources for key in list_read_keys(plan, each))
+        return _make_footprint({name, DISK, *(each for each, key in reads if overlap(restored, key))})
     if not isinstance(effect, Await):
         return None
     needs = cluster.all_dependencies(name)
+    if isinstance(effect.condition, NotStarting):  # it has already started its dependencies
+        return _make_footprint({name, *_disk_if_checkpointed(world, (name,))}, needs)
     if not all(cluster.resources[need].wanted for need in needs):
         return None  # whether it starts its dependencies is a choice
     # In an OR dependency, a resource that has used up its restarts is left out.
@@ -244,8 +289,7 @@ def _footprint_of_offline(world: World, name: str, effect: object) -> Footprint 
     dependents = cluster.all_dependents(name)
     if isinstance(effect, StopProcess):
         on_disk = _disk_if_checkpointed(world, (name,))
-        retried = bool(world.clock.flights.under(engine.AwaitRetry))
-        if cluster.resources[name].hung or (on_disk and (retried or world.plan.policy is not Policy.OVERWRITE)):
+        if cluster.resources[name].hung or (on_disk and not _saves_plainly(world)):
             return None
         return _make_footprint({name, *on_disk})
     if not isinstance(effect, Await):
@@ -270,6 +314,43 @@ def _footprint_of_recovery(world: World, name: str) -> Footprint | None:
         return None
     stopped = [each for each in group if group[each].state is not State.OFFLINE]
     return _make_footprint({PLACEMENT, *stopped}, group)
+
+
+def _footprint_of_role(world: World, group: str) -> Footprint | None:
+    """Return the footprint of anything that a role does by itself: it stops, fails, changes its owner, or starts."""
+    plan = world.plan
+    names = {*plan.groups[group].resources}
+    # Other roles depend on the witness, on a replica's instance, and on a shared volume.
+    is_shared = plan.witness_network_name or plan.availability_groups or names & {*find_named_volumes(plan)}
+    if is_shared or enforces_anti_affinity(plan):
+        return None
+    on_disk = _disk_if_checkpointed(world, names)
+    if group.lower() == CORE_GROUP:  # the witness moves with it
+        if not _is_any_holder_alike(world):
+            return None
+        on_disk = DISK, HOLDER
+    if on_disk and not _saves_plainly(world):
+        return None
+    if any(not world.cluster.resources[name].wanted or _awaits_copy(world, name) for name in names):
+        return None  # see `_footprint_of_online` and `_footprint_of_resource`
+
+    writes = {*names, *on_disk, *([PLACEMENT] if plan.rivals.get(group) else ())}
+    for storage in plan.all_storage.values() if plan.has_local_storage else ():
+        if names.intersection(storage.holds):  # its active copy can follow the group
+            writes.update(storage.holds)
+    counts = (f"failures of {name}" for name in names)
+    return Footprint(frozenset({MEMBERSHIP, *find_named_volumes(plan)}), frozenset({*writes, *counts}), group)
+
+
+def _is_any_holder_alike(world: World) -> bool:
+    """Return whether all nodes are members that reach each other and the witness, so that its move changes no vote."""
+    cluster, nodes = world.cluster, world.plan.nodes
+    is_whole = cluster.active() == cluster.view.members == nodes and cluster.witness_online and not world.disk.offline
+    return is_whole and all(cluster.reaches_witness(node) and cluster.touched(node) == nodes for node in nodes)
+
+
+def _saves_plainly(world: World) -> bool:
+    return world.plan.policy is Policy.OVERWRITE and not world.clock.flights.under(engine.AwaitRetry)
 
 
 def _only_stops(world: World, name: str) -> bool:

@@ -17,6 +17,7 @@ from failsim.explore.checker.members.peers import Peers
 from failsim.explore.checker.partial_order import find_independent, to_be_first
 from failsim.explore.checker.path import PathPruned, SymbolicPath
 from failsim.explore.checker.recovery.holders import list_distinct_holders
+from failsim.explore.checker.slicing import group_of
 from failsim.explore.checker.vote_reduction import may_votes_matter
 
 RATES = ("mtbf/", "repair/")
@@ -72,7 +73,7 @@ class SymbolicChoices(Choices):
 
         if self.path.write_runs is not None and not self.path.follows:
             self.path.write_runs.note_tie(world, tied)
-        possible: Sequence[int] = to_be_first(world, tied) if self.reduced else range(len(tied))
+        possible: Sequence[int] = self._list_first(world, tied) if self.reduced else range(len(tied))
         if self.peers:
             possible = drop_equivalent(world, tied, possible)
         if self.path.asleep is None:
@@ -80,6 +81,14 @@ class SymbolicChoices(Choices):
                 self.path.before_fork()
             return self._pick_among(subject, len(tied), possible)
         return self._pick_awake(subject, tied, possible, world)
+
+    def _list_first(self, world: World, tied: Sequence[PendingEffect]) -> list[int]:
+        """Return the operations to try first. Except in state merging, they include that of the default order."""
+        order = list(range(len(tied)))
+        if self.path.asleep is not None:
+            # One role finishes this instant before the next begins, so that their orders add up instead of multiplying.
+            order.sort(key=lambda number: group_of(world.plan, tied[number].running.operation))
+        return sorted(order[place] for place in to_be_first(world, [tied[number] for number in order]))
 
     def _pick_awake(self, subject: str, tied: Sequence[PendingEffect], possible: Sequence[int], world: World) -> int:
         """Pick an operation outside the sleep set. Raises PathPruned if there is none."""

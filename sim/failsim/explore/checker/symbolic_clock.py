@@ -143,7 +143,7 @@ class SymbolicClock:
 
     def drain(self) -> None:
         """Give the disk to the next transfer, and complete the effects that take no time."""
-        if self.path.is_maintenance:
+        if self.path.is_maintenance or self.path.borders:
             for flight in self.flights:  # a beat that no longer matters would only be parked when it is due
                 flight.parked |= not flight.matters
         while True:
