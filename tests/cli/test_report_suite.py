@@ -213,3 +213,16 @@ def test_a_file_without_variants_has_no_tests(command, monkeypatch):
     assert (result.exit_code, "none.yaml" in result.output) == (0, False)
     result = call(f"{command} suite/none.yaml")
     assert (result.exit_code, "no tests" in result.stderr) == (2, True)
+
+
+def test_a_long_check_says_that_it_is_still_running(monkeypatch):
+    save(a=PASSES)
+    monkeypatch.setattr("failsim.report.console.progress.LOG_INTERVAL", 1e-6)
+    assert "a.yaml: still checking after" in call("report suite --check --format junit").stderr
+
+
+def test_a_check_makes_only_the_searches_that_its_report_shows(monkeypatch):
+    save(a=CRASH + "expect: {anomalies: []}\n")
+    for unshown in ("failsim.api.note_list_order", "failsim.explore.check._search_availability"):
+        monkeypatch.setattr(unshown, None)
+    assert call("report suite --check --format junit").exit_code == 0

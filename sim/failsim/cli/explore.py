@@ -267,15 +267,19 @@ def check(
         _show(found, document, drawing, policy, verbose=verbose)
     if page is not None and result is not None:
         _write_page(page, document, found, document.get("map"))
+    return _conclude(found, outcomes, is_last=not (windows or found.has_open_cases or is_one_of_several()))
 
-    # After a complete search, Ctrl-C stops only the work on details, unless other searches are still to come.
-    is_last = not (windows or found.has_open_cases or is_one_of_several())
-    if result is not None and result.interrupted and result.complete and is_last:
-        print_stderr(f"{found.file}: interrupted after the search was complete; some details may be missing")
-        return exit_code(result.passed)
+
+def _conclude(scenario: Scenario, outcomes: list[Check | LossMap], *, is_last: bool) -> int:
+    """Say whether Ctrl-C has stopped a search, and return the exit code. `is_last`: no other search was to follow."""
+    first = outcomes[0]
+    # After a complete search, Ctrl-C stops only the work on details.
+    if is_last and first.interrupted and first.complete:
+        print_stderr(f"{scenario.file}: interrupted after the search was complete; some details may be missing")
+        return exit_code(first.passed)
     for outcome in outcomes:
         if outcome.interrupted:
-            return report_interrupted(found.file, outcome)
+            return report_interrupted(scenario.file, outcome)
     return exit_code(*(outcome.passed for outcome in outcomes))
 
 

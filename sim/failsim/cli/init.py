@@ -252,7 +252,8 @@ def _create_suite(file: str, text: str | None, name: str | None) -> None:
     if writer.differences:
         click.echo("The cluster differs from the other rows, which are unchanged. If that is intended, edit them:")
         click.echo("".join(f"  {each}\n" for each in writer.differences), nl=False)
-    click.echo(f"To run the {count} tests, here and in CI:\n  failsim report {_SUITE_FOLDER} --strict")
+    click.echo(f"To run the {count} tests:\n  failsim report {_SUITE_FOLDER} --strict")
+    click.echo(f"To prove them for every timing, as in CI:\n  failsim report {_SUITE_FOLDER} --check --strict")
 
 
 def _save_table(data: bytes, created: list[str]) -> None:

@@ -10,8 +10,8 @@ from failsim.explore.runs.rerun import RunResult, run_scenario
 
 SEEDS = 32
 
-SHORT_SEARCH = 50
-"""A search that ends within this many branches costs about as much as the random runs, and makes them unnecessary."""
+SHORT_SEARCH = 3_000
+"""A branch costs a fraction of a run. After this many, the random runs add little to the time of a search."""
 
 
 class Samples:

@@ -3,9 +3,12 @@
 from functools import cached_property
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from failsim import api
-from failsim.explore.checker.search import AT_MOST
+from failsim.explore.checker.search import AT_MOST, Progress
 from failsim.explore.runs.open_choices import open_choice_names
+from failsim.explore.runs.rerun import share_default_run
 from failsim.history.notes import ScenarioNote, select_assumptions
 from failsim.judge.loss_window import list_window_notes
 from failsim.judge.result import decide
@@ -105,13 +108,22 @@ class ReportedRun(Run):
         return f"{shown}; the check is incomplete: {self.check.left[0].removesuffix('.')}."
 
 
-def judge_scenario(scenario: Scenario, run: Run, settings: RunSettings, limits: Limits | None = None) -> ReportedRun:
+def judge_scenario(
+    scenario: Scenario, run: Run, settings: RunSettings, limits: Limits | None = None, progress: Progress | None = None
+) -> ReportedRun:
     """Complete the result of a first run. If only another timing fails, that one is shown instead."""
     checked, shown = None, run
     # A recording of Python applications has only the timing that was recorded.
     if settings.check and run.diverged is None and not scenario.applications:
-        at_most, watch = settings.at_most or AT_MOST, limits.watching(None) if limits else None
-        checked = api.check(scenario, policy=settings.policy, until=settings.until, at_most=at_most, progress=watch)
+        at_most, watch = settings.at_most or AT_MOST, limits.watching(progress) if limits else progress
+        checked = api.check(
+            share_default_run(replace(scenario)),  # a copy, so that a suite does not keep the runs of all its tests
+            policy=settings.policy,
+            until=settings.until,
+            at_most=at_most,
+            progress=watch,
+            details=False,  # no report shows them
+        )
         if checked.counterexample is not None and not run.failures:
             shown = api.replay(checked.counterexample, scenario)
     reported = ReportedRun(shown, scenario, checked)

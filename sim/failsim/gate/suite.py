@@ -18,6 +18,7 @@ from failsim.gate.internal_errors import describe_internal_error, print_requeste
 from failsim.gate.scenario_tests import RunSettings, explain_result, judge_scenario
 from failsim.limits.shared_time import Share, Turns
 from failsim.limits.time_limit import Limits
+from failsim.report.console.progress import log_long_check
 from failsim.report.folder import RenderedRun, ReportFormat, render_missing, render_run
 from failsim.report.result_summary import summarize_run
 from failsim.scenario.model import Scenario
@@ -101,7 +102,7 @@ def _run_test(
     limits, file = Limits(share, settings.max_memory), scenario.file
     try:
         with limits.applied():
-            result = judge_scenario(scenario, settings.run(scenario), settings, limits)
+            result = judge_scenario(scenario, settings.run(scenario), settings, limits, log_long_check(file))
             if limits.should_repeat(result.passed):
                 return None
             rendered, summary = render_run(result, name, forms), summarize_run(result)

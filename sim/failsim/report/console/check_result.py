@@ -25,6 +25,9 @@ Document = JsonObject
 ReplayFunction = Callable[[str], Verdict]
 """A callback that returns the verdict for a replay token."""
 
+FEW_ROLES = 3
+"""With more roles than this, they are a likely reason why a search for availability does not finish."""
+
 
 def show_check(
     document: Document,
@@ -64,7 +67,9 @@ def show_check(
     _show_failures(summary.failures, document, replay, tokens, out)
 
     unfinished = len(document["left"]) > len(document.get("passed_over", ()))  # no search resolves a command
-    if unfinished and (ways := list(suggest_smaller_search(document["bounds"]))):
+    # Only the search for availability follows every role.
+    roles = len((document.get("availability") or {}).get("roles", ())) if expect.has_availability else 0
+    if unfinished and (ways := list(suggest_smaller_search(document["bounds"], roles, has_commands=has_commands))):
         summary = replace(summary, next_step=f"To make the check finish, {', or '.join(ways)}.")
     show_summary(summary, out, verbose=verbose)
 
@@ -98,7 +103,8 @@ def describe_bounds(within: Document) -> Iterator[str]:
             yield f"each run ends at {until:g} s"
 
 
-def suggest_smaller_search(within: Document) -> Iterator[str]:
+def suggest_smaller_search(within: Document, roles: int = 0, *, has_commands: bool = True) -> Iterator[str]:
+    """Yield a remedy for each thing that multiplies the timings of this search. `roles`: how many it follows."""
     faults = sum(may["at_most"] for may in within["may"])
     if faults > 1:
         yield f"check one fault per scenario instead of {faults} together"
@@ -108,7 +114,16 @@ def suggest_smaller_search(within: Document) -> Iterator[str]:
         if len(windows) > 3:
             names += " and others"
         yield f"use a fixed time instead of a range for {names}"
-    if within["may"] and within.get("until") is None:
+
+    # A node that is frozen or cut off keeps running, so the search must follow both sides.
+    costly = [may["fault"] for may in within["may"] if may.get("fault") in ("freeze", "partition")]
+    if costly:
+        yield f"give the '{costly[0]}' a step of its own with a fixed time, instead of listing it under 'may:'"
+    if roles > FEW_ROLES:
+        yield f"check a few of the {roles} roles at a time, in a copy of the cluster without the others"
+
+    # Without such a cause, the cost comes from the number of steps that a fault can hit.
+    if has_commands and within["may"] and within.get("until") is None and not costly and roles <= FEW_ROLES:
         yield "check each half of the procedure separately"
 
 

@@ -59,6 +59,21 @@ LOG_INTERVAL = 30.0
 """Seconds between progress lines when standard error is not a terminal."""
 
 
+def log_long_check(name: str) -> Callable[[int, int], None]:
+    """Return a callback for the search of one test in a suite. It writes whole lines, because workers share the log."""
+    started, lines, steps = time.monotonic(), 0, 0
+
+    def log(_done: int, _left: int) -> None:
+        nonlocal lines, steps
+        steps, seconds = steps + 1, time.monotonic() - started
+        if seconds >= (lines + 1) * LOG_INTERVAL:
+            lines = int(seconds // LOG_INTERVAL)
+            line = f"{name}: still checking after {seconds:,.0f} s and {format_count(steps, 'search step')}"
+            print(make_log_safe(line, sys.stderr.encoding), file=sys.stderr, flush=True)
+
+    return log
+
+
 @contextmanager
 def search_progress() -> Iterator[tuple[Callable[[Iterable[tuple[str, str]]], None], Callable[[int, int], None]]]:
     """Yield two callbacks for a search: one for the (label, fate) pairs found, one for (schedules done, remaining).
