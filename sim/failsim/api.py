@@ -448,6 +448,7 @@ def check(
     progress: Callable[[int, int], None] | None = None,
     strict: bool = False,
     tolerate: int | str | None = None,
+    details: bool = True,
 ) -> Check:
     """Explore every possible timing of a scenario, and report what can happen to each labeled write.
 
@@ -459,6 +460,7 @@ def check(
     - `progress`: called as `progress(done, left)`.
     - `strict`: fail on warnings.
     - `tolerate`: accept an unavoidable loss whose window is at most this long, such as `"1s"`.
+    - `details`: also try other orders of the nodes, and search availability if nothing is expected of it.
 
     Raises `ValueError` for an invalid option.
     """
@@ -467,14 +469,16 @@ def check(
     scenario, chosen, until = _with_profile(scenario, profile), _parse_policy(policy), _parse_until(until)
     if tolerate is not None:
         scenario = replace(scenario, tolerate=to_microseconds(tolerate, "tolerate"))
-    check_once = partial(run_check, policy=chosen, until=until, at_most=at_most, jobs=jobs, progress=progress)
+    check_once = partial(
+        run_check, policy=chosen, until=until, at_most=at_most, jobs=jobs, progress=progress, only_expected=not details
+    )
     if scenario.has_open_cases:
         from failsim.scripts.runbook.scenarios import check_all_cases  # noqa: PLC0415 - only for a procedure
 
         checked = check_all_cases(scenario, chosen, until, check_once)
     else:
         checked = locate_danger(note_unavoidable_losses(check_once(scenario), progress), chosen, until, progress)
-        checked = note_list_order(checked, chosen, until, progress)
+        checked = note_list_order(checked, chosen, until, progress) if details else checked
     if checked.interrupted:
         raise KeyboardInterrupt
     return Check(**asdict(checked.as_strict() if strict else checked))

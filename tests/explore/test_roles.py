@@ -13,6 +13,7 @@ from failsim.explore.checker.roles.other_roles import NotSeparable
 from failsim.explore.checker.roles.split import split_job
 from failsim.explore.checker.roles.stand_in import find_stand_ins
 from failsim.explore.checker.search import DEFAULT_REDUCTIONS, Reduction
+from failsim.explore.checker.slicing import GroupsNeeded
 from failsim.explore.checker.strategy import CheckJob
 
 SECOND = 1_000_000
@@ -165,3 +166,50 @@ def test_verdict_is_that_of_the_joint_search(limit, passed):
     assert (by_roles.passed, joint.passed, by_roles.complete) == (passed, passed, True)
     for name, bound in joint.availability.downtime_bounds.items():
         assert bound <= by_roles.availability.downtime_bounds[name]
+
+
+def run_script(*lines):
+    return [{"on": "N2", "script": "\n".join(lines)}]
+
+
+def test_script_that_deals_only_with_nodes_is_searched_by_role():
+    whole = make_job([CRASH, *run_script("Suspend-ClusterNode N1 -Drain -Wait"), BOOT])
+    _, part = list_jobs(whole)
+    _, _, delays = DELAYS["drain"]
+    assert downtime(part, {}) < downtime(part, delays) == downtime(whole, {})
+
+
+NAMED = {"Named": {"owner": "N1", "resources": {"FILES": {"type": "Network Name"}}}}
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "Get-ClusterGroup",
+        "try { Move-ClusterGroup Named -ErrorAction Stop } catch {}",
+        "Suspend-ClusterNode N1 -Drain",
+        "try { Restart-Computer -ComputerName FILES -Force -ErrorAction Stop } catch {}",
+    ],
+)
+def test_script_that_can_tell_the_parts_apart_is_searched_as_a_whole(line):
+    for part in list_jobs(make_job(run_script(line), NAMED | BOUND)):
+        try:
+            part.run({})
+        except (NotSeparable, GroupsNeeded):
+            return
+    pytest.fail(f"no part has noticed: {line}")
+
+
+def test_part_waits_for_a_failback_that_can_begin_while_other_roles_are_busy():
+    """A window that opens soon after the last step makes the role busy without a change of membership."""
+    window = {"AutoFailbackType": 1, "FailbackWindowStart": 22, "FailbackWindowEnd": 23}
+    returning = {"Back": {"preferred_owners": ["N4"], "properties": window, "resources": {"BackApp": {}}}}
+
+    def run_part(starts_at):
+        whole = make_job([{"fault": "crash", "node": "N4", "for": "1min"}, {"wait": "5min"}], returning | SLOW | BOUND)
+        plan = replace(whole.scenario.cluster, starts_at=starts_at * 60 * SECOND)
+        return list_jobs(replace(whole, scenario=replace(whole.scenario, cluster=plan)))[0].run({})
+
+    run_part(9 * 60)
+    with pytest.raises(NotSeparable):
+        run_part(22 * 60 - 8)

@@ -40,7 +40,6 @@ PARTS = {
     **sample("error-handling", 200_000, 90, needs_pwsh=True),
     **sample("timing", 200_000, 25),
     **sample("both-searches", 2_000_000, 100),
-    **sample("both-disturbances", 1_000_000, 100),
     **sample("attack", 2_000_000, 20),
     **sample("designs", 100, 15),
     **sample("unequal-roles", 7_700_000, 240),

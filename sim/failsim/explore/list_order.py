@@ -61,6 +61,8 @@ def note_list_order(checked: Check, policy: Policy | None, until: int | None, pr
         return replace(checked, assumptions=(*checked.assumptions, entry))
 
     for number, (assumed, order, plan) in enumerate(_list_other_orders(checked)):
+        if checked.passed and checked.hints.branches * len(plan.nodes) > 2 * EFFORT:  # no other search would finish
+            return assume(assumed, "other orders were not checked")
         with suppress(RunError):  # the scenario's `choices:` may not exist in this order
             other = check(replace(scenario, cluster=plan), policy=policy, until=until, progress=count_branch)
             checked = replace(checked, interrupted=other.interrupted)

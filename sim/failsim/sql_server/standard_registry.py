@@ -8,6 +8,7 @@ Assumed:  that every version has the values and types seen in an export from 200
 """
 
 from collections.abc import Sequence
+from functools import lru_cache
 
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value
 from failsim.sql_server.instance import INSTANCE_NAMES, PRODUCT_KEY, SERVICES_KEY
@@ -28,6 +29,11 @@ _KEYS_SINCE = {
 
 def standard_registry(installations: Sequence[Installation]) -> KeyTree:
     """Return the keys of these instances and those that they share."""
+    return _build_registry(tuple(installations))
+
+
+@lru_cache(maxsize=4)  # every test of a suite loads the same cluster
+def _build_registry(installations: Sequence[Installation]) -> KeyTree:
     # Several availability groups can share an instance, which the first of them describes.
     instances = [sql.instance for sql in installations]
     installations = [installations[instances.index(name)] for name in dict.fromkeys(instances)]

@@ -42,10 +42,10 @@ class Bystanders(Protocol):
         """Check a change to this physical key."""
 
     def check_script(self, world: World, asked: ShellRequest) -> None:
-        """Check a script's request: its time, and the nodes that it concerns (`covering.symmetry`)."""
+        """Check a script's request: its time, and what it concerns."""
 
-    def guard_nodes(self, nodes: tuple[str, ...]) -> tuple[str, ...]:
-        """Return nodes that are up or down, for a script that tests whether one is among them."""
+    def may_delay_commands(self) -> bool:
+        """Return whether a bystander that has checkpoints may be starting or stopping, so that a command is late."""
 
     def guard(
         self, world: World, found: dict[str, T], sources: Callable[[], Iterable[tuple[str, str]]]

@@ -24,17 +24,13 @@ def get_file_system(world: World) -> FileSystem:
     cluster, disks = world.cluster, world.plan.drive_letters
     online = {letter: cluster.owner(name) for letter, name in disks if cluster.state_of(name) is State.ONLINE}
     clustered = _guarded(world, online, lambda: disks)
-    down = _guarded_nodes(world, [name for name, node in cluster.nodes.items() if not node.system])
+    down = tuple(name for name, node in cluster.nodes.items() if not node.system)
     return FileSystem(world.plan.nodes, world.files, network_name_owners(world), clustered, down)
 
 
 def _guarded(world: World, mapping: dict[str, T], sources: Callable[[], Iterable[tuple[str, str]]]) -> dict[str, T]:
     """Return the mapping. If some groups are not simulated (`driver.core.bystanders`), reads of it are checked."""
     return mapping if world.bystanders is None else world.bystanders.guard(world, mapping, sources)
-
-
-def _guarded_nodes(world: World, nodes: Iterable[str]) -> tuple[str, ...]:
-    return tuple(nodes) if world.bystanders is None else world.bystanders.guard_nodes(tuple(nodes))
 
 
 def network_name_owners(world: World) -> dict[str, str]:
@@ -59,9 +55,7 @@ def view_cluster(world: World) -> ClusterView:
     programs = (*plan.resources, *plan.replica_services)
     running = {name: tuple(node for node in up if is_running(world, node, name)) for name in programs}
     roles = [(plan.resources[name].group, name) for name in plan.availability_groups if name in cluster.resources]
-    reachable = {
-        source: _guarded_nodes(world, (node for node in up if world.reaches(source, node))) for source in world.machines
-    }
+    reachable = {source: tuple(node for node in up if world.reaches(source, node)) for source in world.machines}
 
     return ClusterView(
         plan,

@@ -154,6 +154,7 @@ def _take_cluster_delay(world: World, script: RunningScript, request: requests.R
     groups = _list_checkpointed_groups(world)
     members = [name for group in groups for name in world.plan.groups[group].resources]
     is_unsettled = any(_is_in_transition(world, group) for group in groups)
+    is_unsettled |= world.bystanders is not None and world.bystanders.may_delay_commands()
     span: Span
     if is_unsettled or any(ProcessGone(name).holds(world.cluster) for name in members):
         span = DELAY.high

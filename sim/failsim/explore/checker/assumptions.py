@@ -12,7 +12,6 @@ from failsim.cluster.state import ClusterState, NodeStatus
 from failsim.driver.core.choices import Choices
 from failsim.driver.core.world import World
 from failsim.driver.handlers.polls import stop_all_polls
-from failsim.explore.checker.covering.symmetry import NO_SLICE, Twins, TwinState
 from failsim.explore.checker.failure_reduction import DEADLY, has_dead_process
 from failsim.explore.checker.members.peers import Peers, find_peers
 from failsim.explore.checker.recovery.scope import has_plain_scripts
@@ -43,7 +42,7 @@ class SearchAssumption(StrEnum):
     QUORUM = "quorum"
 
 
-Assumptions = frozenset[SearchAssumption | Slice | Twins | OtherRoles]
+Assumptions = frozenset[SearchAssumption | Slice | OtherRoles]
 
 
 class AssumptionViolated(Exception):  # noqa: N818 - control flow, not an error
@@ -90,11 +89,8 @@ def prepare(assumptions: Assumptions, world: World) -> None:
         stop_all_polls(world)
     if (sliced := find_slice(assumptions)) is not None:
         remove_groups(world, sliced)
-    for assumption in assumptions:
-        if isinstance(assumption, Twins):
-            world.bystanders = TwinState(sliced or NO_SLICE, twins=assumption)
-        elif isinstance(assumption, OtherRoles):
-            assumption.install(world)
+    if others := find_other_roles(assumptions):
+        others.install(world)
 
 
 def hold(assumptions: Assumptions, world: World, before: ClusterState | None = None) -> None:

@@ -175,6 +175,8 @@ class AvailabilitySearch:
                 working()
 
         self.is_finished = True
+        if self.endings is not None and not (self.reasons or search.path.is_maintenance):  # that omits failed steps
+            self.endings.is_complete = True
         unconfirmed = [aspect for aspect in self.suspected - self.examples.keys() if aspect[0] != SPARED]
         if unconfirmed:
             _, subject = min(unconfirmed)
@@ -199,6 +201,8 @@ class AvailabilitySearch:
             raise leaf.broken
         assert isinstance(monitor, AvailabilityMonitor)
         self.notes |= monitor.notes_of_copies
+        if self.endings is not None and not self.endings.is_complete:
+            self.endings.add(monitor)
 
         def is_known(zone: Zone) -> bool:
             worst = monitor.availability(zone)

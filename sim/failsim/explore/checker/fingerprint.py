@@ -29,11 +29,11 @@ import msgspec
 
 from failsim.cluster.components.copies import Resynchronize
 from failsim.cluster.effects import Await, AwaitBeat, Operation, Sleep, StartProcess, StopProcess
-from failsim.cluster.group import LiveMigration, MoveGroup, OnlineGroup
-from failsim.cluster.membership import GoOn, HearNode, RenewReservation, TakeGroup, WatchWitness
+from failsim.cluster.group import FailBack, LiveMigration, MoveGroup, OnlineGroup
+from failsim.cluster.membership import GoOn, HearNode, RenewReservation, RetryWitness, TakeGroup, WatchWitness
 from failsim.cluster.node import Boot, LeaveCluster, Reboot, StartService
 from failsim.cluster.reservation import DiskReservation
-from failsim.cluster.resource import BringOnline, TakeOffline
+from failsim.cluster.resource import BringOnline, Recover, TakeOffline
 from failsim.cluster.state import ClusterState, Group, MembershipView, NodeRecord, Resource
 from failsim.cluster.votes import VoteAssignment
 from failsim.driver.core.beats import Beats
@@ -48,7 +48,7 @@ from failsim.driver.handlers.node_registries import Flush
 from failsim.driver.quiescence import is_quiescent
 from failsim.driver.run import ActiveRun
 from failsim.explore.checker.assumptions import Assumptions, SearchAssumption
-from failsim.explore.checker.failure_reduction import may_find_dead_process, nodes_at_power_risk
+from failsim.explore.checker.failure_reduction import drop_unread_state, may_find_dead_process, nodes_at_power_risk
 from failsim.explore.checker.region import PathRegion
 from failsim.explore.checker.roles.other_roles import AwaitOthers
 from failsim.explore.checker.symbolic_choices import SymbolicChoices
@@ -91,7 +91,7 @@ COMMAND_ID_FIELDS: dict[type, frozenset[str]] = {
 RESET_BY_BEAT = (HearNode, RenewReservation, WatchWitness)
 """Operations that reread the state after each beat, so their earlier answers are irrelevant."""
 
-RESET_BY_WAIT = (BringOnline, TakeOffline, MoveGroup, LiveMigration, OnlineGroup, TakeGroup)
+RESET_BY_WAIT = (BringOnline, TakeOffline, MoveGroup, LiveMigration, OnlineGroup, TakeGroup, FailBack, RetryWitness)
 """Operations that reread the cluster after each wait, and use only the plan of an earlier snapshot."""
 
 MEASURED = (StartProcess, StopProcess)
@@ -334,6 +334,8 @@ class Fingerprints:
             answers = [answer.act if type(answer) is Step else answer for answer in answers]
         elif kind is LeaveCluster and flight is not None and type(flight.effect) is AwaitOthers:
             answers = []  # all that remains is to stop
+        elif type(running.operation) is Recover:
+            answers = drop_unread_state(running.operation, answers)
         elif kind is SaveOnChange:
             answers = drop_finished_saves(answers)
         elif isinstance(side := running.operation, GoOn):  # across a wait, it keeps only what concerns its own nodes

@@ -68,8 +68,8 @@ class Reduction(StrEnum):
     `joined`: prune branches that lead to no new outcome, according to `state_merging`.
     `known`: without writes, the search for availability also answers for the search for writes (`explore.check`).
     `writes`: within a long run of writes, try one order of a write and a save (`write_runs`).
-    `restarts`: the search of a node's restart also answers for its failure (`restarts`).
-    `nodes`: the search of a node's crash also answers for the nodes that play the same part (`symmetry`).
+    `restarts`: accepted, but without effect.
+    `nodes`: in a review, the failures of nodes that play the same part share a search (`design.parts`).
     `proxies`: in a review, roles that differ in placement or start times share a search (`design.sharing`).
     `recovered`: runs that have recovered to the same state share the rest of the scenario (`recovery`).
     `roles`: search the availability of each role alone (`roles`).

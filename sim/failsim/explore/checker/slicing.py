@@ -304,13 +304,13 @@ class SliceState(Frozen):
     def check_script(self, world: World, asked: ShellRequest) -> None:
         self.check_varied_times(world)
 
+    def may_delay_commands(self) -> bool:
+        return False  # the groups are needed instead
+
     def check_varied_times(self, world: World) -> None:
         """Check a moment at which a script runs (point 7 of the proof)."""
         if is_varied(world) and self._is_settling(world):
             _require_groups(self.adrift)
-
-    def guard_nodes(self, nodes: tuple[str, ...]) -> tuple[str, ...]:
-        return nodes
 
     def guard(
         self, world: World, found: dict[str, T], sources: Callable[[], Iterable[tuple[str, str]]]

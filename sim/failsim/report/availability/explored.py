@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from math import ceil
 from typing import NamedTuple
 
 from failsim.judge.wording import format_clock, format_count, format_seconds
@@ -37,15 +38,20 @@ def describe_explored(document: Document) -> list[AvailabilityLine]:
     ]
 
 
+def format_downtime(seconds: float) -> str:
+    """Round up to a tenth of a second. A bound then still holds, and is never below the run that is shown with it."""
+    return format_clock(ceil(round(seconds * 1e6) / 100_000) * 100_000)
+
+
 def _describe_worst(role: str, worst: Document) -> AvailabilityLine:
-    downtime = format_seconds(worst["downtime"])
+    downtime = format_downtime(worst["downtime"])
     faults = " and ".join(
         f"{each['fault']} at {format_seconds(each['at'])}{_describe_period(each)}"
         + (f", at line {each['line']}" if each["line"] else "")
         for each in worst["faults"]
     )
     cause = f"if {faults}" if faults else "without a fault from 'may:'"
-    bound = "" if worst["bound"] is None else format_seconds(worst["bound"])
+    bound = "" if worst["bound"] is None else format_downtime(worst["bound"])
     if bound == downtime:
         return AvailabilityLine(f"Worst downtime of {role}: {downtime}, {cause}", worst["replay"])
     limit = f"No timing exceeds {bound}." if bound else "Other timings may be worse."
@@ -151,7 +157,7 @@ def _describe_check(availability: Document, worst: Document, *, is_complete: boo
         elif role.get("downtime_bound") == 0:
             yield AvailabilityLine(f"{name} has no downtime")
         elif "downtime_bound" in role:
-            bound = format_seconds(role["downtime_bound"])
+            bound = format_downtime(role["downtime_bound"])
             yield AvailabilityLine(f"{name} always comes back, with at most {bound} of downtime")
         elif can_stop:
             yield AvailabilityLine(f"{name} always comes back, even after the cluster stops")

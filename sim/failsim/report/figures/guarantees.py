@@ -5,7 +5,8 @@ from typing import Any
 
 from matplotlib.axes import Axes
 
-from failsim.judge.wording import format_seconds, summarize_names
+from failsim.judge.wording import summarize_names
+from failsim.report.availability.explored import format_downtime
 from failsim.report.colors import GREEN, GREY, VERMILLION
 from failsim.report.figures.canvas import into, wrapped
 
@@ -16,7 +17,7 @@ def guarantees(availability: Mapping[str, Any], ax: Axes | None = None, *, title
     """Draw a row for each role and for quorum. `availability`: that key of `failsim check --json`."""
     alike: dict[tuple[bool | None, str], list[str]] = {}
     for name, role in availability["roles"].items():
-        bound = f"at most {format_seconds(role['downtime_bound'])} of downtime" if "downtime_bound" in role else ""
+        bound = f"at most {format_downtime(role['downtime_bound'])} of downtime" if "downtime_bound" in role else ""
         alike.setdefault((role["comes_back"]["always"], role["comes_back"].get("reason", bound)), []).append(name)
     rows = [(f"{summarize_names(names)}: always online at the end?", *found) for found, names in alike.items()]
     quorum = availability["keeps_quorum"]

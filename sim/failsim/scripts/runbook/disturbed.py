@@ -1,13 +1,10 @@
 """`--disturbed`: check all cases under each disturbance, and after each move that ended before the start."""
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from functools import cached_property, partial
 
-from msgspec.structs import replace
-
-from failsim.explore.check import skip_check
-from failsim.explore.checker.search import INTERRUPTED, Progress
+from failsim.explore.checker.search import Progress
 from failsim.explore.runs.deadline import is_out_of_time
 from failsim.history.account import STOPPED
 from failsim.history.temporary import Target
@@ -15,9 +12,8 @@ from failsim.judge.conditions import OwnerCondition
 from failsim.judge.loss_window import LossWindow, WindowKind
 from failsim.judge.wording import MOVES
 from failsim.scenario.cases import OWNER
-from failsim.scenario.model import Do, Fault, FaultKind, Scenario
-from failsim.scripts.runbook.disturbances.catalog import RESTART, list_disturbances, with_disturbance
-from failsim.scripts.runbook.disturbances.covered import list_covered, restate
+from failsim.scenario.model import Do, Fault, Scenario
+from failsim.scripts.runbook.disturbances.catalog import list_disturbances, with_disturbance
 from failsim.scripts.runbook.disturbances.risk import (
     WindowCollector,
     accept_stops,
@@ -43,21 +39,17 @@ class DisturbedChecks:
     explore: Explore
     watch: Progress
     tolerate: int | None = None
-    _results: dict[int, tuple[Scenario, list[tuple[Fault | Do, Measured]]]] = field(default_factory=dict, init=False)
-    """The searches so far, by the identity of their case, which is kept so that no other object gets its id."""
 
     def run(self, conditions: Sequence[OwnerCondition], expect: Expect) -> Iterator[tuple[str, Decision]]:
         """Yield each disturbance in words, with its result. `expect` learns which searches can start early."""
         policy, acts = self._search.settings.policy, dict[str, Fault | Do]()
         for case in self.undisturbed.cases:
             acts |= list_disturbances(case.scenario, policy)
-        # Only its result tells which other searches that of a node covers, so those run one after the other.
-        independent = (act for act in acts.values() if isinstance(act, Do) or act.kind is not FaultKind.CRASH)
-        scenarios = (with_disturbance(case.scenario, act) for act in independent for case in self.undisturbed.cases)
+        scenarios = (with_disturbance(case.scenario, act) for act in acts.values() for case in self.undisturbed.cases)
         expect(scenarios, self.undisturbed.passed is not False)
 
         for what, act in acts.items():
-            searched = self._search.search(self.undisturbed.searched.owners, partial(self._check_disturbed, act))
+            searched = self._search.search(self.undisturbed.searched.owners, partial(self._measure, act))
             yield what, Decision(searched, may_stop=True)
 
         if self.undisturbed.passed is not False:  # other owners add nothing to a failure
@@ -68,25 +60,6 @@ class DisturbedChecks:
     @property
     def _search(self) -> CaseSearch:
         return self.undisturbed.searched.search
-
-    def _check_disturbed(self, act: Fault | Do, case: Scenario) -> Measured:
-        """Check a disturbance, unless an earlier search covers it."""
-        _, known = self._results.setdefault(id(case), (case, []))
-        policy = self._search.settings.policy
-        if isinstance(act, Fault) and act.kind is FaultKind.CRASH and act.lasts is None:
-            restart, _ = self._check_disturbed(replace(act, lasts=RESTART), case)  # it usually covers the failure
-            if restart.interrupted:
-                return skip_check(with_disturbance(case, act), policy, 0, INTERRUPTED), ()
-
-        for searched, (checked, windows) in known:
-            if searched == act:
-                return checked, windows
-            if act in list_covered(checked) and (restated := restate(checked, case, act, policy)) is not None:
-                return restated, windows
-
-        measured = self._measure(act, case)
-        known.append((act, measured))
-        return measured
 
     def _measure(self, act: Fault | Do, case: Scenario) -> Measured:
         """A procedure that fails without a disturbance has no windows to measure."""

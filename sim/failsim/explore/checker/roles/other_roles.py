@@ -6,10 +6,13 @@ Proof:    by induction over that run. Placement does not depend on load, and a p
           1. A drain waits while they are busy. A role's own part verifies that it is busy only for a limited time
              after the last change of membership (`Watch`). So the wait can take any time up to that, and then as long
              as a reply can wait for a silent owner node. A graceful stop likewise waits until they have left its node.
-          2. The run ends only when they are idle, and a `may:` fault can occur until then. The same limit applies.
+          2. The run ends only when they are idle, and a `may:` fault or a failback can occur until then. The same
+             limit applies.
           3. A node cannot join while a failed member that owns one of them is still in the view. That is a choice.
           4. They can be ahead in the queue for checkpoint images. The part's plan has slower restores instead.
           5. Through saves, split brains, failed drains, storage and the quorum disk. A run with one of these raises.
+          6. A script can ask about them. The first time that it does so for any role, that role's own part raises.
+             Its commands can be late while one of them that has checkpoints is busy, so in a part they always can.
 Never:    a proof that something occurs, because no real roles may cause the chosen delays.
 Units:    microseconds.
 """
@@ -17,6 +20,7 @@ Units:    microseconds.
 from __future__ import annotations
 
 from enum import Enum, auto
+from typing import Any
 
 from msgspec.structs import replace
 
@@ -28,15 +32,18 @@ from failsim.cluster.group import HasReachableHost, can_hand_over
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.quorum import MayStart
 from failsim.cluster.state import ClusterState, Mode
+from failsim.commands.requests import FOREVER, NodeVerb, OnNode
 from failsim.driver.core.pending_effects import IN_FLIGHT, PendingEffect, RunningOperation
 from failsim.driver.core.world import CompletionHandlers, EffectHandlers, Interpreter, World
 from failsim.driver.execution.completion import AwaitRoute, AwaitUntil
 from failsim.driver.execution.steps import AwaitStep
 from failsim.driver.interpreter import INTERPRETER
 from failsim.driver.quiescence import is_quiescent
-from failsim.explore.checker.slicing import group_of
+from failsim.explore.checker.slicing import SliceState, T, group_of
+from failsim.explore.checker.slicing_plan import Slice
 from failsim.explore.checker.symbolic_clock import SymbolicClock
 from failsim.json_types import Frozen
+from failsim.scenario.script_protocol import Execute, Note, Pause, Print, Query, ScriptEnd, ShellRequest
 
 SUBJECT = "other-roles"
 """The subject of `Watch`, and the site of the choices that a whole cluster does not have."""
@@ -113,12 +120,35 @@ class WatchLeave(Operation):
         raise NotSeparable
 
 
+class NodeScripts(SliceState):
+    """Verifies that scripts see and change only nodes (point 6). The fields are those of `OtherRoles`."""
+
+    watched: tuple[str, ...] = ()
+    has_checkpoints: bool = False
+
+    def may_delay_commands(self) -> bool:
+        return self.has_checkpoints
+
+    def check_script(self, world: World, asked: ShellRequest) -> None:
+        if isinstance(asked, Execute | Query):
+            request = asked.command.request
+            is_plain = isinstance(request, OnNode) and (request.verb is not NodeVerb.DRAIN or request.wait == FOREVER)
+        else:
+            is_plain = isinstance(asked, Pause | Print | Note | ScriptEnd)
+        if not is_plain:
+            raise NotSeparable
+
+    def guard(self, world: World, found: dict[str, T], sources: Any) -> dict[str, T]:
+        """A lookup of a watched group's network name or disk raises GroupsNeeded."""
+        return SliceState(self.of, frozenset(self.watched)).guard(world, found, sources)
+
+
 class OtherRoles(Frozen):
     """The assumption that the roles outside a part are busy for less than `busy_time` after a change of membership.
 
     `watched`: the part's groups that other parts leave out. They must keep to that time too.
     `leave_time`: the same for the time that they take to leave a node that is stopping.
-    `reply_time`: for how much longer a drain can wait if their owner node is silent.
+    `reply_time`: for how much longer a drain can wait if their owner node is silent. `has_checkpoints`: any role has.
     `first_owners`: if the watched group is a stand-in (`stand_in`), the nodes on which it can start.
     """
 
@@ -126,6 +156,7 @@ class OtherRoles(Frozen):
     watched: tuple[str, ...]
     leave_time: int
     reply_time: int = 0
+    has_checkpoints: bool = False
     first_owners: tuple[str, ...] = ()
 
     def with_first_owner(self, plan: ClusterPlan, owner: str) -> ClusterPlan:
@@ -151,6 +182,10 @@ class OtherRoles(Frozen):
         world._interpreter = Interpreter(
             {**INTERPRETER.performers, **performers}, {**INTERPRETER.landings, **landings}, INTERPRETER.notices
         )
+        if world.has_scripts:
+            world.bystanders = NodeScripts(
+                Slice(frozenset(), frozenset(), ()), watched=self.watched, has_checkpoints=self.has_checkpoints
+            )
         world.start(Watch(None, Members.of(world.cluster), Phase.IDLE), ())
 
     def _perform(self, world: World, running: RunningOperation, effect: AwaitUntil | AgreeOnVotes) -> object:
@@ -278,8 +313,12 @@ class OtherRoles(Frozen):
                 world.kill(lambda operation: type(operation) is WatchLeave, node)
 
     def _is_busy(self, world: World) -> bool:
-        """Return whether a watched group is moving or pending, or has a timer other than a poll."""
-        timed = (each.running.operation for each in world.clock.flights if not (each.parked or each.series))
+        """Return whether a watched group is moving or pending, or has a timer. Polls and failbacks do not count."""
+        timed = (
+            each.running.operation
+            for each in world.clock.flights
+            if not (each.parked or each.series or isinstance(each.effect, AwaitHour))
+        )
         has_timer = any(group_of(world.plan, operation) in self.watched for operation in timed)
         return has_timer or not AllHosted(self.watched).holds(world.cluster)
 
@@ -299,15 +338,16 @@ def _has_failed_member(cluster: ClusterState) -> bool:
 
 
 def _only_awaits_faults(world: World) -> bool:
-    """Return whether the run could end now, although a `may:` fault has not occurred yet."""
-    waiting = [pending.effect.index for pending in world.clock.flights.under(AwaitStep)]
-    return min(waiting, default=-1) >= (world.recorder.ledger.step_count or 0) and is_quiescent(world)
+    """Return whether the run could end now, although a `may:` fault or a failback has not occurred yet."""
+    flights, steps = world.clock.flights, world.recorder.ledger.step_count or 0
+    waiting = [pending.effect.index for pending in flights.under(AwaitStep)]
+    return min(waiting, default=steps if flights.under(AwaitHour) else -1) >= steps and is_quiescent(world)
 
 
 def _has_other_effects(world: World) -> bool:
     """Return whether roles can now affect each other in a way that nothing here stands for."""
     cluster = world.cluster
-    if world.saves or world.disk.offline or may_block(cluster) or world.clock.flights.under(AwaitHour):
+    if world.saves or world.disk.offline or may_block(cluster):
         return True
     # A role that a drain cannot move keeps the node from being paused.
     if any(node.mode is Mode.SPLIT or (node.drained and not node.paused) for node in cluster.nodes.values()):

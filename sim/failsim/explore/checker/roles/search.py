@@ -27,6 +27,7 @@ from failsim.explore.checker.roles.routes import follow_route, repeat_example
 from failsim.explore.checker.roles.split import RolePart, split_job
 from failsim.explore.checker.roles.stand_in import StandIn, find_stand_ins
 from failsim.explore.checker.search import Reduction, StopSearch
+from failsim.explore.checker.slicing import GroupsNeeded
 from failsim.explore.checker.state_merging import Aspect
 from failsim.explore.runs.endings import Endings
 from failsim.explore.runs.outcome import QUORUM
@@ -61,10 +62,11 @@ class SearchByRoles(AvailabilitySearch):
         parts = split_job(self.work) if is_wanted else []
         found: list[_Findings] = []
         branches = count()
+        joint = JOINT_BRANCHES if self.work.scenario.may else JOINT_BRANCHES // 3  # without `may:`, each part is short
 
         def on_branch() -> None:
             working()
-            if parts and next(branches) == JOINT_BRANCHES // len(parts):
+            if parts and next(branches) == joint // len(parts):
                 with suppress(NotSeparable):
                     found[:] = self._search_parts(parts, working)
             if found and all(map(self._is_confirmed, found)):
@@ -107,7 +109,10 @@ class SearchByRoles(AvailabilitySearch):
                 search.use_monitor(part.make_monitor())
             # A known loss of quorum needs no second run.
             search.examples |= {aspect: run for aspect, run in self.examples.items() if aspect[1] == QUORUM}
-            search.explore(working)
+            try:
+                search.explore(working)
+            except GroupsNeeded:
+                raise NotSeparable from None
 
         job = part.make_job(self.work)
         with naming_roles(names if isinstance(part, StandIn) else part.others.watched):

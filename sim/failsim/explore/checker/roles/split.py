@@ -20,7 +20,7 @@ from failsim.explore.checker.strategy import CheckJob
 from failsim.history.expect import ExpectedRole
 from failsim.json_types import Frozen
 from failsim.registry import physical
-from failsim.scenario.model import Act, Do, Fault, FaultKind, Scenario, Script
+from failsim.scenario.model import Do, Fault, FaultKind, Scenario, Script
 
 FAULTS = PLAIN_FAULTS | SEPARATIONS | {FaultKind.HEAL, FaultKind.SHARE_OFFLINE, FaultKind.SHARE_ONLINE}
 
@@ -68,8 +68,11 @@ def split_job(work: CheckJob) -> list[RolePart]:
     )
     is_separated = any(isinstance(act, Fault) and act.kind in SEPARATIONS for act in scenario.acts)
     limits = max(moves.values()), longest(plan.timing["call_timeout"]) if is_separated else 0
+    has_checkpoints = any(plan.checkpoints.values())
     return [
-        RolePart(project(scenario, groups), OtherRoles(busy_time, tuple(sorted(groups - in_all)), *limits))
+        RolePart(
+            project(scenario, groups), OtherRoles(busy_time, tuple(sorted(groups - in_all)), *limits, has_checkpoints)
+        )
         for groups in parts
     ]
 
@@ -96,20 +99,15 @@ def _has_plain_steps(scenario: Scenario) -> bool:
     requests = _list_requests(scenario)
     drains = [each for each in requests if isinstance(each, OnNode) and each.verb is NodeVerb.DRAIN]
     # A second drain of a node is rejected while any role is still leaving it.
-    is_repeated = any(
+    is_repeated = scenario.scripted or any(
         one.node == other.node or None in (one.node, other.node) for one, other in combinations(drains, 2)
     )
     return (
-        all(_is_plain_act(scenario.cluster, act) for act in scenario.acts)
+        all(act.kind in FAULTS if isinstance(act, Fault) else isinstance(act, Do | Script) for act in scenario.acts)
+        and not any(script.resource for script in scenario.scripts)  # `OtherRoles` verifies what a script does
         and all(isinstance(request, OnNode | OnGroup | OnResource) for request in requests)
         and all(drain.wait == FOREVER or (drain.wait is None and not is_repeated) for drain in drains)
     )
-
-
-def _is_plain_act(plan: ClusterPlan, act: Act) -> bool:
-    if isinstance(act, Script):
-        return act.only_restarts(plan.nodes)
-    return isinstance(act, Do) or (isinstance(act, Fault) and act.kind in FAULTS)
 
 
 def list_freezes(scenario: Scenario) -> list[int]:

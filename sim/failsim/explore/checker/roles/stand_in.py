@@ -104,6 +104,8 @@ class StandIn(RolePart):
 def find_stand_ins(scenario: Scenario, parts: list[RolePart]) -> list[StandIn]:
     """Return a stand-in for each set of ordinary roles that have the same expectations, apart from their downtime."""
     plan = scenario.cluster
+    if not all(script.only_restarts(plan.nodes) for script in scenario.scripts):
+        return []  # while another script runs, each resource can be slow
     shared = frozenset(parts[0].scenario.cluster.groups).difference(parts[0].others.watched)
     groups = {
         name: replace(group, properties={key: each for key, each in group.properties.items() if key != ANTI_AFFINITY})

@@ -63,9 +63,7 @@ def measure_windows(
     try:
         search = next(usable, None) or search_windows(work, watch)
     except (StopSearch, MemoryError):
-        return replace(checked, covers=()), list_unmeasured(checked, WindowKind.UNKNOWN)
-    if not search.has_same_windows:
-        checked = replace(checked, covers=())
+        return checked, list_unmeasured(checked, WindowKind.UNKNOWN)
 
     losses = search.losses
     windows = [loss.to_window(*loss.measure(), tolerate) for loss in losses.by_line.values()]
