@@ -32,6 +32,7 @@ from failsim.cluster.effects import Await, AwaitBeat, Operation, Sleep, StartPro
 from failsim.cluster.group import FailBack, LiveMigration, MoveGroup, OnlineGroup
 from failsim.cluster.membership import GoOn, HearNode, RenewReservation, RetryWitness, TakeGroup, WatchWitness
 from failsim.cluster.node import Boot, LeaveCluster, Reboot, StartService
+from failsim.cluster.properties import by_priority
 from failsim.cluster.reservation import DiskReservation
 from failsim.cluster.resource import BringOnline, Recover, TakeOffline
 from failsim.cluster.state import ClusterState, Group, MembershipView, NodeRecord, Resource
@@ -334,6 +335,10 @@ class Fingerprints:
             answers = [answer.act if type(answer) is Step else answer for answer in answers]
         elif kind is LeaveCluster and flight is not None and type(flight.effect) is AwaitOthers:
             answers = []  # all that remains is to stop
+        elif kind is LeaveCluster:  # it waits for the groups that it had at first, and its current wait tells for which
+            first = next((answer for answer in answers if type(answer) is ClusterState), None)
+            picks = (answer for answer in answers if answer is not None and type(answer) is not ClusterState)
+            answers = [first and _list_own_groups(first, running.subject), *picks]
         elif type(running.operation) is Recover:
             answers = drop_unread_state(running.operation, answers)
         elif kind is SaveOnChange:
@@ -489,6 +494,12 @@ class Fingerprints:
     def _scalar(self, value: object) -> object:
         """Return the key of a number or string of a special type, such as a script's `[long]`: value and attributes."""
         return value, self._object(value)
+
+
+def _list_own_groups(cluster: ClusterState, node: str) -> object:
+    """Return the node's groups, with all that decides in which order a stop of the node waits for them."""
+    own = (name for name in by_priority(cluster.plan) if cluster.groups[name].owner == node)
+    return tuple((name, cluster.best_owner(name, besides=node) is None) for name in own)
 
 
 def _describe_side(cluster: ClusterState, nodes: tuple[str, ...]) -> object:

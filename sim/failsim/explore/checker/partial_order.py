@@ -39,6 +39,7 @@ from failsim.driver.execution.steps import RunStep
 from failsim.driver.handlers.node_registries import Flush
 from failsim.explore.checker.failure_reduction import list_database_roots, list_stated_timeouts
 from failsim.explore.checker.roles.projection import list_read_keys
+from failsim.explore.checker.slicing import group_of
 from failsim.history.expect import Expect
 from failsim.json_types import Frozen
 from failsim.registry import overlap, physical
@@ -58,6 +59,8 @@ PLACEMENT = "placement"
 
 STEPS = "steps"
 """Which steps are done."""
+
+STARTED = (State.ONLINE, State.ONLINE_PENDING)
 
 
 class Footprint(Frozen):
@@ -86,15 +89,18 @@ def to_be_first(world: World, ready: Sequence[PendingEffect]) -> list[int]:
     if footprints is None:
         return everything
 
-    # Collect the operations that conflict with the first one, directly or through others.
-    alone = [0]
-    for member in alone:  # the list grows during the loop
-        alone += [index for index in everything if index not in alone and footprints[index].meets(footprints[member])]
+    # Start from the first operation alone. If that fails, it is usually because its role has more to do.
+    roles = [group_of(world.plan, flight.running.operation) for flight in ready]
+    for alone in ([0], [index for index in everything if roles[index] == roles[0]]):
+        # Collect the operations that conflict with these, directly or through others.
+        for member in alone:  # the list grows during the loop
+            conflicting = (index for index in everything if footprints[index].meets(footprints[member]))
+            alone.extend([index for index in conflicting if index not in alone])
 
-    others = [footprints[index] for index in everything if index not in alone]
-    if not others or _wakes_conflict(world, [footprints[index] for index in alone], others):
-        return everything
-    return sorted(alone)
+        others = [footprints[index] for index in everything if index not in alone]
+        if others and not _wakes_conflict(world, [footprints[index] for index in alone], others):
+            return sorted(alone)
+    return everything
 
 
 def find_independent(world: World, ready: Sequence[PendingEffect], taken: int, others: Sequence[int]) -> list[int]:
@@ -275,7 +281,10 @@ def _footprint_of_online(world: World, name: str, effect: object) -> Footprint |
         return None
     needs = cluster.all_dependencies(name)
     if isinstance(effect.condition, NotStarting):  # it has already started its dependencies
-        return _make_footprint({name, *_disk_if_checkpointed(world, (name,))}, needs)
+        # If one is stopping or stopped, it cannot be Online again in this instant, so nothing is restored.
+        required = cluster.plan.resources[name].requirements
+        may_start = all(any(cluster.state_of(need) in STARTED for need in choice) for choice in required)
+        return _make_footprint({name, *_disk_if_checkpointed(world, (name,) if may_start else ())}, needs)
     if not all(cluster.resources[need].wanted for need in needs):
         return None  # whether it starts its dependencies is a choice
     # In an OR dependency, a resource that has used up its restarts is left out.

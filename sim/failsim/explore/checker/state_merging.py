@@ -23,12 +23,12 @@ from msgspec import Struct
 from failsim.driver.run import ActiveRun
 from failsim.explore.checker.failure_reduction import forget_failures, forget_flushes
 from failsim.explore.checker.fingerprint import Bounds, Fingerprint, Times
-from failsim.explore.checker.position import STEP
 from failsim.explore.checker.region import PathRegion
 from failsim.explore.checker.search import OpenBranch, PathSearch, ResumePoint
 from failsim.explore.runs.accounts import MergedAccounts
 from failsim.explore.runs.outcome import Outcome, summarize_outcome
 from failsim.explore.runs.rerun import get_run_monitor
+from failsim.history.search_position import STEP
 from failsim.judge.expectations import format_failure_briefly
 from failsim.judge.verdict import Verdict
 

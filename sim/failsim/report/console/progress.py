@@ -18,7 +18,7 @@ from rich.progress import (
 )
 from rich.text import Text
 
-from failsim.explore.checker.position import describe_position
+from failsim.history.search_position import describe_position
 from failsim.judge.wording import format_count
 from failsim.log_text import make_log_safe
 from failsim.report.console.terminal import console

@@ -20,7 +20,6 @@ from failsim.explore.checker.availability import (
     shares_recoveries,
 )
 from failsim.explore.checker.downtime import SPARED
-from failsim.explore.checker.position import naming_roles
 from failsim.explore.checker.recovery.graph import Edge, Outlook, get_gain
 from failsim.explore.checker.roles.other_roles import NotSeparable
 from failsim.explore.checker.roles.routes import follow_route, repeat_example
@@ -32,6 +31,7 @@ from failsim.explore.checker.state_merging import Aspect
 from failsim.explore.runs.endings import Endings
 from failsim.explore.runs.outcome import QUORUM
 from failsim.history.expect import ExpectedRole
+from failsim.history.search_position import naming_roles
 from failsim.json_types import Frozen
 
 JOINT_BRANCHES = 1_000
