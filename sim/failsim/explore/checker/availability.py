@@ -128,7 +128,7 @@ class AvailabilitySearch:
     `bounds`: each role's largest downtime, or more. `worst`: the run with its largest downtime so far. `endings`: if
     set, merging fills it. `seeks_worst`: whether to spend some time on closing the gap between those two.
     `notes`: those that any path or run has recorded. `graph`: the merged states of a maintenance scenario, if complete.
-    `has_loose_bounds`: they come from a search that has added runs, so that no run is expected to reach them.
+    `on_graph`: called with it, before any run is sought. `has_loose_bounds`: no run is expected to reach them.
     """
 
     def __init__(self, work: CheckJob, merges_at: int = MANY) -> None:
@@ -141,6 +141,7 @@ class AvailabilitySearch:
         self.endings: Endings | None = None
         self.seeks_worst, self.has_loose_bounds = True, False
         self.graph: RecoveryGraph | None = None
+        self.on_graph: Callable[[RecoveryGraph], None] = lambda _: None
         self.notes: dict[ScenarioNote, None] = {}
         self._reached: dict[str, int] = {}  # the downtimes in `worst`
         self._sought: Collection[str] = ()  # the roles whose worst run is being searched for
@@ -252,6 +253,7 @@ class AvailabilitySearch:
             self.endings.is_complete = True
         if isinstance(merged, RecoveryGraph):
             self.graph = merged
+            self.on_graph(merged)
             return self._follow_graph(merged, working, max(MIN_SOUGHT, branches // 4))
 
         raise_bounds(self.bounds, merged.bounds)

@@ -11,6 +11,7 @@ from failsim.cluster.state import ClusterState
 from failsim.driver.core.choices import Choices
 from failsim.driver.core.pending_effects import PendingEffect
 from failsim.driver.core.world import World
+from failsim.driver.execution.steps import find_period
 from failsim.driver.run import RunError
 from failsim.explore.checker.members.orders import drop_equivalent
 from failsim.explore.checker.members.peers import Peers
@@ -21,6 +22,7 @@ from failsim.explore.checker.slicing import group_of
 from failsim.explore.checker.symbolic_clock import SymbolicClock
 from failsim.explore.checker.vote_reduction import may_votes_matter
 from failsim.json_types import Frozen
+from failsim.scenario.model import Period
 
 RATES = ("mtbf/", "repair/")
 """The choices of `failure_rates:`. They have too many options to search; each run says that they are not covered."""
@@ -31,11 +33,11 @@ FAULT = "fault"
 class Mark(Frozen):
     """A choice of a node, which is then the `value`, or of a duration. `cluster`: the state in which it was made.
 
-    The subject `FAULT` marks the start of an optional fault, with the number of finished steps and all `picks` so far.
+    The subject `FAULT` marks the start of an optional fault, with its period and all `picks` so far.
     """
 
     subject: str
-    value: str | int | None = None
+    value: str | Period | None = None
     cluster: ClusterState | None = None
     picks: dict[str, int] = {}
 
@@ -151,7 +153,7 @@ class SymbolicChoices(Choices):
 
     def note_step(self, index: int, world: World) -> None:
         if index >= (world.recorder.ledger.step_count or 0):
-            self._mark(Mark(FAULT, len(world.done), world.cluster, dict(self.path.region.picks)))
+            self._mark(Mark(FAULT, find_period(world), world.cluster, dict(self.path.region.picks)))
 
     def _mark(self, mark: Mark) -> None:
         if self.path.is_maintenance:

@@ -63,7 +63,7 @@ def _describe_step(step: Step) -> str:
     return name_step(step) + (f" on {node}" if node else "")
 
 
-class _AimedChoices(Choices):
+class AimedChoices(Choices):
     """Choices that order the events of an instant so that an optional fault falls into a period, however short."""
 
     def __init__(self, source: ChoiceSource, aim: Period | None) -> None:
@@ -94,7 +94,7 @@ def run_probe(
     """Run these choices. Those of the scenario take precedence."""
     scenario = work.scenario
     aim = None if any(name.startswith("order/") for name in scenario.choices) else aim
-    choices = _AimedChoices(PinnedSource({**pinned, **scenario.choices}, others), aim)
+    choices = AimedChoices(PinnedSource({**pinned, **scenario.choices}, others), aim)
     run = ActiveRun(
         scenario,
         policy=work.policy,

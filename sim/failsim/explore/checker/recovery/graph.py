@@ -166,7 +166,10 @@ class LocatingFingerprints(RecoveryFingerprints):
 
 
 class RecoveryGraph(AvailabilityMerging):
-    """The merged states of a maintenance scenario. After `follow`, `start` is the outlook of all runs."""
+    """The merged states of a maintenance scenario. After `follow`, `start` is the outlook of all runs.
+
+    `aspects`: those that can follow from each state, by its key.
+    """
 
     fingerprints: TimelessFingerprints
 
@@ -187,8 +190,8 @@ class RecoveryGraph(AvailabilityMerging):
             for key, arrivals in reversed(self._arrivals.items())
         }
         self._worst = {role: self.find_longest(partial(get_gain, role)) for role in self.bounds}
-        self._aspects = self.outcomes()
-        self.start = Outlook(self._aspects[START], self.bounds)
+        self.aspects = self.outcomes()
+        self.start = Outlook(self.aspects[START], self.bounds)
 
     def guide(self, search: PathSearch, is_worth: Callable[[Outlook], bool]) -> None:
         """Make a search by paths skip the states whose outlook is not worth it."""
@@ -205,7 +208,7 @@ class RecoveryGraph(AvailabilityMerging):
             return None
         gains = self._subtract(found.key, self.fingerprints.downtimes)
         ahead = ((role, longest[found.key][0]) for role, longest in self._worst.items() if found.key in longest)
-        return Outlook(self._aspects[found.key], {role: downtime + gains.get(role, 0) for role, downtime in ahead})
+        return Outlook(self.aspects[found.key], {role: downtime + gains.get(role, 0) for role, downtime in ahead})
 
     def _subtract(self, key: int, downtimes: Downtimes) -> dict[str, int]:
         """Return by how much these downtimes exceed those that the state carries, which is nothing at best."""

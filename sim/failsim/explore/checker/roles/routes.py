@@ -3,64 +3,96 @@
 Never:    part of a proof. There may be no such run, because the other roles do not cause every delay of a part.
 """
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
 from itertools import product
 from operator import sub
 
 from failsim.cluster.conditions import Hosted
+from failsim.cluster.generation import MINUTE
 from failsim.cluster.state import ClusterState
 from failsim.driver.core.choices import Choices, PinnedSource, SeededSource
+from failsim.driver.execution.steps import find_period
 from failsim.driver.run import ActiveRun
+from failsim.explore.checker.recovery.graph import Edge, RecoveryGraph
 from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.checker.symbolic_choices import FAULT, Mark
+from failsim.explore.danger.probes import AimedChoices
 from failsim.explore.runs.rerun import RunResult
 from failsim.history import events
+from failsim.scenario.model import Period
 from failsim.simulated.backend import SimulatedBackend
 
 SEEDS = 6
 """How many placements of the other roles are tried to confirm a problem."""
 
+ROUTES = 4
+"""How many routes are tried for one purpose."""
+
+LONG_WAIT = 3 * MINUTE
+"""A fault early in a wait this long may be over before the next step, so it is also tried late in it."""
+
 OF_MEMBERSHIP = ("may/", "witness-holder/", "next-holder/", "no-vote/")
 """The choices that mean the same in a part and in the whole cluster."""
 
 
-class _Follower(Choices):
-    """Choices that send a role to these nodes in turn, and let everything take as long as it can.
+class _Follower(AimedChoices):
+    """Choices that send a role to these nodes in turn, and let everything take as long as it can."""
 
-    With a `seed`, the other roles are placed at random.
-    """
-
-    def __init__(self, whole: CheckJob, pinned: dict[str, int], role: str, owners: Sequence[object], seed: int) -> None:
+    def __init__(self, whole: CheckJob, role: str, owners: list[object], fault: Mark, pinned: dict[str, int]) -> None:
         timers = (*whole.scenario.cluster.timing.spans, "for")
 
         def choose(name: str, low: int, high: int) -> int:
-            if seed and name.startswith("owner/"):
-                return SeededSource(seed)(name, low, high)
             return high if name.partition("/")[0] in timers else low
 
-        super().__init__(PinnedSource(pinned | whole.scenario.choices, choose))
-        self.subject, self.owners = f"owner/{role}", iter(owners)
+        aim = fault.value if isinstance(fault.value, Period) else None
+        super().__init__(PinnedSource(pinned | whole.scenario.choices, choose), aim)
+        self.role, self.owners, self.rivals = role, owners.copy(), whole.scenario.cluster.rivals.get(role, ())
 
     def pick_node(self, subject: str, nodes: Sequence[str], drawn: int | None = None) -> str:
-        if subject == self.subject and (wanted := next(self.owners, None)) in nodes and len(nodes) > 1:
+        wanted: object = None
+        if subject == f"owner/{self.role}" and self.owners:
+            wanted = self.owners.pop(0)
+        elif subject.removeprefix("owner/") in self.rivals:  # keep out of the role's way for as long as possible
+            wanted = max(nodes, key=[*self.owners, *nodes].index)
+        if wanted in nodes and len(nodes) > 1:
             name = f"{subject}/{self._counts.get(subject, 0) + 1}"
             self.source = PinnedSource({name: nodes.index(wanted)}, self.source)
         return super().pick_node(subject, nodes, drawn)
 
 
-def follow_route(whole: CheckJob, route: Sequence[Mark], searched: str, role: str) -> Iterator[RunResult]:
+def follow_longest(
+    whole: CheckJob, graph: RecoveryGraph, weigh: Callable[[Edge], int | None], searched: str, role: str
+) -> Iterator[RunResult]:
+    """Yield runs for the longest route, and then for the longest ones with a fault in another period or state."""
+    tried: list[object] = []
+
+    def identify(route: Iterable[Mark]) -> list[object]:
+        faults = (mark for mark in route if mark.subject == FAULT)
+        return [(mark.value, _describe(mark.cluster, searched)) for mark in faults if mark.cluster]
+
+    def weigh_untried(edge: Edge) -> int | None:
+        return None if any(fault in tried for fault in identify(edge.trail)) else weigh(edge)
+
+    for _ in range(ROUTES):
+        if worst := graph.find_worst_route(weigh_untried):
+            yield from _follow_route(whole, worst[1], searched, role)
+        if not (worst and identify(worst[1])):
+            return
+        tried += identify(worst[1])
+
+
+def _follow_route(whole: CheckJob, route: Sequence[Mark], searched: str, role: str) -> Iterator[RunResult]:
     """Yield runs in which the role moves as the `searched` one does, and the first fault finds it in the same state."""
-    owners = [mark.value for mark in route if mark.subject == f"owner/{searched}"]
+    owners: list[object] = [mark.value for mark in route if mark.subject == f"owner/{searched}"]
     fault = next((mark for mark in route if mark.subject == FAULT), Mark(FAULT))
     picks = {name: value for name, value in fault.picks.items() if name.startswith(OF_MEMBERSHIP)}
     undisturbed = {name: value for name, value in picks.items() if not name.startswith("may/")}
     entries = dict.fromkeys(name.split("/")[1] for name in picks.keys() - undisturbed.keys())
 
-    for seed in range(SEEDS if whole.scenario.cluster.rivals.get(role) else 1):  # a rival can be in the way
-        follow = partial(_Follower, whole, role=role, owners=owners, seed=seed)
-        for time in _list_moments(whole, follow(undisturbed), fault, searched, role):
-            yield whole.run_with(follow(picks | {f"may/{entry}/at/1": max(0, time) for entry in sorted(entries)}))
+    follow = partial(_Follower, whole, role, owners, fault)
+    for time in _list_moments(whole, follow(undisturbed), fault, searched, role):
+        yield whole.run_with(follow(picks | {f"may/{entry}/at/1": max(0, time) for entry in sorted(entries)}))
 
 
 def _list_moments(whole: CheckJob, choices: Choices, fault: Mark, searched: str, role: str) -> Iterable[int]:
@@ -76,17 +108,17 @@ def _list_moments(whole: CheckJob, choices: Choices, fault: Mark, searched: str,
     wanted_role, wanted_nodes = _describe(fault.cluster, searched)
     world, has_stepped = run.world, True
     times: list[int] = []
-    later: dict[int, int] = {}  # by the number of finished steps
+    later: list[int] = []
     while has_stepped:
-        since, done, (of_role, of_nodes) = world.now, len(world.done), _describe(world.cluster, role)
+        since, period, (of_role, of_nodes) = world.now, find_period(world), _describe(world.cluster, role)
         has_stepped = run.step()
-        if (done, of_role, of_nodes) == (fault.value, wanted_role, wanted_nodes):
+        if (period, of_role, of_nodes) == (fault.value, wanted_role, wanted_nodes):
             times += since, world.now
         elif times and of_role != wanted_role:
             break
-        elif times and world.now > since:
-            later[done] = world.now - 1
-    return dict.fromkeys((times[-1] - 1, *reversed(later.values()), times[0] + 1, times[0], times[-1]) if times else ())
+        elif times and world.now > since + LONG_WAIT:
+            later.append(world.now - (world.now - since) // 4)
+    return dict.fromkeys((times[-1] - 1, *later, times[0] + 1, times[0]) if times else ())
 
 
 def _describe(cluster: ClusterState, role: str) -> tuple[object, object]:

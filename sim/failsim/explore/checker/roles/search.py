@@ -20,9 +20,9 @@ from failsim.explore.checker.availability import (
     shares_recoveries,
 )
 from failsim.explore.checker.downtime import SPARED
-from failsim.explore.checker.recovery.graph import Edge, Outlook, get_gain
+from failsim.explore.checker.recovery.graph import END, Edge, Outlook, RecoveryGraph, get_gain
 from failsim.explore.checker.roles.other_roles import NotSeparable
-from failsim.explore.checker.roles.routes import follow_route, repeat_example
+from failsim.explore.checker.roles.routes import follow_longest, repeat_example
 from failsim.explore.checker.roles.split import RolePart, split_job
 from failsim.explore.checker.roles.stand_in import StandIn, find_stand_ins
 from failsim.explore.checker.search import Reduction, StopSearch
@@ -107,8 +107,8 @@ class SearchByRoles(AvailabilitySearch):
             search.endings, search.seeks_worst = Endings(), False
             if isinstance(part, StandIn):
                 search.use_monitor(part.make_monitor())
-            # A known loss of quorum needs no second run.
-            search.examples |= {aspect: run for aspect, run in self.examples.items() if aspect[1] == QUORUM}
+            search.on_graph = partial(self._share_quorum_loss, search, part, names[0], working)
+            self._share_examples(search)
             try:
                 search.explore(working)
             except GroupsNeeded:
@@ -130,6 +130,26 @@ class SearchByRoles(AvailabilitySearch):
                 self.add_run(result)
                 working()
         return search
+
+    def _share_examples(self, search: AvailabilitySearch) -> None:
+        """A known loss of quorum needs no second run."""
+        search.examples |= {aspect: run for aspect, run in self.examples.items() if aspect[1] == QUORUM}
+
+    def _share_quorum_loss(
+        self, search: AvailabilitySearch, part: RolePart, role: str, working: Callable[[], None], graph: RecoveryGraph
+    ) -> None:
+        """Look for a loss of quorum in the whole cluster at once, which is far cheaper than the part's own search."""
+        is_possible = part.weigh(role) if isinstance(part, StandIn) else partial(get_gain, role)
+
+        def count_lost(edge: Edge) -> int | None:
+            is_lost = edge.target != END and (SPARED, QUORUM) not in graph.aspects[edge.target]
+            return None if is_possible(edge) is None else is_lost
+
+        lost, runs = ("problem", QUORUM), follow_longest(self.work, graph, count_lost, part.role, role)
+        while lost in graph.start.aspects and lost not in self.examples and (result := next(runs, None)):
+            self.add_run(result)
+            working()
+        self._share_examples(search)
 
     def _read_role(
         self, search: AvailabilitySearch, stand_in: StandIn, role: str, working: Callable[[], None]
@@ -155,11 +175,11 @@ class SearchByRoles(AvailabilitySearch):
     ) -> int | None:
         """Return the length of a part's longest route, after trying to repeat it in the whole cluster."""
         worst = None if search.graph is None else search.graph.find_worst_route(weigh)
-        if worst is None:
+        if search.graph is None or worst is None:
             return None
-        bound, route = worst
+        bound, _ = worst
         limit = self.expect.roles.get(role, ExpectedRole()).max_downtime
-        runs = follow_route(self.work, route, searched, role)
+        runs = follow_longest(self.work, search.graph, weigh, searched, role)
         is_wanted = limit is not None and (self.seeks_worst or bound > limit)
         while is_wanted and self._reached[role] < CLOSE_ENOUGH * bound and (result := next(runs, None)):
             self.add_run(result)
