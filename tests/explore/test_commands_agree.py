@@ -82,7 +82,7 @@ def test_each_occurrence_of_a_fault_is_described_once(late: int) -> None:
 
 
 def test_a_repeated_script_keeps_the_time_that_a_late_command_added() -> None:
-    restart = {"at": "17s", "do": "Restart-Computer A -Force", "repeat": 2, "every": "4s"}
+    restart = {"at": "17s", "do": "$node = 'A'; Restart-Computer $node -Force", "repeat": 2, "every": "4s"}
     scenario = replace(make(MOVE | {"at": "17s"}, restart, until="150s"), choices={"late_command/1": 1})
     times = [event.at for event in failsim.run(scenario).history]
     assert times == sorted(times)

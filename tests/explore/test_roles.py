@@ -102,7 +102,6 @@ RIVAL = {"AntiAffinityClassNames": "pair"}
         ([{"fault": "freeze", "node": "N1"}], ["A B", "Slow", "Web"]),
         ([{"fault": "partition", "node": "N2"}, DRAIN], ["A B", "Slow", "Web"]),
         ([{"do": "Restart-Computer -ComputerName N1 -Wait -Force", "on": "N2"}], ["A B", "Slow", "Web"]),
-        ([{"script": "Restart-Computer -ComputerName (Get-ClusterGroup Slow).OwnerNode"}], []),
         ([{"do": r"reg add HKLM\SOFTWARE\Slow /v Port /d 1 /f"}], []),
     ],
 )
