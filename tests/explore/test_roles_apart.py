@@ -11,6 +11,11 @@ from failsim.explore.checker.roles import search
 pytestmark = pytest.mark.slow
 
 DRAIN = {"do": "Suspend-ClusterNode N1 -Drain -Wait"}
+DRAIN_N2 = "Suspend-ClusterNode N2 -Drain -Wait"
+TWO_QUERIES = f"""$first = (Get-ClusterNode N1).State
+Start-Sleep 30
+$second = (Get-ClusterNode N1).State
+if ($first -eq 'Up' -and $second -eq 'Up') {{ {DRAIN_N2} }}"""
 THREE = ["N1", "N2", "N3"]
 
 
@@ -89,6 +94,33 @@ CASES = {
         release="2022",
         timing={"call_timeout": "1s"},
     ),
+    "a script reacts to another role's failed move": make(
+        role("B", "N1", preferred=["N1", "N3"]) | role("A", "N2"),
+        [{"at": "5s", "on": "N4", "script": f"try {{ {DRAIN['do']} -ErrorAction Stop }} catch {{ {DRAIN_N2} }}"}],
+        limit("1s"),
+        {"fault": "crash", "node": "N3"},
+        nodes=4,
+        release="2022",
+    ),
+    "another role makes the second query late": make(
+        role("B", "N1", "25s", checkpoints=[r"SOFTWARE\B"]) | role("A", "N2"),
+        [{"at": "5s", "fault": "crash", "node": "N1", "for": "50s"}, {"at": "6s", "on": "N3", "script": TWO_QUERIES}],
+        limit("1s"),
+        release="2022",
+        timing={"node_boot": "20s"},
+    )
+    | {"registry": {"all": {r"HKLM\SOFTWARE\B": {"Port": 80}}}},
+    "a restore that takes no time comes before another role's start": make(
+        role("A", "N1", needs={r"HKLM\SOFTWARE\B": {"Port": 80}}) | role("B", "N1", checkpoints=[r"SOFTWARE\B"]),
+        [
+            {"at": "1s", "on": "N1", "do": r"reg add HKLM\SOFTWARE\B /v Port /t REG_DWORD /d 81 /f"},
+            DRAIN | {"at": "20s"},
+        ],
+        limit("10s"),
+        nodes=2,
+        timing={"checkpoint_restore": "0s"},
+    )
+    | {"registry": {"all": {r"HKLM\SOFTWARE\B": {"Port": 80}}}},
 }
 
 

@@ -154,12 +154,13 @@ def _take_cluster_delay(world: World, script: RunningScript, request: requests.R
     groups = _list_checkpointed_groups(world)
     members = [name for group in groups for name in world.plan.groups[group].resources]
     is_unsettled = any(_is_in_transition(world, group) for group in groups)
-    is_unsettled |= world.bystanders is not None and world.bystanders.may_delay_commands()
     span: Span
     if is_unsettled or any(ProcessGone(name).holds(world.cluster) for name in members):
         span = DELAY.high
         if is_query:
             script.delayed += (_DELAYED_QUERY,)
+    elif world.bystanders is not None and world.bystanders.may_delay_commands():
+        span = DELAY.high  # they may also be settled, so a later query can still be the late one
     elif isinstance(request, requests.OnService) and request.verb in _STOPS and request.resource in members:
         span = POLL_PHASE
     else:

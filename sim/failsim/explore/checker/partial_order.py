@@ -147,8 +147,8 @@ def _has_frozen_node(world: World) -> bool:
 def _wakes_conflict(world: World, alone: Iterable[Footprint], others: list[Footprint]) -> bool:
     """Return whether an operation that `others` wake at this instant, without `alone`, may conflict with `alone`.
 
-    Waits on resources ask for them to be settled, never to be online. So if a condition can hold at all, it holds when
-    every resource that the others touch is Offline.
+    The waits that can end in this instant ask for resources to be settled. So if a condition can hold at all, it holds
+    when every resource that the others touch is Offline.
     """
     cluster = world.cluster
     for touched in others:
@@ -188,8 +188,8 @@ def _assume_settled(cluster: ClusterState, touched: Footprint) -> ClusterState:
 
 
 def _all_take_time(world: World) -> bool:
-    """Return whether starts and stops always take time, so that their consequences come at a later instant."""
-    timers = ("resource_online", "resource_offline", "pending_timeout")
+    """Return whether starts, stops and restores always take time, so that their consequences come later."""
+    timers = ("resource_online", "resource_offline", "pending_timeout", "checkpoint_restore", "application_exit")
     spans = [span for name in timers for span in world.plan.spans_of(name)]
     return min(*map(shortest, spans), *list_stated_timeouts(world.plan)) > 0
 
@@ -307,7 +307,13 @@ def _footprint_of_offline(world: World, name: str, effect: object) -> Footprint 
         return _make_footprint((), (name, *dependents))  # nothing is left to stop
     if isinstance(effect.condition, Settled):
         needs = (need for dependent in dependents for need in cluster.plan.resources[dependent].depends_on)
-        return _make_footprint({name, *dependents}, cluster.plan.alternatives.intersection(needs))
+        # An open watch can make a restore fail, and it may be closed now.
+        watched = (
+            ()
+            if cluster.plan.obligations.offline_waits_for_saves
+            else _disk_if_checkpointed(world, (name, *dependents))
+        )
+        return _make_footprint({name, *dependents, *watched}, cluster.plan.alternatives.intersection(needs))
     return _make_footprint({name}, dependents)
 
 

@@ -149,8 +149,10 @@ class SymbolicClock:
         if not number:
             return None
         flight = candidates[number - 1]
-        self._keep_time_symbolic(flight)
-        self._fire(flight)
+        for other in self._list_scheduled():  # those that are always due with it would otherwise make more states
+            if self._always_equal(instant(_due(other)), instant(_due(flight))):
+                self._keep_time_symbolic(other)
+                self._fire(other)
         self.drain()
         return flight
 

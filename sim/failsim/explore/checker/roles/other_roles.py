@@ -35,7 +35,8 @@ from failsim.cluster.state import ClusterState, Mode
 from failsim.commands.requests import FOREVER, NodeVerb, OnNode
 from failsim.driver.core.pending_effects import IN_FLIGHT, PendingEffect, RunningOperation
 from failsim.driver.core.world import CompletionHandlers, EffectHandlers, Interpreter, World
-from failsim.driver.execution.completion import AwaitRoute, AwaitUntil
+from failsim.driver.execution.completion import AwaitRoute, AwaitUntil, ConcludeCommand
+from failsim.driver.execution.results import get_step_index
 from failsim.driver.execution.steps import AwaitStep
 from failsim.driver.interpreter import INTERPRETER
 from failsim.driver.quiescence import is_quiescent
@@ -173,6 +174,7 @@ class OtherRoles(Frozen):
             AgreeOnVotes: self._perform,
             Await: self._await,
             AwaitOthers: World.park,
+            ConcludeCommand: _conclude_command,
         }
         landings: CompletionHandlers = {
             AwaitUntil: self._after_own_roles,
@@ -325,6 +327,14 @@ class OtherRoles(Frozen):
 
 def _perform_as_usual(world: World, running: RunningOperation, effect: object) -> object:
     return INTERPRETER.performers[type(effect)](world, running, effect)
+
+
+def _conclude_command(world: World, running: RunningOperation, effect: ConcludeCommand) -> None:
+    """A drain can fail because of any role, and a script can react to that in every other part (point 5)."""
+    _perform_as_usual(world, running, effect)
+    script = world.scripts.get(get_step_index(running))
+    if isinstance(effect.asked.condition, AllHosted) and script and script.answer and script.answer.error:
+        raise NotSeparable
 
 
 def with_preferred_owners(cluster: ClusterState, group: str, nodes: tuple[str, ...]) -> ClusterState:
