@@ -51,6 +51,7 @@ from failsim.explore.checker.slicing_replay import confirm_outcomes
 from failsim.explore.checker.strategy import CheckJob, OutcomeCallback, PartialSearch, RunCache, StartMerging
 from failsim.explore.checker.tally import ExampleSchedule, OutcomeCount, Tally
 from failsim.explore.checker.window_search import search_windows
+from failsim.explore.danger.probes import probe_periods
 from failsim.explore.danger.result import Danger, SearchHints
 from failsim.explore.deciding import Timing, find_deciding, rank_roles, read_examples
 from failsim.explore.runs.accounts import LocatedWarning, describe_unresolved, distinct_entries, entries_to_json
@@ -799,7 +800,13 @@ class _Searcher(Frozen):
                 tally.accounts.add(result.monitor)
             return all(map(tally.shows, endings.outcomes))
 
-        if not (shows_all((runs.made({}), *search.examples.values())) or shows_all(samples.runs)):
+        # The runs get more expensive from one source to the next, but all cost far less than another search.
+        sources = (
+            lambda: (runs.made({}), *search.examples.values()),
+            lambda: samples.runs,
+            partial(probe_periods, work),
+        )
+        if not any(shows_all(make_runs()) for make_runs in sources):
             return None
         part = PartialSearch(tally, [])
         return _build_result(work, runs, part, shorten_witnesses(work, runs, tally, None), self.at_most, None)

@@ -130,3 +130,9 @@ def place_faults(scenario: Scenario, base: Probe) -> Iterator[tuple[Placement, d
             for node in range(len(may.acts)):
                 fault = {f"may/{entry}/1": 1, f"may/{entry}/at/1": time, f"may/{entry}/node/1": node}
                 yield (period, entry, node), base.other_choices | fault
+
+
+def probe_periods(work: CheckJob) -> Iterator[RunResult]:
+    """Yield a run for each of `place_faults`. They find a loss whose window is too short for a random run."""
+    for (period, _, _), choices in place_faults(work.scenario, run_probe(work, {})) if work.scenario.may else ():
+        yield run_probe(work, choices, period).result
