@@ -20,6 +20,7 @@ Units:    microseconds.
 from __future__ import annotations
 
 from enum import Enum, auto
+from itertools import product
 from typing import Any
 
 from msgspec.structs import replace
@@ -44,6 +45,7 @@ from failsim.explore.checker.slicing import SliceState, T, group_of
 from failsim.explore.checker.slicing_plan import Slice
 from failsim.explore.checker.symbolic_clock import SymbolicClock
 from failsim.json_types import Frozen
+from failsim.scenario.model import Fault
 from failsim.scenario.script_protocol import Execute, Note, Pause, Print, Query, ScriptEnd, ShellRequest
 
 SUBJECT = "other-roles"
@@ -150,6 +152,7 @@ class OtherRoles(Frozen):
     `watched`: the part's groups that other parts leave out. They must keep to that time too.
     `leave_time`: the same for the time that they take to leave a node that is stopping.
     `reply_time`: for how much longer a drain can wait if their owner node is silent. `has_checkpoints`: any role has.
+    `always_drains`: each step that pauses a node waits for a drain.
     `first_owners`: if the watched group is a stand-in (`stand_in`), the nodes on which it can start.
     """
 
@@ -158,6 +161,7 @@ class OtherRoles(Frozen):
     leave_time: int
     reply_time: int = 0
     has_checkpoints: bool = False
+    always_drains: bool = False
     first_owners: tuple[str, ...] = ()
 
     def with_first_owner(self, plan: ClusterPlan, owner: str) -> ClusterPlan:
@@ -195,7 +199,7 @@ class OtherRoles(Frozen):
         if isinstance(effect, AwaitUntil):
             may_wait = isinstance(effect.condition, AllHosted) and effect.condition.holds(world.cluster)
         else:
-            may_wait = effect.leaving is not None
+            may_wait = effect.leaving is not None and not self._is_emptied(world, effect.leaving)
         if not may_wait:
             return _perform_as_usual(world, running, effect)
 
@@ -259,15 +263,22 @@ class OtherRoles(Frozen):
             raise NotSeparable
         return reachable
 
-    def _delays_leave_from_afar(self, cluster: ClusterState) -> bool:
+    def _is_emptied(self, world: World, node: str) -> bool:
+        """Return whether no role is assumed to be on the node, because it was drained and nothing has failed yet."""
+        has_failed = any(isinstance(world.steps[index].act, Fault) for index in world.done)
+        return self.always_drains and world.cluster.nodes[node].paused and not has_failed
+
+    def _delays_leave_unexpectedly(self, world: World) -> bool:
         """A node that is stopping also waits for a role that has left it, while that role moves again."""
+        cluster = world.cluster
         leaving = [node for node in cluster.view.members if cluster.nodes[node].leaving and cluster.is_up(node)]
         groups = (cluster.groups[group] for group in self.watched)
-        return any(group.moving and group.owner != node for group in groups for node in leaving)
+        pairs = product(groups, leaving)
+        return any(self._is_emptied(world, node) if group.owner == node else group.moving for group, node in pairs)
 
     def after_step(self, world: World) -> None:
         """Verify what the other parts assume of this one. Raises NotSeparable."""
-        if _has_other_effects(world) or self._delays_leave_from_afar(world.cluster):
+        if _has_other_effects(world) or self._delays_leave_unexpectedly(world):
             raise NotSeparable
         watch = world.about(SUBJECT)[0].operation
         assert isinstance(watch, Watch)

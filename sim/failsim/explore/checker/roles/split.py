@@ -67,14 +67,25 @@ def split_job(work: CheckJob) -> list[RolePart]:
         isolation_period(plan, group) + move * (2 + len(plan.rivals.get(group, ()))) for group, move in moves.items()
     )
     is_separated = any(isinstance(act, Fault) and act.kind in SEPARATIONS for act in scenario.acts)
-    limits = max(moves.values()), longest(plan.timing["call_timeout"]) if is_separated else 0
-    has_checkpoints = any(plan.checkpoints.values())
+    others = OtherRoles(
+        busy_time,
+        watched=(),
+        leave_time=max(moves.values()),
+        reply_time=longest(plan.timing["call_timeout"]) if is_separated else 0,
+        has_checkpoints=any(plan.checkpoints.values()),
+        always_drains=_always_drains(scenario),
+    )
     return [
-        RolePart(
-            project(scenario, groups), OtherRoles(busy_time, tuple(sorted(groups - in_all)), *limits, has_checkpoints)
-        )
-        for groups in parts
+        RolePart(project(scenario, groups), replace(others, watched=tuple(sorted(groups - in_all)))) for groups in parts
     ]
+
+
+def _always_drains(scenario: Scenario) -> bool:
+    requests = (each for each in _list_requests(scenario) if isinstance(each, OnNode))
+    may_stay = (
+        each.verb is NodeVerb.PAUSE or (each.verb is NodeVerb.DRAIN and each.wait != FOREVER) for each in requests
+    )
+    return not any(may_stay) and all(script.only_restarts(scenario.cluster.nodes) for script in scenario.scripts)
 
 
 def _has_plain_setup(work: CheckJob) -> bool:
