@@ -72,6 +72,12 @@ class SearchByRoles(AvailabilitySearch):
             if found and all(map(self._is_confirmed, found)):
                 raise _Decided
 
+        def on_graph(graph: RecoveryGraph) -> None:
+            """A run that is nearly the worst lets the search for the worst skip most states."""
+            for role in graph.bounds:
+                self._follow_worst(self, partial(get_gain, role), role, role, working)
+
+        self.on_graph = on_graph
         try:
             super().explore(on_branch, is_brief=is_brief)
         except _Decided:
