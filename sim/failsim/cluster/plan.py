@@ -24,6 +24,7 @@ from failsim.cluster.votes import DISK, Model, QuorumConfiguration
 from failsim.history.properties import Unsimulated
 from failsim.history.replica_modes import Failover, read_mode
 from failsim.history.resource_types import ResourceType, service_of
+from failsim.history.layout import Layout
 from failsim.json_types import Frozen
 from failsim.registry import KeyPath, Value
 
@@ -211,6 +212,14 @@ class ClusterPlan(Frozen, kw_only=True, dict=True):
     redundant_networks: tuple[str, ...] = ()
     unsimulated: tuple[Unsimulated, ...] = ()
     isolated_volumes_work: bool = False
+    witness_site: str | None = None
+    """The site that lists the witness. A fault of that site already names the witness among its nodes."""
+
+    @cached_property
+    def layout(self) -> Layout:
+        holder = self.storage.get(self.witness_storage or "", StoragePlan())
+        witness_site = self.witness_site or self.sites.get(self.witness_host or "") or next(iter(holder.sites), None)
+        return Layout(self.sites, witness_site, {name: storage.sites for name, storage in self.storage.items()})
 
     @property
     def nodes_by_id(self) -> tuple[str, ...]:

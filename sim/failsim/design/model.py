@@ -86,7 +86,7 @@ class Design(Frozen, dict=True):
 
     @property
     def witness_site(self) -> str | None:
-        return next((site for site, members in self.sites.items() if WITNESS in members), None)
+        return self.plan.witness_site
 
     @property
     def has_unplaced_witness(self) -> bool:

@@ -296,6 +296,7 @@ def _configure(world: World, scenario: Scenario) -> None:
     ledger.has_cases = scenario.case is not None
     ledger.answers = scenario.case.answers if scenario.case else {}
     ledger.suppressions, ledger.initial_votes = scenario.suppressions, world.cluster.votes.held
+    ledger.layout = scenario.cluster.layout
     ledger.property_defaults = scenario.cluster.defaults or None
     ledger.step_expectations = {number: step.expect for number, step in enumerate(scenario.steps, 1) if step.expect}
     ledger.scenario_notes, ledger.script_lines = scenario.notes, scenario.script_lines

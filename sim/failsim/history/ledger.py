@@ -29,6 +29,7 @@ from failsim.history.account import Entry, Location, Suppression
 from failsim.history.events import AnyEvent, Cell, cell
 from failsim.history.expect import Expect
 from failsim.history.instance_changes import ReplicaChange
+from failsim.history.layout import Layout
 from failsim.history.notes import ScenarioNote
 from failsim.history.questions import Question
 from failsim.history.rejections import Rejection
@@ -126,6 +127,9 @@ class Ledger:
     script_lines: Mapping[int, tuple[int, int | None]] = {}
     initial_votes: tuple[frozenset[str], bool] | None = None
     """What reports need and no event records. See `Scenario.notes`, `Scenario.script_lines` and `events.Votes`."""
+
+    layout = Layout()
+    """The sites of the cluster's parts, for pictures."""
 
     script_texts: Mapping[int, str] = {}
     """The text of each script, by its step. Equal locations are the same statement only in equal texts."""

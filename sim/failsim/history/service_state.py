@@ -159,8 +159,9 @@ class ObservedState(ServiceState):
         for event in history:
             self.observe(event)
 
-    def observe(self, event: AnyEvent) -> None:
-        self.take(event, ())
+    def observe(self, event: AnyEvent) -> Iterable[str]:
+        """Process an event, and return the roles that it can affect."""
+        affected = self.take(event, ())
         match event:
             case events.ResourceState(node=str(node)):
                 self.resources[event.resource] = event.state, node
@@ -176,6 +177,7 @@ class ObservedState(ServiceState):
                 self.nodes[node] = event.state
             case events.Fault(fault="freeze", node=str(node)) if self.nodes[node] == "Joining":
                 self.frozen |= {node}
+        return affected
 
     def describe(self, resource: str, *, must_serve: bool) -> str:
         """Return a resource's state. With `must_serve`, it is not plain Online if the cluster only believes that."""

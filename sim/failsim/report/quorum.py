@@ -74,26 +74,29 @@ def _stops_witness(fault: events.Fault, begin: events.Begin) -> bool:
     return fault.fault == own_fault or is_in_failed_site or ("including" in fault.parameters and not is_one_path)
 
 
-class _Links:
-    """Follows the partitions and unavailable components. `reached`: the voters that each node can reach."""
+class Links:
+    """Follows the partitions and unavailable components. `reached`: the voters that each node can reach.
+
+    `faults`: those in effect.
+    """
 
     def __init__(self, begin: events.Begin) -> None:
         self._begin, self._ends = begin, frozenset((*begin.nodes, WITNESS))
         self._has_disk = "disk" in name_witness(begin)
-        self._faults: list[events.Fault] = []
+        self.faults: list[events.Fault] = []
         self.reached = dict.fromkeys(begin.nodes, self._ends)
 
     def take(self, fault: events.Fault) -> None:
         if fault.fault == "heal" or "ended" in fault.parameters:
             kind = "partition" if fault.fault == "heal" else fault.fault
             targets = {item for item in fault.parameters.items() if item[0] in TARGETS}
-            self._faults = [
+            self.faults = [
                 each
-                for each in self._faults
+                for each in self.faults
                 if (each.fault, each.node) != (kind, fault.node) or not targets <= each.parameters.items()
             ]
         else:
-            self._faults.append(fault)
+            self.faults.append(fault)
         for node in self.reached:
             self.reached[node] = frozenset(end for end in self._ends if end == node or self._connects(node, end))
 
@@ -103,7 +106,7 @@ class _Links:
         paths = [name for name, role in networks.items() if role in roles]
         if not paths or (end == WITNESS and self._has_disk):
             paths = list(networks)
-        return not all(any(self._cuts(fault, node, end, path) for fault in self._faults) for path in paths)
+        return not all(any(self._cuts(fault, node, end, path) for fault in self.faults) for path in paths)
 
     def _cuts(self, fault: events.Fault, node: str, end: str, network: str) -> bool:
         named = fault.parameters
@@ -148,7 +151,7 @@ def count_votes(
     assert isinstance(begin, events.Begin)
     assumed = initial_voters(begin)
     nodes, has_witness = initial or (assumed, WITNESS in assumed)
-    state, view, links = ServiceState(begin), begin.nodes, _Links(begin)
+    state, view, links = ServiceState(begin), begin.nodes, Links(begin)
     waiting: set[str | None] = set()
 
     for index, witness in list_witness_states(history):

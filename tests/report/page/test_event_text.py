@@ -7,7 +7,7 @@ import re
 from typing import get_args
 
 from failsim.history.events import AnyEvent
-from failsim.report.page import event_text
+from failsim.report import event_text
 
 
 def test_every_event_has_either_a_template_or_a_case() -> None:

@@ -2,25 +2,50 @@
 
 from collections.abc import Iterable
 
-from failsim.judge.wording import RESULT_WORDS, convert_long_times
+from failsim.judge.wording import RESULT_WORDS, convert_long_times, format_count
 from failsim.report.page.escaping import escape_html
+from failsim.report.picture.opening import Opening
 from failsim.report.result_summary import Summary
 
 
-def render_answer(summary: Summary, *, has_loss: bool, has_expectations: bool) -> str:
-    """The verdict, its causes, the next step and the notes. A pass that `has_loss` does not look like good news."""
+def render_answer(summary: Summary, *, has_loss: bool, has_expectations: bool, opening: Opening | None = None) -> str:
+    """The verdict in one line and its reason, then the rest. A pass that `has_loss` does not look like good news.
+
+    `opening`: what the picture below shows.
+    """
     tone = "expected" if summary.passed and has_loss else RESULT_WORDS[summary.passed].lower()
-    headline = convert_long_times(summary.headline)
+    headline, lines = summary.headline, [*summary.failures, *summary.causes, *summary.unresolved]
+    story = f"{opening.what} {opening.why}".strip() if opening else ""
     if summary.passed and not has_expectations:
         tone, headline = "", "The scenario has no expectations to check."
+    if opening and opening.what and (opening.is_failure or not tone):
+        prefix = f"{RESULT_WORDS[summary.passed]}: " if tone else "No expectations. "
+        headline, story = prefix + opening.what, opening.why
 
-    causes = render_list(map(convert_long_times, (*summary.failures, *summary.causes, *summary.unresolved)))
-    next_step = summary.next_step and f"<p>{escape_html(summary.next_step)}</p>"
+    rest = render_list(map(convert_long_times, lines))
+    rest += summary.next_step and f"<p>{escape_html(summary.next_step)}</p>"
+    notes = render_notes(summary)
+    # Only a failure folds its notes. They cannot make it worse, but they can make a pass doubtful.
+    if summary.passed is False and opening and opening.is_failure:
+        rest = f'<details class="note"><summary>{_count_details(summary)}</summary>{rest}{notes}</details>\n'
+    else:
+        rest += notes
+    story = story and f'<p class="reason">{escape_html(story)}</p>'
     return (
         f'<section class="answer" aria-label="Result"><div class="headline {tone}">'
-        f"<h2>{escape_html(headline)}</h2>{causes}{next_step}{render_notes(summary)}"
-        "</div></section>\n"
+        f"<h2>{escape_html(convert_long_times(headline))}</h2>{story}{rest}</div></section>\n"
     )
+
+
+def _count_details(summary: Summary) -> str:
+    counts = {
+        "failed expectation": len(summary.failures),
+        "warning": len(summary.warnings),
+        "assumption": sum(note.is_assumption for note in (*summary.shown, *summary.counted)),
+    }
+    topics = [format_count(count, noun) for noun, count in counts.items() if count]
+    topics[1:1] = ["causes"] * bool(summary.causes) + ["next step"] * bool(summary.next_step)
+    return f"Details: {', '.join(topics)}"
 
 
 def render_notes(summary: Summary) -> str:

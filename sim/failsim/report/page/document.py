@@ -21,15 +21,17 @@ from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_elapsed, format_release
 from failsim.registry.unknown_text import show_unknown
 from failsim.report.availability.compared import tabulate_availability
+from failsim.report.event_text import EventGroup, describe_event, event_group
 from failsim.report.evidence import list_evidence
 from failsim.report.page.answer import render_answer, render_notes
 from failsim.report.page.escaping import escape_html, escape_invisible
-from failsim.report.page.event_text import EventGroup, describe_event, event_group
 from failsim.report.page.exploration import build_exploration_data
 from failsim.report.page.interned import InternTable
 from failsim.report.page.lanes import lanes
 from failsim.report.page.registries import registries
+from failsim.report.page.story_data import build_story_data
 from failsim.report.page.write_data import stories
+from failsim.report.picture import find_opening
 from failsim.report.quorum import name_witness
 from failsim.report.result_summary import Summary, fates_by_label, get_summary, summarize_run
 from failsim.report.timeline import find_computer, list_outages
@@ -42,7 +44,9 @@ SCRIPTS = (
     "fold",
     "reverts",
     "scale",
-    "picture",
+    "painter",
+    "cluster",
+    "story",
     "timeline",
     "player",
     "registries",
@@ -73,7 +77,8 @@ def page(verdict: Verdict, *, guess: bool = False, before: str = "", heading: st
         return _document("What happens to the change?", content, before + _render_aside(assumed), heading)
     if heading == TITLE:  # any other headline states the result itself
         has_loss = any(write.fate in LOSSES for write in verdict.writes)
-        before += render_answer(summarize_run(verdict), has_loss=has_loss, has_expectations=verdict.begin.expect.stated)
+        summary, is_expected = summarize_run(verdict), verdict.begin.expect.stated
+        before += render_answer(summary, has_loss=has_loss, has_expectations=is_expected, opening=find_opening(verdict))
     return _document(title, content, before, heading)
 
 
@@ -136,6 +141,7 @@ def _run(name: str, verdict: Verdict) -> JsonObject:
         "picture": lanes(verdict.reading, list_outages(verdict)),
         "registries": registries(verdict.reading),
         "verdict": stories(verdict),
+        "story": build_story_data(verdict),
     }
 
 
@@ -187,7 +193,7 @@ def _document(
 
 def fill_template(body: str, script: str, style: str = "", **parts: str) -> str:
     """Fill in the page template with a body, its parts, the style, the script and the Content-Security-Policy."""
-    style = read_asset("theme.css") + read_asset("page.css") + style
+    style = read_asset("theme.css") + read_asset("page.css") + read_asset("cluster.css") + style
     script = f'(() => {{\n"use strict";\n{script}}})();\n'
     policy = (
         f"default-src 'none'; img-src data:; style-src '{_hash(style)}'; script-src '{_hash(script)}'; "

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from failsim.cluster import database
 from failsim.cluster.application import Between, Need, OneOf, Reads
 from failsim.cluster.clocks import NodeClock
-from failsim.cluster.network import DEFAULT, Role
+from failsim.cluster.network import DEFAULT, WITNESS, Role
 from failsim.cluster.plan import (
     ClusterPlan,
     GroupPlan,
@@ -90,6 +90,7 @@ def cluster(source: Source, item: YamlNode) -> ClusterPlan:
         collected=_load_collected_keys(source, item.get("collected"), nodes),
         name=get_value(item, "name", ""),
         sites={node: site for site, members in sites.items() for node in members if node in nodes},
+        witness_site=next((site for site, members in sites.items() if WITNESS in members), None),
         isolated_vms_run=get_value(item, "isolated_vms_run", default=True),
         isolated_volumes_work=get_value(item, "isolated_vms_run", default=False),
         site_aware=get_value(item, "site_aware", default=True),

@@ -1,160 +1,300 @@
-// Draws one design of a review (design/diagram.py): sites, nodes, witness, storage, roles and votes.
-// A scene is {design, failure, example, role}; only the design is required. Nothing here decides an outcome.
+// The picture of a cluster, for every page and the playground. report/picture/model.py defines its data, in which an
+// empty or false field can be missing. This file needs only symbols.js, theme.css and cluster.css, and decides no outcome.
+//
+//   const cluster = new ClusterPicture(element);
+//   cluster.draw(picture);
+//   cluster.slot("node:NODE1").append(button);   // also "top", "store" and "witness"; a slot keeps its contents
+//   cluster.carry(transfer, "8080", onArrival);   // animates a value along the wire
 
-const WITNESS = "(witness)"; // as in cluster/network.py
-const MOST_ROLES = 4, MOST_STORAGE = 6; // in one box; more are counted instead of named
-const WITNESS_KINDS = { NodeAndFileShareMajority: "File share witness", CloudWitness: "Cloud witness", NodeAndDiskMajority: "Disk witness" };
-const ICONS = {
-  node: "M2 2h12v5H2zM2 9h12v5H2zM4.5 4.5h.1M4.5 11.5h.1",
-  witness: "M8 1.5 14.5 8 8 14.5 1.5 8z",
-  storage: "M2 4c0-3 12-3 12 0s-12 3-12 0v8c0 3 12 3 12 0V4",
-};
+const ClusterPicture = (() => {
+  const MOST_ROLES = 4; // on one node; the others are counted
+  const MOST_STORAGE = 3; // working devices in one place
+  const LARGE_VALUE = 6; // characters that fit in large type
+  const LONGEST_VALUE = 34;
+  const FLIGHT_MS = 900;
+  const TRANSFERS = { saving: "saving\u2026", cut: "cut off", save: "save", restore: "restore", revert: "restore" };
+  const PART_ICONS = {
+    witness: "M0-6L6 0L0 6L-6 0Z",
+    storage: "M-5.5-3.5C-5.5-6.5 5.5-6.5 5.5-3.5S-5.5-0.5-5.5-3.5V3.5C-5.5 6.5 5.5 6.5 5.5 3.5V-3.5",
+  };
+  const CUT = "M-6 0H-2.5M2.5 0H6M-1-4L-3 4M3-4L1 4";
 
-/** Shows invisible characters, as report/page/escaping.py does. */
-function visible(text) {
-  return text.replace(/[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu, (found) => `[U+${found.codePointAt(0).toString(16).toUpperCase().padStart(4, "0")}]`);
-}
+  /** Shows invisible characters, as report/page/escaping.py does. */
+  const visible = (text) =>
+    text.replace(/[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu, (found) => `[U+${found.codePointAt(0).toString(16).toUpperCase().padStart(4, "0")}]`);
 
-/** `attributes` can be just the classes. Empty children are skipped. */
-function element(tag, attributes, ...children) {
-  const made = document.createElement(tag);
-  for (const [name, value] of Object.entries(typeof attributes === "string" ? { class: attributes } : attributes)) {
-    if (typeof value === "function") made.addEventListener(name, value);
-    else made.setAttribute(name, value);
-  }
-  made.append(...children.flat(2).filter(Boolean).map((child) => (typeof child === "string" ? visible(child) : child)));
-  return made;
-}
-
-function icon(kind) {
-  const made = document.getElementById("icon").content.firstElementChild.cloneNode(true);
-  made.firstElementChild.setAttribute("d", ICONS[kind]);
-  return made;
-}
-
-const count = (number, noun) => `${number} ${noun}${number === 1 ? "" : "s"}`;
-const witnessStorage = (design) => design.storage.find(([, { holds }]) => holds.includes(WITNESS)) ?? [];
-const voters = (design, votes) => [...design.nodes.filter((node) => votes.nodes.includes(node)), ...(votes.witness ? [WITNESS] : [])];
-const voterName = (voter) => (voter === WITNESS ? "witness" : voter);
-
-/** A witness that no site lists is where its host or its only copy is. */
-function siteOf(design, member) {
-  const listed = design.sites.find(([, members]) => members.includes(member))?.[0];
-  if (listed || member !== WITNESS) return listed;
-  const [, , host] = design.witness, [, storage] = witnessStorage(design);
-  return storage?.sites.length === 1 ? storage.sites[0] : siteOf(design, host);
-}
-
-function fails({ failure }, kind, ...names) {
-  return Boolean(failure?.failures.some((each) => each.kind === kind && !each.node && !each.site && names.every((name) => each.names.includes(name))));
-}
-
-/** Returns the style and the label of a node or the witness, or nothing if it works. */
-function memberState(scene, member) {
-  const { design, example } = scene;
-  const isNamed = member === WITNESS ? fails(scene, "witness") : fails(scene, "node", member);
-  if (isNamed || fails(scene, "site", siteOf(design, member))) return ["down", "failed"];
-  const own = scene.failure?.failures.find(({ node }) => node === member);
-  if (own) return ["stopped", `${own.names[0]} unavailable`];
-  if (!example) return [];
-  if (member === WITNESS) return example.witness ? [] : ["stopped", "unreachable"];
-  return example.members.includes(member) ? [] : ["stopped", "no quorum"];
-}
-
-function drawBox(kind, name, [style = "", label], ...content) {
-  return element("div", `part part-${kind} ${style}`, element("b", "", icon(kind), " ", name), label && element("span", "part-state", label), content);
-}
-
-function drawVote({ design, failure, example }, member) {
-  if (failure && !example) return null;
-  return element("small", "", voters(design, (example ?? design).votes).includes(member) ? "1 vote" : "no vote");
-}
-
-function drawRoles({ design, failure, example, role }, node) {
-  if (failure && !example) return [];
-  const kinds = { offline: [], arrived: [], left: [], stays: [] };
-  design.roles.forEach(([name, owner], index) => {
-    const [from, to] = example ? [example.ownersBefore[index], example.owners[index]] : [owner, owner];
-    if (role && name !== role) return;
-    if (to === node) from === node ? kinds.stays.push(name) : kinds.arrived.push(`${name} from ${from}`);
-    else if (from === node) to ? kinds.left.push(`${name} \u2192 ${to}`) : kinds.offline.push(`${name} is down`);
-  });
-  const suffixes = { offline: " down", arrived: " moved here", left: " moved away", stays: "" };
-  return Object.entries(kinds).flatMap(([kind, texts]) =>
-    (texts.length > MOST_ROLES ? [count(texts.length, "role") + suffixes[kind]] : texts).map((text) => element("span", `role role-${kind}`, text)));
-}
-
-function drawMember(scene, member) {
-  const state = memberState(scene, member), vote = drawVote(scene, member);
-  if (member !== WITNESS) return drawBox("node", member, state, vote, drawRoles(scene, member));
-  const [model, name, host] = scene.design.witness;
-  const place = host ?? witnessStorage(scene.design)[0];
-  return drawBox("witness", WITNESS_KINDS[model] ?? "Quorum disk (witness)", state, vote, element("small", "", name, place && ` on ${place}`));
-}
-
-function drawStorage(scene, site) {
-  const { design, example } = scene;
-  const here = design.storage.filter(([, { sites }]) => (site ? sites.includes(site) : !sites.length));
-  const boxes = here.map(([name, { pool, replication, holds }]) => {
-    const isLostCopy = site && scene.failure?.failures.some((each) => each.site === site && each.names.includes(name));
-    const isDown = isLostCopy || fails(scene, "storage", name) || fails(scene, "site", site);
-    const state = isDown ? ["down", "failed"] : example?.members.length && example.unusable.includes(name) ? ["stopped", "unavailable"] : [];
-    const notes = [`${pool ? "pool" : "storage"} for ${holds.length > MOST_ROLES ? count(holds.length, "resource") : holds.map(voterName).join(", ") || "no resource"}`, replication && `${replication} copy`, design.accepted.includes(`storage ${name}`) && "accepted as redundant"];
-    return (state.length || here.length <= MOST_STORAGE) && drawBox("storage", name, state, element("small", "", notes.filter(Boolean).join(", ")));
-  }).filter(Boolean);
-  const others = here.length - boxes.length;
-  return others ? [...boxes, drawBox("storage", count(others, "storage device"), [])] : boxes;
-}
-
-/** Draws what is in a site, or without `site`, what is in none. */
-function drawContents(scene, site) {
-  const { design } = scene;
-  const members = [...design.nodes, ...(design.witness ? [WITNESS] : [])].filter((member) => siteOf(design, member) === site);
-  return [...members.map((member) => drawMember(scene, member)), ...drawStorage(scene, site)];
-}
-
-function drawWire(name, isDown) {
-  return element("div", `wire ${isDown ? "down" : ""}`, element("span", "", name, isDown && " failed"));
-}
-
-function drawCluster(scene) {
-  const { design } = scene;
-  const sites = design.sites.map(([name]) => name);
-  const boxes = sites.map((site) => {
-    const isDown = fails(scene, "site", site);
-    return element("div", `site ${isDown ? "down" : ""}`, element("b", "", `Site ${site}`, isDown && " failed"), element("div", "parts", drawContents(scene, site)));
-  });
-  // A site spans two grid columns, so that a link can run from the middle of one to the middle of another.
-  const links = sites.flatMap((one, first) => sites.slice(first + 1).map((other) => {
-    const wire = drawWire(`link ${one}-${other}`, fails(scene, "link", one, other));
-    wire.style.gridColumn = `${2 * first + 2} / ${2 * sites.indexOf(other) + 2}`;
-    return wire;
-  }));
-  const rest = drawContents(scene);
-  return element("div", "cluster",
-    sites.length && element("div", "sites", boxes, links),
-    rest.length && element("div", "site", element("b", "", sites.length ? "Not assigned to one site" : "Cluster"), element("div", "parts", rest)),
-    design.networks.map((name) => drawWire(`network ${name}`, fails(scene, "network", name))),
-    drawVotes(scene));
-}
-
-function drawVotes(scene) {
-  const { design, failure, example } = scene;
-  if (failure && !example) return null;
-  const all = voters(design, (example ?? design).votes);
-  const needed = `Quorum needs ${Math.floor(all.length / 2) + 1} of ${count(all.length, "vote")}.`;
-  if (!example) {
-    const tie = design.votes.lots.length && ` One of ${design.votes.lots.join(", ")} gives up its vote at random; this is one example.`;
-    return element("p", "votes", needed, tie);
+  /** Strings become text, never markup. Empty children are skipped. */
+  function make(tag, className, ...children) {
+    const made = document.createElement(tag);
+    if (className) made.className = className;
+    made.append(...children.flat(Infinity).filter(Boolean).map((child) => (typeof child === "string" ? visible(child) : child)));
+    return made;
   }
 
-  const isKept = example.members.length > 0;
-  const isLost = (voter) => (isKept || voter === WITNESS ? memberState(scene, voter).length : memberState(scene, voter)[0] === "down");
-  const left = all.filter((voter) => !isLost(voter)).length;
-  const after = voters(design, example.votesAfter);
-  return element("div", "votes",
-    element("p", "", element("b", "", isKept ? "The cluster has quorum. " : "Quorum is lost. "), needed,
-      ` ${left} ${left === 1 ? "is" : "are"} left`, !isKept && 2 * left > all.length ? ", but no side gathers enough of them." : "."),
-    element("p", "ballots", all.map((voter) => element("span", `answer ${isLost(voter) ? "no" : "yes"}`, isLost(voter) ? "\u2717 " : "\u2713 ", voterName(voter)))),
-    isKept && String(after) !== String(all) && element("p", "note", `Dynamic quorum then leaves ${count(after.length, "vote")}: ${after.map(voterName).join(", ")}.`));
-}
+  function shape(tag, attributes, ...children) {
+    const made = document.createElementNS("http://www.w3.org/2000/svg", tag);
+    for (const [name, value] of Object.entries(attributes)) made.setAttribute(name, value);
+    made.append(...children);
+    return made;
+  }
+
+  function withData(element, data) {
+    Object.assign(element.dataset, data);
+    return element;
+  }
+
+  const count = (number, noun) => `${number} ${noun}${number === 1 ? "" : "s"}`;
+  const drawVote = (vote) => typeof vote === "boolean" && make("span", vote ? "vote" : "vote none", vote ? "1 vote" : "no vote");
+
+  // --- values ---
+
+  /** Returns a function that shortens these values so that they still differ: it keeps the part where they first do. */
+  function shortener(values) {
+    const [first, ...others] = new Set(values.filter((value) => value?.length > LONGEST_VALUE));
+    const differences = others.map((other) => [...first].findIndex((letter, index) => letter !== other[index]));
+    const difference = Math.min(...differences.map((index) => (index < 0 ? first.length : index)));
+    const start = others.length && difference > LONGEST_VALUE - 10 ? difference - 12 : 0;
+    return (value) => {
+      if (value.length <= LONGEST_VALUE) return value;
+      const end = start + LONGEST_VALUE - 1;
+      return `${start ? "\u2026" : ""}${value.slice(start, end)}${value.length > end ? "\u2026" : ""}`;
+    };
+  }
+
+  function drawReading(unit, value, lost, shorten) {
+    const isLong = `${value ?? ""}${lost ?? ""}`.length > LARGE_VALUE;
+    const shown = make("bdi", value === null ? "value absent" : "value", value === null ? "none" : shorten(value));
+    shown.title = value ?? "";
+    const replaced = lost && make("span", "lost-value", make("span", "hidden", "instead of "), make("s", "reverted", make("bdi", "", shorten(lost))));
+    return make("p", isLong ? "reading long" : "reading", unit && make("bdi", "unit", unit), " ", shown, " ", replaced);
+  }
+
+  function drawCopy(className, title, unit, { value, mark = "", label, lost }, shorten) {
+    const state = make("span", "bay-state", label && mark in SYMBOLS && symbolIcon(mark), label && ` ${label}`);
+    return withData(make("div", className, make("p", "bay-name", title, " ", state), drawReading(unit, value, lost, shorten)), { mark });
+  }
+
+  // --- nodes and roles ---
+
+  /** The roles that the story is about come first, then those that are down, then those that have moved. */
+  const rank = (role) => (role.is_subject ? 0 : role.state !== "online" ? 1 : role.came_from ? 2 : 3);
+
+  function drawRole(role, shorten) {
+    const origin = role.came_from && make("p", "origin", "from ", make("bdi", "", role.came_from));
+    const heading = make("p", "bay-name", make("bdi", "role-name", role.name), " ", make("span", "bay-state", role.label));
+    const reading = role.reading && drawReading(...role.reading, null, shorten);
+    return withData(make("div", "bay role", heading, origin, reading), { state: role.state, role: role.name });
+  }
+
+  function drawRoles(roles, isCrowded, shorten) {
+    if (!roles.length) return make("p", "bay no-role", "No roles");
+    const sorted = [...roles].sort((one, other) => rank(one) - rank(other));
+    const named = sorted.filter((role, index) => role.is_subject || (index < MOST_ROLES && (!isCrowded || rank(role) < 3)));
+    const counted = Map.groupBy(sorted.filter((role) => !named.includes(role)), (role) => role.label);
+    const counts = [...counted].map(([label, group]) => {
+      const text = count(group.length, named.length ? "more role" : "role");
+      const bay = make("div", "bay role counted", make("p", "bay-name", text, " ", make("span", "bay-state", label)));
+      bay.title = group.map((role) => role.name).join("\n");
+      return withData(bay, { state: group[0].state });
+    });
+    return [named.map((role) => drawRole(role, shorten)), counts];
+  }
+
+  function drawServer(node, picture, shorten) {
+    const isCrowded = picture.roles?.length > 2 * MOST_ROLES;
+    const cut = node.is_cut_off && [icon(CUT, false, "cut"), " cut off, "];
+    const state = make("span", "server-state", node.state === "off" && [symbolIcon("crash"), " "], cut, node.label);
+    return [
+      make("div", "faceplate", make("span", "led"), make("bdi", "node-name", node.name), make("span", "vents"), make("span", "status", state, " ", drawVote(node.vote))),
+      (node.problems ?? []).map((text) => make("p", "bay problem", text)),
+      picture.roles && drawRoles(picture.roles.filter((role) => role.node === node.name), isCrowded, shorten),
+      node.registry && drawCopy("bay registry", "Registry", picture.value_name, node.registry, shorten),
+      node.checkpoint && drawCopy("bay copy", "Checkpoint", "", node.checkpoint, shorten),
+    ];
+  }
+
+  // --- what the nodes share ---
+
+  function drawPart({ kind, name, detail, problem, vote }) {
+    const title = make("b", "", kind in PART_ICONS && [icon(PART_ICONS[kind], false, kind), " "], make("bdi", "", name));
+    const state = problem && make("span", "part-state", problem);
+    return make("div", `part ${kind} ${problem ? "failed" : ""}`, title, " ", state, " ", drawVote(vote), detail && make("bdi", "detail", detail));
+  }
+
+  function drawParts(parts) {
+    const working = parts.filter((part) => part.kind === "storage" && !part.problem);
+    if (working.length <= MOST_STORAGE) return parts.map(drawPart);
+    const others = parts.filter((part) => !working.includes(part));
+    return [...others, { kind: "storage", name: count(working.length, "storage device") }].map(drawPart);
+  }
+
+  function drawVotes({ available, total, has_quorum: hasQuorum, note }) {
+    const needed = Math.floor(total / 2) + 1;
+    const isShort = available < needed;
+    const title = !hasQuorum ? "No quorum" : note === "forced" ? "Forced quorum" : isShort ? "Quorum at risk" : "Quorum";
+    const dots = Array.from({ length: total }, (_, index) => make("span", index < available ? "ballot cast" : "ballot"));
+    const tally = make("p", "tally", `${available} of ${count(total, "vote")}, ${needed} needed`);
+    const votes = make("div", "votes", make("p", "", make("b", "", title), " ", dots), tally, note && note !== "forced" && make("p", "", note));
+    return withData(votes, { state: !hasQuorum ? "lost" : isShort ? "short" : "kept" });
+  }
+
+  function drawStore({ name, copy }, unit, shorten) {
+    const outline = shape("svg", { viewBox: "0 0 180 124", preserveAspectRatio: "none", "aria-hidden": true },
+      shape("path", { d: "M1 15V109A89 14 0 0 0 179 109V15" }), shape("ellipse", { cx: 90, cy: 15, rx: 89, ry: 14 }));
+    const content = copy ? drawCopy("", "Checkpoint", unit, copy, shorten) : make("p", "no-checkpoint", "No checkpoint");
+    return withData(make("div", "store", outline, make("b", "", name), content), { mark: copy?.mark ?? "" });
+  }
+
+  return class {
+    constructor(root) {
+      this.root = root;
+      this._slots = new Map();
+      this._wire = shape("svg", { class: "wires", "aria-hidden": true });
+      root.classList.add("cluster");
+      new ResizeObserver(() => this._drawWires()).observe(root);
+    }
+
+    /** A place for controls. It stays in the page while the cluster has the same nodes, so its buttons keep the focus. */
+    slot(name) {
+      if (!this._slots.has(name)) this._slots.set(name, withData(make("div", "controls"), { slot: name }));
+      return this._slots.get(name);
+    }
+
+    draw(picture) {
+      this.picture = picture;
+      this._flight?.cancel();
+      const { nodes, parts = [], votes, store } = picture;
+      const layout = JSON.stringify([nodes.map((node) => [node.name, node.site]), parts.map((part) => part.site).filter(Boolean)]);
+      if (layout !== this._layout) this._build(picture);
+      this._layout = layout;
+
+      const copies = [store?.copy, ...nodes.flatMap((node) => [node.registry, node.checkpoint])];
+      const shorten = shortener(copies.flatMap((copy) => [copy?.value, copy?.lost]));
+      const fill = (element, ...children) => element.replaceChildren(...make("div", "", ...children).childNodes);
+      let previous = null;
+      for (const [name, element] of this._nodes) {
+        const node = nodes.find((each) => each.name === name);
+        element.dataset.state = node.state;
+        element.classList.toggle("cut-off", Boolean(node.is_cut_off));
+        // The line between two neighbors is broken if they cannot reach each other.
+        const isSplit = previous !== null && (previous.side ?? 0) !== (node.side ?? 0);
+        const link = previous?.site === node.site ? element : this._sites.get(node.site)?.link;
+        link?.classList.toggle("split", isSplit);
+        fill(element.querySelector(".server"), drawServer(node, picture, shorten));
+        previous = node;
+      }
+      for (const [name, site] of this._sites) {
+        const own = nodes.filter((node) => node.site === name);
+        const isDown = own.length > 0 && own.every((node) => node.state === "off");
+        site.box.classList.toggle("failed", isDown);
+        if (name) fill(site.title, "Site ", make("bdi", "", name), isDown && " is down");
+        fill(site.link, site.link.classList.contains("split") ? "link down" : "link");
+        fill(site.parts, name && drawParts(parts.filter((part) => part.site === name)));
+      }
+
+      const unplaced = (kind) => parts.filter((part) => part.kind === kind && !part.site);
+      fill(this._networks, unplaced("network").length > 0 && [make("span", "", "Networks:"), drawParts(unplaced("network"))]);
+      fill(this._quorum, votes && drawVotes(votes), drawParts(unplaced("witness")));
+      fill(this._store, store && drawStore(store, picture.value_name, shorten));
+      fill(this._storage, drawParts(unplaced("storage")));
+      this._drawWires();
+    }
+
+    _build({ nodes, parts = [] }) {
+      [this._nodes, this._sites] = [new Map(), new Map()];
+      const names = new Set([...nodes.map((node) => node.site), ...parts.map((part) => part.site).filter(Boolean)]);
+      for (const name of names) {
+        const members = nodes.filter((node) => node.site === name).map((node) => {
+          const element = withData(make("div", "node", make("div", "server"), this.slot(`node:${node.name}`)), { node: node.name });
+          Object.assign(element, { role: "group", ariaLabel: node.name });
+          this._nodes.set(node.name, element);
+          return element;
+        });
+        const site = { title: make("p", "site-name"), parts: make("div", "parts"), link: make("p", "link") };
+        site.box = make("div", name ? "site named" : "site", site.title, make("div", "nodes", members), site.parts);
+        site.box.style.setProperty("--nodes", Math.max(1, members.length));
+        this._sites.set(name, site);
+      }
+      [this._networks, this._quorum, this._store, this._storage] = ["networks", "quorum", "", "parts"].map((name) => make("div", name));
+      const sites = [...this._sites.values()].flatMap((site, index) => (index ? [site.link, site.box] : [site.box]));
+      const shared = make("div", "shared", this.slot("top"),
+        make("div", "beside", this._quorum, this.slot("witness")), make("div", "middle", this._store, this.slot("store")), this._storage);
+      // Two nodes stand on both sides of what they share. Otherwise that goes below them.
+      const isPair = nodes.length === 2 && this._sites.size === 1 && !nodes[0].site;
+      this.root.replaceChildren(this._networks, make("div", isPair ? "floor pair" : "floor", make("div", "sites", sites), shared), this._wire);
+    }
+
+    // --- the wires between the registries and the checkpoint ---
+
+    _locate(element) {
+      const origin = this.root.getBoundingClientRect();
+      const box = element.getBoundingClientRect();
+      const [left, top] = [box.left - origin.left, box.top - origin.top];
+      return { left, top, right: left + box.width, bottom: top + box.height, x: left + box.width / 2, y: top + box.height / 2 };
+    }
+
+    /** The corners of a wire from a node to the checkpoint, or null if it would cross something. */
+    _route(name) {
+      const [node, disk] = [this._nodes.get(name), this._store.firstElementChild];
+      if (!disk || !node?.querySelector(".registry")) return null;
+      const [server, registry, store] = [node.querySelector(".server"), node.querySelector(".registry"), disk].map((each) => this._locate(each));
+      const side = server.x < store.x ? -1 : 1;
+      if (store.top < server.bottom + 8 || node.parentElement.getBoundingClientRect().width === 0) {
+        const [x, entry] = side < 0 ? [server.right, store.left] : [server.left, store.right];
+        const turn = (x + entry) / 2, y = Math.min(Math.max(registry.y, store.top + 30), store.bottom - 30);
+        return [[x, registry.y], [turn, registry.y], [turn, y], [entry, y]];
+      }
+      const below = [...this.root.querySelectorAll(".server, .site .part, .shared :is(.votes, .part), .controls > *")].map((each) => this._locate(each));
+      const y = store.top - 18, x = store.x + side * Math.min(24, Math.abs(store.x - server.x));
+      const [left, right] = [Math.min(x, server.x), Math.max(x, server.x)];
+      const isInWay = (box) => (box.top > server.bottom && box.top < y && box.left < server.x && server.x < box.right)
+        || (box.top < y && y < box.bottom && box.left < right && left < box.right);
+      return below.some(isInWay) ? null : [[server.x, server.bottom], [server.x, y], [x, y], [x, store.top]];
+    }
+
+    _drawWires() {
+      if (!this.picture) return;
+      const { transfer } = this.picture;
+      const names = [...this._nodes.keys()].sort((one, other) => (one === transfer?.node) - (other === transfer?.node));
+      this._wire.replaceChildren(...names.flatMap((name) => {
+        const corners = this._route(name);
+        if (!corners) return [];
+        const kind = name === transfer?.node ? transfer.kind : "";
+        if (TRANSFERS[kind] === "restore") corners.reverse();
+        const [[beforeX, beforeY], [x, y]] = corners.slice(-2);
+        const [across, down] = [Math.sign(x - beforeX), Math.sign(y - beforeY)];
+        const end = kind ? [x - across * 10, y - down * 10] : [x, y];
+        const wire = shape("g", { class: `wire ${kind}` }, shape("polyline", { points: [...corners.slice(0, -1), end].join(" ") }));
+        if (kind && kind !== "cut") {
+          const head = [[x, y], [x - across * 13 - down * 8, y - down * 13 - across * 8], [x - across * 13 + down * 8, y - down * 13 + across * 8]];
+          wire.append(shape("polygon", { points: head.join(" ") }));
+        }
+        const [one, other] = across ? [corners[0], corners[3]] : [corners[1], corners[2]];
+        if (kind && Math.abs(one[0] - other[0]) > 72) {
+          wire.append(shape("text", { x: (one[0] + other[0]) / 2, y: across ? Math.max(one[1], other[1]) + 24 : one[1] - 7 }, TRANSFERS[kind]));
+        }
+        return [wire];
+      }));
+    }
+
+    /** Lights the transfer's wire, moves the value along it, and then calls `onArrival`. A `draw` cancels that. */
+    carry(transfer, value, onArrival) {
+      this.draw({ ...this.picture, transfer });
+      const node = this._nodes.get(transfer.node);
+      const ends = [node.querySelector(".registry .value"), node.querySelector(".copy .value") ?? this._store.firstElementChild];
+      const [from, to] = ends.map((each) => this._locate(each));
+      const parcel = make("span", `parcel ${transfer.kind}`, value ?? "none");
+      parcel.ariaHidden = true;
+      this.root.append(parcel);
+      this._flight = parcel.animate(
+        [[from.x, from.y], ...(this._route(transfer.node) ?? []), [to.x, to.y]].map(([x, y]) => ({ transform: `translate(${x}px, ${y}px) translate(-50%, -50%)` })),
+        { duration: FLIGHT_MS, easing: "ease-in-out", direction: transfer.kind === "save" ? "normal" : "reverse" },
+      );
+      this._flight.oncancel = () => parcel.remove();
+      this._flight.onfinish = () => {
+        parcel.remove();
+        onArrival();
+      };
+    }
+  };
+})();

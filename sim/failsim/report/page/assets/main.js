@@ -89,7 +89,7 @@ function together(views) {
   }
 }
 
-/** Arrow keys go to the next edit, save or restore of any of the runs side by side; whether the key was one. */
+/** Arrow keys go to the next main event of any of the runs side by side; whether the key was one. */
 function leapTogether(key) {
   const direction = { ArrowRight: 1, ArrowLeft: -1 }[key.key];
   const { views } = shown;

@@ -1,15 +1,14 @@
 // The moment that is shown: an event, in whose wake everything is drawn. All views listen to it and none knows another.
 
 class Moment {
-  constructor(history, fold) {
+  /** `stops`: the main events. */
+  constructor(history, fold, stops) {
     this.history = history;
     this.fold = fold;
     this.event = 0;
     this.following = null;
     this._listeners = [];
-    // A save or restore of unchanged data has no delta, but it is part of the explanation.
-    const copies = [...history.at.keys()].filter((event) => ["saved", "restored"].includes(history.kind(event)));
-    this._stops = Int32Array.from(new Set([...fold.deltas.event, ...copies])).sort();
+    this.stops = stops;
   }
 
   /** `act({moved, rows})` after every change: whether the event is another, and which rows of registries changed. */
@@ -34,10 +33,10 @@ class Moment {
     this.seek(this.event + by);
   }
 
-  /** The next or previous edit, save or restore; the current event if there is none. */
+  /** The next or previous main event; the current event if there is none. */
   neighbour(direction) {
-    const next = direction > 0 ? upperBound(this._stops, this.event) : upperBound(this._stops, this.event - 1) - 1;
-    return this._stops[next] ?? this.event;
+    const next = direction > 0 ? upperBound(this.stops, this.event) : upperBound(this.stops, this.event - 1) - 1;
+    return this.stops[next] ?? this.event;
   }
 
   leap(direction) {
@@ -51,57 +50,31 @@ class Moment {
   }
 }
 
-/** Plays through the events, at a speed at which the folded whole takes a minute or less. */
+/** Plays the main events, slowly enough to read them, unless that would take more than a minute. */
 class Player {
-  constructor(moment, scale, onFrame) {
+  constructor(moment, onChange) {
     this.moment = moment;
-    this.pace = scale.end / Math.min(60, Math.max(8, moment.history.count * 0.45));
-    this.scale = scale;
     this.speed = 1;
-    this.onFrame = onFrame;
+    this.onChange = onChange;
     this.playing = false;
-    this.position = 0;
-    moment.listen(({ moved, by }) => {
-      if (moved && by !== this) this.position = this.scale.position[this.moment.event];
-    });
-  }
-
-  /** The current position on another scale. The player's own scale gives every event time to be read. */
-  positionOn({ position }) {
-    const { event } = this.moment;
-    if (event === this.moment.history.last) return position[event];
-    const own = this.scale.position;
-    const share = (this.position - own[event]) / (own[event + 1] - own[event]);
-    return position[event] + share * (position[event + 1] - position[event]);
   }
 
   toggle() {
-    if (this.playing) this.pause();
-    else this.play();
+    clearTimeout(this._timer);
+    this.playing = !this.playing;
+    if (this.playing && this.moment.event === this.moment.history.last) this.moment.seek(0);
+    else if (this.playing) this.moment.leap(1);
+    this._wait();
   }
 
-  play() {
-    if (this.moment.event === this.moment.history.last) this.moment.seek(0);
-    this.position = this.scale.position[this.moment.event];
-    this.playing = true;
-    this._then = null;
-    requestAnimationFrame((now) => this._frame(now));
-    this.onFrame();
-  }
-
-  pause() {
-    this.playing = false;
-    this.onFrame();
-  }
-
-  _frame(now) {
+  _wait() {
+    this.playing &&= this.moment.event < this.moment.history.last;
+    this.onChange();
     if (!this.playing) return;
-    const passed = this._then === null ? 0 : Math.min(0.1, (now - this._then) / 1000);
-    this._then = now;
-    this.position = Math.min(this.scale.end, this.position + passed * this.pace * this.speed);
-    this.moment.seek(this.scale.eventAt(this.position), this);
-    if (this.position >= this.scale.end) this.playing = false;
-    this.onFrame();
-    requestAnimationFrame((then) => this._frame(then));
+    const dwell = Math.min(1800, 60_000 / this.moment.stops.length) / this.speed;
+    this._timer = setTimeout(() => {
+      this.moment.leap(1);
+      this._wait();
+    }, dwell);
   }
 }

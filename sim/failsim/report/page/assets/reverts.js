@@ -42,11 +42,6 @@ class Reverts {
     const text = this.history.text(event).replace(/, reverting .*/, "");
     return text.replace(/^(.*): checkpoint version \d+ is restored$/, "The cluster restores $1's checkpoint");
   }
-
-  /** The last revert of a write, or undefined. */
-  of(write) {
-    return [...this.byDelta.values()].findLast(({ writes }) => writes.includes(write.id));
-  }
 }
 
 /** A cross and the struck-through value that a revert replaced. */

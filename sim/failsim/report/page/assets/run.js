@@ -18,17 +18,19 @@ class RunView {
     this.history = new History(run);
     this.fold = new Fold(run.registries);
     this.reverts = new Reverts(this.history, this.fold);
-    this.moment = new Moment(this.history, this.fold);
+    this.moment = new Moment(this.history, this.fold, Int32Array.from(run.story.scenes, ([event]) => event));
+    this.story = new Story(run.story, this.parts.cluster, this.moment);
     this.timeline = new Timeline(this.parts, this.history, run.picture, this.moment);
-    this.player = new Player(this.moment, new Scale(this.history.at, true, () => true), () => this._frame());
+    this.player = new Player(this.moment, () => this._frame());
     this.parts.events.dataset.run = `run${number}`;
     this.registries = new Registries(this.parts, this.history, this.fold, this.moment, this.reverts);
     this.events = new Events(this.parts, this.history, this.moment, (matches) => this.timeline.show(matches));
-    this.verdict = new VerdictView(this.parts, this.history, run, this.moment, this.reverts);
+    this.verdict = new VerdictView(this.parts, this.history, run, this.moment);
     this._legend();
     this._controls();
     this.moment.listen(({ moved }) => moved && this._now());
     this._now();
+    if (!content.guess) this.moment.seek(run.story.opening);
   }
 
   _summarise(alone) {
@@ -42,6 +44,9 @@ class RunView {
       `${[...this.run.settings, this.run.ended.replaceAll(" ", "\u00a0")].join(" \u00b7 ")}`,
     );
     settings.after(hypotheticalTag(this.run));
+    const { what, why } = this.run.story;
+    this.parts.lead.append(element("b", {}, isolated(what)), " ", isolated(why));
+    this.parts.lead.hidden = !what || Boolean(content.guess);
     const bad = verdict.failures.length;
     if (!bad && verdict.undecided) {
       outcome.hidden = false;
@@ -76,8 +81,8 @@ class RunView {
     parts.scrubber.max = this.history.last;
     const act = {
       first: () => moment.seek(0),
-      back: () => moment.step(-1),
-      on: () => moment.step(1),
+      back: () => moment.leap(-1),
+      on: () => moment.leap(1),
       last: () => moment.seek(this.history.last),
       play: () => player.toggle(),
       "zoom-in": () => timeline.zoom(0.6),
@@ -101,7 +106,7 @@ class RunView {
     this._frame();
   }
 
-  /** Update the play button during playback, and the playhead between two events. */
+  /** Update the play button. */
   _frame() {
     const { play, happening } = this.parts;
     const { playing } = this.player;
@@ -111,7 +116,6 @@ class RunView {
       play.replaceChildren(icon(playing ? "M-4-5H-1V5H-4ZM1-5H4V5H1Z" : "M-3.5-5L5 0L-3.5 5Z", true, "control"));
       happening.setAttribute("aria-live", playing ? "off" : "polite");
     }
-    if (playing && this.timeline.view.scale.folded) this.timeline.placePlayhead(this.player.positionOn(this.timeline.view.scale));
   }
 
   /** The shown event in words, and what led to it. */
@@ -126,17 +130,20 @@ class RunView {
       `${time}, event ${event + 1} of ${history.count}: ${node} ${history.text(event)}`,
     );
     parts.clock.textContent = `event ${number.format(event + 1)} of ${number.format(history.count)}`;
-    const mark = history.markOf(event);
+    // A main event has a sentence of its own. Any other has its text in the event list, and its causes.
+    const scene = this.story.sceneAt(event);
+    const isMain = scene.position === event || event === this.run.story.opening;
+    const mark = isMain ? { revert: "undo" }[scene.kind] ?? (scene.kind in MARKS && scene.kind) : history.markOf(event);
     parts.now.classList.toggle("reverting", mark === "undo");
     parts.happening.replaceChildren(
-      element("span", { class: "time", text: time }),
+      element("span", { class: "time", text: isMain ? clock(history.at[scene.position]) : time }),
       " ",
-      isolated(node, { class: "where" }),
+      isolated(isMain ? "" : node, { class: "where" }),
       " ",
       mark && mark !== "state" ? markIcon(mark) : "",
-      breakable(history.text(event)),
+      breakable(isMain ? scene.sentence : history.text(event)),
     );
-    const causes = history.because(event);
+    const causes = isMain ? [] : history.because(event);
     parts.causes.replaceChildren(
       ...(causes.length ? ["Caused by: "] : []),
       ...causes
@@ -159,8 +166,8 @@ class RunView {
     const { moment, timeline, player, parts } = this;
     const act = {
       " ": () => player.toggle(),
-      ArrowRight: () => (key.shiftKey && shown.views.length < 2 ? moment.leap(1) : moment.step(1)),
-      ArrowLeft: () => (key.shiftKey && shown.views.length < 2 ? moment.leap(-1) : moment.step(-1)),
+      ArrowRight: () => (key.shiftKey ? moment.step(1) : moment.leap(1)),
+      ArrowLeft: () => (key.shiftKey ? moment.step(-1) : moment.leap(-1)),
       Home: () => moment.seek(0),
       End: () => moment.seek(this.history.last),
       "+": () => timeline.zoom(0.6),
@@ -178,11 +185,9 @@ class RunView {
     this.timeline.paintNow();
   }
 
-  /** Everything that paper has no scrollbar for; and the end of the run, unless another moment was chosen. */
+  /** Everything that paper has no scrollbar for. */
   print(printing) {
     const few = this.events.matches.length <= 2000;
-    if (printing) this._printed = this.moment.event;
-    this.moment.seek(printing && this._printed === 0 ? this.history.last : this._printed);
     this.root.classList.toggle("printing", printing && few);
     this.events.whole = printing && few;
     this.events.draw(true);

@@ -5,7 +5,7 @@ class Timeline {
     this.parts = parts;
     this.history = history;
     this.moment = moment;
-    this.picture = new Picture(parts.canvas, history, data);
+    this.picture = new Painter(parts.canvas, history, data);
     const isOrdered = (event) => ["command", "edit", "save", "restore", "undo"].includes(history.markOf(event));
     this.scales = { folded: new Scale(history.at, true, isOrdered), linear: new Scale(history.at, false) };
     this.view = new View(this.scales.folded);
@@ -36,7 +36,8 @@ class Timeline {
   }
 
   /** The playhead, and a ring around the mark of the shown event: over the picture, which stays as it is painted. */
-  placePlayhead(position = this.view.scale.position[this.moment.event]) {
+  placePlayhead() {
+    const position = this.view.scale.position[this.moment.event];
     const { width } = this;
     const { playhead, ring } = this.parts;
     playhead.style.transform = `translateX(${this.view.x(position, width).toFixed(1)}px)`;

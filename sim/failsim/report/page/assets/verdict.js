@@ -4,7 +4,7 @@
 const PAGE_OF_CARDS = 20;
 
 class VerdictView {
-  constructor(parts, history, run, moment, reverts) {
+  constructor(parts, history, run, moment) {
     this.parts = parts;
     this.history = history;
     this.told = run.verdict;
@@ -12,37 +12,7 @@ class VerdictView {
     this.follows = new Map();
     parts.verdict.append(...this._outcome(), ...this._kinds(), ...this._anomalies());
     parts.verdict.append(...this._outages());
-    this._lead(reverts);
     moment.listen(() => this._press());
-  }
-
-  /** The main result in one sentence, above the player. Good news never leads a run that failed or is inconclusive. */
-  _lead(reverts) {
-    const { lead, verdict } = this.parts;
-    const { failures, outages, undecided } = this.told;
-    const fate = SEVERITY.find((each) => this.history.writes.some((write) => write.fate === each));
-    const isBad = fate && !["kept", "superseded"].includes(fate);
-    if (isBad || (fate && !failures.length && !undecided)) {
-      lead.classList.add(`lead-${fate}`);
-      lead.append(...this._worstChange(fate, reverts));
-    } else if (outages.length && !undecided) lead.append(isolated(outages[0].replace(/:$/, ".")));
-    else lead.hidden = true;
-    const click = () => verdict.scrollIntoView();
-    lead.append(" ", element("button", { type: "button", class: "cause", text: "Details", on: { click } }));
-  }
-
-  /** How many changes have this fate, with the values of the first if it is reverted. */
-  _worstChange(fate, reverts) {
-    const { writes } = this.history;
-    const worst = writes.filter((write) => write.fate === fate);
-    const subject = writes.length > 1 ? `${number.format(worst.length)} of ${counted(writes.length, "change")}` : "The change";
-    const result = element("b", {}, fateIcon(fate), ` ${subject} ${worst.length > 1 ? "are" : "is"} ${fate}`);
-    const revert = fate === "lost" ? reverts.of(worst[0]) : undefined;
-    if (!revert) return [result, ` (${FATES[fate].meaning}).`];
-    const { name, node, before, after, event } = revert;
-    const values = [isolated(before, { class: "reverted" }), " to ", isolated(after)];
-    const time = clock(this.history.at[event]);
-    return [result, ": ", isolated(name), " on ", isolated(node), " reverts from ", ...values, ` at ${time}.`];
   }
 
   /** The outages. An indented line is one of a role's several outages. */

@@ -29,7 +29,7 @@ const SEVERITY = ["lost", "stranded", "pending", "unknown", "unprotected", "reje
 /** What is seen even where it is one among thousands. */
 const WORST = new Set(["lost", "undo", "stranded", "crash", "fault", "failure"]);
 
-class Picture {
+class Painter {
   constructor(canvas, history, data) {
     this.canvas = canvas;
     this.history = history;

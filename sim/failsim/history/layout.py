@@ -1,0 +1,13 @@
+"""Where the parts of a cluster are. No event records that, and only pictures need it."""
+
+from failsim.json_types import Frozen
+
+
+class Layout(Frozen):
+    """The sites of a cluster's parts. It is empty for a history that was read from a file."""
+
+    sites: dict[str, str] = {}
+    """The site of each node that is in one."""
+    witness_site: str | None = None
+    storage: dict[str, tuple[str, ...]] = {}
+    """Each array or pool that the scenario declares, with the sites that have a copy of it."""

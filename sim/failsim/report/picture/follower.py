@@ -1,0 +1,198 @@
+"""Follows a history, and gives the picture after any event.
+
+Holds:    a role is drawn as online exactly when it has no outage, and the votes are those that timelines show.
+"""
+
+from collections.abc import Collection, Iterator
+
+from failsim.history import events
+from failsim.history.events import AnyEvent
+from failsim.history.faults import TARGETS
+from failsim.history.service_state import AVAILABLE_STORAGE, ObservedState
+from failsim.judge.outages.stops import QUORUM_LOST, WITNESS
+from failsim.judge.verdict import Verdict
+from failsim.report.picture.model import Node, NodeState, Part, Picture, Role, RoleState, Votes
+from failsim.report.picture.opening import find_opening
+from failsim.report.picture.values import ValueFollower
+from failsim.report.quorum import OFFLINE, Links, count_votes, has_votes, list_witness_states, name_witness
+
+CORE_GROUPS = ("cluster group", AVAILABLE_STORAGE)
+"""The groups that are not roles, in lowercase. They are drawn only if the story is about them."""
+
+_NODE_STATES: dict[str, tuple[NodeState, str]] = {
+    "Up": ("up", "up"),
+    "Paused": ("paused", "paused"),
+    "Joining": ("waiting", "not joined yet"),
+}
+
+_RESOURCE_STATES: dict[str, tuple[RoleState, str]] = {
+    "OnlinePending": ("pending", "starting"),
+    "OfflinePending": ("pending", "stopping"),
+    "Failed": ("down", "failed"),
+}
+"""A role that does not serve has the first of these states that any of its resources has."""
+
+
+class Follower:
+    """Pass every event after `Begin` to `take`, in order. `picture` can be called at any point."""
+
+    def __init__(self, verdict: Verdict) -> None:
+        begin, history = verdict.begin, verdict.history
+        opening = find_opening(verdict)
+        self.begin, self.layout, self.subjects = begin, verdict.monitor.layout, opening.roles
+        self.state, self.links = ObservedState(begin), Links(begin)
+        self.values = ValueFollower(verdict, opening.write)
+        self.owners = {name: group.owner for name, group in begin.groups.items()}
+        self.off: set[str | None] = set()
+        self.reasons: dict[str | None, str] = {}  # why a running computer is not a member
+        self.is_forced = False
+
+        self._counts = count_votes(history, verdict.monitor.initial_votes)
+        self._witness_states = list_witness_states(history)
+        self._roles: dict[str, Role] = {}  # those that no event has affected since they were last drawn
+        self._advance_votes()
+
+    def take(self, event: AnyEvent) -> Collection[str]:
+        """Process an event, and return the roles that it can affect."""
+        affected = tuple(self.state.observe(event))
+        self.values.take(event)
+        self._advance_votes()
+        match event:
+            case events.GroupOwner():
+                self.owners[event.group] = event.owner
+            case events.Power(on=False) | events.Fault(fault="crash" | "disk-loss"):
+                self.off.add(event.node)
+            case events.Power() | events.Fault(fault="boot") if event.node in self.off:
+                self.off.remove(event.node)
+                self.reasons[event.node] = "booting"
+            case events.NodeState(state="Joining" | "Up" | "Paused"):
+                self.off.discard(event.node)
+                self.reasons.pop(event.node, None)
+            case events.EventLog() if event.event_id == QUORUM_LOST:
+                self.reasons[event.node] = "no quorum"
+            case events.SplitBrain():
+                self.reasons |= dict.fromkeys(event.nodes, "second cluster")
+            case events.QuorumForced():
+                self.is_forced = event.by_command
+            case events.Fault(fault="partition" | "heal" | "unavailable"):
+                self.links.take(event)
+        for role in affected:
+            self._roles.pop(role, None)
+        return affected
+
+    def _advance_votes(self) -> None:
+        self.count = next(self._counts)
+        _, self.witness_state = next(self._witness_states)
+
+    def is_drawn(self, role: str) -> bool:
+        return role in self.subjects or (role.lower() not in CORE_GROUPS and role in self.owners)
+
+    def picture(self) -> Picture:
+        sides = list(dict.fromkeys(self._reached(node) for node in self.begin.nodes))
+        return Picture(
+            nodes=tuple(self._draw_node(node, sides.index(self._reached(node))) for node in self.begin.nodes),
+            roles=tuple(map(self.draw_role, filter(self.is_drawn, self.owners))),
+            parts=tuple(self._list_parts()),
+            votes=self._draw_votes(),
+            value_name=self.values.name,
+            store=self.values.draw_store(),
+            transfer=self.values.transfer,
+        )
+
+    def _reached(self, node: str) -> frozenset[str]:
+        return self.links.reached[node] - {WITNESS}
+
+    def _draw_node(self, node: str, side: int) -> Node:
+        # Of two sides, the one with more members is the cluster, and the other is cut off from it.
+        members, reached = self.state.members, self._reached(node)
+        unreached = set(self.begin.nodes) - reached - self.off
+        is_cut_off = bool(unreached) and node not in self.off and len(unreached & members) >= len(reached & members)
+
+        state, label = _NODE_STATES.get(self.state.nodes[node], ("waiting", "Cluster service stopped"))
+        if node in self.off:
+            state, label = "off", "no power"
+        elif node in self.state.frozen:
+            state, label = "frozen", "frozen"
+        elif state == "waiting":
+            label = self.reasons.get(node, label)
+
+        own_faults = (fault for fault in self.links.faults if fault.node == node)
+        return Node(
+            name=node,
+            state=state,
+            label=label,
+            site=self.layout.sites.get(node),
+            side=side,
+            is_cut_off=is_cut_off,
+            vote=node in self.count.voters if has_votes(self.begin) else None,
+            problems=tuple(f"{name} is unavailable" for fault in own_faults for _, name in _list_targets(fault)),
+            registry=self.values.draw_registry(node),
+        )
+
+    def draw_role(self, role: str) -> Role:
+        if role not in self._roles:
+            owner = self.owners[role]
+            first = self.begin.groups[role].owner if role in self.begin.groups else owner
+            came_from = None if first == owner else first
+            self._roles[role] = Role(role, owner, *self._describe_role(role), came_from, role in self.subjects)
+        return self._roles[role]
+
+    def _describe_role(self, role: str) -> tuple[RoleState, str]:
+        state = self.state
+        if state.serves_clients(role):
+            return "online", "partly online" if state.list_missing(role) else "online"
+        if self.owners[role] not in state.members - state.frozen:
+            return "down", "down"
+        found = {each for name, (each, _) in state.resources.items() if state.role_of[name] == role}
+        for name, description in _RESOURCE_STATES.items():
+            if name in found:
+                return description
+        # The cluster believes that a hung or unreachable resource is online.
+        return ("offline", "offline") if "Offline" in found or not found else ("down", "not responding")
+
+    def _list_parts(self) -> Iterator[Part]:
+        # Each fault that is not limited to a node, by what it has taken away and where.
+        lost = [
+            (kind, name, fault.parameters.get("site"))
+            for fault in self.links.faults
+            for kind, name in _list_targets(fault)
+            if not fault.node
+        ]
+        has_vote = WITNESS in self.count.voters
+        if kind := name_witness(self.begin) or ("witness" if has_vote else ""):
+            problem = "offline" if self.witness_state == OFFLINE else ""
+            vote = has_vote if has_votes(self.begin) else None
+            detail = self.begin.quorum.get("witness", "")
+            yield Part("witness", kind.capitalize(), detail, self.layout.witness_site, problem, vote)
+
+        for name in filter(None, self.begin.networks):
+            yield Part("network", name, problem="unavailable" if ("network", name, None) in lost else "")
+
+        # A disk that the scenario puts on no array is storage of its own, which is drawn only when it fails.
+        unlisted = {name: () for kind, name, _ in lost if kind != "network"}
+        for name, sites in (unlisted | self.layout.storage).items():
+            for site in sites or (None,):
+                is_lost = any(name == each and place in (None, site) for kind, each, place in lost if kind != "network")
+                yield Part("storage", name, site=site, problem="unavailable" if is_lost else "")
+
+    def _draw_votes(self) -> Votes | None:
+        count = self.count
+        if not has_votes(self.begin):
+            return None
+        self.is_forced &= not count.has_majority  # a forced cluster becomes an ordinary one with a majority
+        note = "forced" if self.is_forced and count.has_members else ""
+        return Votes(len(count.available), len(count.voters), count.has_members, note)
+
+
+def _list_targets(fault: events.Fault) -> Iterator[tuple[str, str]]:
+    """Yield the kind and name of what an `unavailable` fault takes away."""
+    if fault.fault == "unavailable":
+        yield from ((kind, name) for kind, name in fault.parameters.items() if kind in TARGETS)
+
+
+def picture_at(verdict: Verdict, position: int) -> Picture:
+    """Return the picture after the event at this position in the history."""
+    follower = Follower(verdict)
+    for event in verdict.history[1 : position + 1]:
+        follower.take(event)
+    return follower.picture()

@@ -1,0 +1,126 @@
+"""Finds the moment at which a page opens: the first loss or outage, and of those, one that fails the run."""
+
+from bisect import bisect_left, bisect_right
+from collections.abc import Iterable, Iterator
+from itertools import pairwise
+from operator import attrgetter
+
+from msgspec.structs import replace
+
+from failsim.history.fates import Fate
+from failsim.json_types import Frozen
+from failsim.judge.expectations import Failure, Subject
+from failsim.judge.outages import Outage
+from failsim.judge.verdict import Verdict, WriteVerdict
+from failsim.judge.wording import convert_long_times, format_elapsed
+
+_TIME = attrgetter("at")
+
+
+class Opening(Frozen):
+    """What a run is about."""
+
+    position: int
+    """The position in the history of the event to show."""
+    what: str = ""
+    """The loss or outage in one sentence, or empty if there is none."""
+    why: str = ""
+    write: int | None = None
+    """The write whose value is shown first."""
+    roles: tuple[str, ...] = ()
+    is_failure: bool = False
+    """Whether `what` is the reason why the run fails."""
+
+
+def find_opening(verdict: Verdict) -> Opening:
+    failing = [opening for failure in verdict.failed if (opening := _open_failure(verdict, failure))]
+    if failing:
+        first = min(failing, key=attrgetter("position"))
+        return replace(first, is_failure=bool(first.what))
+    return _open_incident(verdict) or Opening(len(verdict.history) - 1, write=_find_first_write(verdict))
+
+
+def _find_first_write(verdict: Verdict) -> int | None:
+    """Prefer a value to the keys that its command creates on the way."""
+    made = [write for write in verdict.writes if write.fate is not Fate.REJECTED]
+    return min(made, key=lambda write: write.value is None).id if made else None
+
+
+def _open_incident(verdict: Verdict) -> Opening | None:
+    """A lost change matters more than the outage that was planned for it."""
+    lost = (write for write in verdict.writes if write.fate in (Fate.LOST, Fate.STRANDED))
+    if first := min(lost, key=lambda write: (write.value is None, write.undone_at or write.at), default=None):
+        return _open_write(verdict, first)
+    roles = verdict.availability.roles
+    down = [(role.outages[0], name) for name, role in roles.items() if role.outages]
+    if not down:
+        return None
+    outage, name = min(down, key=lambda each: (each[0].start, -each[0].length))
+    return _open_outage(verdict, outage, name)
+
+
+def _open_failure(verdict: Verdict, failure: Failure) -> Opening | None:
+    """Return the loss or outage behind a failure, if it has one."""
+    availability = verdict.availability
+    if failure.subject is Subject.QUORUM and availability.quorum_losses:
+        return _open_outage(verdict, availability.quorum_losses[0], "")
+
+    if failure.subject is Subject.WRITES:
+        named = (write for write in verdict.writes if failure.write == write.id or failure.name == write.label)
+        doomed = (write for write in named if not write.survives and write.fate is not Fate.REJECTED)
+        write = min(doomed, key=lambda write: write.value is None, default=None)
+        return write and _open_write(verdict, write)
+
+    resource = verdict.begin.resources.get(failure.name) if failure.subject is Subject.RESOURCES else None
+    name = resource.group if resource else failure.name
+    if (resource or failure.subject is Subject.ROLES) and name in availability.roles:
+        outages: Iterable[Outage] = availability.roles[name].outages
+        if failure.at is not None:  # a step has found the role as it was then
+            outages = (each for each in outages if each.start <= failure.at <= (each.end or failure.at))
+        if worst := max(outages, key=lambda outage: (outage.end is None, outage.length), default=None):
+            opening = _open_outage(verdict, worst, name)
+            expectation = convert_long_times(failure.expectation or failure.why)
+            return replace(opening, what=f"{opening.what.removesuffix('.')} ({expectation}).")
+    if failure.at is None:
+        return None
+    position = bisect_right(verdict.history, failure.at, key=_TIME) - 1
+    return Opening(position, write=_find_first_write(verdict), roles=(name,) if name in availability.roles else ())
+
+
+def _open_write(verdict: Verdict, write: WriteVerdict) -> Opening:
+    event = verdict.monitor.records[write.id].event
+    reverts = [each.id for each in verdict.history if write.id in getattr(each, "undone", ())]
+    # A change that no event reverts is lost with the checkpoint, which the end shows, or never reaches it.
+    shown = reverts[-1] if reverts else len(verdict.history) if write.fate is Fate.LOST else event.id
+    roles = (span.resource for span in verdict.reading.spans if span.physical.covers(event.key))
+    groups = (verdict.begin.resources[name].group for name in roles if name in verdict.begin.resources)
+
+    name = write.key if write.value is None else write.value or "(default)"
+    change = f"The change to {name}" if event.data is None else f"{name} = {event.data.show(40)}"
+    what = f"{change} on {write.node} is {write.fate}."
+    why = " ".join(write.why[1:]).partition(" Fix: ")[0]  # the first sentence only repeats the change
+    return Opening(shown - 1, what, convert_long_times(why), write.id, tuple(dict.fromkeys(groups)))
+
+
+def _open_outage(verdict: Verdict, outage: Outage, role: str) -> Opening:
+    """Show the state that lasts longest during the outage, because that is what the role waits for."""
+    end = outage.start + outage.length
+    _, position = max(_list_waits(verdict, outage.start, end), key=lambda wait: wait[0], default=(0, 0))
+
+    start = format_elapsed(outage.start)
+    period = f"from {start} on" if outage.end is None else f"for {format_elapsed(outage.length)}, from {start}"
+    what = f"{role or 'The cluster'} is down {period}."
+    why = convert_long_times(f"{outage.reason[:1].upper()}{outage.reason[1:]}." if outage.reason else "")
+    # The reason can start with a name, whose case must stay.
+    if outage.reason.startswith((*verdict.begin.nodes, *verdict.begin.resources)):
+        why = outage.reason[0] + why[1:]
+    return Opening(position, what, why, _find_first_write(verdict), (role,) if role else ())
+
+
+def _list_waits(verdict: Verdict, start: int, end: int) -> Iterator[tuple[int, int]]:
+    """Yield the time from each event of a period to the next, with the event's position."""
+    history = verdict.history
+    for event, following in pairwise(history[bisect_left(history, start, key=_TIME) :]):
+        if event.at >= end:
+            return
+        yield min(following.at, end) - event.at, event.id - 1

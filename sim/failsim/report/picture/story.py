@@ -1,0 +1,195 @@
+"""The main events of a run, each with a sentence and the picture after it."""
+
+from collections.abc import Iterator
+from typing import Literal, NamedTuple
+
+from failsim.history import events
+from failsim.history.events import AnyEvent
+from failsim.history.faults import FAULT_SPECS, describe_fault
+from failsim.json_types import Frozen
+from failsim.judge.outages.stops import Stops, explain_faults
+from failsim.judge.verdict import Verdict
+from failsim.judge.wording import join_with_and
+from failsim.report.event_text import describe_event
+from failsim.report.picture.follower import Follower
+from failsim.report.picture.model import Picture
+from failsim.report.quorum import name_witness
+
+Kind = Literal["note", "refused", "edit", "save", "restore", "revert", "crash", "fault", "down", "online"]
+
+MAX_NAMES = 3
+"""A sentence about more roles or nodes names this many, and counts the rest."""
+
+_OWN_SCENE = ("edit", "save", "restore", "revert")
+"""The order of these decides a write's fate, so they never share a scene with each other."""
+
+_FAULTS = {
+    "boot": "{node} was turned on.",
+    "thaw": "{node} responded again.",
+    "heal": "The network was repaired.",
+    "fail": "The process of {resource} failed.",
+    "hang": "The process of {resource} hung.",
+    "share-online": "The witness came back.",
+    "quorum-online": "The quorum disk came back.",
+}
+"""The wording of the faults that `FaultSpec.phrase` does not cover."""
+
+_TOLD_AS_LISTED = (
+    events.SaveFailed | events.RestoreFailed | events.WatchEnded | events.CheckpointAdded | events.CheckpointRemoved
+) | (events.QuorumForced | events.SplitBrain | events.GroupIsolated | events.ForcedFailover | events.TimeoutExpired)
+
+
+class Scene(Frozen):
+    """One or more main events of an instant. `position`: that of the last in the history. `at`: in microseconds."""
+
+    position: int
+    at: int
+    kind: Kind
+    sentence: str
+    picture: Picture
+
+
+class _Line(NamedTuple):
+    """A sentence. If it has a `subject`, it shares its `text` with those about other nodes or roles."""
+
+    kind: Kind
+    text: str
+    subject: str = ""
+
+
+def tell(verdict: Verdict, *, after: int = -1) -> list[Scene]:
+    """Return the scenes of a run from its start to its end, or only those `after` a time."""
+    return [scene for _, _, scene in follow(verdict, after=after) if scene]
+
+
+def follow(verdict: Verdict, *, after: int = -1) -> Iterator[tuple[int, Follower, Scene | None]]:
+    """Yield each event's position, the follower that has just taken it, and the scene that ends with it, if any."""
+    history, narrator = verdict.history, _Narrator(verdict)
+    lines = [_Line("note", "The simulation starts.")]
+    for position, event in enumerate(history):
+        if position:
+            lines += narrator.take(event)
+        is_last_of_instant = event is history[-1] or history[position + 1].at > event.at
+        scene = None
+        if lines and (is_last_of_instant or lines[-1].kind in _OWN_SCENE or not position):
+            if event.at > after:
+                kind = next((line.kind for line in reversed(lines) if line.kind in _OWN_SCENE), None)
+                kind = kind or next((line.kind for line in lines if line.kind != "note"), "note")
+                scene = Scene(position, event.at, kind, _join_lines(lines), narrator.follower.picture())
+            lines = []
+        yield position, narrator.follower, scene
+
+
+def _join_lines(lines: list[_Line]) -> str:
+    subjects: dict[str, list[str]] = {}
+    for line in dict.fromkeys(lines):
+        subjects.setdefault(line.text, []).append(line.subject)
+
+    sentences = []
+    for text, names in subjects.items():
+        if len(names) > MAX_NAMES + 1:
+            names[MAX_NAMES:] = [f"{len(names) - MAX_NAMES} more"]
+        sentences.append(f"{join_with_and(names)} {text}".lstrip())
+    return " ".join(sentences)
+
+
+class _Narrator:
+    """Words the events in the past tense, in which a verb is the same for one subject and for several."""
+
+    def __init__(self, verdict: Verdict) -> None:
+        self.follower = Follower(verdict)
+        self.witness = name_witness(verdict.begin)
+        self.stops = Stops(verdict.history, verdict.monitor.initial_votes)
+        self.commands = verdict.monitor.commands
+        self.writing = {record.event.command for record in verdict.monitor.records.values()}
+        self.serving = set(filter(self.follower.state.serves_clients, verdict.begin.groups))
+        self.node_states = dict.fromkeys(verdict.begin.nodes, "Up")
+
+    def take(self, event: AnyEvent) -> Iterator[_Line]:
+        follower = self.follower
+        affected = follower.take(event)
+        yield from self._narrate_value(event) or self._narrate_cluster(event)
+
+        for role in filter(follower.is_drawn, affected):
+            if follower.state.serves_clients(role) != (role in self.serving):
+                self.serving ^= {role}
+                is_up, owner = role in self.serving, follower.owners[role]
+                yield _Line("online", f"came online on {owner}.", role) if is_up else _Line("down", "went down.", role)
+
+    def _narrate_value(self, event: AnyEvent) -> list[_Line]:
+        values, node = self.follower.values, str(event.node)
+        lost = values.list_lost(event)
+        if not (lost or values.transfer or event is values.watched):
+            return []
+
+        value = values.read_node(node)
+        now = f"{values.name} = {_shorten(value)}" if value else f"no {values.name}"
+        if lost:
+            cause = "The cluster restored" if isinstance(event, events.Restored) else "The registry went back to"
+            others = f", with {len(lost) - 1:,} more" if len(lost) > 1 else ""
+            return [_Line("revert", f"{cause} {now} on {node}. The edit is lost{others}.")]
+        if isinstance(event, events.Saved):
+            if event.trigger is events.Trigger.FORCED:
+                return [_Line("save", f"The older checkpoint on {node} replaced the newest.")]
+            return [_Line("save", f"The cluster saved {now} from {node} to the checkpoint.")]
+        if isinstance(event, events.Restored):
+            return [_Line("restore", f"The cluster restored {now} from the checkpoint to {node}.")]
+        change = f"was set to {_shorten(value)}" if value else "was deleted"
+        return [_Line("edit", f"{values.name} {'was created' if value == 'exists' else change} on {node}.")]
+
+    def _narrate_cluster(self, event: AnyEvent) -> Iterator[_Line]:
+        node = str(event.node)
+        match event:
+            case events.Command(error=None) if event.id not in self.writing:
+                yield _Line("note", f"'{event.text}' ran on {node}.")
+            case events.Command(error=events.ErrorCode()) | events.Completed(error=events.ErrorCode()):
+                command = self.commands[event.command if isinstance(event, events.Completed) else event.id]
+                yield _Line("refused", f"'{command.text}' failed with {event.error.name}.")
+            case events.Fault():
+                yield _narrate_fault(event)
+            case events.Power():
+                yield _Line("note", "started again." if event.on else "shut down.", node)
+            case events.EventLog() if event.id in self.stops.vote_counts:
+                yield _Line("down", f"{self.stops.vote_counts[event.id]}.", node)
+            case events.NodeState():
+                before, self.node_states[node] = self.node_states[node], event.state
+                if text := _describe_node_change(before, event.state, is_off=node in self.follower.off):
+                    yield _Line("note", text, node)
+            case events.GroupOwner() if self.follower.is_drawn(event.group):
+                yield _Line("note", f"{'live-migrated' if event.live else 'moved'} to {event.owner}.", event.group)
+            case events.ResourceState(state="Failed"):
+                yield _Line("down", f"failed on {node}.", event.resource)
+            case events.Checked() if event.unmet:
+                yield _Line("refused", f"{describe_event(event)}.")
+            case events.End():
+                yield _Line("note", f"{describe_event(event)}.")
+            case _ if isinstance(event, _TOLD_AS_LISTED):
+                yield _Line("note", f"{node}: {describe_event(event, self.witness)}.")
+
+
+def _shorten(value: str | None) -> str | None:
+    return value if value is None or len(value) <= 40 else f"{value[:39]}\N{HORIZONTAL ELLIPSIS}"
+
+
+def _describe_node_change(before: str, after: str, *, is_off: bool) -> str:
+    if after == "Down":
+        return "" if is_off or before == "Joining" else "left the cluster."
+    if after in ("Joining", before):
+        return ""
+    if before in ("Down", "Joining"):
+        return "joined the cluster."
+    return "became paused." if after == "Paused" else "resumed."
+
+
+def _narrate_fault(event: events.Fault) -> _Line:
+    kind: Kind = "crash" if event.fault == "crash" else "fault"
+    if "ended" in event.parameters:
+        kind, text = "note", f"{describe_fault(event.fault, event.parameters)}."
+    elif event.fault in _FAULTS:
+        kind = "fault" if event.fault in ("fail", "hang") else "note"
+        return _Line(kind, _FAULTS[event.fault].format_map({"node": event.node, **event.parameters}))
+    elif FAULT_SPECS[event.fault].phrase:
+        text = f"{explain_faults([event]).describe(with_times=False)}."
+    else:
+        text = f"{describe_fault(event.fault, event.parameters)}{f' on {event.node}' if event.node else ''}."
+    return _Line(kind, text if event.node and text.startswith(event.node) else text[0].upper() + text[1:])

@@ -1,0 +1,104 @@
+"""Follows the registry value that matters: the one that was last edited or lost."""
+
+from collections.abc import Iterable
+
+from failsim.history import events
+from failsim.history.events import AnyEvent, Cell
+from failsim.history.fates import Fate
+from failsim.history.ledger import DATABASE, Image, Ledger
+from failsim.judge.verdict import Verdict
+from failsim.registry import KeyPath, KeyTree, physical
+from failsim.report.picture.model import Copy, Store, Transfer
+
+MAX_LENGTH = 200
+"""Longer values are shortened. The page shows less, but needs the rest to find where two values differ."""
+
+
+class ValueFollower:
+    """`first`: the ID of the write whose value is shown until another is edited, and is preferred among lost ones."""
+
+    def __init__(self, verdict: Verdict, first: int | None) -> None:
+        self.verdict, self.first = verdict, first
+        self.ledger = Ledger(verdict.begin)
+        self.watched = None if first is None else self.find_write(first)
+        self.transfer: Transfer | None = None
+        self._lost: dict[tuple[str | None, Cell], str | None] = {}  # by node, until the value is edited there again
+
+    def find_write(self, write: int) -> events.Write:
+        return self.verdict.monitor.records[write].event
+
+    def list_lost(self, event: AnyEvent) -> list[int]:
+        """Return the writes that the event reverts for good. A restore also replaces those that are just outdated."""
+        undone: Iterable[int] = getattr(event, "undone", ())
+        lost = (write for write in undone if self.verdict.judged(write).fate is Fate.LOST)
+        return sorted(lost, key=lambda write: write != self.first)
+
+    def take(self, event: AnyEvent) -> None:
+        self.ledger.take(event)
+        self.transfer = None
+        lost = self.list_lost(event)
+        for write in map(self.find_write, reversed(lost)):
+            self.watched = write
+            self._lost[event.node, write.cell] = None if write.data is None else write.data.show(MAX_LENGTH)
+
+        match event:
+            case events.Write(rejected=False):
+                self.watched = event
+                self._lost.pop((event.node, event.cell), None)
+            case events.Saved(node=str(node)) if self._covers(event.key):
+                self.transfer = Transfer("save", node)
+            case events.Restored(node=str(node)) if self._covers(event.key):
+                self.transfer = Transfer("revert" if lost else "restore", node)
+
+    @property
+    def name(self) -> str:
+        write = self.watched
+        if write is None:
+            return ""
+        return f"Key {write.key.names[-1]}" if write.value is None else write.value or "(default)"
+
+    def _covers(self, key: KeyPath) -> bool:
+        return self.watched is not None and physical(key).covers(self.watched.key)
+
+    def _read(self, tree: KeyTree | None) -> str | None:
+        """Return the watched value in the tree of its key."""
+        assert self.watched
+        if tree is None or self.watched.value is None:
+            return None if tree is None else "exists"
+        value = tree.value(self.watched.value)
+        return None if value is None else value.show(MAX_LENGTH)
+
+    def read_node(self, node: str) -> str | None:
+        assert self.watched
+        return self._read(self.ledger.place_of(node, self.watched.key).tree.at(self.watched.key))
+
+    def _find_image(self) -> tuple[Image, KeyTree | None] | None:
+        """Return the checkpoint that covers the watched value, and its tree of that value's key."""
+        for (_, key), image in self.ledger.newest.items():
+            if self.watched and self._covers(key):
+                return image, image.tree.at(self.watched.key.below(physical(key)))
+        return None
+
+    def draw_registry(self, node: str) -> Copy | None:
+        if self.watched is None:
+            return None
+        value, cell = self.read_node(node), self.watched.cell
+        if (node, cell) in self._lost and self._lost[node, cell] != value:
+            return Copy(value, "revert", "edit lost", self._lost[node, cell])
+        if self.transfer == Transfer("restore", node):
+            return Copy(value, "restore", "restored")
+        if not self.ledger.place_of(node, self.watched.key).standing.get(cell):
+            return Copy(value)
+        found = self._find_image()
+        return Copy(value, "edit", "not saved" if found and self._read(found[1]) != value else "edited")
+
+    def draw_store(self) -> Store | None:
+        """A value in the cluster database has no checkpoint, and needs none."""
+        if self.watched is None or self.watched.key.folded[:1] == (DATABASE,):
+            return None
+        name, found = self.ledger.begin.store.removeprefix("the ").capitalize(), self._find_image()
+        if found is None:
+            return Store(name, None)
+        image, tree = found
+        is_saved = bool(image.standing.get(self.watched.cell))
+        return Store(name, Copy(self._read(tree), "save", "saved") if is_saved else Copy(self._read(tree)))
