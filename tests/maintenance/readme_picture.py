@@ -22,7 +22,7 @@ from tests.report.page.conftest import PAINTED, launched
 
 PICTURE = ROOT / "reports" / "playground.png"
 RECORD = PICTURE.with_suffix(".txt")
-DRAWING = ("playground.css", "play.css", "play-picture.css", "play-wires.js")
+DRAWING = ("playground.css", "play.css")
 
 
 @contextmanager
@@ -41,7 +41,7 @@ def describe(browser: Browser, url: str) -> str:
     with first_level_solved(browser, url, height=2000) as page:
         page.evaluate("for (const id of ['announcer', 'command-preview']) document.getElementById(id).remove()")
         lines = [line.strip() for line in page.inner_text("body").splitlines() if line.strip()]
-    sources = [read_asset(name) for name in ("theme.css", "symbols.js")]
+    sources = [read_asset(name) for name in ("theme.css", "symbols.js", "cluster.css", "cluster.js")]
     sources += [(ASSETS / name).read_text(encoding="utf-8") for name in DRAWING]
     hashes = {"picture": sha256(PICTURE.read_bytes()), "styles": sha256("".join(sources).encode())}
     return "\n".join([*(f"{name}: {digest.hexdigest()}" for name, digest in hashes.items()), "", *lines, ""])

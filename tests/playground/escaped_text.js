@@ -3,11 +3,11 @@
   const problems = new Set();
   const name = (element) => element.id || element.getAttribute("class") || element.localName;
   const isBox = (element, style) =>
-    element.id === "disk" || style.backgroundColor !== "rgba(0, 0, 0, 0)" || style.borderLeftStyle !== "none" || style.outlineStyle === "dashed" || style.overflowX !== "visible";
+    element.matches(".store") || style.backgroundColor !== "rgba(0, 0, 0, 0)" || style.borderLeftStyle !== "none" || style.outlineStyle === "dashed" || style.overflowX !== "visible";
   const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
   while (texts.nextNode()) {
     const text = texts.currentNode;
-    if (!text.data.trim() || !text.parentElement.checkVisibility() || text.parentElement.closest(".visually-hidden")) continue;
+    if (!text.data.trim() || !text.parentElement.checkVisibility() || text.parentElement.closest(".visually-hidden, .hidden")) continue;
     const range = document.createRange();
     range.selectNode(text);
     const lines = range.getBoundingClientRect();

@@ -57,19 +57,19 @@ def test_the_values_fit_their_servers_in_windows_between_the_layouts(served):
     open_level(page, "typo")
     perform(page, Action("set", "NODE1", 8080), Action("online"))
     assert page.inner_text("#picture .reverted") == "8080"
-    assert page.is_visible(".crowded .registry .unit")
+    assert page.is_visible(".registry:has(.reverted) .unit")
     assert escaped_text(page, [(width, 768) for width in (360, 720, 801, 1000, 1001, 1024, 1100, 1150)]) == {}
 
 
 def test_text_that_leaves_its_box_is_noticed(served):
     page = served()
-    page.evaluate("document.querySelector('.server').style.width = '90px'")
+    page.evaluate("document.querySelector('.server').style.cssText = 'width: 90px; white-space: nowrap'")
     assert any("owns the role" in problem for problem in page.evaluate(ESCAPED_TEXT))
 
 
 def test_the_picture_grows_on_a_projector(served):
     page = served()
-    parts = ("#picture", ".server", ".registry-value", "#disk", "#wires .wire")
+    parts = ("#picture", ".server", ".registry .value", ".store", ".wire")
     small = [box(page, part)["height"] for part in parts]
     page = served(width=1920, height=1080)
     assert [box(page, part)["height"] for part in parts] == pytest.approx([1.5 * each for each in small], rel=0.05)
@@ -86,7 +86,7 @@ def test_the_prompt_and_five_log_lines_fit_a_low_window(served):
 def test_a_phone_shows_the_time_buttons_with_the_servers_and_the_checkpoint(served):
     page = served(width=390, height=844)
     open_level(page, "power-cut")
-    buttons, server, disk = (box(page, part) for part in ("#time-controls", ".server", "#disk"))
+    buttons, server, disk = (box(page, part) for part in ("#time-controls", ".server", ".store"))
     assert 0 <= server["y"] - (buttons["y"] + buttons["height"]) < 30
     assert disk["y"] + disk["height"] - box(page, "#caption")["y"] < 640
 
@@ -95,9 +95,9 @@ def test_removing_the_checkpoint_leaves_the_disk_as_it_is(served):
     page = served()
     open_level(page, "maintenance-window")
     perform(page, Action("remove-checkpoint"))
-    disk = page.locator("#disk")
+    disk = page.locator(".store")
     assert disk.evaluate("disk => getComputedStyle(disk.querySelector('svg')).strokeDasharray") == "none"
-    assert disk.evaluate("disk => getComputedStyle(disk, '::after').borderStyle") == "dashed"
+    assert disk.locator(".no-checkpoint").inner_text() == "No checkpoint"
 
 
 @pytest.mark.parametrize("scheme", ["dark", pytest.param("light", marks=pytest.mark.long)])

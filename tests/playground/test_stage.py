@@ -109,7 +109,7 @@ def test_undo_and_restart_go_back(served):
     perform(page, EDIT)
     edited = shown_values(page)
     perform(page, Action("crash", "NODE1"))
-    assert page.get_attribute(".unpowered", "data-node") == "NODE1"
+    assert page.get_attribute(".node[data-state=off]", "data-node") == "NODE1"
     page.click("#undo")
     assert shown_values(page) == edited != start
     page.click("#restart")
@@ -132,11 +132,11 @@ def test_a_save_carries_the_value_unless_motion_is_reduced(served, motion, on_th
         }"""
     )
     press(page, Action("step"))
-    page.wait_for_selector('#parcel:visible, #caption[data-event="save"]')  # the caption waits for the landing
-    assert page.is_visible("#parcel") == (motion != "reduce")
+    page.wait_for_selector('.parcel:visible, #caption[data-event="save"]')  # the caption waits for the landing
+    assert page.is_visible(".parcel") == (motion != "reduce")
     assert shown_values(page)["checkpoint"] == on_the_way
-    page.evaluate("document.getElementById('parcel').getAnimations()[0]?.finish()")
-    page.wait_for_selector("#parcel", state="hidden")
+    page.evaluate("document.querySelector('.parcel').getAnimations()[0]?.finish()")
+    page.wait_for_selector(".parcel", state="hidden")
     assert shown_values(page)["checkpoint"] == "8080"
 
 
@@ -180,7 +180,7 @@ def test_a_click_counts_at_the_moment_on_the_screen_also_when_shared(served):
     assert "starts to save" in page.inner_text("#sentence")
     pull_the_plug(page)
     assert page.is_visible("#next-level")
-    assert page.text_content("#wires .cut") == "cut off"
+    assert page.text_content(".wire.cut") == "cut off"
     log = page.inner_text("#log")
     assert "cluster saved" not in log
     page.clock.resume()
@@ -194,7 +194,7 @@ def test_a_value_that_is_still_traveling_is_neither_announced_nor_saved(served):
     page = served(motion="no-preference")
     page.evaluate("() => { Element.prototype.animate = () => ({cancel() {}}); }")  # no flight ever lands
     edit_and_watch(page, 5000)
-    assert page.is_visible("#parcel")
+    assert page.is_visible(".parcel")
     assert "cluster saved" not in page.inner_text("#stage")
     pull_the_plug(page)
     assert page.is_visible("#next-level")
@@ -217,7 +217,7 @@ def test_the_storm_keeps_its_story_and_plays_the_repaired_crash_after_the_win(se
     assert page.is_visible("#story")
     perform(page, Action("set", "NODE2", 8080))
     assert "test crashes" in page.inner_text("#goal-state")
-    assert page.get_attribute(".unpowered", "data-node") == "NODE1"
+    assert page.get_attribute(".node[data-state=off]", "data-node") == "NODE1"
     assert "saved Port = 8080 from NODE2" in page.inner_text("#sentence")
     assert page.is_hidden("#revert-sentence")
 
@@ -255,19 +255,18 @@ def test_lost_quorum_stays_in_the_caption(served):
     open_level(page, "silent-witness")
     perform(page, Action("crash", "NODE1"))
     assert "lost quorum" in page.inner_text("#revert-sentence")
-    assert page.inner_text(".tally.blocked") == "1 available, 2 needed"
+    assert page.inner_text(".votes[data-state=lost] .tally") == "1 of 3 votes, 2 needed"
 
 
 @pytest.mark.slow
-def test_the_last_level_marks_the_outdated_and_the_overwritten_checkpoint(served):
+def test_forced_quorum_marks_the_outdated_and_the_overwritten_checkpoint(served):
     page = served()
     open_level(page, "by-force")
-    assert page.locator(".copy-state").all_inner_texts() == ["", "outdated"]
-    assert page.inner_text(".tally") == "2 available, 2 needed, but NODE2 is outdated"
+    assert page.locator(".copy .bay-state").all_text_contents() == ["", " outdated"]
+    assert page.locator(".votes p").all_inner_texts()[1:] == ["2 of 3 votes, 2 needed", "but NODE2 is outdated"]
     perform(page, Action("force", "NODE2"), Action("boot", "NODE1"))
-    assert page.locator(".copy-state").all_inner_texts() == ["overwritten", ""]
-    perform(page, Action("move"))
-    assert page.inner_text("#next-level") == "Go to free play"
+    assert page.locator(".copy .bay-state").all_text_contents() == [" overwritten", ""]
+    assert page.inner_text(".tally") == "3 of 3 votes, 2 needed"
 
 
 @pytest.mark.slow

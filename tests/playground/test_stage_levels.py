@@ -37,11 +37,11 @@ LAYOUT_PROBLEMS = """() => {
         if (lesson.scrollHeight > lesson.clientHeight) problems.push("the lesson scrolls");
         if (document.getElementById("log").clientHeight < 60) problems.push("the log has fewer than three lines");
     }
-    for (const value of visible(".value")) {
+    for (const value of visible(".value:not(.absent, :empty)")) {
         if (parseFloat(getComputedStyle(value).fontSize) < 28) problems.push(`${name(value)} is too small`);
         if (value.scrollWidth > value.clientWidth) problems.push(`${name(value)} is cut off`);
     }
-    const parts = visible("#play-tab :is(button, input, select, .server, #disk)");
+    const parts = visible("#play-tab :is(button, input, select, .server, .store)");
     parts.forEach((part, index) => {
         const a = part.getBoundingClientRect();
         for (const other of parts.slice(index + 1)) {
@@ -119,14 +119,15 @@ def test_the_page_fits_and_is_accessible(served, width, scheme):
 def test_a_level_on_quorum_shows_votes_and_two_checkpoints_instead_of_the_disk(served, scheme):
     page = served(scheme=scheme)
     open_level(page, "by-force")
-    assert page.is_hidden("#disk")
-    assert page.locator(".copy-value").all_inner_texts() == ["8080", "80"]
-    assert page.locator(".ballots span").all_inner_texts() == ["1 vote, off", "1 vote", "1 vote"]
-    assert page.inner_text("#quorum .clock .value") == "4:00"
+    assert page.is_hidden(".store")
+    assert page.locator(".copy .value").all_inner_texts() == ["8080", "80"]
+    assert page.locator(".vote").all_inner_texts() == ["1 vote"] * 3
+    assert page.inner_text(".tally") == "2 of 3 votes, 2 needed"
+    assert page.inner_text("#clock b") == "4:00"
     assert_accessible(page)
     open_level(page, "new-port")
-    assert page.is_visible("#disk")
-    assert page.locator("#quorum:visible, .copy:visible").count() == 0
+    assert page.is_visible(".store")
+    assert page.locator("#clock, .votes, .vote, .part, .copy").count() == 0
 
 
 @pytest.mark.slow
@@ -146,7 +147,7 @@ def test_an_exhaustive_goal_shows_progress_and_the_crash_that_defeats_it(served)
     own_values = shown_values(page)
     page.click("#counterexample")
     settle(page)
-    assert page.locator(".unpowered").count() == 1
+    assert page.locator(".node[data-state=off]").count() == 1
     assert shown_values(page)["checkpoint"] != own_values["checkpoint"]
     assert_fits(page, "in the counterexample")
     page.click("#counterexample")
@@ -195,5 +196,5 @@ def test_random_clicks_show_the_values_of_failsim_run(playground, tmp_path):
         shown = shown_values(page)
         assert {place: shown[place] for place in expected} == expected, seed
         service = result["resources"]["Web"]
-        online = page.locator('[data-node]:has(.service[data-state="running"]) h3').all_inner_texts()
+        online = page.locator('[data-node]:has(.role[data-state="online"]) .node-name').all_inner_texts()
         assert online == ([service["node"]] if service["state"] == "Online" else []), seed

@@ -3,12 +3,16 @@
 from collections.abc import Sequence
 from typing import Any
 
+from msgspec.structs import replace
+
 from failsim.history import events
-from failsim.history.ledger import Ledger
+from failsim.judge.verdict import Verdict
 from failsim.playground.actions import NODES, QUORUMS, VALUE_NAME
 from failsim.playground.messages import CHECKPOINT, EventKind, Frame, Server, Service
+from failsim.playground.pictures import draw
 from failsim.playground.votes import VoteCounter
 from failsim.registry import KeyTree
+from failsim.report.picture.follower import Follower
 
 _SERVICES: dict[str, Service] = {
     "Online": "running",
@@ -44,14 +48,15 @@ class _Narrator:
     """
 
     def __init__(self, history: Sequence[events.AnyEvent]) -> None:
-        begin = history[0]
-        assert isinstance(begin, events.Begin)
-        self.ledger = Ledger(begin)
+        verdict = Verdict(history)
+        begin, self.follower = verdict.begin, Follower(verdict)
+        self.ledger = self.follower.values.ledger
         # The names come from the history, because `failsim demo` draws its own scenario.
         self.resource, self.key = begin.checkpoints[0].resource, begin.checkpoints[0].key
         self.role = begin.resources[self.resource].group
         self.event: events.AnyEvent = begin
         self.frames: list[Frame] = []
+        self.marked: list[Frame] = []  # the frames whose events still have a mark in the picture
         self.owner = begin.groups[self.role].owner
         self.powered, self.members = set(begin.nodes), set(begin.nodes)
         self.paused: set[str] = set()
@@ -62,7 +67,7 @@ class _Narrator:
         self.unsaved: set[int] = set()  # the writes that the checkpoint lacks, by id
         self.edits: set[int] = set()  # all writes that the picture shows
         has_votes = begin.quorum in QUORUMS.values()
-        self.votes = VoteCounter(history, self._saved_port()) if has_votes else None
+        self.votes = VoteCounter(verdict, self._saved_port()) if has_votes else None
         self.other_edits: dict[int, str] = {}  # the names of the changed values and keys that the picture lacks
         self.commands: dict[int, str] = {}
         self.saving_on: str | None = None
@@ -70,12 +75,16 @@ class _Narrator:
 
     def take(self, event: events.AnyEvent) -> None:
         self.event = event
-        self.ledger.take(event)
+        self.follower.take(event)
+        if isinstance(event, events.Command | events.Fault):
+            # The next action clears the marks, except for a loss on a server that still has no power.
+            self.marked = [each for each in self.marked if each.event == "revert" and each.target in self.follower.off]
+
         is_other_resource = getattr(event, "resource", self.resource) != self.resource
         if is_other_resource or getattr(event, "group", self.role) != self.role:
             return
 
-        if self.votes and (kind_and_sentence := self.votes.take(event, self._saved_port())):
+        if self.votes and (kind_and_sentence := self.votes.take(event, self.follower.count, self._saved_port())):
             self._add_frame(*kind_and_sentence)
         match event:
             case events.SaveStarted(trigger=events.Trigger.FORCED) | events.Saved(trigger=events.Trigger.FORCED):
@@ -91,6 +100,9 @@ class _Narrator:
                 self._narrate_service(event)
             case events.Fault() | events.NodeState():
                 self._narrate_server(event)
+            case events.View() if self.votes and self.frames[-1].time == event.at / 1e6:
+                # A server's vote counts from the view that follows its frame.
+                self.frames[-1] = draw(replace(self.frames[-1], picture=self.follower.picture()), self.marked)
             case events.Power(node=str(node), on=on):
                 self.powered = self.powered | {node} if on else self.powered - {node}
                 self._add_frame("boot" if on else "note", f"{node} {'starts again' if on else 'is off'}.")
@@ -123,7 +135,9 @@ class _Narrator:
         details = {"node": self.event.node, "time": self.event.at / 1e6, "checkpoint": self._saved_port()} | details
         if self.votes:
             details["quorum"] = self.votes.describe(self.event.at, self.members, self._saved_port())
-        self.frames.append(Frame(event=kind, sentence=sentence, servers=tuple(servers), **details))
+        frame = Frame(event=kind, sentence=sentence, picture=self.follower.picture(), servers=tuple(servers), **details)
+        self.frames.append(draw(frame, self.marked))
+        self.marked.append(frame)
 
     def _narrate_command(self, event: events.Command | events.Completed) -> None:
         """Add a frame if the command failed."""

@@ -21,6 +21,7 @@ from failsim.playground.frames import to_frames
 from failsim.playground.goals import judge_goal
 from failsim.playground.level import Level
 from failsim.playground.messages import Action, Frame, PlayResponse
+from failsim.playground.pictures import draw
 from failsim.playground.votes import add_wait
 from failsim.scenario.loader import of_document
 from failsim.scenario.model import Do
@@ -88,10 +89,11 @@ def play(level: Level, actions: tuple[Action, ...], progress: Callable[[str], No
     last = all_frames[-1]
 
     # If the last action has no frames of its own, repeat the last picture with a sentence.
-    still = partial(Frame, time=seconds, servers=last.servers, checkpoint=last.checkpoint, quorum=last.quorum)
+    state: dict[str, Any] = {"servers": last.servers, "checkpoint": last.checkpoint, "quorum": last.quorum}
+    still = partial(Frame, time=seconds, picture=replace(last.picture, transfer=None), **state)
     shown = _frames_after(all_frames, previous.now)
     if not actions:
-        shown = (still(event="start", sentence=last.sentence),)
+        shown = (draw(still(event="start", sentence=last.sentence)),)  # without the marks of the preset
     elif session.refusal:
         shown = (*shown, still(event="refused", sentence=session.refusal))
     elif not shown:

@@ -5,6 +5,7 @@ from typing import Annotated, Literal
 from msgspec import Meta, Struct
 
 from failsim.json_types import JsonObject
+from failsim.report.picture.model import Picture
 
 MAX_ACTIONS, MAX_COMMAND_LENGTH = 60, 400
 
@@ -75,7 +76,10 @@ class Quorum(Struct, frozen=True):
 
 
 class Frame(Struct, frozen=True, kw_only=True):
-    """The picture right after one visible event. `time` is in seconds, and `checkpoint` is None if there is none.
+    """The picture right after one visible event. `time` is in seconds.
+
+    The page needs only `picture`, `time`, `event`, `sentence`, `value`, `output` and `aside`, so it can play any
+    cluster. The other fields describe the levels' cluster, for their goals. `checkpoint` is None if there is none.
 
     `node`: where the event happened. `value` moved from `source` to `target`, each a server or "checkpoint"; an edit
     has no source. `lost`: the value that a revert destroyed. `output`: what a typed command printed.
@@ -84,8 +88,9 @@ class Frame(Struct, frozen=True, kw_only=True):
     """
 
     time: float
-    servers: tuple[Server, ...]
-    checkpoint: str | None
+    picture: Picture
+    servers: tuple[Server, ...] = ()
+    checkpoint: str | None = None
     event: EventKind
     sentence: str
     node: str | None = None

@@ -20,7 +20,8 @@ from failsim.report.page.document import read_asset
 from failsim.syntax.yaml_document import ScenarioError
 
 ASSETS = Path(__file__).with_name("assets")
-SHARED, FIRST = ("theme.css", "symbols.js"), ("playground.css", "engine.js")
+SHARED = ("theme.css", "cluster.css", "symbols.js", "cluster.js")
+FIRST = ("playground.css", "engine.js")
 
 
 class Page(NamedTuple):

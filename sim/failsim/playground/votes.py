@@ -1,15 +1,15 @@
 """What the levels on quorum add to a frame: the votes, the downtime, and each server's copy of the checkpoint."""
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection
 
 from msgspec.structs import replace
 
 from failsim.history import events
-from failsim.judge.availability import derive_availability
-from failsim.judge.outages.stops import WITNESS, Stops
+from failsim.judge.outages.stops import WITNESS, Stops, initial_voters
+from failsim.judge.verdict import Verdict
 from failsim.playground.actions import NODES, ROLE
 from failsim.playground.messages import EventKind, Frame, Quorum
-from failsim.report.quorum import count_votes
+from failsim.report.quorum import VoteCount
 
 OUTDATED = 1561
 """The event of a node whose cluster database is older than the file share witness says (fact 44)."""
@@ -18,18 +18,17 @@ OUTDATED = 1561
 class VoteCounter:
     """Follows a history. The vote counts and the outages are those that `failsim run` reports."""
 
-    def __init__(self, history: Sequence[events.AnyEvent], checkpoint: str | None) -> None:
-        self.losses = Stops(history).vote_counts
-        self.counts = list(count_votes(history))
-        self.outages = derive_availability(history, ()).roles[ROLE].outages
-        self.voters = self.counts[0].voters
+    def __init__(self, verdict: Verdict, checkpoint: str | None) -> None:
+        self.losses = Stops(verdict.history).vote_counts
+        self.outages = verdict.availability.roles[ROLE].outages
+        self.voters = initial_voters(verdict.begin)
         self.witness = True if WITNESS in self.voters else None
         self.copies: dict[str, str | None] = dict.fromkeys(NODES, checkpoint)
         self.has_forced_old_copy = False
 
-    def take(self, event: events.AnyEvent, checkpoint: str | None) -> tuple[EventKind, str] | None:
+    def take(self, event: events.AnyEvent, count: VoteCount, checkpoint: str | None) -> tuple[EventKind, str] | None:
         """Return the kind and the sentence of the event's frame, if it concerns quorum."""
-        node, count = event.node or "", self.counts[event.id - 1]
+        node = event.node or ""
         match event:
             case events.Votes():
                 self.voters = count.voters

@@ -6,7 +6,7 @@ from failsim.cli import main
 from tests.report.page.axe import assert_accessible
 from tests.report.page.conftest import LAYOUTS
 
-VALUES = "#picture .first .registry-value, #checkpoint-value"
+VALUES = "#picture :is([data-node=NODE1] .registry, .store) .value"
 
 
 @pytest.fixture(scope="module")
@@ -40,7 +40,7 @@ def test_the_picture_shows_the_lost_edit_and_then_its_fix(opened, demo):
         crossed_out.append(there.locator("#picture s").all_inner_texts())
         there.keyboard.press("ArrowRight")
     assert crossed_out == [[], [], [], ["8080"], [], [], [], []]
-    assert there.locator("#picture .first .running-value").inner_text() == "8080"
+    assert there.locator("#picture .role .value").inner_text() == "8080"
 
 
 @pytest.mark.slow
@@ -48,7 +48,7 @@ def test_the_picture_comes_first_and_names_the_checkpoints_place_as_the_timeline
     there = opened(demo, width=1280)
     buttons = there.locator("#demo-next").bounding_box()
     assert buttons["y"] + buttons["height"] <= 720 < there.locator("canvas").first.bounding_box()["y"]
-    assert there.locator("#disk h3").inner_text() in there.locator("[data-part=gutter]").first.inner_text()
+    assert there.locator("#picture .store > b").inner_text() in there.locator("[data-part=gutter]").first.inner_text()
 
 
 @pytest.mark.long

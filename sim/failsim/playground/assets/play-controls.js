@@ -1,11 +1,9 @@
 // The buttons that the engine offers, and the command line. Buttons are built once per level, so they keep the focus.
 
 const playControls = (() => {
-  const PLACES = {
-    pause: "time-controls", step: "time-controls", resume: "time-controls",
-    "remove-checkpoint": "disk-controls", "add-checkpoint": "disk-controls",
-    "share-offline": "disk-controls", "share-online": "disk-controls",
-  };
+  const TIME_ACTIONS = ["pause", "step", "resume"];
+  /** The picture's slot for the button of an action without a node, if that is not "top". */
+  const SLOTS = { "remove-checkpoint": "store", "add-checkpoint": "store", "share-offline": "witness", "share-online": "witness" };
   const built = new Map();
   const PROMPT_COMMANDS = new Map([["help", "help"], ["get-help", "help"], ["?", "help"], ["cls", "cls"], ["clear", "cls"], ["clear-host", "cls"]]);
   const QUERIES = ["Get-ClusterResource", "Get-ClusterGroup", "Get-ClusterNode", "Get-ClusterCheckpoint", "Get-ItemProperty HKLM:\\SOFTWARE\\Contoso\\Web"];
@@ -64,11 +62,12 @@ const playControls = (() => {
     for (const place of document.querySelectorAll("#play-tab .controls")) place.replaceChildren();
     for (const offer of response.buttons) {
       const { action } = offer;
-      const place = action.node ? playPicture.nodeNamed(action.node).querySelector(".controls") : byId(PLACES[action.do] ?? "service-controls");
+      const slot = action.node ? `node:${action.node}` : (SLOTS[action.do] ?? "top");
+      const place = TIME_ACTIONS.includes(action.do) ? byId("time-controls") : playScene.slot(slot);
       place.append(buildButton(offer, response.can_type));
     }
     byId("command-line").hidden = !response.can_type;
-    byId("command-node").replaceChildren(...response.frames[0].servers.map((server) => new Option(server.name)));
+    byId("command-node").replaceChildren(...response.frames[0].picture.nodes.map((node) => new Option(node.name)));
     preview("");
   }
 

@@ -80,7 +80,7 @@
   function earlierLosses() {
     const answered = turns.filter((turn) => turn.response);
     const first = answered.findLastIndex(({ action }) => !["pause", "step", "resume"].includes(action.do));
-    const isLoss = (frame) => frame.event === "revert" || (frame.event === "crash" && frame.target);
+    const isLoss = (frame) => frame.event === "revert" || frame.picture.transfer?.kind === "cut";
     const happened = answered.map(({ response }, index) => response.frames.filter((frame) => frame.time <= endOf(index)));
     return happened.slice(first, -1).flat().filter(isLoss);
   }
@@ -99,7 +99,7 @@
   }
 
   function showError(message) {
-    playPicture.say(message, "refused");
+    playScene.say(message, "refused");
     announce(message);
   }
 

@@ -16,13 +16,13 @@ const playPlayer = (() => {
 
   function dwell(frame) {
     // A quick student who takes the service offline and then edits does not mean to edit while it is stopping.
-    if (frame.event === "note" && frame.servers.some((server) => server.service === "stopping")) return 0;
+    if (frame.event === "note" && frame.picture.roles.some((role) => role.label === "stopping")) return 0;
     return DWELL_MS[frame.event] ?? USUAL_DWELL_MS;
   }
 
   function showUpTo(count, animate, goOn = true) {
     clearTimeout(timer);
-    playPicture.draw([...kept, ...frames.slice(0, count)], animate, () => {
+    playScene.draw([...kept, ...frames.slice(0, count)], animate, () => {
       announce(frames.slice(shown, count).map((frame) => frame.sentence).join(" "));
       [shown, current] = [count, frames[count - 1]];
       if (goOn && shown < frames.length) timer = setTimeout(() => showUpTo(shown + 1, true), dwell(current));
@@ -44,7 +44,7 @@ const playPlayer = (() => {
     const count = frames.filter((frame) => frame.time <= time).length;
     clearTimeout(timer);
     if (count) showUpTo(count, false, false);
-    else playWires.show([]);
+    else playScene.stop();
     return count < frames.length ? time : undefined;
   }
 

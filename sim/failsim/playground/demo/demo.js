@@ -1,11 +1,10 @@
 // Steps through the demo's two runs in the playground's picture. `runFrames` and the report's `content` have the runs.
 
 const playground = document.getElementById("playground").content;
-document.getElementById("demo-stage").prepend(playground.getElementById("scene"), playground.getElementById("server-template"));
+document.getElementById("demo-stage").prepend(playground.getElementById("scene"));
 
 {{play-dom.js}}
-{{play-picture.js}}
-{{play-wires.js}}
+{{play-scene.js}}
 {{play-player.js}}
 
 /** The start of a run, and then each command with the frames that follow it. */

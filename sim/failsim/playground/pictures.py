@@ -1,0 +1,77 @@
+"""Adapts the shared picture of a cluster to the levels: it always shows Port, and hides what a level does not teach."""
+
+from collections.abc import Sequence
+
+from msgspec.structs import replace
+
+from failsim.playground.actions import VALUE_NAME
+from failsim.playground.messages import Frame, Server
+from failsim.report.picture.model import Copy, Node, Picture, Role, Store, Transfer
+
+_MARKS = {
+    "edit": Copy(None, "edit", "edited"),
+    "restore": Copy(None, "restore", "restored"),
+    "revert": Copy(None, "revert", "edit lost"),
+}
+
+
+def draw(frame: Frame, earlier: Sequence[Frame] = ()) -> Frame:
+    """Return the frame with its picture adapted. The events of the `earlier` frames keep their marks in it."""
+    shared, frames = frame.picture, (*earlier, frame)
+    nodes = tuple(_draw_node(*pair, frames) for pair in zip(shared.nodes, frame.servers, strict=True))
+    roles = tuple(_draw_service(shared.roles[0], server) for server in frame.servers if server.owner)
+    picture = Picture(nodes, roles, value_name=VALUE_NAME, transfer=_find_transfer(frame))
+
+    if frame.quorum:
+        assert shared.votes
+        outdated = [node.name for node in nodes if node.checkpoint and node.checkpoint.mark == "outdated"]
+        votes = replace(shared.votes, note=f"but {outdated[0]} is outdated") if outdated else shared.votes
+        witness = tuple(replace(part, detail="") for part in shared.parts if part.kind == "witness")
+        return replace(frame, picture=replace(picture, votes=votes, parts=witness))
+
+    is_saved = any(each.event == "save" for each in frames)
+    copy = Copy(frame.checkpoint, "save", "saved") if is_saved else Copy(frame.checkpoint)
+    return replace(frame, picture=replace(picture, store=Store("Cluster database", copy if frame.checkpoint else None)))
+
+
+def _draw_node(node: Node, server: Server, frames: Sequence[Frame]) -> Node:
+    # A revert stays visible, whatever follows it.
+    changes = [frame for frame in frames if frame.target == node.name and frame.event in _MARKS]
+    change = max(reversed(changes), key=lambda frame: frame.event == "revert", default=None)
+    registry = replace(_MARKS[change.event], value=server.value, lost=change.lost) if change else Copy(server.value)
+
+    if node.state == "up":
+        node = replace(node, label="owns the role" if server.owner else "standby")
+    if frames[-1].quorum is None:
+        return replace(node, registry=registry, vote=None)
+    return replace(node, registry=registry, checkpoint=_draw_checkpoint(node.name, frames))
+
+
+def _draw_checkpoint(node: str, frames: Sequence[Frame]) -> Copy:
+    """Return the node's own copy."""
+    last = frames[-1]
+    assert last.quorum
+    value = last.quorum.copies[node]
+    # Such a node cannot form a cluster, however many votes it has.
+    if value != last.checkpoint and not any(server.member for server in last.servers):
+        return Copy(value, "outdated", "outdated")
+
+    # A revert with a target concerns the registry.
+    kinds = {frame.event for frame in frames if frame.node == node and not frame.target}
+    if "revert" in kinds:
+        return Copy(value, "revert", "overwritten")
+    return Copy(value, "restore", "updated") if "copied" in kinds else Copy(value)
+
+
+def _draw_service(role: Role, server: Server) -> Role:
+    reading = ("Uses port", server.running) if server.running else ("Not running", "")
+    return Role("Service", server.name, role.state, role.label, reading=reading)
+
+
+def _find_transfer(frame: Frame) -> Transfer | None:
+    match frame.event:
+        case "saving" | "save" | "restore" | "revert" if frame.source and frame.node:
+            return Transfer(frame.event, frame.node)
+        case "crash" if frame.target and frame.node:
+            return Transfer("cut", frame.node)
+    return None
