@@ -93,7 +93,10 @@ def test_typing_a_buttons_command_has_the_same_effect():
 @pytest.mark.parametrize(
     ("actions", "expected"),
     [
-        ([typed("Stop-Service Web")], "Automatic restarts are turned off"),
+        ([typed("Stop-Service Web")], "The command bypassed the cluster"),
+        ([typed("Restart-Service Web")], "Use Stop-ClusterResource and Start-ClusterResource"),
+        ([typed("Restart-Computer")], "NODE1 is back in the cluster"),
+        ([typed("restart-computer -ComputerName 'node2' -Force -Wait")], "NODE2 is back in the cluster"),
         ([OFFLINE, typed(f"Set-ItemProperty {KEY} LogLevel 3"), ONLINE], "Your change to LogLevel on NODE1 is lost."),
         ([typed(rf"reg add {KEY.replace(':', '')} /v Port /d 8080 /f"), MOVE], 'Port is the text "8080", but must'),
         ([typed(f"Remove-ItemProperty {KEY} Port")], "The cluster saved the key without Port"),
@@ -102,6 +105,14 @@ def test_typing_a_buttons_command_has_the_same_effect():
 )
 def test_a_surprise_in_free_play_is_explained(actions, expected):
     assert expected in " ".join(frame["sentence"] for frame in play(*actions)["frames"])
+
+
+def test_a_lost_edit_keeps_its_mark_until_the_next_action():
+    def registry(*actions):
+        return play(*actions)["frames"][-1]["picture"]["nodes"][0]["registry"]
+
+    assert registry(OFFLINE, EDIT, ONLINE, PAUSE)["lost"] == "8080"
+    assert registry(OFFLINE, EDIT, ONLINE, OFFLINE) == {"value": "80"}
 
 
 def test_a_saved_change_to_another_value_is_not_called_lost():
@@ -204,6 +215,9 @@ def test_the_picture_has_the_values_of_failsim_run(seed, tmp_path):
     for server in frame["servers"]:
         port = (result["registry"][server["name"]].get(KEY.replace(":", "")) or {}).get("Port")
         assert server["value"] == (None if port is None else str(port))
+    picture = frame["picture"]
+    assert [node["registry"]["value"] for node in picture["nodes"]] == [each["value"] for each in frame["servers"]]
+    assert (picture["store"]["copy"] or {}).get("value") == frame["checkpoint"]
     (owner,) = (server for server in frame["servers"] if server["owner"])
     resource = result["resources"]["Web"]
     assert (owner["name"], STATES[owner["service"]]) == (resource["node"], resource["state"])

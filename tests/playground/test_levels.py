@@ -31,6 +31,8 @@ CLAUSES = {  # the entries of fidelity.yaml on which each level's lesson rests
     "coin-toss": ["votes-tie-breaker", "votes-who-gives-up", "wsfc-the-one-vote"],
     "silent-witness": ["votes-never-below-three", "wsfc-witness-fails", "wsfc-witness-on-demand"],
     "by-force": ["wsfc-share-stamp", "forced-quorum", "forced-checkpoints"],
+    "split-brain": ["wsfc-the-one-vote", "forced-quorum", "forced-checkpoints"],
+    "outdated-copy": ["remove-takes-image", "key-specified-is-saved", "first-image-from-owner"],
 }
 OWN_LEVEL = "title: Mine\nstory: Move it.\nbuttons: [move]\ngoal:\n  text: Move.\n  end: {owner: NODE2}\n"
 

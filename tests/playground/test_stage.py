@@ -135,7 +135,7 @@ def test_a_save_carries_the_value_unless_motion_is_reduced(served, motion, on_th
     page.wait_for_selector('.parcel:visible, #caption[data-event="save"]')  # the caption waits for the landing
     assert page.is_visible(".parcel") == (motion != "reduce")
     assert shown_values(page)["checkpoint"] == on_the_way
-    page.evaluate("document.querySelector('.parcel').getAnimations()[0]?.finish()")
+    page.evaluate("document.querySelector('.parcel')?.getAnimations()[0]?.finish()")
     page.wait_for_selector(".parcel", state="hidden")
     assert shown_values(page)["checkpoint"] == "8080"
 
@@ -267,6 +267,18 @@ def test_forced_quorum_marks_the_outdated_and_the_overwritten_checkpoint(served)
     perform(page, Action("force", "NODE2"), Action("boot", "NODE1"))
     assert page.locator(".copy .bay-state").all_text_contents() == [" overwritten", ""]
     assert page.inner_text(".tally") == "3 of 3 votes, 2 needed"
+
+
+@pytest.mark.slow
+def test_a_split_brain_shows_the_service_on_both_sides_of_a_broken_cable(served):
+    page = served()
+    open_level(page, "split-brain")
+    perform(page, Action("cut"), EDIT, Action("force", "NODE2"))
+    assert page.locator(".cut-off .role[data-state=online]").count() == 2
+    assert page.inner_text(".votes b") == "Forced quorum"
+    assert "Split brain" in page.inner_text("#revert-sentence")
+    perform(page, Action("heal"))
+    assert (page.locator(".cut-off").count(), page.locator(".role").count()) == (0, 1)
 
 
 @pytest.mark.slow

@@ -8,7 +8,7 @@ from failsim.playground.level import load_levels
 from failsim.playground.messages import Action
 
 LEVELS = load_levels()
-ON_QUORUM = ["coin-toss", "silent-witness", "by-force", "quorum-free-play"]
+ON_QUORUM = ["coin-toss", "silent-witness", "by-force", "split-brain", "quorum-free-play"]
 
 
 def respond(name, *actions):
@@ -68,6 +68,26 @@ def test_only_a_forced_checkpoint_counts_as_a_loss_when_a_server_joins():
 def test_the_saved_change_is_shown_as_lost_after_forced_quorum():
     frames = respond("by-force", *LEVELS["by-force"].solution).frames
     assert [(frame.node, frame.lost) for frame in frames if frame.event == "revert"] == [("NODE1", "8080")]
+
+
+@pytest.mark.parametrize("name", ["quorum-free-play", "split-brain"])
+def test_the_picture_says_that_quorum_is_forced(name):
+    assert respond(name, *LEVELS[name].solution[:3]).frames[-1].picture.votes.note == "forced"
+
+
+def test_each_side_of_a_split_brain_has_its_own_service_and_checkpoint():
+    picture = respond("split-brain", *LEVELS["split-brain"].solution[:3]).frames[-1].picture
+    assert [(role.node, role.state) for role in picture.roles] == [("NODE1", "online"), ("NODE2", "online")]
+    assert [node.checkpoint.value for node in picture.nodes] == ["8080", "80"]
+
+
+@pytest.mark.parametrize(
+    ("name", "cause"), [("split-brain", "forced-quorum"), ("outdated-copy", "checkpoint-rolled-back")]
+)
+def test_the_downloaded_scenario_loses_the_saved_edit_too(name, cause):
+    verdict = failsim.run(failsim.loads(respond(name, *LEVELS[name].solution).scenario))
+    (write,) = verdict.writes
+    assert (write.survives, write.cause) == (False, cause)
 
 
 @pytest.mark.parametrize("name", ["silent-witness", "by-force"])

@@ -41,6 +41,8 @@ _LABELS_AND_COMMANDS = {
     "force": ("Force quorum", "Start-ClusterNode -Name {node} -ForceQuorum"),
     "share-offline": ("Stop the witness", "Stop-VM -Name FILES -TurnOff"),
     "share-online": ("Repair the witness", "Start-VM -Name FILES"),
+    "cut": ("Pull the cable", ""),
+    "heal": ("Reconnect", ""),
     "pause": ("Pause time", ""),
     "step": ("Next event", ""),
     "resume": ("Resume time", ""),
@@ -54,22 +56,37 @@ def _describe(action: Action) -> tuple[str, str]:
     return label.format(value=action.value), command.format(node=action.node, value=action.value, other_id=other_id)
 
 
+def _normalize(command: str) -> str:
+    """Turn `stop-vm -Name 'Node1' -TurnOff -Force` into `STOP-VM NODE1 -TURNOFF`."""
+    return re.sub(r" -(NAME|COMPUTERNAME|FORCE)\b|['\"]", "", " ".join(command.upper().split()))
+
+
 def read_power_command(action: Action) -> Action:
     """Return the button's action for a typed `Stop-VM` or `Start-VM`, which the engine lacks. Others are unchanged."""
-    # `stop-vm -Name 'Node1' -TurnOff -Force` becomes `STOP-VM NODE1 -TURNOFF`.
-    words = re.sub(r" -(NAME|FORCE)\b|['\"]", "", " ".join(action.text.upper().split()))
+    words = _normalize(action.text)
     for node in NODES:
         if words in (f"STOP-VM {node} -TURNOFF", f"STOP-VM -TURNOFF {node}", f"START-VM {node}"):
             return Action("crash" if words.startswith("STOP") else "boot", node)
     return action
 
 
+def find_restarted(action: Action) -> str | None:
+    """Return the server of a typed `Restart-Computer`."""
+    found = re.fullmatch(r"RESTART-COMPUTER(?: (NODE[12]))?(?: -WAIT)?", _normalize(action.text))
+    return (found[1] or action.node) if found else None
+
+
 def _to_step(time: int, action: Action) -> JsonObject:
     step: JsonObject = {"at": format_time(time)}
     if action.do in ("crash", "boot"):
         return step | {"fault": action.do, "node": action.node}
-    if action.do in ("share-offline", "share-online"):
+    if action.do in ("share-offline", "share-online", "heal"):
         return step | {"fault": action.do}
+    if action.do == "cut":
+        return step | {"fault": "partition", "between": list(NODES)}
+    # A scenario takes `Restart-Computer` as a script, which the prompt refuses. This fault is the same command.
+    if node := find_restarted(action):
+        return step | {"fault": "reboot", "node": node}
 
     if action.node:
         step["on"] = action.node
@@ -107,6 +124,7 @@ def list_buttons(level: Level, frame: Frame, *, paused: bool) -> tuple[Button, .
     """Return the level's buttons. Those that make no sense in this picture are disabled."""
     is_started = any(server.service in ("starting", "running") for server in frame.servers)
     members = sum(server.member for server in frame.servers)
+    is_cut = any(node.side for node in frame.picture.nodes)
 
     # The order of these entries is the order of the buttons.
     enabled = {
@@ -121,9 +139,13 @@ def list_buttons(level: Level, frame: Frame, *, paused: bool) -> tuple[Button, .
         enabled |= {Action("crash", node): server.power, Action("boot", node): not server.power}
         if frame.quorum:
             enabled[Action("vote", node)] = members > 1 and node not in frame.quorum.voters
-            enabled[Action("force", node)] = server.power and members == 0
+            enabled[Action("force", node)] = (
+                server.power and not (server.member or server.split) and (is_cut or not members)
+            )
     if frame.quorum and (is_online := frame.quorum.witness) is not None:
         enabled |= {Action("share-offline"): is_online, Action("share-online"): not is_online}
+    if frame.quorum:
+        enabled |= {Action("cut"): not is_cut, Action("heal"): is_cut}
     enabled |= {Action("pause"): not paused, Action("step"): paused, Action("resume"): paused}
 
     buttons = []

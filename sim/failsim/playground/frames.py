@@ -62,10 +62,10 @@ class _Narrator:
         self.paused: set[str] = set()
         self.service: Service = "running"
         self.running = self._node_port(self.owner)  # the port that the service read when it started
-        self.has_bad_port, self.has_checkpoint = False, True
+        self.split: dict[str, str | None] = {}  # the servers of a second cluster, with the port of their service
+        self.has_bad_port, self.was_stopped_directly, self.has_checkpoint = False, False, True
 
         self.unsaved: set[int] = set()  # the writes that the checkpoint lacks, by id
-        self.edits: set[int] = set()  # all writes that the picture shows
         has_votes = begin.quorum in QUORUMS.values()
         self.votes = VoteCounter(verdict, self._saved_port()) if has_votes else None
         self.other_edits: dict[int, str] = {}  # the names of the changed values and keys that the picture lacks
@@ -88,8 +88,9 @@ class _Narrator:
             self._add_frame(*kind_and_sentence)
         match event:
             case events.SaveStarted(trigger=events.Trigger.FORCED) | events.Saved(trigger=events.Trigger.FORCED):
-                # An older checkpoint has replaced the newest, so earlier edits can be lost again.
-                self.unsaved |= self.edits
+                pass  # the frame of the forced start has said that the server's own copy now counts
+            case events.SplitBrain():
+                self._narrate_split(event)
             case events.Command() | events.Completed():
                 self._narrate_command(event)
             case events.Write(rejected=False, nodes=None, node=str(node)):
@@ -129,12 +130,17 @@ class _Narrator:
             is_owner = node == self.owner
             service = self.service if is_owner else "stopped"
             running = self.running if service in ("running", "stopping") else None
-            power, member, paused = node in self.powered, node in self.members, node in self.paused
-            servers.append(Server(node, power, member, is_owner, self._node_port(node), service, running, paused))
+            if self.split.get(node):
+                service, running = "running", self.split[node]
+            power, member, port = node in self.powered, node in self.members, self._node_port(node)
+            servers.append(
+                Server(node, power, member, is_owner, port, service, running, node in self.paused, node in self.split)
+            )
 
         details = {"node": self.event.node, "time": self.event.at / 1e6, "checkpoint": self._saved_port()} | details
         if self.votes:
-            details["quorum"] = self.votes.describe(self.event.at, self.members, self._saved_port())
+            connected = self.members & self.follower.links.reached[self.owner]
+            details["quorum"] = self.votes.describe(self.event.at, connected, self._saved_port())
         frame = Frame(event=kind, sentence=sentence, picture=self.follower.picture(), servers=tuple(servers), **details)
         self.frames.append(draw(frame, self.marked))
         self.marked.append(frame)
@@ -163,7 +169,6 @@ class _Narrator:
             self._add_frame("note", f"You changed the registry of {node}. The picture shows only {VALUE_NAME}.")
             return
 
-        self.edits.add(event.write)
         aside = ""
         sentence = (
             f"You deleted {VALUE_NAME} on {node}." if value is None else f"You set {_describe_port(value)} on {node}."
@@ -171,6 +176,8 @@ class _Narrator:
         has_other_checkpoints = set(self.ledger.newest) - {(self.resource, self.key)}
         if self._saved_port() is None and not self.ledger.saving and not has_other_checkpoints:
             aside = "There is no checkpoint to save it to."
+        elif node in self.split:
+            aside = "failsim does not simulate the saves of the cluster that was not forced."
         elif node != self.owner:
             aside = f"{node} does not own the role, so nothing is saved."
         elif self.service not in ("running", "stopping"):
@@ -182,7 +189,8 @@ class _Narrator:
         old, value = self._shown_port(node), self._node_port(node)
         # A revert changes the port by undoing an unsaved edit of it. Replacing a saved value with a newer one is the
         # checkpoint's job, and edits that the picture lacks get their own frames at the end.
-        undone = self.unsaved.intersection(event.undone)
+        # A saved edit is lost too if an older copy has become the checkpoint.
+        undone = self.unsaved.intersection(event.undone).union(self.follower.values.list_lost(event))
         is_revert = old != value and not undone.issubset(self.other_edits)
         details = {"target": node, "value": value, "lost": old if is_revert else None}
 
@@ -240,17 +248,21 @@ class _Narrator:
             case events.GroupOwner() if event.owner != self.owner:
                 old, self.owner = self.owner, event.owner
                 verb = "moved" if old in self.members else "failed over"
-                self._add_frame("move", f"The role {verb} from {old} to {self.owner}.", node=self.owner)
+                sentence = f"The role {verb} from {old} to {self.owner}."
+                if old in self.split:
+                    sentence = f"{self.owner} treats {old} as failed, and takes the role."
+                self._add_frame("move", sentence, node=self.owner)
             case events.ProcessStarted():
                 self.running = self._node_port(self.owner)
             case events.ProcessEnded():
                 self.has_bad_port = event.misfit is not None
+                self.was_stopped_directly = event.reason == "stopped" and self.service == "running"
             case events.ResourceState():
                 old_service, self.service = self.service, _SERVICES.get(event.state, "stopped")
                 if self.service == "running":
-                    self._add_frame(
-                        "online", f"The service is running on {self.owner} with {_describe_port(self.running)}."
-                    )
+                    sentence = f"The service is running on {self.owner} with {_describe_port(self.running)}."
+                    twins = (f" It also runs on {node}, with {port}." for node, port in self.split.items() if port)
+                    self._add_frame("online", sentence + "".join(twins))
                 elif self.service == "failed":
                     self._add_frame("failed", f"The service failed on {self.owner}. {self._explain_failure()}")
                 elif self.service in ("starting", "stopping"):
@@ -259,12 +271,27 @@ class _Narrator:
                     self._add_frame("offline", "The service is offline.")
 
     def _explain_failure(self) -> str:
+        if self.was_stopped_directly:
+            return (
+                "The command bypassed the cluster, which took the stop for a failure. "
+                "Use Stop-ClusterResource and Start-ClusterResource."
+            )
         if not self.has_bad_port:
             return "Automatic restarts are turned off in the playground."
         port = self._node_port(self.owner)
         if port and port.startswith('"'):
             return f"{VALUE_NAME} is the text {port}, but must be a number (reg add /t REG_DWORD)."
         return f"It cannot start with {_describe_port(port)}."
+
+    def _narrate_split(self, event: events.SplitBrain) -> None:
+        """The simulator follows only the forced cluster. The other keeps its service running, and changes nothing."""
+        for node in event.nodes:
+            self.members.discard(node)
+            self.split[node] = None
+            if node == self.owner:
+                self.split[node] = self.running if self.service == "running" else None
+                self.service = "stopped"
+            self._add_frame("split", f"Split brain: {node} keeps running, so there are two clusters.", node=node)
 
     def _narrate_server(self, event: events.Fault | events.NodeState) -> None:
         node = event.node or ""
@@ -278,16 +305,20 @@ class _Narrator:
 
             if event.state in ("Up", "Paused") and node not in self.members:
                 self.members.add(node)
-                self._add_frame("joined", f"{node} is back in the cluster.")
+                self._add_frame("joined", f"{node} {'runs the new' if self.split else 'is back in the'} cluster.")
             elif event.state == "Down" and node in self.members:
                 self.members.remove(node)
                 self._add_frame("left", f"{node} has left the cluster.")
+            elif event.state == "Down" and node in self.split:
+                del self.split[node]
+                self._add_frame("left", f"{node} gives up its own cluster, and stops its service.")
         elif event.fault == "boot" and node not in self.powered:
             self.powered.add(node)
             self._add_frame("boot", f"{node} is booting.")
         elif event.fault == "crash" and node in self.powered:
             self.powered.remove(node)
             self.members.discard(node)
+            self.split.pop(node, None)
             self.service = "stopped" if node == self.owner else self.service
             if node == self.saving_on and self.has_checkpoint:
                 self.saving_on = None

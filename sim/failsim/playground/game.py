@@ -16,7 +16,15 @@ from msgspec.structs import replace
 
 from failsim.driver.run import RunError
 from failsim.history import events
-from failsim.playground.actions import INSTANT, TURN, Steps, build_document, list_buttons, read_power_command
+from failsim.playground.actions import (
+    INSTANT,
+    TURN,
+    Steps,
+    build_document,
+    find_restarted,
+    list_buttons,
+    read_power_command,
+)
 from failsim.playground.frames import to_frames
 from failsim.playground.goals import judge_goal
 from failsim.playground.level import Level
@@ -154,7 +162,8 @@ def _advance(session: _Session, action: Action) -> _Session:
         case "command" if refusal := _check_command(action):
             return replace(session, refusal=refusal)
 
-    elapsed = INSTANT if session.paused else TURN
+    turn = 2 * TURN if find_restarted(action) else TURN  # a restart takes longer than a boot
+    elapsed = INSTANT if session.paused else turn
     return _Session((*steps, (now + INSTANT, action)), now + elapsed, session.paused)
 
 

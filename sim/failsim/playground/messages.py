@@ -15,13 +15,13 @@ CHECKPOINT = "checkpoint"
 Node = Literal["NODE1", "NODE2"]
 Port = Annotated[int, Meta(ge=0, le=999_999)]
 ClusterVerb = Literal["offline", "online", "move", "remove-checkpoint", "add-checkpoint"]
-QuorumVerb = Literal["no-witness", "share-witness", "share-offline", "share-online", "vote", "force"]
+QuorumVerb = Literal["no-witness", "share-witness", "share-offline", "share-online", "vote", "force", "cut", "heal"]
 Verb = ClusterVerb | QuorumVerb | Literal["set", "crash", "boot", "command", "pause", "step", "resume"]
 Service = Literal["stopped", "starting", "running", "stopping", "failed"]
 EventKind = (
     Literal["start", "edit", "saving", "save", "restore", "revert", "crash", "boot", "joined", "left"]
     | Literal["offline", "online", "failed", "move", "checkpoint-removed", "refused", "note"]
-    | Literal["quorum", "quorum-lost", "witness", "outdated", "forced", "copied"]
+    | Literal["quorum", "quorum-lost", "witness", "outdated", "forced", "copied", "cable", "split"]
 )
 
 
@@ -54,6 +54,7 @@ class Server(Struct, frozen=True):
     """`value`: Port in this server's registry. `running`: the Port that the service read when it started here.
 
     `member`: the server is in the cluster; false while it boots. `owner`: it owns the role, even if that is offline.
+    `split`: it runs its own cluster, because quorum was forced on the other server.
     """
 
     name: str
@@ -64,6 +65,7 @@ class Server(Struct, frozen=True):
     service: Service
     running: str | None
     paused: bool = False
+    split: bool = False
 
 
 class Quorum(Struct, frozen=True):

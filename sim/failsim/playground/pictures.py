@@ -5,8 +5,8 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from failsim.playground.actions import VALUE_NAME
-from failsim.playground.messages import Frame, Server
-from failsim.report.picture.model import Copy, Node, Picture, Role, Store, Transfer
+from failsim.playground.messages import Frame, Server, Service
+from failsim.report.picture.model import Copy, Node, Picture, Role, RoleState, Store, Transfer
 
 _MARKS = {
     "edit": Copy(None, "edit", "edited"),
@@ -14,12 +14,20 @@ _MARKS = {
     "revert": Copy(None, "revert", "edit lost"),
 }
 
+_SERVICE_STATES: dict[Service, tuple[RoleState, str]] = {
+    "running": ("online", "online"),
+    "starting": ("pending", "starting"),
+    "stopping": ("pending", "stopping"),
+    "stopped": ("offline", "offline"),
+    "failed": ("down", "failed"),
+}
+
 
 def draw(frame: Frame, earlier: Sequence[Frame] = ()) -> Frame:
     """Return the frame with its picture adapted. The events of the `earlier` frames keep their marks in it."""
     shared, frames = frame.picture, (*earlier, frame)
     nodes = tuple(_draw_node(*pair, frames) for pair in zip(shared.nodes, frame.servers, strict=True))
-    roles = tuple(_draw_service(shared.roles[0], server) for server in frame.servers if server.owner)
+    roles = tuple(_draw_service(server) for server in frame.servers if server.owner or server.running)
     picture = Picture(nodes, roles, value_name=VALUE_NAME, transfer=_find_transfer(frame))
 
     if frame.quorum:
@@ -40,7 +48,9 @@ def _draw_node(node: Node, server: Server, frames: Sequence[Frame]) -> Node:
     change = max(reversed(changes), key=lambda frame: frame.event == "revert", default=None)
     registry = replace(_MARKS[change.event], value=server.value, lost=change.lost) if change else Copy(server.value)
 
-    if node.state == "up":
+    if server.split:
+        node = replace(node, state="up", label="own cluster")
+    elif node.state == "up":
         node = replace(node, label="owns the role" if server.owner else "standby")
     if frames[-1].quorum is None:
         return replace(node, registry=registry, vote=None)
@@ -53,7 +63,7 @@ def _draw_checkpoint(node: str, frames: Sequence[Frame]) -> Copy:
     assert last.quorum
     value = last.quorum.copies[node]
     # Such a node cannot form a cluster, however many votes it has.
-    if value != last.checkpoint and not any(server.member for server in last.servers):
+    if value != last.checkpoint and not any(server.member or server.split for server in last.servers):
         return Copy(value, "outdated", "outdated")
 
     # A revert with a target concerns the registry.
@@ -63,9 +73,10 @@ def _draw_checkpoint(node: str, frames: Sequence[Frame]) -> Copy:
     return Copy(value, "restore", "updated") if "copied" in kinds else Copy(value)
 
 
-def _draw_service(role: Role, server: Server) -> Role:
+def _draw_service(server: Server) -> Role:
+    state, label = _SERVICE_STATES[server.service] if server.member or server.running else ("down", "down")
     reading = ("Uses port", server.running) if server.running else ("Not running", "")
-    return Role("Service", server.name, role.state, role.label, reading=reading)
+    return Role("Service", server.name, state, label, reading=reading)
 
 
 def _find_transfer(frame: Frame) -> Transfer | None:

@@ -36,6 +36,10 @@ class VoteCounter:
             case events.Fault(fault="share-offline" | "share-online"):
                 self.witness = event.fault == "share-online"
                 return "witness", "The witness is back." if self.witness else "The witness is offline."
+            case events.Fault(fault="partition"):
+                return "cable", "The cable between the servers is out. Both still have power."
+            case events.Fault(fault="heal"):
+                return "cable", "The cable is back."
             case events.EventLog() if event.id in self.losses:
                 return "quorum-lost", f"{node} is healthy, but it {self.losses[event.id]}."
             case events.EventLog() if event.event_id == OUTDATED:
@@ -66,7 +70,7 @@ class VoteCounter:
 def add_wait(frames: tuple[Frame, ...], now: float) -> tuple[Frame, ...]:
     """If no cluster is running, add a frame for `now`, so that the clock includes the time since the last event."""
     last = frames[-1]
-    if last.quorum is None or last.time >= now or any(server.member for server in last.servers):
+    if last.quorum is None or last.time >= now or any(server.member or server.split for server in last.servers):
         return frames
     sentence = "The service stays down, because no server has quorum."
     if last.event == "outdated":

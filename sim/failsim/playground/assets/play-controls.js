@@ -3,7 +3,7 @@
 const playControls = (() => {
   const TIME_ACTIONS = ["pause", "step", "resume"];
   /** The picture's slot for the button of an action without a node, if that is not "top". */
-  const SLOTS = { "remove-checkpoint": "store", "add-checkpoint": "store", "share-offline": "witness", "share-online": "witness" };
+  const SLOTS = { "remove-checkpoint": "store", "add-checkpoint": "store", "share-offline": "witness", "share-online": "witness", cut: "witness", heal: "witness" };
   const built = new Map();
   const PROMPT_COMMANDS = new Map([["help", "help"], ["get-help", "help"], ["?", "help"], ["cls", "cls"], ["clear", "cls"], ["clear-host", "cls"]]);
   const QUERIES = ["Get-ClusterResource", "Get-ClusterGroup", "Get-ClusterNode", "Get-ClusterCheckpoint", "Get-ItemProperty HKLM:\\SOFTWARE\\Contoso\\Web"];

@@ -25,7 +25,7 @@ function setAvailable(button, isAvailable) {
 
 /** The symbol of a frame's event, or an empty placeholder. */
 function eventSymbol(event) {
-  const name = { saving: "save", "quorum-lost": "revert" }[event] ?? event;
+  const name = { saving: "save", "quorum-lost": "revert", split: "revert" }[event] ?? event;
   return name in SYMBOLS ? symbolIcon(name) : makeElement("span", "no-symbol");
 }
 

@@ -2,7 +2,7 @@
 
 const playPlayer = (() => {
   const DWELL_MS = { save: 1400, restore: 1400, revert: 2200, edit: 1400, crash: 1800, saving: 1400, note: 800, left: 900 };
-  Object.assign(DWELL_MS, { start: 3600, quorum: 1900, "quorum-lost": 3600, outdated: 3000, forced: 2600, copied: 3000 });
+  Object.assign(DWELL_MS, { start: 3600, quorum: 1900, "quorum-lost": 3600, outdated: 3000, forced: 2600, copied: 3000, split: 2600 });
   const USUAL_DWELL_MS = 1200;
   let frames = [];
   /** Frames of earlier actions whose marks stay in the picture. */

@@ -8,7 +8,7 @@ const playScene = (() => {
     const frame = frames.at(-1);
     // A loss stays in the caption, above the routine events that follow it, until the student's next edit.
     const sinceEdit = frames.slice(frames.findLastIndex((earlier) => earlier.event === "edit") + 1);
-    const loss = sinceEdit.findLast((earlier) => ["revert", "quorum-lost"].includes(earlier.event));
+    const loss = sinceEdit.findLast((earlier) => ["revert", "quorum-lost", "split"].includes(earlier.event));
     const { event } = loss ?? frame;
     byId("caption").dataset.event = event;
     byId("caption-symbol").replaceChildren(eventSymbol(event));

@@ -1,8 +1,8 @@
 title: The coin toss
 story: >-
   A cluster needs quorum: more than half of the votes. Two votes could tie, so it picks one of two servers at random
-  to keep its vote. That is called dynamic quorum, and this time it picked NODE1. From here on, the picture shows the
-  votes, and each server's own copy of the checkpoint instead of one cluster database.
+  to keep its vote. That is called dynamic quorum, and this time it picked NODE1. The picture now shows the votes,
+  and each server's own copy of the checkpoint instead of one cluster database.
 preset: [{do: no-witness}, {do: vote, node: NODE1}]
 buttons: [crash, boot, vote]
 nodes: [NODE2]
