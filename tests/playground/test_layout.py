@@ -10,6 +10,7 @@ from failsim.playground.level import load_levels
 from failsim.playground.messages import Action
 from tests.playground.student import open_level, perform
 from tests.report.page.axe import assert_accessible
+from tests.report.page.conftest import PAINTED
 
 pytestmark = pytest.mark.slow
 
@@ -22,6 +23,7 @@ FREE_PLAY = (Action("offline"), Action("set", "NODE1", 80800), Action("online"),
 
 def resize(page, screen):
     page.set_viewport_size({"width": screen[0], "height": screen[1]})
+    page.evaluate(PAINTED)  # the wires follow a new size in the next frame
 
 
 def box(page, selector):

@@ -86,7 +86,7 @@ def test_each_side_of_a_split_brain_has_its_own_service_and_checkpoint():
 )
 def test_the_downloaded_scenario_loses_the_saved_edit_too(name, cause):
     verdict = failsim.run(failsim.loads(respond(name, *LEVELS[name].solution).scenario))
-    (write,) = verdict.writes
+    (write,) = (write for write in verdict.writes if write.label == "edit-1")
     assert (write.survives, write.cause) == (False, cause)
 
 

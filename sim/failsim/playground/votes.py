@@ -1,4 +1,4 @@
-"""What the levels on quorum add to a frame: the votes, the downtime, and each server's copy of the checkpoint."""
+"""Follows the votes, the downtime and each server's copy of the checkpoint, for the levels on quorum."""
 
 from collections.abc import Collection
 
