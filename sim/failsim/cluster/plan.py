@@ -219,7 +219,7 @@ class ClusterPlan(Frozen, kw_only=True, dict=True):
     def layout(self) -> Layout:
         holder = self.storage.get(self.witness_storage or "", StoragePlan())
         witness_site = self.witness_site or self.sites.get(self.witness_host or "") or next(iter(holder.sites), None)
-        return Layout(self.sites, witness_site, {name: storage.sites for name, storage in self.storage.items()})
+        return Layout(self.sites, witness_site)
 
     @property
     def nodes_by_id(self) -> tuple[str, ...]:

@@ -9,5 +9,3 @@ class Layout(Frozen):
     sites: dict[str, str] = {}
     """The site of each node that is in one."""
     witness_site: str | None = None
-    storage: dict[str, tuple[str, ...]] = {}
-    """Each array or pool that the scenario declares, with the sites that have a copy of it."""

@@ -20,7 +20,9 @@ def render_answer(summary: Summary, *, has_loss: bool, has_expectations: bool, o
         tone, headline = "", "The scenario has no expectations to check."
     if opening and opening.what and (opening.is_failure or not tone):
         prefix = f"{RESULT_WORDS[summary.passed]}: " if tone else "No expectations. "
-        headline, story = prefix + opening.what, opening.why
+        # The first cause has the setting behind an outage, which the events do not show.
+        causes = summary.causes[:1] if len(summary.failures) == 1 else ()
+        headline, story = prefix + opening.what, convert_long_times(" ".join((opening.why, *causes)))
 
     rest = render_list(map(convert_long_times, lines))
     rest += summary.next_step and f"<p>{escape_html(summary.next_step)}</p>"

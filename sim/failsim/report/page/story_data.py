@@ -38,6 +38,7 @@ def build_story_data(verdict: Verdict) -> JsonObject:
         "opening": opening.position,
         "what": escape_invisible(opening.what),
         "why": escape_invisible(opening.why),
+        "caption": escape_invisible(opening.caption),
         "scenes": scenes,
         "pictures": pictures,
         "fields": list(fields),

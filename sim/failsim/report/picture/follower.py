@@ -168,12 +168,8 @@ class Follower:
         for name in filter(None, self.begin.networks):
             yield Part("network", name, problem="unavailable" if ("network", name, None) in lost else "")
 
-        # A disk that the scenario puts on no array is storage of its own, which is drawn only when it fails.
-        unlisted = {name: () for kind, name, _ in lost if kind != "network"}
-        for name, sites in (unlisted | self.layout.storage).items():
-            for site in sites or (None,):
-                is_lost = any(name == each and place in (None, site) for kind, each, place in lost if kind != "network")
-                yield Part("storage", name, site=site, problem="unavailable" if is_lost else "")
+        # Storage is drawn only while it is unavailable. A disk on no array is storage of its own.
+        yield from (Part("storage", name, "", site, "unavailable") for kind, name, site in lost if kind != "network")
 
     def _draw_votes(self) -> Votes | None:
         count = self.count

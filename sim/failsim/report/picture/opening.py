@@ -1,7 +1,7 @@
 """Finds the moment at which a page opens: the first loss or outage, and of those, one that fails the run."""
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from itertools import pairwise
 from operator import attrgetter
 
@@ -13,6 +13,9 @@ from failsim.judge.expectations import Failure, Subject
 from failsim.judge.outages import Outage
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import convert_long_times, format_elapsed
+
+MAX_QUOTED = 24
+"""A sentence leaves a longer value to the picture."""
 
 _TIME = attrgetter("at")
 
@@ -28,6 +31,8 @@ class Opening(Frozen):
     write: int | None = None
     """The write whose value is shown first."""
     roles: tuple[str, ...] = ()
+    caption: str = ""
+    """A sentence for the picture, if the event itself does not explain it."""
     is_failure: bool = False
     """Whether `what` is the reason why the run fails."""
 
@@ -60,31 +65,45 @@ def _open_incident(verdict: Verdict) -> Opening | None:
 
 
 def _open_failure(verdict: Verdict, failure: Failure) -> Opening | None:
-    """Return the loss or outage behind a failure, if it has one."""
+    """Return the loss or outage behind a failure, or else the moment at which a role or a step failed it."""
     availability = verdict.availability
     if failure.subject is Subject.QUORUM and availability.quorum_losses:
         return _open_outage(verdict, availability.quorum_losses[0], "")
-
     if failure.subject is Subject.WRITES:
-        named = (write for write in verdict.writes if failure.write == write.id or failure.name == write.label)
-        doomed = (write for write in named if not write.survives and write.fate is not Fate.REJECTED)
-        write = min(doomed, key=lambda write: write.value is None, default=None)
+        write = _find_unexpected_loss(verdict, failure)
         return write and _open_write(verdict, write)
 
     resource = verdict.begin.resources.get(failure.name) if failure.subject is Subject.RESOURCES else None
     name = resource.group if resource else failure.name
-    if (resource or failure.subject is Subject.ROLES) and name in availability.roles:
-        outages: Iterable[Outage] = availability.roles[name].outages
-        if failure.at is not None:  # a step has found the role as it was then
-            outages = (each for each in outages if each.start <= failure.at <= (each.end or failure.at))
-        if worst := max(outages, key=lambda outage: (outage.end is None, outage.length), default=None):
-            opening = _open_outage(verdict, worst, name)
-            expectation = convert_long_times(failure.expectation or failure.why)
-            return replace(opening, what=f"{opening.what.removesuffix('.')} ({expectation}).")
-    if failure.at is None:
+    role = availability.roles.get(name) if resource or failure.subject is Subject.ROLES else None
+    if role is None and failure.at is None:
         return None
-    position = bisect_right(verdict.history, failure.at, key=_TIME) - 1
-    return Opening(position, write=_find_first_write(verdict), roles=(name,) if name in availability.roles else ())
+
+    # Any outage counts against a limit on downtime. Otherwise, only one that lasts when the failure is found does.
+    found_at = verdict.ended_at if failure.at is None else failure.at
+    is_limit = "downtime" in failure.expectation
+    outages = [each for each in role.outages if is_limit or _includes(each, found_at)] if role else []
+    if not outages:
+        position = bisect_right(verdict.history, found_at, key=_TIME) - 1
+        return Opening(position, write=_find_first_write(verdict), roles=(name,) if role else ())
+
+    opening = _open_outage(verdict, max(outages, key=lambda outage: (outage.end is None, outage.length)), name)
+    total = format_elapsed(sum(outage.length for outage in outages))
+    others = f", and for {total} in total" if len(outages) > 1 else ""
+    expectation = convert_long_times(failure.expectation or failure.why)
+    return replace(opening, what=f"{opening.what.removesuffix('.')}{others} ({expectation}).")
+
+
+def _includes(outage: Outage, time: int) -> bool:
+    return outage.start <= time and (outage.end is None or time < outage.end)
+
+
+def _find_unexpected_loss(verdict: Verdict, failure: Failure) -> WriteVerdict | None:
+    expected = verdict.begin.expect.writes.get(failure.name)
+    accepted = (Fate.REJECTED, *(expected.fates if expected else ()))
+    named = (write for write in verdict.writes if failure.write == write.id or failure.name == write.label)
+    doomed = (write for write in named if not write.survives and write.fate not in accepted)
+    return min(doomed, key=lambda write: write.value is None, default=None)
 
 
 def _open_write(verdict: Verdict, write: WriteVerdict) -> Opening:
@@ -96,7 +115,8 @@ def _open_write(verdict: Verdict, write: WriteVerdict) -> Opening:
     groups = (verdict.begin.resources[name].group for name in roles if name in verdict.begin.resources)
 
     name = write.key if write.value is None else write.value or "(default)"
-    change = f"The change to {name}" if event.data is None else f"{name} = {event.data.show(40)}"
+    data = "" if event.data is None else event.data.show()
+    change = f"{name} = {data}" if 0 < len(data) <= MAX_QUOTED else f"The change to {name}"
     what = f"{change} on {write.node} is {write.fate}."
     why = " ".join(write.why[1:]).partition(" Fix: ")[0]  # the first sentence only repeats the change
     return Opening(shown - 1, what, convert_long_times(why), write.id, tuple(dict.fromkeys(groups)))
@@ -114,7 +134,9 @@ def _open_outage(verdict: Verdict, outage: Outage, role: str) -> Opening:
     # The reason can start with a name, whose case must stay.
     if outage.reason.startswith((*verdict.begin.nodes, *verdict.begin.resources)):
         why = outage.reason[0] + why[1:]
-    return Opening(position, what, why, _find_first_write(verdict), (role,) if role else ())
+    is_later = verdict.history[position].at > outage.start
+    caption = f"{role or 'The cluster'} has been down since {start}." if is_later else ""
+    return Opening(position, what, why, _find_first_write(verdict), (role,) if role else (), caption)
 
 
 def _list_waits(verdict: Verdict, start: int, end: int) -> Iterator[tuple[int, int]]:

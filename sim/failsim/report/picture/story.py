@@ -13,6 +13,7 @@ from failsim.judge.wording import join_with_and
 from failsim.report.event_text import describe_event
 from failsim.report.picture.follower import Follower
 from failsim.report.picture.model import Picture
+from failsim.report.picture.opening import MAX_QUOTED
 from failsim.report.quorum import name_witness
 
 Kind = Literal["note", "refused", "edit", "save", "restore", "revert", "crash", "fault", "down", "online"]
@@ -123,18 +124,19 @@ class _Narrator:
             return []
 
         value = values.read_node(node)
-        now = f"{values.name} = {_shorten(value)}" if value else f"no {values.name}"
+        is_short = value is not None and len(value) <= MAX_QUOTED
+        now = f"{values.name} = {value}" if is_short else values.name if value else f"the key without {values.name}"
         if lost:
             cause = "The cluster restored" if isinstance(event, events.Restored) else "The registry went back to"
-            others = f", with {len(lost) - 1:,} more" if len(lost) > 1 else ""
-            return [_Line("revert", f"{cause} {now} on {node}. The edit is lost{others}.")]
+            subject = f"This edit and {len(lost) - 1:,} more are" if len(lost) > 1 else "The edit is"
+            return [_Line("revert", f"{cause} {now} on {node}. {subject} lost.")]
         if isinstance(event, events.Saved):
             if event.trigger is events.Trigger.FORCED:
                 return [_Line("save", f"The older checkpoint on {node} replaced the newest.")]
             return [_Line("save", f"The cluster saved {now} from {node} to the checkpoint.")]
         if isinstance(event, events.Restored):
             return [_Line("restore", f"The cluster restored {now} from the checkpoint to {node}.")]
-        change = f"was set to {_shorten(value)}" if value else "was deleted"
+        change = f"was set to {value}" if is_short else "was changed" if value else "was deleted"
         return [_Line("edit", f"{values.name} {'was created' if value == 'exists' else change} on {node}.")]
 
     def _narrate_cluster(self, event: AnyEvent) -> Iterator[_Line]:
@@ -165,10 +167,6 @@ class _Narrator:
                 yield _Line("note", f"{describe_event(event)}.")
             case _ if isinstance(event, _TOLD_AS_LISTED):
                 yield _Line("note", f"{node}: {describe_event(event, self.witness)}.")
-
-
-def _shorten(value: str | None) -> str | None:
-    return value if value is None or len(value) <= 40 else f"{value[:39]}\N{HORIZONTAL ELLIPSIS}"
 
 
 def _describe_node_change(before: str, after: str, *, is_off: bool) -> str:

@@ -34,7 +34,7 @@ def render_survival_page(
         headline = f'<div class="headline {word.lower()}"><h2>{word}: {escape_html(result[1])}</h2></div>'
     return fill_template(
         "survival.html",
-        read_asset("cluster.js") + read_asset("survival.js"),
+        "".join(read_asset(f"{name}.js") for name in ("symbols", "cluster", "survival-picture", "survival")),
         read_asset("survival.css"),
         title="Failover cluster design review",
         headline=headline,

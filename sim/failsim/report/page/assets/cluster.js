@@ -7,10 +7,12 @@
 //   cluster.carry(transfer, "8080", onArrival);   // animates a value along the wire
 
 const ClusterPicture = (() => {
-  const MOST_ROLES = 4; // on one node; the others are counted
+  const MOST_ROLES = 3; // in the same state on one node, each in a bay of its own
+  const MOST_NAMES = 10; // in a shared bay
+  const FEW_ROLES = 8; // in the cluster, up to which even the unaffected ones are named
   const MOST_STORAGE = 3; // working devices in one place
-  const LARGE_VALUE = 6; // characters that fit in large type
-  const LONGEST_VALUE = 34;
+  const LARGE_VALUE = 8; // characters that fit in large type
+  const LONGEST_VALUE = 24;
   const FLIGHT_MS = 900;
   const TRANSFERS = { saving: "saving\u2026", cut: "cut off", save: "save", restore: "restore", revert: "restore" };
   const PART_ICONS = {
@@ -50,10 +52,10 @@ const ClusterPicture = (() => {
 
   /** Returns a function that shortens these values so that they still differ: it keeps the part where they first do. */
   function shortener(values) {
-    const [first, ...others] = new Set(values.filter((value) => value?.length > LONGEST_VALUE));
+    const [first, ...others] = new Set(values.filter((value) => value?.length > LONGEST_VALUE / 2));
     const differences = others.map((other) => [...first].findIndex((letter, index) => letter !== other[index]));
     const difference = Math.min(...differences.map((index) => (index < 0 ? first.length : index)));
-    const start = others.length && difference > LONGEST_VALUE - 10 ? difference - 12 : 0;
+    const start = others.length && difference > LONGEST_VALUE - 8 ? difference - 10 : 0;
     return (value) => {
       if (value.length <= LONGEST_VALUE) return value;
       const end = start + LONGEST_VALUE - 1;
@@ -62,11 +64,12 @@ const ClusterPicture = (() => {
   }
 
   function drawReading(unit, value, lost, shorten) {
-    const isLong = `${value ?? ""}${lost ?? ""}`.length > LARGE_VALUE;
+    const { length } = `${value ?? ""}${lost ?? ""}`;
+    const size = length > 2 * LARGE_VALUE ? "long longest" : length > LARGE_VALUE ? "long" : "";
     const shown = make("bdi", value === null ? "value absent" : "value", value === null ? "none" : shorten(value));
     shown.title = value ?? "";
     const replaced = lost && make("span", "lost-value", make("span", "hidden", "instead of "), make("s", "reverted", make("bdi", "", shorten(lost))));
-    return make("p", isLong ? "reading long" : "reading", unit && make("bdi", "unit", unit), " ", shown, " ", replaced);
+    return make("p", `reading ${size}`, unit && make("bdi", "unit", unit), " ", shown, " ", replaced);
   }
 
   function drawCopy(className, title, unit, { value, mark = "", label, lost }, shorten) {
@@ -76,8 +79,10 @@ const ClusterPicture = (() => {
 
   // --- nodes and roles ---
 
+  const UNAFFECTED = 3;
+
   /** The roles that the story is about come first, then those that are down, then those that have moved. */
-  const rank = (role) => (role.is_subject ? 0 : role.state !== "online" ? 1 : role.came_from ? 2 : 3);
+  const rank = (role) => (role.is_subject ? 0 : role.state !== "online" ? 1 : role.came_from ? 2 : UNAFFECTED);
 
   function drawRole(role, shorten) {
     const origin = role.came_from && make("p", "origin", "from ", make("bdi", "", role.came_from));
@@ -86,22 +91,30 @@ const ClusterPicture = (() => {
     return withData(make("div", "bay role", heading, origin, reading), { state: role.state, role: role.name });
   }
 
+  /** Roles in the same state share a bay. Its names are listed if something has happened to them. */
+  function drawGroup(group, isAlone) {
+    const [first] = group;
+    const heading = make("p", "bay-name", count(group.length, isAlone ? "role" : "other role"), " ", make("span", "bay-state", first.label));
+    const named = rank(first) === UNAFFECTED ? [] : group.slice(0, MOST_NAMES);
+    const names = named.map((role, index) => [index > 0 && ", ", make("bdi", "role-name", role.name)]);
+    const list = named.length > 0 && make("p", "origin", names, group.length > MOST_NAMES && " and more", first.came_from && ", moved here");
+    const bay = make("div", "bay role counted", heading, list);
+    bay.title = group.map((role) => role.name).join("\n");
+    return withData(bay, { state: first.state });
+  }
+
   function drawRoles(roles, isCrowded, shorten) {
     if (!roles.length) return make("p", "bay no-role", "No roles");
     const sorted = [...roles].sort((one, other) => rank(one) - rank(other));
-    const named = sorted.filter((role, index) => role.is_subject || (index < MOST_ROLES && (!isCrowded || rank(role) < 3)));
-    const counted = Map.groupBy(sorted.filter((role) => !named.includes(role)), (role) => role.label);
-    const counts = [...counted].map(([label, group]) => {
-      const text = count(group.length, named.length ? "more role" : "role");
-      const bay = make("div", "bay role counted", make("p", "bay-name", text, " ", make("span", "bay-state", label)));
-      bay.title = group.map((role) => role.name).join("\n");
-      return withData(bay, { state: group[0].state });
+    const groups = [...Map.groupBy(sorted, (role) => (role.is_subject ? role : `${role.label} ${rank(role)} ${Boolean(role.came_from)}`)).values()];
+    return groups.map((group) => {
+      const isCounted = group.length > MOST_ROLES || (isCrowded && rank(group[0]) === UNAFFECTED);
+      return isCounted ? drawGroup(group, groups.length === 1) : group.map((role) => drawRole(role, shorten));
     });
-    return [named.map((role) => drawRole(role, shorten)), counts];
   }
 
   function drawServer(node, picture, shorten) {
-    const isCrowded = picture.roles?.length > 2 * MOST_ROLES;
+    const isCrowded = picture.roles?.length > FEW_ROLES;
     const cut = node.is_cut_off && [icon(CUT, false, "cut"), " cut off, "];
     const state = make("span", "server-state", node.state === "off" && [symbolIcon("crash"), " "], cut, node.label);
     return [
@@ -146,6 +159,8 @@ const ClusterPicture = (() => {
   }
 
   return class {
+    static visible = visible;
+
     constructor(root) {
       this.root = root;
       this._slots = new Map();
@@ -239,7 +254,7 @@ const ClusterPicture = (() => {
       if (!disk || !node?.querySelector(".registry")) return null;
       const [server, registry, store] = [node.querySelector(".server"), node.querySelector(".registry"), disk].map((each) => this._locate(each));
       const side = server.x < store.x ? -1 : 1;
-      if (store.top < server.bottom + 8 || node.parentElement.getBoundingClientRect().width === 0) {
+      if (store.top < server.bottom + 8) {
         const [x, entry] = side < 0 ? [server.right, store.left] : [server.left, store.right];
         const turn = (x + entry) / 2, y = Math.min(Math.max(registry.y, store.top + 30), store.bottom - 30);
         return [[x, registry.y], [turn, registry.y], [turn, y], [entry, y]];

@@ -117,7 +117,7 @@ function concealed(run) {
 }
 
 /** What is typed and what breaks, in order; what becomes of it is the question. */
-function question({ events }) {
+function question({ events, verdict }) {
   const asked = events.kind
     .map((kind, event) => ({ kind: events.kinds[kind], event }))
     .filter(({ kind }) => kind === "command" || kind === "fault");
@@ -131,7 +131,22 @@ function question({ events }) {
     ),
   );
   const evidence = content.evidence.map((text) => element("p", {}, isolated(text)));
-  return element("section", { class: "panel question" }, element("ol", {}, ...lines), ...evidence);
+  const choices = Object.entries(PREDICTIONS).map(([fate, text]) =>
+    element("button", { type: "button", text, on: { click: () => predict(fate) } }),
+  );
+  const prompt = element("div", { class: "choices", role: "group", "aria-label": "Your prediction" }, "Predict:", ...choices);
+  return element("section", { class: "panel question" }, element("ol", {}, ...lines), ...evidence, verdict.writes.length ? prompt : null);
+}
+
+const PREDICTIONS = { kept: "Every change survives", lost: "A change is lost", stranded: "A change stays on one node, unused" };
+
+/** Shows the answer below the prediction. */
+function predict(fate) {
+  content.guess = false;
+  compose();
+  const prediction = element("p", { class: "prediction", tabindex: "-1", text: `You predicted: ${PREDICTIONS[fate]}.` });
+  page.main.prepend(prediction);
+  prediction.focus();
 }
 
 /** The runs with the rarest result first, and otherwise in the given order. */

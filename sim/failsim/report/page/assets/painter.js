@@ -22,6 +22,7 @@ const AXIS = 22;
 const NEAR = 9;
 const MANY_LINES = 200;
 const MANY_ARROWS = 40;
+const MANY_RESOURCES = 12;
 
 /** The worst first: what a bar of many marks is coloured by. */
 const SEVERITY = ["lost", "stranded", "pending", "unknown", "unprotected", "rejected", "superseded", "kept"];
@@ -45,6 +46,11 @@ class Painter {
     // Networks that are whole from beginning to end say nothing; where one is not, all are shown.
     const whole = this.rows.every((row) => row.kind !== "cuts" || (row.spans.length < 2 && !row.events.length));
     this.rows = this.rows.filter((row) => used(row) && !(whole && row.kind === "cuts"));
+    // On a large cluster, the resources that never change would push the others out of sight.
+    const resources = this.rows.filter((row) => row.kind === "resource");
+    const isSteady = ({ spans, events }) => !events.length && spans.length === 1 && spans[0][0] === 0 && spans[0][1] === history.last;
+    this.omitted = resources.length > MANY_RESOURCES ? resources.filter(isSteady) : [];
+    this.rows = this.rows.filter((row) => !this.omitted.includes(row));
     this.byNumber = new Map(this.rows.map((row) => [row.number, row]));
     this._layRows();
     this.drawn = [];
@@ -116,6 +122,7 @@ class Painter {
     this._paintAxis();
     this.names = [];
     for (const row of this.rows) this._paintSpans(row);
+    this._paintBreaks();
     for (const row of this.rows) if (row.lines) this._paintLines(row);
     this._paintArrows();
     for (const [text, x, y, room] of this.names) this._label(text, x, y, room); // no arrow crosses a word
@@ -154,6 +161,22 @@ class Painter {
       ink.fillStyle = colours.muted;
       ink.fillText(text, left, 9);
       free = left + room + 12;
+    }
+  }
+
+  /** A zigzag through all rows marks each long wait that the scale has compressed. */
+  _paintBreaks() {
+    const { ink, colours } = this;
+    for (const event of this.view.scale.breaks) {
+      const [left, right] = [this.x(event - 1), this.x(event)];
+      if (right - left < 10 || right < 0 || left > this.width) continue;
+      const x = right - Math.min(12, (right - left) / 2); // labels begin at the left
+      ink.beginPath();
+      for (let y = AXIS - 4, side = 1; y < this.height; y += 5, side = -side) ink.lineTo(x + 2 * side, y);
+      for (const [colour, width] of [[colours.paper, 5], [colours.strong, 1]]) {
+        [ink.strokeStyle, ink.lineWidth] = [colour, width];
+        ink.stroke();
+      }
     }
   }
 
@@ -199,6 +222,7 @@ class Painter {
       const right = this.x(to);
       if (left > this.width) break;
       if (right - left < 2) {
+        if (smear && left - smear.right > 2) flush();
         smear = smear ?? { left, right };
         smear.right = right;
         continue;
@@ -415,7 +439,9 @@ class Painter {
     const { ink, colours } = this;
     const look = this.look(event);
     ink.font = `${["command", "crash", "fault"].includes(look) ? 400 : 600} 13px ${colours.font}`;
-    const shown = fitting(ink, said, room);
+    // A write's caption ends before the cross of its revert, if any of its forms is that short.
+    const write = this.history.writeAt(event);
+    const shown = (write && fitting(ink, said, Math.min(room, this.x(this.history.endOf(write)) - x - 24))) || fitting(ink, said, room);
     if (!shown) return;
     ink.globalAlpha = this._strength(event);
     ink.fillStyle = colours.paper;
@@ -433,7 +459,7 @@ class Painter {
     if (write) {
       const change = this.history.change(event);
       const short = [change, change.replace(/^.*? = /, "")];
-      return write.label ? [`${write.label}: ${change}`, ...short, write.label] : short;
+      return [...(write.label ? [`${write.label}: ${change}`, ...short, write.label] : short), change.split(" ")[0]];
     }
     const text = this.history.text(event);
     if (look === "undo") return [text.replace(/.*, reverting /, "reverts "), "reverted"];

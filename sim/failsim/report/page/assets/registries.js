@@ -6,6 +6,7 @@ const NARROWEST = 96;
 const WIDEST_NAME = 140;
 const NAME_PADDING = 38;
 const LARGE_VALUE = 6; // characters
+const LONG_VALUE = 24;
 const PAGE_OF_ROWS = 300;
 const PAGE_OF_LIFE = 60;
 
@@ -24,8 +25,19 @@ class Registries {
     this.telling = this._tellingRows();
     this.order = this._ordered();
     parts.registries.closest(".panel").hidden = !this.telling.size && !(history.writes.length && this.order.length);
+    if (this._needsRoom() && !parts.registries.closest(".compared")) {
+      parts.registries.closest(".panel").classList.add("wide");
+      parts.stage.after(parts.registries.closest(".panel"));
+    }
     this.build();
     moment.listen(({ moved, rows }) => this._moved(moved, rows));
+  }
+
+  /** Whether the table has too many columns or too long values to stand beside the timeline. */
+  _needsRoom() {
+    const { values, cells, sections } = this.data;
+    const hasLongValue = [...this.fold.deltas.value].some((value) => values[value][1].length > LONG_VALUE);
+    return hasLongValue || [...this.telling].some((row) => sections[cells[row][2]].places.length > 4);
   }
 
   /** The rows that ever change, or differ between places when time starts. */
@@ -62,7 +74,7 @@ class Registries {
     const { name, kind, at } = this.data.places[place];
     if (kind !== "image") return name;
     const several = this.data.places.filter((each) => each.kind === "image" && each.name === name).length > 1;
-    return `${name}'s checkpoint${several ? ` of ${at}` : ""}`;
+    return `Checkpoint of ${name}${several ? ` (${at.split("\\").at(-1)})` : ""}`;
   }
 
   showAll(all) {
@@ -75,7 +87,9 @@ class Registries {
   build() {
     this.cells = new Map();
     this.heads = [];
-    const tables = this.data.sections.map((section, number) => this._table(section, number));
+    // Keys in which nothing happens would hide the one that matters: a SQL Server instance alone has several.
+    const told = new Set([...this.telling].map((row) => this.data.cells[row][2]));
+    const tables = this.data.sections.flatMap((section, number) => (this.all || told.has(number) || !told.size ? [this._table(section, number)] : []));
     this.parts.registries.replaceChildren(...tables);
     this.update();
   }

@@ -14,6 +14,7 @@ class RunView {
     this.run = run;
     this.number = number;
     this._summarise(alone);
+    this.root.style.setProperty("--node-name", `${Math.max(...run.events.nodes.map((name) => name.length))}em`);
     document.querySelector("[data-part=main] .runs").append(fragment);
     this.history = new History(run);
     this.fold = new Fold(run.registries);
@@ -43,6 +44,7 @@ class RunView {
       this.run.file ? " \u00b7 " : "",
       `${[...this.run.settings, this.run.ended.replaceAll(" ", "\u00a0")].join(" \u00b7 ")}`,
     );
+    if (alone) this.parts.cluster.after(settings); // below the picture, which must be on the first screen
     settings.after(hypotheticalTag(this.run));
     const { what, why } = this.run.story;
     this.parts.lead.append(element("b", {}, isolated(what)), " ", isolated(why));
@@ -74,6 +76,9 @@ class RunView {
       ...marks.map((mark) => element("li", {}, markIcon(mark), MARKS[mark].name)),
       ...fates.map((fate) => element("li", {}, icon("M-6 0H6", false, fate), fate)), // the line that follows an edit
     );
+    const add = (...content) => this.parts.legend.append(element("li", {}, ...content));
+    if (this.timeline.scales.folded.breaks.length) add(icon("M2-6L-2-3L2 0L-2 3L2 6", false, "break"), "compressed time");
+    if (picture.omitted.length) add(`Not shown: ${counted(picture.omitted.length, "resource")} without a change`);
   }
 
   _controls() {
@@ -132,18 +137,17 @@ class RunView {
     parts.clock.textContent = `event ${number.format(event + 1)} of ${number.format(history.count)}`;
     // A main event has a sentence of its own. Any other has its text in the event list, and its causes.
     const scene = this.story.sceneAt(event);
-    const isMain = scene.position === event || event === this.run.story.opening;
-    const mark = isMain ? { revert: "undo" }[scene.kind] ?? (scene.kind in MARKS && scene.kind) : history.markOf(event);
+    const mark = scene ? { revert: "undo" }[scene.kind] ?? (scene.kind in MARKS && scene.kind) : history.markOf(event);
     parts.now.classList.toggle("reverting", mark === "undo");
     parts.happening.replaceChildren(
-      element("span", { class: "time", text: isMain ? clock(history.at[scene.position]) : time }),
+      element("span", { class: "time", text: time }),
       " ",
-      isolated(isMain ? "" : node, { class: "where" }),
+      isolated(scene ? "" : node, { class: "where" }),
       " ",
       mark && mark !== "state" ? markIcon(mark) : "",
-      breakable(isMain ? scene.sentence : history.text(event)),
+      breakable(scene ? scene.sentence : history.text(event)),
     );
-    const causes = isMain ? [] : history.because(event);
+    const causes = scene ? [] : history.because(event);
     parts.causes.replaceChildren(
       ...(causes.length ? ["Caused by: "] : []),
       ...causes

@@ -7,6 +7,8 @@ class Scale {
     this.folded = folded;
     this.position = folded ? foldedPositions(at, isOrdered) : Float64Array.from(at, (time) => time - at[0]);
     if (this.position[at.length - 1] === 0) this.position = Float64Array.from(at, (_, event) => event);
+    /** The events that follow a wait which is drawn much shorter than it is. */
+    this.breaks = folded ? findBreaks(at) : [];
     this.end = this.position[at.length - 1] || 1;
   }
 
@@ -18,11 +20,21 @@ class Scale {
 
 const SAME_INSTANT = 0.45;
 const LONGEST = 5;
+const SHORTEST_BREAK = 10_000_000;
+
+const listGaps = (at) => Array.from(at, (time, event) => (event === 0 ? 0 : time - at[event - 1]));
+const sortedWaits = (gaps) => gaps.filter((gap) => gap > 0).sort((one, other) => one - other);
+
+/** A wait is marked if it is several times as long as the shorter waits of the run, which look almost as wide. */
+function findBreaks(at) {
+  const gaps = listGaps(at), waits = sortedWaits(gaps);
+  const least = Math.max(SHORTEST_BREAK, 4 * waits[waits.length >> 2]);
+  return [...gaps.keys()].filter((event) => gaps[event] >= least);
+}
 
 function foldedPositions(at, isOrdered) {
-  const gaps = Array.from(at, (time, event) => (event === 0 ? 0 : time - at[event - 1]));
-  const positive = gaps.filter((gap) => gap > 0).sort((one, other) => one - other);
-  const typical = positive.length ? positive[positive.length >> 1] : 1;
+  const gaps = listGaps(at), waits = sortedWaits(gaps);
+  const typical = waits[waits.length >> 1] ?? 1;
   const position = new Float64Array(at.length);
   for (let event = 1; event < at.length; event += 1) {
     const gap = gaps[event];

@@ -10,11 +10,12 @@ class Story {
     this._draw(moment.event);
   }
 
-  /** The last main event up to this one: its number from 1, its position, its kind and its sentence. */
+  /** The kind and the sentence of a main event or of the opening; undefined for any other event. */
   sceneAt(event) {
-    const number = upperBound(this.stops, event);
-    const [position, kind, sentence] = this.data.scenes[number - 1];
-    return { number, position, kind, sentence };
+    const { opening, caption, scenes } = this.data;
+    const [position, kind, sentence] = scenes[upperBound(this.stops, event) - 1];
+    if (event === opening && caption) return { kind: "down", sentence: caption };
+    return position === event || event === opening ? { kind, sentence } : undefined;
   }
 
   _draw(event) {

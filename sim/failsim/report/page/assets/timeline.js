@@ -17,6 +17,7 @@ class Timeline {
     moment.listen(({ moved }) => (moved ? this._follow() : this.paint()));
     this.width = parts.picture.clientWidth; // kept, since asking for it would lay the page out
     new ResizeObserver(() => {
+      this._fitLabels();
       this.width = parts.picture.clientWidth;
       this.paint();
     }).observe(parts.picture);
@@ -85,6 +86,8 @@ class Timeline {
       lane = row.lane;
       gutter.append(label);
     }
+    const longest = Math.max(...[...gutter.children].map((label) => label.textContent.length));
+    gutter.style.setProperty("--label", `${longest * 8.5 + 20}px`);
     gutter.style.height = `${this.picture.height}px`;
     const lanes = new Set(this.picture.rows.map((row) => this.picture.lanes[row.lane]));
     canvas.setAttribute(
@@ -92,6 +95,21 @@ class Timeline {
       `${counted(this.history.count, "event")} on a timeline for ` +
         `${[...lanes].join(", ")}. The event list has the same information as text.`,
     );
+  }
+
+  /** Real names often differ only at the end, so a label that does not fit gets two lines of small type. If
+   * even that is not enough, it loses its middle. */
+  _fitLabels() {
+    const labels = [...this.parts.gutter.children];
+    for (const label of labels) label.classList.remove("small");
+    for (const what of this.parts.gutter.querySelectorAll(".what")) what.textContent = what.title;
+    const long = labels.filter((label) => label.scrollWidth > label.clientWidth);
+    for (const label of long) label.classList.add("small");
+    for (const label of long) {
+      const what = label.querySelector(".what");
+      for (let kept = what?.title.length; kept > 8 && label.scrollHeight > label.clientHeight + 2; kept -= 2)
+        what.textContent = `${what.title.slice(0, kept >> 2)}\u2026${what.title.slice(-(kept - (kept >> 2) - 2))}`;
+    }
   }
 
   // --- pointer -----------------------------------------------------------------------------------------------------
