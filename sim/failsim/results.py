@@ -17,11 +17,12 @@ from failsim.explore.causes import diagnose
 from failsim.explore.chance import Chance
 from failsim.explore.runs.rerun import replay_recipe
 from failsim.explore.runs.token import decode_token
+from failsim.history.fates import Fate
 from failsim.history.notes import ScenarioNote
 from failsim.json_types import JsonObject
 from failsim.judge.outages import Diagnosis
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import RESULT_WORDS, format_count
+from failsim.judge.wording import RESULT_WORDS, describe_example, format_count
 from failsim.scenario.model import Fault, Scenario
 from failsim.scenario.times import to_microseconds
 
@@ -92,18 +93,28 @@ class Check(check.Check, kw_only=True):
         return (*self.failures, *self.left)
 
     def plot(self, ax: Axes | None = None) -> Axes:
-        """Draw the share of schedules in which each write has each fate. These are counts, not probabilities.
+        """Draw whether each labeled write always survives, each role always comes back, and quorum is always kept.
 
-        Without labeled writes, draw whether each role always comes back and whether quorum is always kept.
+        To draw the times at which a write is lost, use `failsim.loss_map`.
         """
-        from failsim.report.figures import guarantees, outcome_shares  # noqa: PLC0415 - matplotlib, for those who draw
+        from failsim.report.figures import guarantees  # noqa: PLC0415 - matplotlib, for those who draw
 
-        document = self.to_json()
-        if not any(each["fates"] for each in document["writes"].values()):
-            if self.availability is None:
-                raise ValueError("the procedure made no registry change, so there is nothing to draw")
-            return guarantees(document["availability"], ax, title=self.scenario.title)
-        return outcome_shares(_counted(document), ax, unit="timing", title=self.scenario.title)
+        writes = [self._judge_label(label) for label, each in self.writes.items() if each.fates]
+        if self.availability is None and not writes:
+            raise ValueError("the procedure made no registry change, so there is nothing to draw")
+        return guarantees(self.to_json()["availability"], ax, title=self.scenario.title, writes=writes)
+
+    def _judge_label(self, label: str) -> tuple[str, bool | None, str]:
+        """Return the figure's row for a label: the question, the answer, and when a write does not survive."""
+        question = f"{label}: always survives?"
+        failures = [line for line in self.failing if line.startswith(f"writes: {label}: ")]
+        for fate, shown in self.writes[label].fates.items():
+            if not all(Fate(part).survives for part in fate.split("+")):
+                # A failure with this fate may know more than the example does.
+                own = [line for line in failures if f"found {fate}" in line]
+                when = self.describe_when(own[0]) if len(own) == 1 else describe_example(shown.departures)
+                return question, False, ", ".join(filter(None, (fate, when)))
+        return question, self.complete or None, ""
 
     def __repr__(self) -> str:
         count = format_count(self.schedules, "schedule")
@@ -207,20 +218,6 @@ class LossMap(lossmap.LossMap, kw_only=True):
             field = "windows" if part is document else "bounds"
             part[field] = {called.get(name, name): bounds for name, bounds in part[field].items()}
         return document
-
-
-def _counted(document: JsonObject) -> JsonObject:
-    """Convert a check's writes to the counts and shares that the figure needs."""
-    total = document["schedules"]
-    return {
-        label: {
-            "fates": {
-                fate: {"count": shown["schedules"], "share": shown["schedules"] / total}
-                for fate, shown in writes["fates"].items()
-            }
-        }
-        for label, writes in document["writes"].items()
-    }
 
 
 def _name(scenario: Scenario) -> str:

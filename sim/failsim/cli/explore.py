@@ -19,6 +19,7 @@ from failsim.explore.blame import SCHEDULES
 from failsim.explore.check import Check
 from failsim.explore.checker.search import AT_MOST, DEFAULT_REDUCTIONS, HISTORIES, Reduction
 from failsim.explore.checker.strategy import StartMerging
+from failsim.explore.danger.failing_times import MAX_BRANCHES
 from failsim.explore.lossmap import LossMap, MapError, loss_map
 from failsim.explore.runs.deadline import OutOfTimeError
 from failsim.explore.runs.executors import DaskError
@@ -222,7 +223,7 @@ def check(
 
     Covers every time in each 'between:' range to the microsecond, every order of simultaneous events, and the faults
     under 'may:' at any moment. Timings that behave the same are counted once. For each outcome, the result shows the
-    simplest timing that produces it.
+    simplest timing that produces it. For each failure, it says at which times it occurs.
 
     SCENARIO can also be a folder. To check a script or a ticket, use 'failsim runbook --check'.
 
@@ -266,7 +267,7 @@ def check(
     elif not show_briefly(found, document):
         _show(found, document, drawing, policy, verbose=verbose)
     if page is not None and result is not None:
-        _write_page(page, document, found, document.get("map"))
+        _write_page(page, document, found, document.get("map") or _map_danger(result, limits))
     return _conclude(found, outcomes, is_last=not (windows or found.has_open_cases or is_one_of_several()))
 
 
@@ -347,6 +348,16 @@ def _compute_map(
             return loss_map(scenario, windows, policy=policy, until=until, at_most=at_most, progress=progress)
     except MapError as error:
         fail(f"{scenario.file}: {error}")
+
+
+def _map_danger(checked: Check, limits: Limits) -> JsonObject | None:
+    """Map the times at which a write fails, for a page without --map. None unless the whole map is cheap."""
+    # Only a search of all timings gives exact windows, and the map repeats that search.
+    windows = next((each.windows for line, each in checked.failing.items() if line.startswith("writes: ")), ())
+    if not windows or checked.interrupted:
+        return None
+    drawing = _compute_map(checked.scenario, windows, checked.policy, checked.until, 5 * MAX_BRANCHES, limits)
+    return drawing.to_json() if drawing.complete else None
 
 
 def _to_json(scenario: Scenario, outcomes: list[Check | LossMap]) -> JsonObject:

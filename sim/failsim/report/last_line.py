@@ -30,11 +30,11 @@ from failsim.history.account import (
     Location,
 )
 from failsim.history.fates import Fate
-from failsim.judge.expectations import Subject
+from failsim.judge.expectations import Subject, name_expectation
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import format_count, inflect
 from failsim.registry import Win32
-from failsim.report.account import describe_failing_warnings
+from failsim.report.account import describe_failing_warnings, merge_failures, word_failure
 from failsim.report.availability.run import summarize_availability
 from failsim.report.expected_failure import MarkedResult, count_results
 
@@ -62,7 +62,8 @@ def summarize_scenario(verdict: Verdict) -> str:
 
     if verdict.diverged is not None:
         clauses.append("the run differs from the recorded one")
-    if failed := len(verdict.failures) - len(verdict.strict_failures):
+    unmet = (word_failure(verdict, line) for line in verdict.failures if line not in verdict.strict_failures)
+    if failed := count_expectations(merge_failures(unmet).values()):
         clauses.append(f"{format_count(failed, 'expectation')} {inflect(failed, 'is', 'are')} not met")
     if verdict.strict_failures:
         clauses.append(describe_failing_warnings(len(verdict.strict_failures)))
@@ -73,6 +74,11 @@ def summarize_scenario(verdict: Verdict) -> str:
     if verdict.passed and (rejected := _count_rejected_commands(verdict)):
         clauses.append(f"{format_count(rejected, 'command')} failed")
     return join_clauses(*clauses)
+
+
+def count_expectations(failures: Iterable[str]) -> int:
+    """An expectation that fails in several ways counts once."""
+    return len(set(map(name_expectation, failures)))
 
 
 def _count_rejected_commands(verdict: Verdict) -> int:

@@ -10,16 +10,14 @@ import math
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from failsim.judge.wording import describe_choice, format_seconds
+from failsim.judge.range_wording import UNBOUNDED, describe_offset, describe_range
+from failsim.judge.wording import describe_choice
 
 Point = tuple[float, float]
 Region = Mapping[str, Any]
 """One region in the output of `failsim check --map --json`."""
 
 ANYWHERE = "anywhere on the map"
-
-UNBOUNDED = 1e9
-"""A bound beyond this many seconds counts as infinite."""
 
 _X, _Y, _COMBINED = range(3)
 """The indexes of a region's pairs of bounds. The third pair is that of the difference or the sum."""
@@ -71,16 +69,16 @@ def describe_region(region: Region, loss_map: Mapping[str, Any] | None = None) -
     for axis, (low, high) in zip(axes, bounds, strict=False):
         if low > -UNBOUNDED or high < UNBOUNDED:
             verb = "comes" if axis["instant"] else "is"  # an axis is a point in time or a duration
-            conditions.append(f"{axis['name']} {verb} {_describe_range(low, high, instant=axis['instant'])}")
+            conditions.append(f"{axis['name']} {verb} {describe_range(low, high, instant=axis['instant'])}")
 
     low, high = bounds[-1]  # those of the difference or the sum, if the region has one
     if len(bounds) > len(axes) and (low > -UNBOUNDED or high < UNBOUNDED):
         first, second = (axis["name"] for axis in axes)
         if "difference" in region and all(axis["instant"] for axis in axes):
-            conditions.append(f"{second} comes {_describe_offset(low, high)} {first}")
+            conditions.append(f"{second} comes {describe_offset(low, high)} {first}")
         else:
             operator = "plus" if "sum" in region else "minus"
-            conditions.append(f"{second} {operator} {first} is {_describe_range(low, high)}")
+            conditions.append(f"{second} {operator} {first} is {describe_range(low, high)}")
     return " and ".join(conditions) or ANYWHERE
 
 
@@ -113,31 +111,3 @@ def _drop_implied(bounds: list[list[float]], windows: Sequence[Sequence[float]],
             # Drop the bound if another is at least as tight, to the microsecond.
             if any(round(sign * (other - pair[side]), 6) <= 0 for other in others):
                 pair[side] = sign * math.inf
-
-
-def _describe_range(low: float, high: float, *, instant: bool = False) -> str:
-    if low == high:
-        return f"at exactly {format_seconds(low)}" if instant else f"exactly {format_seconds(low)}"
-    if high >= UNBOUNDED:
-        return f"at {format_seconds(low)} or later" if instant else f"at least {format_seconds(low)}"
-    if low <= -UNBOUNDED:
-        return f"at {format_seconds(high)} or earlier" if instant else f"at most {format_seconds(high)}"
-    return f"between {format_seconds(low)} and {format_seconds(high)}"
-
-
-def _describe_offset(low: float, high: float) -> str:
-    """How one point in time relates to another, from the bounds of their difference."""
-    if low == high == 0:
-        return "at the same time as"
-    if low < 0 < high and low > -UNBOUNDED and high < UNBOUNDED:
-        return f"between {format_seconds(-low)} before and {format_seconds(high)} after"
-
-    # Mirror a range that is better described by "before".
-    word = "after"
-    if high <= 0 or (low < 0 and high >= UNBOUNDED):
-        low, high, word = -high, -low, "before"
-    if low < 0:
-        return f"no {'later' if word == 'after' else 'earlier'} than {format_seconds(high)} {word}"
-    if low == 0:
-        return f"at the same time as or {word}" if high >= UNBOUNDED else f"within {format_seconds(high)} {word}"
-    return f"{_describe_range(low, high)} {word}"

@@ -38,7 +38,7 @@ from failsim.report.account import (
 )
 from failsim.report.availability.document import get_availability, get_roles
 from failsim.report.entry_text import use_step_keys
-from failsim.report.last_line import get_run_result, summarize_scenario
+from failsim.report.last_line import count_expectations, get_run_result, summarize_scenario
 from failsim.report.next_step import list_causes, suggest_next_step
 from failsim.report.skipped_lines import merge_skipped
 from failsim.scenario.model import Scenario
@@ -199,13 +199,22 @@ def summarize_run(verdict: Verdict) -> Summary:
 
 
 def summarize_search(
-    document: Document, expect: Expect | None = None, deciding: Collection[ScenarioNote] = ()
+    document: Document,
+    expect: Expect | None = None,
+    deciding: Collection[ScenarioNote] = (),
+    role_of: Mapping[str, str] | None = None,
 ) -> Summary:
-    """Summarize the JSON document of a search. Without `expect`, the reason for a pass has no details."""
+    """Summarize the JSON document of a search. Without `expect`, the reason for a pass has no details.
+
+    `role_of`: the role of each resource, to word a failure as its expectation was written.
+    """
     warnings = [ScenarioNote(**note) for note in document.get("all_warnings", ())]
     strict = sum(line in document["failures"] for line in fail_warnings(warnings))
     failures = tuple(merge_failures(document["failures"]).values())
-    unmet = len(failures) - strict
+    if expect and role_of:
+        failures = tuple(name_misplaced_role(line, expect, role_of) for line in failures)
+    ways = [line for line in failures if line not in fail_warnings(warnings)]
+    unmet = count_expectations(ways)
     sole_reasons = warnings if strict and not unmet else ()
     next_step = _explain_acceptance(sole_reasons)
     failures = tuple(map(drop_advice, failures)) if unmet else failures
@@ -217,7 +226,8 @@ def summarize_search(
     elif document["passed"] is None:
         reason = _explain_inconclusive(document, warnings)
     else:
-        clauses = [f"{format_count(unmet, 'expectation')} can fail"] if unmet else []
+        how = f", in {len(ways)} ways" if len(ways) > unmet else ""
+        clauses = [f"{format_count(unmet, 'expectation')} can fail{how}"] if unmet else []
         clauses += [describe_failing_warnings(strict)] if strict else []
         reason = f"{'; '.join(clauses)}."
 
@@ -237,12 +247,11 @@ def add_summary(
     document: Document, scenario: Scenario, deciding: Collection[ScenarioNote] = (), failing: Iterable[Verdict] = ()
 ) -> JsonObject:
     """`failing`: runs that show the failures. The first gives the summary its causes and its next step."""
-    summary = summarize_search(document, scenario.expect, deciding)
     role_of = {name: resource.group for name, resource in scenario.cluster.resources.items()}
-    failures = tuple(name_misplaced_role(line, scenario.expect, role_of) for line in summary.failures)
+    summary = summarize_search(document, scenario.expect, deciding, role_of)
     for run in islice(failing, 1):
         summary = replace(summary, causes=list_causes(run), next_step=suggest_next_step(run) or summary.next_step)
-    return {**document, "summary": replace(summary, failures=failures).to_json()}
+    return {**document, "summary": summary.to_json()}
 
 
 def fates_by_label(document: Document) -> dict[str, list[str]]:

@@ -103,8 +103,8 @@ def test_check_page_shows_whether_each_write_depends_on_timing(opened: Opened) -
     assert said(there, ".answer .expected h2").startswith("PASS: ")
     rows = there.locator(".outcomes tbody tr")
     assert [" ".join(text.split()) for text in rows.all_inner_texts()] == [
-        "kept the default timing 11",
-        "lost crash NODE1 at 3s step 1 (edit) at 2s 3 Show run",
+        "kept the default timing",
+        "lost crash NODE1 at 3s step 1 (edit) at 2s Show run",
     ]
 
 
@@ -132,6 +132,9 @@ def test_no_success_is_claimed_without_expectations(opened: Opened) -> None:
 def test_the_counterexample_opens(opened: Opened) -> None:
     lost = checked(passed=False, failures=["writes: edit: expected kept, found lost"], counterexample="b")
     there = opened(exploration(lost, {"b": failsim.run(scenario("offline-edit"))}))
+    top = there.locator("article.run").bounding_box()
+    assert top is not None
+    assert top["y"] < 230
     there.keyboard.press("Tab")
     button = there.get_by_role("button", name="Show the simplest failing run")
     button.focus()

@@ -133,7 +133,6 @@ def _show_label(
     """Print the fates of a label's writes, each with an example of a timing and the reason."""
     writes = document["writes"][label]
     fates = writes["fates"]
-    total = format_count(document["schedules"], "timing")
     expected = {fate for fate in fates if is_expected_loss(expect, label, fate, writes["causes"])}
     is_uniform = len(fates) == 1 and not writes["without"]  # `without` counts the timings with no write
 
@@ -145,9 +144,8 @@ def _show_label(
     for fate, example in fates.items():
         departures = example["departures"]
         if not is_uniform:
-            outcome = f"{fate}, as expected," if fate in expected else fate
-            share = f"{outcome} in {example['schedules']:,} of {total}"
-            print_item(out, f"{share}, for example:", style=fate_style(fate))
+            outcome = f"{fate}, as expected" if fate in expected else fate
+            print_item(out, f"{outcome}, for example:", style=fate_style(fate))
             departures = departures or [DEFAULT_TIMING]
         _show_departures(departures, out)
         if token := example["replay"]:
@@ -157,7 +155,7 @@ def _show_label(
                 tokens.show(token, indent=4)
 
     if fates and writes["without"]:
-        print_item(out, f"makes no change in {writes['without']:,} of {total}")
+        print_item(out, "makes no change in some timings")
 
 
 def _show_departures(departures: list[str], out: Console) -> None:

@@ -1,7 +1,7 @@
 """Page data for a sweep or check: shares of outcomes, the loss map, and an example run for each outcome.
 
 The input is the JSON of `failsim sweep`, `failsim check` or its map, so saved results work too. A share of seeds is an
-estimate with a confidence interval. A count of schedules is exact, but not a share: one schedule represents many runs.
+estimate with a confidence interval. A check has no shares, because its schedules are not equally likely.
 
 Units:    map times are microseconds; outlines are convex polygons over one or two windows, in seconds.
 """
@@ -10,14 +10,42 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from failsim.json_types import JsonObject
-from failsim.judge.wording import convert_long_times
+from failsim.judge.wording import convert_long_times, summarize_departures
 from failsim.report.availability.charts import chart_downtime
 from failsim.report.availability.explored import describe_explored
 from failsim.report.console.check_result import describe_bounds, summarize_fates
+from failsim.report.page.answer import render_answer, render_list, render_notes
 from failsim.report.page.escaping import escape_invisible
 from failsim.report.regions import compute_polygon, describe_region, format_window_name
+from failsim.report.result_summary import Summary, get_summary
 
 Document = Mapping[str, Any]
+
+MAX_HEADLINE_FAILURES = 3
+"""More failures than this would push the example run off the first screen."""
+
+
+def render_result(document: Document, *, has_loss: bool) -> str:
+    """The verdict as HTML. With a failing example, all but the first failures go in an aside, to follow that run."""
+    summary, rest = get_summary(document), ""
+    if document.get("counterexample"):
+        failures = summary.failures[:MAX_HEADLINE_FAILURES]
+        others = summary.failures[MAX_HEADLINE_FAILURES:]
+        lines = filter(None, (*others, *summary.causes, *summary.unresolved, summary.next_step))
+        rest = render_list(map(convert_long_times, lines)) + render_notes(summary)
+        summary = Summary(summary.passed, summary.reason, failures, next_step=_describe_periods(document, failures))
+
+    answer = render_answer(summary, has_loss=has_loss, has_expectations=document["expected"])
+    return answer + (rest and f'<aside class="panel more-results" aria-label="More about the result">{rest}</aside>\n')
+
+
+def _describe_periods(document: Document, failures: Sequence[str]) -> str:
+    """Too much downtime has no range of times, but the check knows during which steps a fault causes it."""
+    periods = [line.text for line in describe_explored(document) if line.is_problem and line.is_detail]
+    if not (periods and any(" of downtime, found " in line for line in failures)):
+        return ""
+    more = " More cases are listed below." if len(periods) > MAX_HEADLINE_FAILURES else ""
+    return f"An expectation can fail if {', or if '.join(periods[:MAX_HEADLINE_FAILURES])}.{more}"
 
 
 def build_exploration_data(document: Document, loss_map: Document | None, runs: Sequence[str]) -> JsonObject:
@@ -63,7 +91,10 @@ def _swept(document: Document) -> JsonObject:
 def _checked(document: Document) -> JsonObject:
     """Return a check's summary and bounds."""
     complete = document["complete"]
+    departures = document.get("counterexample_departures")  # a result that an earlier release saved has none
+    example = "" if departures is None else f": {summarize_departures(departures)}"
     return {
+        "example": escape_invisible(f"Simplest failing run{example}"),
         "unit": "schedule",
         "total": document["schedules"],
         "complete": complete,
@@ -85,7 +116,7 @@ def _outcomes(shares: Document, numbers: Mapping[str, int]) -> Iterator[JsonObje
         seen = {"name": escape_invisible(name), "run": numbers.get(share["replay"])}
         if "schedules" in share:
             departures = [escape_invisible(line) for line in share["departures"]]
-            yield {**seen, "count": share["schedules"], "departures": departures}
+            yield {**seen, "departures": departures}
         else:
             estimate = {"count": share["count"], "share": share["share"], "interval": share.get("ci95")}
             yield {**seen, **estimate, "first": f"seed {share['first_seed']}"}

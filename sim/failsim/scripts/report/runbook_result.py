@@ -37,7 +37,14 @@ from failsim.judge.result import combine_results
 from failsim.judge.rule_ids import UNCHECKED_BACKOUT, entry_rule_id
 from failsim.judge.uncertainty import Uncertainty
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import describe_disturbance, format_count, format_line_ranges, inflect, summarize_names
+from failsim.judge.wording import (
+    describe_disturbance,
+    describe_example,
+    format_count,
+    format_line_ranges,
+    inflect,
+    summarize_names,
+)
 from failsim.report import account
 from failsim.report.console import terminal
 from failsim.report.console.check_result import describe_bounds
@@ -171,7 +178,6 @@ def _show(
     listing.changes(surviving)
     listing.changes(failing)
     show_run_conditions(result.uncertainty, out, listing.has_room, verbose=context.verbose)
-    _show_failing_timing(result, out)
     for line in result.unfinished:
         print_warning(out, f"Incomplete check: {line}")
     _show_disputes(listing, verdict, result.uncertainty, out)
@@ -281,23 +287,22 @@ def _show_disturbances(
         _show_disturbance(what, result, [] if new else [seen[row.location, row.kind] for row in rows], out, other)
         if new:
             listing.changes(new)
-            _show_failing_timing(result, out)
         elif number == len(disturbed):
             out.print()
         seen = {(row.location, row.kind): f"if {what}" for row in new} | seen
 
 
 def _list_rows(result: CheckedTimings) -> Iterator[FindingRow]:
-    """The findings of a check. Those that depend on the timing say how often they occur."""
+    """The findings of a check. Those that depend on the timing name one in which they occur."""
     runs = dict.fromkeys(failure.run for failure in result.failing if failure.run is not None)
     rows_by_run = {run: list(list_failing_rows(run)) for run in runs}
     labels = {run: {str(failure): failure.name for failure in run.failed} for run in runs}
 
-    for line, schedules, _, _, run in result.failing:
+    for line, schedules, _, departures, run in result.failing:
         rows = [] if run is None else [row for row in rows_by_run[run] if row.label == labels[run].get(line)]
-        frequency = f" (in {schedules:,} of {result.schedules:,} timings)" if schedules < result.schedules else ""
+        when = f" ({describe_example(departures)})" if schedules < result.schedules else ""
         for row in rows or [FindingRow(None, finding_rows.FAILED_KIND, line, "bold red")]:
-            yield row._replace(text=row.text + frequency)
+            yield row._replace(text=row.text + when)
 
     # Add the lines that fail only in other cases.
     listed = {row.location for rows in rows_by_run.values() for row in rows}
@@ -314,13 +319,6 @@ def _list_rows_of_cases(
         known = {(row.location, row.text) for row in rows}
         rows += [row for row in list_rows(run) if (row.location, row.text) not in known]
     return rows
-
-
-def _show_failing_timing(result: CheckedTimings, out: Console) -> None:
-    """Print how to reproduce the first failure, if the default timing does not show it."""
-    if result.failing and result.failing[0].departures:
-        print_paragraph(out, f"Example of a failing timing: {'; '.join(result.failing[0].departures)}.", hang=2)
-        out.print()
 
 
 def _show_disturbance(what: str, result: CheckedTimings, same: Sequence[str], out: Console, other: str) -> None:

@@ -20,7 +20,16 @@ class Exploration {
   }
 
   get parts() {
-    return [this.root, this.map].filter(Boolean);
+    return [document.querySelector(".more-results"), this.map, this.root].filter(Boolean);
+  }
+
+  /** The run that is open at first, if any. A failing one `leads`: it comes directly below the verdict. */
+  get example() {
+    const { counterexample, example, tables, availability } = this.told;
+    if (counterexample !== null) return { run: counterexample, name: example, leads: true };
+    // A check of availability has nothing else to draw.
+    const line = availability.find(({ run }) => run !== null);
+    return !this.swept && !tables.length && line ? { run: line.run, name: "Example run" } : null;
   }
 
   get swept() {
@@ -39,8 +48,8 @@ class Exploration {
   }
 
   _notes() {
-    const { labels, counterexample } = this.told;
-    const see = ({ currentTarget }) => this.openRun(counterexample, "Simplest failing run", currentTarget);
+    const { labels, counterexample, example } = this.told;
+    const see = ({ currentTarget }) => this.openRun(counterexample, example, currentTarget);
     return [
       labels.length ? element("ul", { class: "fates" }, ...labels.map((each) => this._label(each))) : null,
       counterexample === null
@@ -80,7 +89,7 @@ class Exploration {
       isolated(label, { class: "label" }),
       ` ${heading}`,
       ...(fates.length > 1 ? fates.flatMap((fate, at) => [at ? ", " : ": ", ...fatesOrName(fate)]) : []),
-      fates.length && without ? `; the step writes nothing in ${counted(without, "timing")}` : null,
+      fates.length && without ? "; the step writes nothing in some timings" : null,
     );
   }
 
@@ -93,11 +102,11 @@ class Exploration {
       label ? isolated(label, { class: "label" }) : null,
       label ? `, by ${what === "fate" ? "result" : what}` : "Anomalies",
     );
-    const titles = this.swept ? ["Result", "Share", "Runs"] : ["Result", "Simplest example", "Timings"];
+    const titles = this.swept ? ["Result", "Share", "Runs"] : ["Result", "Simplest example"];
     const head = element(
       "tr",
       {},
-      ...titles.map((text) => element("th", { scope: "col", text })),
+      ...titles.map((text) => element("th", { scope: "col", class: text === "Runs" ? "count" : null, text })),
       element("th", { scope: "col" }, element("span", { class: "hidden", text: "Example run" })),
     );
     return element(
@@ -128,7 +137,7 @@ class Exploration {
       {},
       element("th", { scope: "row" }, ...fatesOrName(name)),
       this.swept ? shareCell(outcome) : departuresCell(outcome),
-      element("td", { class: "count", text: number.format(count) }),
+      this.swept ? element("td", { class: "count", text: number.format(count) }) : null,
       element("td", {}, see),
     );
   }

@@ -1,0 +1,200 @@
+"""Adds to a failed check the times at which each failure occurs, such as `between 10 s and 10.2 s`.
+
+Method:   a check drops equivalent schedules, so its regions do not add up to a range. This search keeps them all, as
+          that of a loss map does, and projects those that fail onto each axis. If there are too many, it varies only
+          the times of the steps and faults, and takes all other choices from the failure's example.
+Holds:    every time in a range has a failing run. A condition says "only if" just when no other time has one. The
+          verdict never changes, even if a limit stops this search.
+Units:    microseconds.
+"""
+
+from collections.abc import Mapping
+from contextlib import suppress
+from itertools import combinations
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from failsim.driver.run import RunError
+from failsim.explore.check import Check
+from failsim.explore.checker.search import INTERRUPTED, Leaf, PathSearch, Progress, Reduction, run_until_stopped
+from failsim.explore.runs.deviations import describe_axis, describe_optional_fault
+from failsim.explore.runs.open_choices import fault_choices, fault_time_choices, windows
+from failsim.explore.runs.token import decode_token
+from failsim.judge.expectations import availability_failures, name_expectation
+from failsim.judge.range_wording import describe_offset, describe_range
+from failsim.judge.verdict import Verdict
+from failsim.judge.wording import format_seconds
+from failsim.scenario.model import Scenario
+
+Range = tuple[int, int]
+
+MAX_BRANCHES, EFFORT = 200, 2_000
+"""One search ends after the first number of branches, or after the second divided by the cluster's resources."""
+
+MILLISECOND, MAX_TIES = 1_000, 5
+
+MAX_EXAMPLES = 3
+"""The later failures usually follow from the first ones, so their examples are not varied."""
+
+
+class _Axis(NamedTuple):
+    """The value of the choice `name`, or how long after the choice `after` it comes. `length`: that of its range."""
+
+    name: str
+    length: int
+    after: str = ""
+
+
+def locate_failures(checked: Check, progress: Progress | None) -> Check:
+    """Return the check with a `condition` for each failure that depends on the time of a step or a fault."""
+    if checked.interrupted or checked.scenario.case is not None:
+        return checked
+    search = _FailingTimes(checked, progress)
+    if not (search.lines and search.names):
+        return checked
+
+    stop_reason = run_until_stopped(search.explore)
+    failing = dict(checked.failing)
+    for line in search.lines:
+        if found := search.choose_axis(line):
+            axis, ranges = found
+            condition = _describe(search.scenario, search.get_example(line), axis, ranges, is_exact=search.is_exact)
+            names = tuple(filter(None, (axis.after, axis.name))) if search.is_exact else ()
+            failing[line] = replace(failing[line], condition=condition, windows=names)
+    return replace(checked, failing=failing, interrupted=stop_reason == INTERRUPTED)
+
+
+class _FailingTimes:
+    """It keeps its results if `explore` is stopped. `ranges`: by failure and axis, the values with which it occurs."""
+
+    def __init__(self, checked: Check, progress: Progress | None) -> None:
+        self.checked, self.progress = checked, progress
+        self.scenario = scenario = replace(checked.scenario, failure_rates=())
+        of_steps = (f"{name}/1" for name, _ in windows(scenario) if name.startswith(("step/", "for/")))
+        self.names = [name for name in (*of_steps, *fault_time_choices(scenario)) if name not in scenario.choices]
+        # Downtime differs between the runs of one schedule, so a schedule cannot tell where it exceeds a limit.
+        self.lines = [
+            line
+            for line, shown in checked.failing.items()
+            if shown.replay and not checked.always_fails(line) and not name_expectation(line).endswith("downtime")
+        ]
+        self.ranges: dict[str, dict[_Axis, list[Range]]] = {}
+        self.is_exact = False
+
+    def get_example(self, line: str) -> Mapping[str, int]:
+        return decode_token(self.checked.failing[line].replay, self.checked.scenario).choices
+
+    def explore(self) -> None:
+        scenario = self.scenario
+        # An optional fault multiplies the schedules, and another variant of the cluster can fail at other times.
+        if self.checked.complete and not (scenario.may or scenario.assumed_checkpoints or scenario.inferred):
+            self.is_exact = self._search(scenario, None, self.lines)
+        if self.is_exact:
+            return
+
+        self.ranges.clear()  # what an unfinished search has found is full of gaps
+        by_example: dict[tuple[tuple[str, int], ...], list[str]] = {}
+        for line in self.lines:
+            others = tuple(choice for choice in self.get_example(line).items() if choice[0] not in self.names)
+            by_example.setdefault(others, []).append(line)
+        for others, lines in list(by_example.items())[:MAX_EXAMPLES]:
+            with suppress(RunError):  # at another time, a choice of the example may have fewer options
+                self._search(replace(scenario, choices={**scenario.choices, **dict(others)}), self.names, lines)
+
+    def _search(self, scenario: Scenario, only: list[str] | None, lines: list[str]) -> bool:
+        """Add the ranges of these failures, and return whether every schedule was seen."""
+        search = PathSearch(
+            scenario,
+            policy=self.checked.policy,
+            until=self.checked.until,
+            reductions=frozenset({Reduction.TIES}),
+            only=None if only is None else frozenset(only),
+        )
+        limit = min(MAX_BRANCHES, EFFORT // max(1, len(scenario.cluster.resources)))
+        for _, leaf in zip(range(limit), search.ways(), strict=False):
+            if self.progress is not None:
+                self.progress(self.checked.schedules, search.left)
+            if leaf is not None:
+                self._add(leaf, lines)
+        return not (search.left or search.reasons)
+
+    def _add(self, leaf: Leaf, lines: list[str]) -> None:
+        failures, expect = leaf.outcome().failures, self.scenario.expect
+        unavailable = []
+        if expect.has_availability:
+            unavailable = [each.key for each in availability_failures(expect, Verdict(leaf.history()).availability)]
+        found = [line for line in lines if line in failures or name_expectation(line) in unavailable]
+
+        projected = self._project(leaf) if found else {}
+        for line in found:
+            known = self.ranges.setdefault(line, {axis: [] for axis in projected})
+            # An axis that a failing run lacks is no condition for the failure.
+            self.ranges[line] = {axis: known[axis] + projected[axis] for axis in known if axis in projected}
+
+    def _project(self, leaf: Leaf) -> dict[_Axis, list[Range]]:
+        """Return the values that the leaf's runs have on each axis."""
+        drawn = {each.name: each for each in leaf.region.drawn.values() if each.name not in leaf.missed}
+        times = [drawn[name] for name in self.names if name in drawn]
+        zones = list(leaf.region.placings())
+        projected = {_Axis(each.name, each.high - each.low): list(map(each.range_in, zones)) for each in times}
+
+        instants = (each for each in times if describe_axis(self.scenario, each.name)["instant"])
+        for one, other in combinations(instants, 2):
+            axis = _Axis(other.name, one.high - one.low + other.high - other.low, one.name)
+            first, second = one.variable, other.variable
+            projected[axis] = [(-zone.bound(first, second), zone.bound(second, first)) for zone in zones]
+        return projected
+
+    def choose_axis(self, line: str) -> tuple[_Axis, list[Range]] | None:
+        """Return the axis that confines the failure most, with its ranges. None if any value can fail."""
+        merged = ((axis, _merge(ranges)) for axis, ranges in self.ranges.get(line, {}).items())
+        confining = ((axis, ranges) for axis, ranges in merged if ranges and _measure(ranges) < axis.length)
+        # If the example needs an optional fault, a condition that does not name the fault would mislead.
+        if faults := [name for name in self.get_example(line) if name in fault_choices(self.scenario)]:
+            times = {"/at/".join(name.rsplit("/", 1)) for name in faults}
+            confining = (each for each in confining if each[0].name in times)
+        return min(confining, key=lambda each: _measure(each[1]) / each[0].length, default=None)
+
+
+def _merge(ranges: list[Range]) -> list[Range]:
+    """Join the ranges that touch. A tie moves an end by a microsecond, which is rounded away."""
+    joined: list[Range] = []
+    for low, high in sorted(ranges):
+        start = low - low % MILLISECOND if low % MILLISECOND < MAX_TIES else low
+        end = high + -high % MILLISECOND if -high % MILLISECOND < MAX_TIES else high
+        if joined and start <= joined[-1][1] + 1:
+            start, earlier_end = joined.pop()
+            end = max(end, earlier_end)
+        joined.append((start, end))
+    return joined
+
+
+def _measure(ranges: list[Range]) -> int:
+    return sum(high - low for low, high in ranges)
+
+
+def _describe(
+    scenario: Scenario, example: Mapping[str, int], axis: _Axis, ranges: list[Range], *, is_exact: bool
+) -> str:
+    """Such as `only if step 2 (crash NODE1) comes between 10 s and 10.2 s (0.2 s of the 5 s window)`."""
+    named, length = describe_axis(scenario, axis.name), _measure(ranges)
+    subject = f"{named['name']} {'comes' if named['instant'] else 'is'}"
+    kind, entry, *_, occurrence = axis.name.split("/")
+    if kind == "may":
+        subject = describe_optional_fault(scenario, example, int(entry), occurrence)
+
+    # To keep the sentence short and true, an example is the longest range, and a limit is one around them all.
+    if len(ranges) > 2:
+        ranges = [(ranges[0][0], ranges[-1][1]) if is_exact else max(ranges, key=lambda each: each[1] - each[0])]
+    seconds = [(low / 1e6, high / 1e6) for low, high in ranges]
+    start = f"{'only' if is_exact else 'which can happen'} if {subject}"
+    if axis.after:
+        offsets = " or ".join(describe_offset(*each) for each in seconds)
+        return f"{start} {offsets} {describe_axis(scenario, axis.after)['name']}"
+
+    times = " or ".join(describe_range(*each, instant=bool(named["instant"])) for each in seconds)
+    if kind == "may" or not length:  # an optional fault has no window of its own
+        return f"{start} {times}"
+    part = f"{'' if is_exact else 'at least '}{format_seconds(length / 1e6)}"
+    return f"{start} {times} ({part} of the {format_seconds(axis.length / 1e6)} window)"
