@@ -206,14 +206,13 @@ def test_sweep_can_be_plotted() -> None:
 
 
 @pytest.mark.slow
-def test_check_is_plotted_without_intervals() -> None:
+def test_check_is_plotted_with_times_instead_of_shares() -> None:
     checked, ax = failsim.check(RACE), axes()
     assert checked.plot(ax) is ax
-    found = {str(fate): shown.schedules for fate, shown in checked.writes["edit"].fates.items()}
-    bars = {label.get_text(): bar for label, bar in zip(ax.get_yticklabels(), ax.patches, strict=True)}
-    assert {fate: round(bar.get_width() / 100 * checked.schedules) for fate, bar in bars.items()} == found
-    assert not ax.lines
-    assert ax.get_xlabel() == "share of timings (%)"
+    text = " ".join(" ".join(each.get_text().split()) for each in ax.texts)
+    assert "edit: always survives?" in text
+    assert "only if step 2 (crash NODE1) comes within" in text
+    assert not ax.patches
 
 
 @pytest.mark.slow

@@ -56,8 +56,10 @@ from failsim.explore.sampling.uptime import (
     YEAR,
     CauseShare,
     Estimate,
+    OutageGroup,
     estimate_lost_changes,
     estimate_mean,
+    group_by_outages,
     share_causes,
     warn_of_few_outages,
 )
@@ -179,6 +181,7 @@ class SweptRole(Frozen):
     uptime: Estimate | None = None
     warning: str = ""
     mean_partly_online: float = 0
+    groups: tuple[OutageGroup, ...] = ()
 
     @property
     def downtime_per_year(self) -> Estimate | None:
@@ -327,6 +330,8 @@ class Sweep(Frozen, kw_only=True, dict=True):
         if role.uptime and role.downtime_per_year:
             document["uptime"] = role.uptime.to_json()
             document["downtime_per_year"] = role.downtime_per_year.to_json()
+        if role.groups:
+            document["groups"] = msgspec.to_builtins(list(role.groups))
         if role.mean_partly_online:
             document["mean_partly_online"] = role.mean_partly_online / 1_000_000
         if role.warning:
@@ -640,6 +645,7 @@ def _summarize_availability(
                 ranked[index * (len(ranked) - 1) // max(1, sample_count - 1)] for index in range(sample_count)
             ),
             causes=share_causes(name, measured),
+            groups=group_by_outages(name, measured),
             mean_partly_online=sum(figures.partly_online.get(name, 0) for figures in measured) / len(ranked),
         )
         if not is_long:

@@ -49,6 +49,35 @@ class CauseShare(Frozen):
     share: float
 
 
+class OutageGroup(Frozen):
+    """The runs that have the same number of `outages` by cause, and their least and most `downtime` in seconds.
+
+    `witness_takeover`: a node took over the witness during one of the outages.
+    """
+
+    outages: dict[str, int]
+    witness_takeover: bool
+    runs: int
+    downtime: list[float]
+
+
+def group_by_outages(role: str, runs: Sequence[RunFigures], limit: int = 6) -> tuple[OutageGroup, ...]:
+    """Group the runs, the shortest downtime first. One group, or more than `limit`, would explain nothing."""
+    groups: dict[tuple[tuple[tuple[str, int], ...], bool], list[float]] = {}
+    for run in runs:
+        causes = run.causes.get(role, {})
+        if run.downtime.get(role) and not causes:  # an earlier release stored the run without them
+            return ()
+        outages = tuple(sorted((cause, count) for cause, (count, _) in causes.items()))
+        groups.setdefault((outages, role in run.takeovers), []).append(run.downtime.get(role, 0) / 1_000_000)
+
+    found = (
+        OutageGroup(dict(outages), has_takeover, len(times), [min(times), max(times)])
+        for (outages, has_takeover), times in groups.items()
+    )
+    return tuple(sorted(found, key=lambda group: group.downtime)) if 1 < len(groups) <= limit else ()
+
+
 def estimate_mean(values: Sequence[float], most: float = float("inf")) -> Estimate:
     """Return the mean of values between 0 and `most`, with Student's interval."""
     from statistics import fmean, stdev  # noqa: PLC0415 - only a sweep needs it

@@ -34,11 +34,10 @@ function compose() {
     page.main.append(question(content.runs[0]), element("div", { class: "runs" }));
     show(concealed(content.runs[0]), 0, false);
   } else if (content.exploration) {
-    page.main.append(...new Exploration(content, openRun).parts, element("div", { class: "runs" }));
-    const { unit, tables, availability } = content.exploration;
-    const example = availability.find(({ run }) => run !== null);
-    if (unit === "schedule" && !tables.length && example) // a check of availability has nothing else to draw
-      show({ ...content.runs[example.run], name: "Example run" }, example.run, true);
+    const { parts, example } = new Exploration(content, openRun);
+    const runs = element("div", { class: "runs" });
+    page.main.append(...(example?.leads ? [runs, ...parts] : [...parts, runs]));
+    if (example) show({ ...content.runs[example.run], name: example.name }, example.run, true);
   } else {
     const alone = content.runs.length === 1;
     const runs = alone ? content.runs : differingFirst(content.runs);
