@@ -27,6 +27,7 @@ from failsim.explore.chance import find_chances
 from failsim.explore.check import check as run_check
 from failsim.explore.check import note_unavoidable_losses
 from failsim.explore.checker.search import AT_MOST
+from failsim.explore.danger.failing_times import locate_failures
 from failsim.explore.danger.search import locate_danger
 from failsim.explore.deciding import find_deciding
 from failsim.explore.list_order import note_list_order
@@ -477,7 +478,8 @@ def check(
 
         checked = check_all_cases(scenario, chosen, until, check_once)
     else:
-        checked = locate_danger(note_unavoidable_losses(check_once(scenario), progress), chosen, until, progress)
+        checked = locate_failures(note_unavoidable_losses(check_once(scenario), progress), progress)
+        checked = locate_danger(checked, chosen, until, progress)
         checked = note_list_order(checked, chosen, until, progress) if details else checked
     if checked.interrupted:
         raise KeyboardInterrupt

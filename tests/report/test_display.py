@@ -108,8 +108,7 @@ def test_a_check_shows_each_fate_with_its_shortest_schedule() -> None:
     checked = failsim.check(RACE)
     fates = checked.writes["edit"].fates
     assert rows(checked)[1:] == [
-        [fate.upper(), f"{shown.schedules}", "".join(shown.departures) or "the default timing"]
-        for fate, shown in fates.items()
+        [fate.upper(), "".join(shown.departures) or "the default timing"] for fate, shown in fates.items()
     ]
     assert "edit depends on the timing" in parsed(checked).text_content()
 

@@ -100,7 +100,7 @@ from failsim.judge.result import decide, fail_warnings, warn_of_truth_test
 from failsim.judge.uncertainty import CERTAIN, Finding, Summary, Uncertainty, compare
 from failsim.judge.verdict import Verdict
 from failsim.judge.warnings import list_unchecked_losses, list_unreached
-from failsim.judge.wording import format_count
+from failsim.judge.wording import describe_example, format_count
 from failsim.scenario.model import Act, App, Do, Fault, Scenario, Script
 from failsim.simulated.run import start_run
 
@@ -119,11 +119,15 @@ class Shown(Frozen, kw_only=True):
 
     `schedules`: how many schedules have it; 0 for a failure of availability, which is not counted. `replay`: the replay
     token of the shortest one. `departures`: how that schedule differs from the default run, in words.
+    `condition`: the times at which a failure occurs, in words, if they are known.
+    `windows`: the choices that the condition names, if it is exact.
     """
 
     schedules: int
     replay: str
     departures: tuple[str, ...]
+    condition: str = ""
+    windows: tuple[str, ...] = ()
 
     def __repr__(self) -> str:
         return f"<Shown: {format_count(self.schedules, 'schedule')}>"
@@ -252,15 +256,24 @@ class Check(Frozen, kw_only=True, dict=True):
 
     @property
     def failures(self) -> tuple[str, ...]:
-        """A line for each expectation that fails in a schedule."""
-        lines = []
-        for line, shown in self.failing.items():
-            if shown.schedules:
-                line += f" (in {shown.schedules:,} of {format_count(self.schedules, 'timing')})"
-            lines.append(line)
+        """A line for each way in which an expectation fails, and when it does."""
+        lines = [", ".join(filter(None, (line, self.describe_when(line)))) for line in self.failing]
         if self.uncertainty.cases:
             lines += self.uncertainty.cases.more_failures
         return *map(str, lines), *self.strict_failures  # serializers reject a `FailureLine`
+
+    def always_fails(self, line: str) -> bool:
+        """Whether every timing has this failure of `failing`."""
+        return self.complete and self.failing[line].schedules == self.schedules
+
+    def describe_when(self, line: str) -> str:
+        """Say when a failure of `failing` occurs. A count would read as odds, but schedules are not equally likely."""
+        shown = self.failing[line]
+        if shown.condition or not shown.schedules:
+            return shown.condition
+        if self.always_fails(line):
+            return "in every timing" if self.schedules > 1 else ""
+        return describe_example(shown.departures)
 
     @property
     def all_warnings(self) -> tuple[ScenarioNote, ...]:
@@ -313,6 +326,7 @@ class Check(Frozen, kw_only=True, dict=True):
             "passed": self.passed,
             "failures": list(self.failures),
             "counterexample": self.counterexample,
+            "counterexample_departures": next((list(shown.departures) for shown in self.failing.values()), None),
             "bounds": self.bounds,
             "writes": {
                 label: {

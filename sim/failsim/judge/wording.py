@@ -60,6 +60,18 @@ def format_seconds(time: float) -> str:
     return f"{time:.6f}".rstrip("0").rstrip(".") + " s"
 
 
+def summarize_departures(departures: Sequence[str], limit: int = 2) -> str:
+    """Name a timing by the first ways in which it differs from the default timing."""
+    distinct = list(dict.fromkeys(departures))
+    rest = f", with {format_count(len(distinct) - limit, 'more difference')}" if len(distinct) > limit else ""
+    return " and ".join(distinct[:limit]) + rest or "the default timing"
+
+
+def describe_example(departures: Sequence[str]) -> str:
+    """The clause that follows a failure which only some timings have."""
+    return f"for example {'if' if departures else 'with'} {summarize_departures(departures)}"
+
+
 def describe_choice(name: str) -> str:
     """The readable name of a time that can vary: `step/2/1` is `step 2`."""
     match name.split("/"):

@@ -12,6 +12,7 @@ from failsim.checkpoint.policy import Policy
 from failsim.explore.check import Check, StopSearch, check, note_unavoidable_losses
 from failsim.explore.checker.search import DEFAULT_REDUCTIONS, Progress, Reduction
 from failsim.explore.checker.strategy import OutcomeCallback, StartMerging
+from failsim.explore.danger.failing_times import locate_failures
 from failsim.explore.danger.search import locate_danger
 from failsim.explore.list_order import note_list_order
 from failsim.explore.runs.deadline import use_deadline
@@ -114,5 +115,6 @@ def check_within(
         )
         on_answer(checked)
         checked = note_unavoidable_losses(checked, limits.watching(progress))
+        checked = locate_failures(checked, limits.watching(progress))
         checked = locate_danger(checked, policy, until, limits.watching(progress))
         return note_list_order(checked, policy, until, limits.watching(progress))

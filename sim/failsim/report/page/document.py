@@ -25,7 +25,7 @@ from failsim.report.event_text import EventGroup, describe_event, event_group
 from failsim.report.evidence import list_evidence
 from failsim.report.page.answer import render_answer, render_notes
 from failsim.report.page.escaping import escape_html, escape_invisible
-from failsim.report.page.exploration import build_exploration_data
+from failsim.report.page.exploration import build_exploration_data, render_result
 from failsim.report.page.interned import InternTable
 from failsim.report.page.lanes import lanes
 from failsim.report.page.registries import registries
@@ -33,7 +33,7 @@ from failsim.report.page.story_data import build_story_data
 from failsim.report.page.write_data import stories
 from failsim.report.picture import find_opening
 from failsim.report.quorum import name_witness
-from failsim.report.result_summary import Summary, fates_by_label, get_summary, summarize_run
+from failsim.report.result_summary import Summary, fates_by_label, summarize_run
 from failsim.report.timeline import find_computer, list_outages
 
 SCRIPTS = (
@@ -110,8 +110,7 @@ def exploration(
         "runs": [_run("", verdict) for verdict in runs.values()],
     }
     has_loss = any(fate in LOSSES for fates in fates_by_label(document).values() for fate in fates)
-    answer = render_answer(get_summary(document), has_loss=has_loss, has_expectations=document["expected"])
-    return _document(document["scenario"], content, answer)
+    return _document(document["scenario"], content, render_result(document, has_loss=has_loss))
 
 
 def _availability(verdict: Verdict) -> dict[str, str]:

@@ -149,6 +149,11 @@ def _check_parameters(source: Source, kind: FaultKind, item: YamlNode) -> None:
         raise source.fail(item, "fault 'unavailable' needs exactly one of 'resource', 'storage' or 'network'")
     if "for" in item.value and kind not in LASTING:
         raise source.fail(item.keys["for"], f"fault '{stated}' does not take a duration; remove 'for'")
+    if "between" in item.value and "between" not in ALLOWS[kind]:
+        ends = ", ".join(str(end.value) for end in item.value["between"].value)
+        if re.fullmatch(r"\d[\w. ]*, \d[\w. ]*", ends):
+            problem = f"a range of times belongs under 'at'; write 'at: {{between: [{ends}]}}'"
+            raise source.fail(item.keys["between"], problem)
     for name in PARAMETERS:
         if name in item.value and ("node" if name == "site" else name) not in ALLOWS[kind]:
             raise source.fail(item.keys[name], f"'{name}' cannot be used with fault '{stated}'; remove it")
