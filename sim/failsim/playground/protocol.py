@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Mapping
 from functools import cache
-from typing import Literal
+from typing import TYPE_CHECKING, Literal
 
 import msgspec
 
@@ -14,20 +14,31 @@ from failsim.playground.level import Level, load_levels
 from failsim.playground.messages import MAX_ACTIONS, PlayRequest
 from failsim.syntax.yaml_document import ScenarioError, escape_to_one_line
 
+if TYPE_CHECKING:
+    from failsim.playground.own_game import OwnGame
+
 _bundled_levels = cache(load_levels)
 
 
 class _Envelope(msgspec.Struct):
-    kind: Literal["play", "check"]
+    kind: Literal["play", "check", "own", "download"]
 
 
-def answer(request: str, progress: Callable[[str], None], levels: Mapping[str, Level] | None = None) -> str:
+def answer(
+    request: str,
+    progress: Callable[[str], None],
+    levels: Mapping[str, Level] | None = None,
+    game: "OwnGame | None" = None,
+) -> str:
     """Answer a JSON request with JSON. A bad request gets `{"error": "one line"}`. No request can name a file.
 
-    `levels` replaces the bundled levels, which are then never parsed.
+    `levels` replaces the bundled levels, which are then never parsed. `game` is the user's own cluster, if any.
     """
     try:
-        if msgspec.json.decode(request, type=_Envelope).kind == "check":
+        kind = msgspec.json.decode(request, type=_Envelope).kind
+        if game and kind in ("own", "download"):
+            return _answer_own(game, request)
+        if kind == "check":
             from failsim.playground import script_check  # noqa: PLC0415 - the first level must start without it
 
             pasted = msgspec.json.decode(request, type=script_check.CheckRequest)
@@ -48,6 +59,19 @@ def answer(request: str, progress: Callable[[str], None], levels: Mapping[str, L
         return _error(str(error))
     except ScenarioError as error:
         return _error(f"These commands do not work together: {error.problem}")
+
+
+def _answer_own(game: "OwnGame", request: str) -> str:
+    from failsim.playground.own_actions import OwnRequest  # noqa: PLC0415 - the levels must start without it
+
+    decoded = msgspec.json.decode(request, type=OwnRequest)
+    try:
+        with without_files():
+            return msgspec.json.encode(game.answer(decoded), enc_hook=encode_text).decode()
+    except ScenarioError as error:
+        return _error(f"This game cannot be saved as a scenario: {error.problem}")
+    except ValueError as error:
+        return _error(f"That did not run: {error}")
 
 
 def _error(message: str) -> str:
