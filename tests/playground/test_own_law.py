@@ -1,0 +1,47 @@
+"""Whatever is done to a cluster in the playground, the download passes `run --strict` with the outcome that was shown.
+
+`FAILSIM_CLUSTERS` can name a folder with more cluster files.
+"""
+
+import re
+
+import msgspec
+import pytest
+
+import failsim
+from failsim.judge.wording import format_elapsed
+from failsim.playground.own_game import word_warning
+from failsim.report.picture import tell
+from tests import sizes
+from tests.playground.own_player import COLLECTED, Player, copy_cluster, list_clusters
+from tests.support.click_runner import call
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("cluster", [*list_clusters(), COLLECTED], ids=lambda path: path.stem)
+@pytest.mark.parametrize("seed", range(sizes.OWN_GAMES))
+def test_the_download_passes_with_the_outcome_that_was_shown(cluster, seed, tmp_path):
+    player = Player(copy_cluster(cluster, tmp_path))
+    player.play(f"{cluster.name} {seed}", 10)
+    path = player.download()
+
+    # For a folder, the command does not search for fixes, which can take a minute in such a game.
+    done = call("run", "--strict", tmp_path)
+    assert (done.exit_code, path.name in done.output.replace("\n", "")) == (0, True), done.output
+    result = failsim.run(path)
+    assert msgspec.json.decode(msgspec.json.encode(tell(result)[-1].picture)) == player.picture
+
+    results = player.list_shown("output")
+    for write in result.told:
+        assert f"{write.label}: {write.value or write.key} on {write.node} is {write.fate}" in results[-1]
+    for name, role in result.availability.roles.items():
+        assert not role.downtime or f"{name}: down for {format_elapsed(role.downtime)} in total" in "".join(results)
+
+    # Exactly the warnings of the run are accepted, and each of them was in the log.
+    text = path.read_text(encoding="utf-8")
+    accepted = re.search(r"(?m)^accept_warnings: \[(.*)\]\n", text)
+    warnings = (
+        failsim.run(failsim.loads(text.replace(accepted[0], ""), folder=tmp_path)).all_warnings if accepted else ()
+    )
+    assert ", ".join(sorted({note.code for note in warnings})) == (accepted[1] if accepted else "")
+    assert set(map(word_warning, warnings)) <= set(player.list_shown("sentence", "warning"))
