@@ -39,7 +39,7 @@ def test_role_is_drawn_online_exactly_when_it_has_no_outage(name):
         for at, picture in {scene.at: scene.picture for scene in scenes}.items():  # the last of each instant
             for role in picture.roles:
                 availability = result.availability.roles[role.name]
-                outages = [each for each in availability.outages if each.start <= at and at < (each.end or at + 1)]
+                outages = [each for each in availability.outages if each.start <= at < (each.end or at + 1)]
                 if outages or availability.online:
                     assert (role.state == "online") == (not outages), (at, role)
 

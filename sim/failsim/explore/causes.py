@@ -186,13 +186,14 @@ class _Problem:
         waiting += self._describe_slowest(during, "OfflinePending", "stop", "resource_offline")
         starting = self._describe_slowest(during, "OnlinePending", "start", "resource_online")
 
-        for phase, words, reasons in (
+        phases = (
             ("pause", "a pause without storage", ["AutomaticCriticalErrorActionTimeout limits it"]),
             ("detection", "detecting the failure", detection),
             ("isolation", "waiting for the isolated node", self._describe(_RESILIENCY)),
             ("takeover", "waiting to start", waiting),
             ("start", "starting", starting + self._describe(("PendingTimeout",), failed)),
-        ):
+        )
+        for phase, words, reasons in sorted(phases, key=lambda each: -lengths[each[0]]):  # a page shows only the first
             if lengths[phase]:
                 yield _join(f"{format_elapsed(lengths[phase])} of the downtime of {self.role} is {words}", reasons)
 

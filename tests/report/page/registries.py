@@ -73,7 +73,7 @@ class _State:
     def places(self) -> dict[str, Tree]:
         images: dict[str, Tree] = {}
         for (resource, _), (_, tree) in self.newest.items():
-            images.setdefault(f"{resource}'s checkpoint", {}).update(tree)
+            images.setdefault(f"Checkpoint of {resource}", {}).update(tree)
         return {name: dict(tree) for name, tree in {**self.nodes, **images}.items()}
 
     def take(self, event: dict[str, Any]) -> None:

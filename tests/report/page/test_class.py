@@ -35,7 +35,8 @@ def test_the_demo_timelines_fit_a_720p_projector(opened, tmp_path):
     there.wait_for_function("() => labels.length > 0")
     there.evaluate("scrollTo(0, document.querySelector('main').offsetTop)")
     values = set()
-    for _ in range(8):
+    there.keyboard.press("Home")
+    for _ in range(12):
         there.evaluate(PAINTED)
         boxes = [each.bounding_box() for each in there.locator("tr[data-row], canvas, .transport").all()]
         assert len(boxes) == 6
@@ -56,6 +57,7 @@ def test_arrow_keys_go_from_change_to_change_in_both_runs(opened):
     there = opened(comparison(dict(zip(("typed", "advised"), runs, strict=True))))
     clocks = there.locator("[data-part=moment]")
     times = {run.history[event].at for run in runs for event in registries(run.reading)["deltas"][0]}
+    there.keyboard.press("Home")
     for at in sorted(times):
         there.keyboard.press("ArrowRight")
         while format_clock(at) not in (shown := " ".join(clocks.all_inner_texts())):  # several changes at one instant
@@ -79,7 +81,7 @@ def test_expected_loss_has_no_check_mark(opened):
 def test_a_question_hides_its_answer_until_it_is_asked_for(opened):
     run = failsim.run(scenario("offline-edit"))
     there = opened(page(run, guess=True))
-    before = there.locator("body").inner_text()
+    before = there.locator("body").inner_text().replace(there.locator(".choices").inner_text(), "")
     assert "reg add" in before
     for word in (run.begin.scenario, "lost", "revert", "restored", "offline-edit", "expected"):
         assert word not in before
@@ -87,6 +89,14 @@ def test_a_question_hides_its_answer_until_it_is_asked_for(opened):
     after = there.locator("body").inner_text()
     assert run.begin.scenario in after
     assert "edit is lost (offline-edit)" in " ".join(after.split())
+
+
+@pytest.mark.slow
+def test_a_prediction_reveals_the_answer(opened):
+    there = opened(page(failsim.run(scenario("offline-edit")), guess=True))
+    there.get_by_role("button", name="Every change survives").click()
+    assert there.inner_text(".prediction") == "You predicted: Every change survives."
+    assert there.inner_text(".lead").startswith("Port = 8080 on NODE1 is lost.")
 
 
 @pytest.mark.slow

@@ -88,8 +88,8 @@ def test_outcome_links_to_its_run(opened: Opened) -> None:
     button.click()
     assert "seed 0" in there.locator(".settings").inner_text()
     assert fate in there.locator("[data-part=verdict]").inner_text()
-    there.keyboard.press("ArrowRight")
-    assert "event 2 of" in there.locator("[data-part=clock]").inner_text()
+    there.keyboard.press("Home")
+    assert "event 1 of" in there.locator("[data-part=clock]").inner_text()
     button.click()
     assert there.locator("article.run").count() == 1
     there.get_by_role("button", name="Back to the results").click()
@@ -140,8 +140,8 @@ def test_the_counterexample_opens(opened: Opened) -> None:
     button.focus()
     there.keyboard.press("Enter")
     assert there.locator("article.run h2").inner_text() == "Simplest failing run"
-    there.keyboard.press("ArrowRight")
-    assert "event 2 of" in there.locator("[data-part=clock]").inner_text()
+    there.keyboard.press("Home")
+    assert "event 1 of" in there.locator("[data-part=clock]").inner_text()
 
 
 # --- the loss map ---------------------------------------------------------------------------------------------------
@@ -183,7 +183,7 @@ def test_keyboard_jumps_to_fate_boundaries(opened: Opened) -> None:
         "16.149999 s: lost",
         "40 s: this timing cannot occur",
     ]
-    assert "event 1 of" in there.locator("[data-part=clock]").inner_text()
+    assert "The edit is lost" in there.inner_text(".happening")  # the keys have not moved the run
 
 
 def test_pointer_also_queries_the_map(opened: Opened) -> None:

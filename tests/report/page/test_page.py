@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import re
-
 import pytest
 
 pytest.importorskip("playwright.sync_api", reason="needs the extra test")
@@ -84,18 +82,20 @@ def test_every_covered_or_written_value_is_shown(opened: Opened) -> None:
 
 def test_keyboard_moves_the_time_cursor(opened: Opened) -> None:
     there = opened(page(verdict_of("offline-edit")))
-    for key, event in (("ArrowRight", 1), ("ArrowRight", 2), ("ArrowLeft", 1), ("End", 18), ("Home", 0)):
+    for key, event in (("End", 18), ("Home", 0), ("Shift+ArrowRight", 1), ("Shift+ArrowLeft", 0)):
         there.keyboard.press(key)
         assert event_shown(there) == event, key
-    there.keyboard.press("Shift+ArrowRight")  # to the save
-    there.keyboard.press("Shift+ArrowRight")  # to the edit
-    assert "Port = 8080" in there.locator("[data-part=happening]").inner_text()
+    there.keyboard.press("End")
+    for _ in range(2):  # past the start of the service, to the restore
+        there.keyboard.press("ArrowLeft")
+    assert "restored Port = 80" in there.locator("[data-part=happening]").inner_text()
     there.keyboard.press("/")
     there.keyboard.type("reverting")
     assert there.locator("[data-part=events] .line").count() == 1
     there.keyboard.press("Escape")
+    there.keyboard.press("Home")
     there.keyboard.press(" ")
-    expect(there.locator("[data-part=clock]")).to_contain_text(re.compile(r"event 1\d of"))
+    expect(there.locator("[data-part=happening]")).to_contain_text("saved Port = 80")
     there.keyboard.press(" ")
     stopped = event_shown(there)
     there.keyboard.press("?")
@@ -110,7 +110,7 @@ def test_write_can_be_traced_and_value_shows_its_history(opened: Opened) -> None
     follow.click()
     assert follow.get_attribute("aria-pressed") == "true"
     there.get_by_role("button", name="reverted at 21.3 s").click()
-    assert "checkpoint, reverting Port from 8080 to 80" in there.locator("[data-part=happening]").inner_text()
+    assert "restored Port = 80 on NODE1. The edit is lost." in there.locator("[data-part=happening]").inner_text()
     there.get_by_role("button", name="Port", exact=True).click()
     life = there.locator(".life li")
     assert [life.nth(at).locator(".change").inner_text() for at in range(life.count())] == ["80 → 8080", "8080 → 80"]
@@ -128,7 +128,7 @@ def test_worst_write_is_listed_first_with_its_explanation(opened: Opened) -> Non
     ]
     assert [card.get_attribute("open") is not None for card in cards.all()] == [True, False]
     assert "Fix: run this instead in cmd.exe" in cards.first.inner_text()
-    assert "1 of 2 changes is lost" in there.locator(".lead").inner_text()
+    assert "Port = 9100 on NODE2 is lost." in there.inner_text(".answer")
 
 
 def test_diagram_shows_each_command_and_its_fate(opened: Opened) -> None:
@@ -144,7 +144,8 @@ def test_diagram_shows_each_command_and_its_fate(opened: Opened) -> None:
     there.keyboard.press("0")  # all of it, painted again
     there.wait_for_function("() => words.length > 0")
     words = there.evaluate("words")
-    assert {'cluster resource "Spooler" /offline', "Port = 8080", "v2: Port = 80"} < set(words)
+    assert {'cluster resource "Spooler" /offline', "v2: Port = 80"} < set(words)
+    assert {"Port = 8080", "8080"} & set(words)
     assert {"reverts Port from 8080 to 80", "reverted"} & set(words)
 
 
@@ -157,17 +158,17 @@ def test_stale_data_on_a_passive_node_is_not_highlighted(opened: Opened) -> None
 
 
 def test_print_layout_is_white_and_complete(opened: Opened) -> None:
-    """Every event is a line, the registries are those at the end, and afterwards all is as it was."""
+    """Every event is a line, the registries are those of the picture, and afterwards all is as it was."""
     there = opened(page(verdict_of("ping-pong")), scheme="dark")
     lines, moment = there.locator("[data-part=events] .line"), there.locator("[data-part=moment]")
     few = lines.count()
     there.evaluate("() => { window.dispatchEvent(new Event('beforeprint')); }")
     assert lines.count() == int(there.locator("[data-part=count]").inner_text().split()[0])
-    assert moment.inner_text() == "at 6 min 1.1 s"
+    assert moment.inner_text() == "at 5 min 0.1 s"
     assert there.locator("html").get_attribute("data-theme") == "light"
     there.evaluate("() => { window.dispatchEvent(new Event('afterprint')); }")
     assert lines.count() <= few
-    assert moment.inner_text() == "at 0 s"
+    assert moment.inner_text() == "at 5 min 0.1 s"
     assert there.locator("html").get_attribute("data-theme") == "dark"
 
 
@@ -194,7 +195,7 @@ steps: [{at: 10s, do: 'reg add HKLM\SOFTWARE\Shop\Till /v Float /t REG_DWORD /d 
     there = opened(page(failsim.run(failsim.loads(scenario_text))), at="#at=30")
     there.locator("[data-part=all-values]").check()
     heads = there.locator("table.values thead bdi").all_inner_texts()
-    assert heads == [r"R's checkpoint of HKLM\SOFTWARE\Shop", r"R's checkpoint of HKLM\SOFTWARE\Shop\Till", "NODE1"]
+    assert heads == ["Checkpoint of R (Shop)", "Checkpoint of R (Till)", "NODE1"]
     rows = there.locator("table.values tr[data-row]")
     assert [len(row.locator("td.outside").all()) for row in rows.all()] == [1, 0]
     assert rows.last.locator(".data").all_inner_texts() == ["70", "70", "70"]

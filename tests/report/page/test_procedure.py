@@ -145,7 +145,7 @@ LINES_OF = """(name) => {
     const lines = [];
     while (walker.nextNode()) {
         const at = walker.currentNode.data.indexOf(name);
-        if (at < 0) continue;
+        if (at < 0 || walker.currentNode.parentElement.closest(".cluster")) continue;  // a phone has no room there
         const range = new Range();
         range.setStart(walker.currentNode, at);
         range.setEnd(walker.currentNode, at + name.length);

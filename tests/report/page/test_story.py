@@ -1,6 +1,6 @@
 """The first screen of a failing run, on clusters with realistic names.
 
-`FAILSIM_CLUSTERS` can name a folder of further cluster files. `FAILSIM_SCREENSHOTS` names one for a picture of each page.
+`FAILSIM_CLUSTERS` can name a folder of further cluster files, and `FAILSIM_SCREENSHOTS` one for the screenshots.
 """
 
 import os
@@ -46,6 +46,7 @@ if folder := os.environ.get("FAILSIM_CLUSTERS"):
     CLUSTERS |= {file.stem: file.read_text("utf-8") for file in sorted(Path(folder).glob("*.yaml"))}
 
 LAYOUT_PROBLEMS = """() => {
+  const FRAMES = ".bay, .server, .part, .store, .row-label, .line, .panel, .headline";
   const problems = [], boxes = [];
   if (document.documentElement.scrollWidth > innerWidth) problems.push("the page scrolls sideways");
   for (const each of document.querySelectorAll("main *"))
@@ -59,13 +60,14 @@ LAYOUT_PROBLEMS = """() => {
       if (!text.data.trim() || parent.closest(".hidden, option") || root.getBoundingClientRect().width <= 1) continue;
       range.selectNodeContents(text);
       for (const box of range.getClientRects()) {
-        const frame = parent.closest(".bay, .server, .part, .store, .row-label, .line, .panel, .headline").getBoundingClientRect();
+        const frame = parent.closest(FRAMES).getBoundingClientRect();
         const middle = (box.top + box.bottom) / 2;
-        if (box.width && (box.right > frame.right + 1 || box.left < frame.left - 1 || middle > frame.bottom || middle < frame.top))
+        const sticksOut = box.right > frame.right + 1 || box.left < frame.left - 1;
+        if (box.width && (sticksOut || middle > frame.bottom || middle < frame.top))
           problems.push(`cut off: ${text.data}`);
         // A line's box is higher than its letters. Rows that a list has scrolled out of sight cover nothing.
-        if (root.matches(".cluster, .player"))
-          boxes.push({ text, left: box.left, right: box.right, top: middle - box.height / 3, bottom: middle + box.height / 3 });
+        const [top, bottom] = [middle - box.height / 3, middle + box.height / 3];
+        if (root.matches(".cluster, .player")) boxes.push({ text, left: box.left, right: box.right, top, bottom });
       }
     }
   }

@@ -70,13 +70,13 @@ def test_conclusion_names_the_resource_with_one_possible_owner():
 def test_keyboard_selects_failures_and_expands_groups(opened):
     page = opened(render())
     answers(page, "node N1").first.press("Enter")
-    assert "Quorum is lost. Quorum needs 1 of 1 vote. 0 are left." in page.inner_text("#scene")
+    assert page.inner_text("#scene .votes").split() == ["No", "quorum", "0", "of", "1", "vote,", "1", "needed"]
     page.press("#other", "Enter")
-    assert "Billing from N1" in page.inner_text("#scene")
+    assert "from N1" in page.inner_text('#scene [data-node="N2"] [data-role="Billing"]')
 
     answers(page, "node N1").first.press("ArrowRight")
-    assert "Quorum needs 2 of 3 votes. 2 are left." in page.inner_text("#scene")
-    assert page.locator("#scene .part.down > b").all_text_contents() == [" N1"]
+    assert "2 of 3 votes, 2 needed" in page.inner_text("#scene")
+    assert page.locator('#scene [data-state="off"] .node-name').all_text_contents() == ["N1"]
     page.keyboard.press("ArrowUp")
     assert "node N1" not in page.inner_text("#outcome")
 

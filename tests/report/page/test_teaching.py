@@ -41,23 +41,22 @@ def extent(there: Page, selector: str) -> tuple[float, float]:
 def test_right_arrow_shows_the_save_the_edit_and_the_restore(opened: Opened) -> None:
     """The save stores unchanged data, and the other run has events at the same instants."""
     there = opened(comparison({"one": verdict_of("offline-edit"), "other": verdict_of("offline-edit")}))
-    for expected in (
-        "is saved (trigger: offline). It stores Port = 80",
-        "Port = 8080",
-        "reverting Port from 8080 to 80",
-    ):
+    there.keyboard.press("Home")
+    told = []
+    for _ in range(10):
         there.keyboard.press("ArrowRight")
-        assert [expected in text for text in there.locator(".happening").all_inner_texts()] == [True, True]
+        one, other = there.locator(".happening").all_inner_texts()
+        assert one == other
+        told.append(one)
+    assert re.search("saved Port = 80 .*Port was set to 8080 .*restored Port = 80 .* is lost", " ".join(told))
 
 
 @pytest.mark.slow
 def test_loss_is_stated_with_its_values(opened: Opened) -> None:
     there = opened(page(verdict_of("offline-edit")))
-    sentence = "The change is lost: Port on NODE1 reverts from 8080 to 80 at 21.3 s."
-    assert there.locator(".lead").inner_text().strip().startswith(sentence)
+    assert there.inner_text(".answer .reason").startswith("Port = 8080 on NODE1 is lost. Spooler was offline")
+    assert there.inner_text(".cluster .reverted") == "8080"
     struck = there.locator(".values td:has(.icon-revert) .reverted")
-    assert struck.count() == 0
-    there.keyboard.press("End")
     assert struck.all_inner_texts() == ["8080"]
     there.keyboard.press("Home")
     assert struck.count() == 0
@@ -68,7 +67,7 @@ def test_kept_change_does_not_lead_a_failed_run(opened: Opened) -> None:
     there = opened(page(failsim.run(scenario("offline-edit"), policy="merge")))
     assert there.locator(".answer h2").inner_text().startswith("FAIL: ")
     assert "kept" not in there.locator(".lead").inner_text()
-    assert there.locator(".summary .hypothetical").is_visible()
+    assert there.locator(".cluster-panel .hypothetical").is_visible()
 
 
 def test_the_result_comes_before_the_folded_assumptions() -> None:
@@ -103,14 +102,14 @@ def test_projector_shows_the_state_and_the_player_in_large_text(opened: Opened) 
     there = opened(page(verdict_of("offline-edit")))
     there.set_viewport_size({"width": 1280, "height": 720})
     there.evaluate(PAINTED)
-    assert extent(there, ".lead, .player, tr[data-row], canvas")[1] <= 720
+    assert extent(there, ".answer, .player, .cluster")[1] <= 720
     assert there.evaluate(SHARE_OF_SMALL_TEXT) < 0.25
 
 
 @pytest.mark.slow
 def test_phone_shows_the_values_with_the_slider(opened: Opened) -> None:
     there = opened(page(verdict_of("offline-edit")), at="#event=14", width=390)
-    top, bottom = extent(there, "[data-part=scrubber], tr[data-row]")
+    top, bottom = extent(there, "[data-part=scrubber], .cluster")
     assert bottom - top <= 600
     assert there.evaluate("document.documentElement.scrollWidth") <= 390
 
@@ -127,7 +126,7 @@ def test_comparison_leads_with_the_run_that_differs(opened: Opened) -> None:
 @pytest.mark.slow
 def test_outages_have_a_heading_and_lead_a_run_without_changes(opened: Opened) -> None:
     there = opened(page(verdict_of("07-flapping-service")))
-    assert " was down " in there.locator(".lead").inner_text()
+    assert " is down for " in there.inner_text(".answer .reason")
     assert there.locator(".outages h4").inner_text() == "Outages"
     assert there.locator(".outage.detail").count() > 1
 

@@ -45,6 +45,7 @@ function compose() {
     page.main.append(element("div", { class: alone ? "runs" : "runs compared" }));
     runs.forEach((run, number) => show(run, number, !alone));
     together(shown.views);
+    shown.views[0].moment.seek(runs[0].story.opening);
     fromAddress();
   }
 }

@@ -31,7 +31,7 @@ class RunView {
     this._controls();
     this.moment.listen(({ moved }) => moved && this._now());
     this._now();
-    if (!content.guess) this.moment.seek(run.story.opening);
+    if (!content.guess && !this.root.closest(".compared")) this.moment.seek(run.story.opening);
   }
 
   _summarise(alone) {
