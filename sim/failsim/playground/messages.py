@@ -5,6 +5,7 @@ from typing import Annotated, Literal
 from msgspec import Meta, Struct
 
 from failsim.json_types import JsonObject
+from failsim.report.picture.model import Picture
 
 MAX_ACTIONS, MAX_COMMAND_LENGTH = 60, 400
 
@@ -14,13 +15,13 @@ CHECKPOINT = "checkpoint"
 Node = Literal["NODE1", "NODE2"]
 Port = Annotated[int, Meta(ge=0, le=999_999)]
 ClusterVerb = Literal["offline", "online", "move", "remove-checkpoint", "add-checkpoint"]
-QuorumVerb = Literal["no-witness", "share-witness", "share-offline", "share-online", "vote", "force"]
+QuorumVerb = Literal["no-witness", "share-witness", "share-offline", "share-online", "vote", "force", "cut", "heal"]
 Verb = ClusterVerb | QuorumVerb | Literal["set", "crash", "boot", "command", "pause", "step", "resume"]
 Service = Literal["stopped", "starting", "running", "stopping", "failed"]
 EventKind = (
     Literal["start", "edit", "saving", "save", "restore", "revert", "crash", "boot", "joined", "left"]
     | Literal["offline", "online", "failed", "move", "checkpoint-removed", "refused", "note"]
-    | Literal["quorum", "quorum-lost", "witness", "outdated", "forced", "copied"]
+    | Literal["quorum", "quorum-lost", "witness", "outdated", "forced", "copied", "cable", "split"]
 )
 
 
@@ -53,6 +54,7 @@ class Server(Struct, frozen=True):
     """`value`: Port in this server's registry. `running`: the Port that the service read when it started here.
 
     `member`: the server is in the cluster; false while it boots. `owner`: it owns the role, even if that is offline.
+    `split`: it runs its own cluster, because quorum was forced on the other server.
     """
 
     name: str
@@ -63,6 +65,7 @@ class Server(Struct, frozen=True):
     service: Service
     running: str | None
     paused: bool = False
+    split: bool = False
 
 
 class Quorum(Struct, frozen=True):
@@ -75,7 +78,10 @@ class Quorum(Struct, frozen=True):
 
 
 class Frame(Struct, frozen=True, kw_only=True):
-    """The picture right after one visible event. `time` is in seconds, and `checkpoint` is None if there is none.
+    """The picture right after one visible event. `time` is in seconds.
+
+    The page needs only `picture`, `time`, `event`, `sentence`, `value`, `output` and `aside`, so it can play any
+    cluster. The other fields describe the levels' cluster, for their goals. `checkpoint` is None if there is none.
 
     `node`: where the event happened. `value` moved from `source` to `target`, each a server or "checkpoint"; an edit
     has no source. `lost`: the value that a revert destroyed. `output`: what a typed command printed.
@@ -84,8 +90,9 @@ class Frame(Struct, frozen=True, kw_only=True):
     """
 
     time: float
-    servers: tuple[Server, ...]
-    checkpoint: str | None
+    picture: Picture
+    servers: tuple[Server, ...] = ()
+    checkpoint: str | None = None
     event: EventKind
     sentence: str
     node: str | None = None

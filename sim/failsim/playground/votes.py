@@ -1,15 +1,15 @@
-"""What the levels on quorum add to a frame: the votes, the downtime, and each server's copy of the checkpoint."""
+"""Follows the votes, the downtime and each server's copy of the checkpoint, for the levels on quorum."""
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection
 
 from msgspec.structs import replace
 
 from failsim.history import events
-from failsim.judge.availability import derive_availability
-from failsim.judge.outages.stops import WITNESS, Stops
+from failsim.judge.outages.stops import WITNESS, Stops, initial_voters
+from failsim.judge.verdict import Verdict
 from failsim.playground.actions import NODES, ROLE
 from failsim.playground.messages import EventKind, Frame, Quorum
-from failsim.report.quorum import count_votes
+from failsim.report.quorum import VoteCount
 
 OUTDATED = 1561
 """The event of a node whose cluster database is older than the file share witness says (fact 44)."""
@@ -18,18 +18,17 @@ OUTDATED = 1561
 class VoteCounter:
     """Follows a history. The vote counts and the outages are those that `failsim run` reports."""
 
-    def __init__(self, history: Sequence[events.AnyEvent], checkpoint: str | None) -> None:
-        self.losses = Stops(history).vote_counts
-        self.counts = list(count_votes(history))
-        self.outages = derive_availability(history, ()).roles[ROLE].outages
-        self.voters = self.counts[0].voters
+    def __init__(self, verdict: Verdict, checkpoint: str | None) -> None:
+        self.losses = Stops(verdict.history).vote_counts
+        self.outages = verdict.availability.roles[ROLE].outages
+        self.voters = initial_voters(verdict.begin)
         self.witness = True if WITNESS in self.voters else None
         self.copies: dict[str, str | None] = dict.fromkeys(NODES, checkpoint)
         self.has_forced_old_copy = False
 
-    def take(self, event: events.AnyEvent, checkpoint: str | None) -> tuple[EventKind, str] | None:
+    def take(self, event: events.AnyEvent, count: VoteCount, checkpoint: str | None) -> tuple[EventKind, str] | None:
         """Return the kind and the sentence of the event's frame, if it concerns quorum."""
-        node, count = event.node or "", self.counts[event.id - 1]
+        node = event.node or ""
         match event:
             case events.Votes():
                 self.voters = count.voters
@@ -37,6 +36,10 @@ class VoteCounter:
             case events.Fault(fault="share-offline" | "share-online"):
                 self.witness = event.fault == "share-online"
                 return "witness", "The witness is back." if self.witness else "The witness is offline."
+            case events.Fault(fault="partition"):
+                return "cable", "The cable between the servers is out. Both still have power."
+            case events.Fault(fault="heal"):
+                return "cable", "The cable is back."
             case events.EventLog() if event.id in self.losses:
                 return "quorum-lost", f"{node} is healthy, but it {self.losses[event.id]}."
             case events.EventLog() if event.event_id == OUTDATED:
@@ -67,7 +70,7 @@ class VoteCounter:
 def add_wait(frames: tuple[Frame, ...], now: float) -> tuple[Frame, ...]:
     """If no cluster is running, add a frame for `now`, so that the clock includes the time since the last event."""
     last = frames[-1]
-    if last.quorum is None or last.time >= now or any(server.member for server in last.servers):
+    if last.quorum is None or last.time >= now or any(server.member or server.split for server in last.servers):
         return frames
     sentence = "The service stays down, because no server has quorum."
     if last.event == "outdated":

@@ -74,6 +74,8 @@ class Follower:
                 self.reasons |= dict.fromkeys(event.nodes, "second cluster")
             case events.QuorumForced():
                 self.is_forced = event.by_command
+            case events.View() | events.Votes() if self.count.has_majority:
+                self.is_forced = False  # a forced cluster becomes an ordinary one with a majority
             case events.Fault(fault="partition" | "heal" | "unavailable"):
                 self.links.take(event)
         for role in affected:
@@ -175,7 +177,6 @@ class Follower:
         count = self.count
         if not has_votes(self.begin):
             return None
-        self.is_forced &= not count.has_majority  # a forced cluster becomes an ordinary one with a majority
         note = "forced" if self.is_forced and count.has_members else ""
         return Votes(len(count.available), len(count.voters), count.has_members, note)
 

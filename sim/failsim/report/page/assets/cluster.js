@@ -254,27 +254,35 @@ const ClusterPicture = (() => {
       if (!disk || !node?.querySelector(".registry")) return null;
       const [server, registry, store] = [node.querySelector(".server"), node.querySelector(".registry"), disk].map((each) => this._locate(each));
       const side = server.x < store.x ? -1 : 1;
+      const others = [...this.root.querySelectorAll(".server, .site .part, .shared :is(.votes, .part), .controls > *")].map((each) => this._locate(each));
+
+      // The best wire leaves the registry sideways, and turns once to enter the checkpoint from above.
+      const edge = side < 0 ? server.right : server.left, room = side * (edge - store.x);
+      const corner = store.x + side * Math.min(30, room / 4);
+      const crosses = (box) => (box.top < registry.y && registry.y < box.bottom && box.left < Math.max(edge, corner) && Math.min(edge, corner) < box.right)
+        || (box.top < store.top && registry.y < box.bottom && box.left < corner && corner < box.right);
+      if (room > 10 && store.top > registry.y + 16 && !others.some(crosses)) return [[edge, registry.y], [corner, registry.y], [corner, store.top]];
+
       if (store.top < server.bottom + 8) {
         const [x, entry] = side < 0 ? [server.right, store.left] : [server.left, store.right];
         const turn = (x + entry) / 2, y = Math.min(Math.max(registry.y, store.top + 30), store.bottom - 30);
         return [[x, registry.y], [turn, registry.y], [turn, y], [entry, y]];
       }
-      const below = [...this.root.querySelectorAll(".server, .site .part, .shared :is(.votes, .part), .controls > *")].map((each) => this._locate(each));
       const y = store.top - 18, x = store.x + side * Math.min(24, Math.abs(store.x - server.x));
       const [left, right] = [Math.min(x, server.x), Math.max(x, server.x)];
       const isInWay = (box) => (box.top > server.bottom && box.top < y && box.left < server.x && server.x < box.right)
         || (box.top < y && y < box.bottom && box.left < right && left < box.right);
-      return below.some(isInWay) ? null : [[server.x, server.bottom], [server.x, y], [x, y], [x, store.top]];
+      return others.some(isInWay) ? null : [[server.x, server.bottom], [server.x, y], [x, y], [x, store.top]];
     }
 
     _drawWires() {
       if (!this.picture) return;
-      const { transfer } = this.picture;
+      const { transfer, earlier = [] } = this.picture; // the wires of `earlier` transfers stay lit
       const names = [...this._nodes.keys()].sort((one, other) => (one === transfer?.node) - (other === transfer?.node));
       this._wire.replaceChildren(...names.flatMap((name) => {
         const corners = this._route(name);
         if (!corners) return [];
-        const kind = name === transfer?.node ? transfer.kind : "";
+        const kind = [...earlier, transfer].findLast((each) => each?.node === name)?.kind ?? "";
         if (TRANSFERS[kind] === "restore") corners.reverse();
         const [[beforeX, beforeY], [x, y]] = corners.slice(-2);
         const [across, down] = [Math.sign(x - beforeX), Math.sign(y - beforeY)];
@@ -284,9 +292,11 @@ const ClusterPicture = (() => {
           const head = [[x, y], [x - across * 13 - down * 8, y - down * 13 - across * 8], [x - across * 13 + down * 8, y - down * 13 + across * 8]];
           wire.append(shape("polygon", { points: head.join(" ") }));
         }
-        const [one, other] = across ? [corners[0], corners[3]] : [corners[1], corners[2]];
+        const isBeside = across || corners.length === 3;
+        const [one, other] = isBeside ? [corners[0], corners.at(-1)] : [corners[1], corners[2]];
+        const labelY = corners.length === 3 ? corners[1][1] - 9 : isBeside ? Math.max(one[1], other[1]) + 24 : one[1] - 7;
         if (kind && Math.abs(one[0] - other[0]) > 72) {
-          wire.append(shape("text", { x: (one[0] + other[0]) / 2, y: across ? Math.max(one[1], other[1]) + 24 : one[1] - 7 }, TRANSFERS[kind]));
+          wire.append(shape("text", { x: (one[0] + other[0]) / 2, y: labelY }, TRANSFERS[kind]));
         }
         return [wire];
       }));
