@@ -31,7 +31,7 @@ def opening_picture(result):
 
 @pytest.mark.bulk(first=25)
 @pytest.mark.parametrize("name", NAMES)
-def test_role_is_drawn_online_exactly_when_it_has_no_outage(name):
+def test_role_is_drawn_as_its_outages_say(name):
     for scenario in variants(name):
         result = failsim.run(scenario)
         scenes = tell(result)
@@ -40,8 +40,7 @@ def test_role_is_drawn_online_exactly_when_it_has_no_outage(name):
             for role in picture.roles:
                 availability = result.availability.roles[role.name]
                 outages = [each for each in availability.outages if each.start <= at < (each.end or at + 1)]
-                if outages or availability.online:
-                    assert (role.state == "online") == (not outages), (at, role)
+                assert role.state != ("online" if outages else "down"), (at, role)
 
 
 @pytest.mark.parametrize(
@@ -111,5 +110,5 @@ def test_story_opens_on_the_outage_that_fails_not_on_an_earlier_one():
 def test_outage_is_not_blamed_for_a_wrong_owner():
     result = run("{at: 1s, do: Move-ClusterGroup Reports -Node E2}", expect="{roles: {Reports: {owner: E1}}}")
     assert result.passed is False
-    assert not find_opening(result).is_failure
+    assert find_opening(result).what == "Reports: expected on E1, found on E2."
     assert [role.node for role in opening_picture(result).roles if role.is_subject] == ["E2"]

@@ -59,11 +59,13 @@ def test_arrow_keys_go_from_change_to_change_in_both_runs(opened):
     times = {run.history[event].at for run in runs for event in registries(run.reading)["deltas"][0]}
     there.keyboard.press("Home")
     for at in sorted(times):
-        there.keyboard.press("ArrowRight")
-        while format_clock(at) not in (shown := " ".join(clocks.all_inner_texts())):  # several changes at one instant
+        for _ in range(10):  # other main events can come first
+            if format_clock(at) in " ".join(clocks.all_inner_texts()):
+                break
             there.keyboard.press("ArrowRight")
-            assert shown != " ".join(clocks.all_inner_texts()), f"the change at {format_clock(at)} is passed over"
-    for _ in range(20):
+        else:
+            pytest.fail(f"the change at {format_clock(at)} is passed over")
+    for _ in range(30):
         there.keyboard.press("ArrowLeft")
     assert clocks.all_inner_texts() == ["at 0 s", "at 0 s"]
 

@@ -145,7 +145,7 @@ def test_diagram_shows_each_command_and_its_fate(opened: Opened) -> None:
     there.wait_for_function("() => words.length > 0")
     words = there.evaluate("words")
     assert {'cluster resource "Spooler" /offline', "v2: Port = 80"} < set(words)
-    assert {"Port = 8080", "8080"} & set(words)
+    assert any(word.endswith("Port = 8080") for word in words)
     assert {"reverts Port from 8080 to 80", "reverted"} & set(words)
 
 

@@ -1,6 +1,7 @@
 """Follows a history, and gives the picture after any event.
 
-Holds:    a role is drawn as online exactly when it has no outage, and the votes are those that timelines show.
+Holds:    a role is drawn as online only outside its outages, and as down only during them,
+          and the votes are those that timelines show.
 """
 
 from collections.abc import Collection, Iterator
@@ -9,15 +10,18 @@ from failsim.history import events
 from failsim.history.events import AnyEvent
 from failsim.history.faults import TARGETS
 from failsim.history.service_state import AVAILABLE_STORAGE, ObservedState
+from failsim.judge.outages import OutageCause
 from failsim.judge.outages.stops import QUORUM_LOST, WITNESS
 from failsim.judge.verdict import Verdict
 from failsim.report.picture.model import Node, NodeState, Part, Picture, Role, RoleState, Votes
-from failsim.report.picture.opening import find_opening
+from failsim.report.picture.opening import find_opening, includes
 from failsim.report.picture.values import ValueFollower
 from failsim.report.quorum import OFFLINE, Links, count_votes, has_votes, list_witness_states, name_witness
 
 CORE_GROUPS = ("cluster group", AVAILABLE_STORAGE)
 """The groups that are not roles, in lowercase. They are drawn only if the story is about them."""
+
+_PLANNED = (OutageCause.MOVED, OutageCause.TAKEN_OFFLINE)
 
 _NODE_STATES: dict[str, tuple[NodeState, str]] = {
     "Up": ("up", "up"),
@@ -46,6 +50,7 @@ class Follower:
         self.off: set[str | None] = set()
         self.reasons: dict[str | None, str] = {}  # why a running computer is not a member
         self.is_forced = False
+        self.availability, self.now = verdict.availability, 0
 
         self._counts = count_votes(history, verdict.monitor.initial_votes)
         self._witness_states = list_witness_states(history)
@@ -54,6 +59,7 @@ class Follower:
 
     def take(self, event: AnyEvent) -> Collection[str]:
         """Process an event, and return the roles that it can affect."""
+        self.now = event.at
         affected = tuple(self.state.observe(event))
         self.values.take(event)
         self._advance_votes()
@@ -143,14 +149,17 @@ class Follower:
         state = self.state
         if state.serves_clients(role):
             return "online", "partly online" if state.list_missing(role) else "online"
-        if self.owners[role] not in state.members - state.frozen:
+        if state.counting[role] and self.owners[role] not in state.members - state.frozen:
             return "down", "down"
         found = {each for name, (each, _) in state.resources.items() if state.role_of[name] == role}
         for name, description in _RESOURCE_STATES.items():
             if name in found:
                 return description
-        # The cluster believes that a hung or unreachable resource is online.
-        return ("offline", "offline") if "Offline" in found or not found else ("down", "not responding")
+        if found and "Offline" not in found:
+            return "down", "not responding"  # the cluster believes that a hung or unreachable resource is online
+        outages = self.availability.roles[role].outages if role in self.availability.roles else ()
+        is_unplanned = any(includes(each, self.now) and each.cause not in _PLANNED for each in outages)
+        return ("down", "down") if is_unplanned else ("offline", "offline")
 
     def _list_parts(self) -> Iterator[Part]:
         # Each fault that is not limited to a node, by what it has taken away and where.

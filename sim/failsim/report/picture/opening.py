@@ -68,10 +68,11 @@ def _open_failure(verdict: Verdict, failure: Failure) -> Opening | None:
     """Return the loss or outage behind a failure, or else the moment at which a role or a step failed it."""
     availability = verdict.availability
     if failure.subject is Subject.QUORUM and availability.quorum_losses:
-        return _open_outage(verdict, availability.quorum_losses[0], "")
+        opening = _open_outage(verdict, availability.quorum_losses[0], "")
+        return replace(opening, what=f"{opening.what.removesuffix('.')} (expected quorum to be kept).")
     if failure.subject is Subject.WRITES:
         write = _find_unexpected_loss(verdict, failure)
-        return write and _open_write(verdict, write)
+        return None if write is None else _open_write(verdict, write)
 
     resource = verdict.begin.resources.get(failure.name) if failure.subject is Subject.RESOURCES else None
     name = resource.group if resource else failure.name
@@ -82,10 +83,16 @@ def _open_failure(verdict: Verdict, failure: Failure) -> Opening | None:
     # Any outage counts against a limit on downtime. Otherwise, only one that lasts when the failure is found does.
     found_at = verdict.ended_at if failure.at is None else failure.at
     is_limit = "downtime" in failure.expectation
-    outages = [each for each in role.outages if is_limit or _includes(each, found_at)] if role else []
+    outages = [each for each in role.outages if is_limit or includes(each, found_at)] if role else []
     if not outages:
         position = bisect_right(verdict.history, found_at, key=_TIME) - 1
-        return Opening(position, write=_find_first_write(verdict), roles=(name,) if role else ())
+        what = convert_long_times(f"{name}: {failure.why}.") if role else ""
+        # The role's latest outage tells how it came to its owner, or why it failed over.
+        earlier = [each for each in role.outages if each.start <= found_at] if role else []
+        why = _explain(verdict, earlier[-1]) if earlier else ""
+        if earlier and failure.subject is Subject.ROLES:
+            return replace(_open_outage(verdict, earlier[-1], name), what=what)
+        return Opening(position, what, why, _find_first_write(verdict), (name,) if role else ())
 
     opening = _open_outage(verdict, max(outages, key=lambda outage: (outage.end is None, outage.length)), name)
     total = format_elapsed(sum(outage.length for outage in outages))
@@ -94,7 +101,7 @@ def _open_failure(verdict: Verdict, failure: Failure) -> Opening | None:
     return replace(opening, what=f"{opening.what.removesuffix('.')}{others} ({expectation}).")
 
 
-def _includes(outage: Outage, time: int) -> bool:
+def includes(outage: Outage, time: int) -> bool:
     return outage.start <= time and (outage.end is None or time < outage.end)
 
 
@@ -118,7 +125,7 @@ def _open_write(verdict: Verdict, write: WriteVerdict) -> Opening:
     data = "" if event.data is None else event.data.show()
     change = f"{name} = {data}" if 0 < len(data) <= MAX_QUOTED else f"The change to {name}"
     what = f"{change} on {write.node} is {write.fate}."
-    why = " ".join(write.why[1:]).partition(" Fix: ")[0]  # the first sentence only repeats the change
+    why = " ".join(verdict.story(write.id, advice=False)[1:])  # the first sentence only repeats the change
     return Opening(shown - 1, what, convert_long_times(why), write.id, tuple(dict.fromkeys(groups)))
 
 
@@ -130,13 +137,17 @@ def _open_outage(verdict: Verdict, outage: Outage, role: str) -> Opening:
     start = format_elapsed(outage.start)
     period = f"from {start} on" if outage.end is None else f"for {format_elapsed(outage.length)}, from {start}"
     what = f"{role or 'The cluster'} is down {period}."
-    why = convert_long_times(f"{outage.reason[:1].upper()}{outage.reason[1:]}." if outage.reason else "")
-    # The reason can start with a name, whose case must stay.
-    if outage.reason.startswith((*verdict.begin.nodes, *verdict.begin.resources)):
-        why = outage.reason[0] + why[1:]
+    why = _explain(verdict, outage)
     is_later = verdict.history[position].at > outage.start
     caption = f"{role or 'The cluster'} has been down since {start}." if is_later else ""
     return Opening(position, what, why, _find_first_write(verdict), (role,) if role else (), caption)
+
+
+def _explain(verdict: Verdict, outage: Outage) -> str:
+    """Return the reason as a sentence. It can start with a name, whose case must stay."""
+    reason = convert_long_times(outage.reason)
+    is_name = reason.startswith((*verdict.begin.nodes, *verdict.begin.resources))
+    return reason and f"{reason[0] if is_name else reason[0].upper()}{reason[1:]}."
 
 
 def _list_waits(verdict: Verdict, start: int, end: int) -> Iterator[tuple[int, int]]:

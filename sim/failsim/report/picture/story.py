@@ -144,9 +144,9 @@ class _Narrator:
         match event:
             case events.Command(error=None) if event.id not in self.writing:
                 yield _Line("note", f"'{event.text}' ran on {node}.")
-            case events.Command(error=events.ErrorCode()) | events.Completed(error=events.ErrorCode()):
+            case events.Command(error=error) | events.Completed(error=error) if error:
                 command = self.commands[event.command if isinstance(event, events.Completed) else event.id]
-                yield _Line("refused", f"'{command.text}' failed with {event.error.name}.")
+                yield _Line("refused", f"'{command.text}' failed with {error.name}.")
             case events.Fault():
                 yield _narrate_fault(event)
             case events.Power():

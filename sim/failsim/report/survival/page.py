@@ -49,7 +49,7 @@ def render_survival_page(
 
 
 def _render_conclusion(design: str, findings: dict[str, str]) -> str:
-    cards = "".join(
-        f'<div class="finding"><h3>{heading}</h3><p>{escape_html(text)}</p></div>' for heading, text in findings.items()
-    )
+    # Beside a table that also has pairs of failures, the heading must say what it covers.
+    titled = ((heading.replace("recovery", "recovery from one failure"), text) for heading, text in findings.items())
+    cards = "".join(f'<div class="finding"><h3>{title}</h3><p>{escape_html(text)}</p></div>' for title, text in titled)
     return f'<section class="conclusion"><h2>{escape_html(design)}</h2><div class="findings">{cards}</div></section>\n'

@@ -46,7 +46,12 @@ const ClusterPicture = (() => {
   }
 
   const count = (number, noun) => `${number} ${noun}${number === 1 ? "" : "s"}`;
-  const drawVote = (vote) => typeof vote === "boolean" && make("span", vote ? "vote" : "vote none", vote ? "1 vote" : "no vote");
+
+  /** A voter that has failed keeps its vote until dynamic quorum removes it, but cannot cast it. */
+  function drawVote(vote, isAbsent) {
+    if (typeof vote !== "boolean") return null;
+    return make("span", vote && !isAbsent ? "vote" : "vote none", !vote ? "no vote" : isAbsent ? "vote missing" : "1 vote");
+  }
 
   // --- values ---
 
@@ -118,7 +123,7 @@ const ClusterPicture = (() => {
     const cut = node.is_cut_off && [icon(CUT, false, "cut"), " cut off, "];
     const state = make("span", "server-state", node.state === "off" && [symbolIcon("crash"), " "], cut, node.label);
     return [
-      make("div", "faceplate", make("span", "led"), make("bdi", "node-name", node.name), make("span", "vents"), make("span", "status", state, " ", drawVote(node.vote))),
+      make("div", "faceplate", make("span", "led"), make("bdi", "node-name", node.name), make("span", "vents"), make("span", "status", state, " ", drawVote(node.vote, ["off", "frozen"].includes(node.state)))),
       (node.problems ?? []).map((text) => make("p", "bay problem", text)),
       picture.roles && drawRoles(picture.roles.filter((role) => role.node === node.name), isCrowded, shorten),
       node.registry && drawCopy("bay registry", "Registry", picture.value_name, node.registry, shorten),
@@ -131,7 +136,7 @@ const ClusterPicture = (() => {
   function drawPart({ kind, name, detail, problem, vote }) {
     const title = make("b", "", kind in PART_ICONS && [icon(PART_ICONS[kind], false, kind), " "], make("bdi", "", name));
     const state = problem && make("span", "part-state", problem);
-    return make("div", `part ${kind} ${problem ? "failed" : ""}`, title, " ", state, " ", drawVote(vote), detail && make("bdi", "detail", detail));
+    return make("div", `part ${kind} ${problem ? "failed" : ""}`, title, " ", state, " ", drawVote(vote, problem), detail && make("bdi", "detail", detail));
   }
 
   function drawParts(parts) {
@@ -186,15 +191,18 @@ const ClusterPicture = (() => {
       const copies = [store?.copy, ...nodes.flatMap((node) => [node.registry, node.checkpoint])];
       const shorten = shortener(copies.flatMap((copy) => [copy?.value, copy?.lost]));
       const fill = (element, ...children) => element.replaceChildren(...make("div", "", ...children).childNodes);
+      const isUnplugged = (node) => Boolean(nodes.length > 2 && node.is_cut_off) && nodes.every((other) => other === node || (other.side ?? 0) !== (node.side ?? 0));
       let previous = null;
       for (const [name, element] of this._nodes) {
         const node = nodes.find((each) => each.name === name);
         element.dataset.state = node.state;
         element.classList.toggle("cut-off", Boolean(node.is_cut_off));
-        // The line between two neighbors is broken if they cannot reach each other.
+        // The line between two neighbors is broken if they cannot reach each other. Of a node that is alone on its side,
+        // only its own cable is, because the line goes on to the others.
         const isSplit = previous !== null && (previous.side ?? 0) !== (node.side ?? 0);
-        const link = previous?.site === node.site ? element : this._sites.get(node.site)?.link;
-        link?.classList.toggle("split", isSplit);
+        element.classList.toggle("unplugged", isUnplugged(node));
+        if (previous?.site === node.site) element.classList.toggle("split", isSplit && !isUnplugged(node) && !isUnplugged(previous));
+        else this._sites.get(node.site).link.classList.toggle("split", isSplit);
         fill(element.querySelector(".server"), drawServer(node, picture, shorten));
         previous = node;
       }
