@@ -23,7 +23,8 @@ from failsim.judge.outages.stops import find_settled_end
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import format_elapsed
 from failsim.registry import EMPTY, KeyPath, Value, physical
-from failsim.report.quorum import involves_votes, list_votes, list_witness_states, name_witness
+from failsim.report.quorum import Links, involves_votes, list_votes, list_witness_states, name_witness
+from failsim.report.write_values import describe_values
 
 Checkpoint = tuple[str, KeyPath]
 """A resource and the key that it checkpoints."""
@@ -32,7 +33,7 @@ Stored = dict[tuple[int, str, KeyPath], str]
 """The stored values in words, by position in the history, resource and key."""
 
 
-VOTES = "votes"
+VOTES, NETWORK, CUT_OFF = "votes", "network", "cut off"
 
 DAMAGED = "damaged"
 """Replaces the version of an image that cannot be read."""
@@ -106,11 +107,16 @@ class Timeline(Frozen, omit_defaults=True):
     store: str = "quorum disk"  # where the checkpoints are kept
     quorum: tuple[TimelineSpan, ...] = ()  # the witness and the votes
     lost_settings: tuple[str, ...] = ()  # in words; no step writes them, so they have no lifetime
+    values: dict[int, tuple[str, str]] = {}  # the old and the new value of each write, in words
+    role_of: dict[str, str] = {}  # by resource
+    splits: tuple[TimelineSpan, ...] = ()  # the sides of a split network, such as `E1, E2 | W1`
+    cut_off: tuple[TimelineSpan, ...] = ()  # the parts of `node_states` in which a node runs, but is out of the cluster
 
     @property
     def moments(self) -> tuple[int, ...]:
         """The times at which something is drawn, in order, with beginning and end."""
         spans = (self.states, self.node_states, self.images, self.stands, self.arrows, self.outages, self.quorum)
+        spans += (self.splits, self.cut_off)
         bounds = (at for row in spans for span in row for at in (span.start, span.end))
         return tuple(sorted({0, self.end, *bounds, *(mark.at for mark in self.marks)}))
 
@@ -120,6 +126,7 @@ def timeline(verdict: Verdict) -> Timeline:
     node_rows = {(node, ""): list_node_states(reading, node) for node in reading.nodes}
     image_rows = {(resource, str(key)): row for (resource, key), row in list_image_versions(reading).items()}
     quorum_rows = {(name, ""): row for name, row in list_quorum_rows(reading).items()}
+    splits, cut_off = _list_splits(reading)
     return Timeline(
         title=verdict.begin.scenario,
         end=end,
@@ -136,7 +143,49 @@ def timeline(verdict: Verdict) -> Timeline:
         store=verdict.begin.store.removeprefix("the "),
         quorum=_build_spans(quorum_rows, history, end),
         lost_settings=tuple(f"{lost.text} on {lost.node}" for lost in verdict.lost_settings),
+        values=describe_values(verdict),
+        role_of={name: resource.group for name, resource in verdict.begin.resources.items()},
+        splits=_build_spans({(NETWORK, ""): splits}, history, end),
+        cut_off=_build_spans(cut_off, history, end),
     )
+
+
+def _list_splits(reading: HistoryIndex) -> tuple[list[RowChange], dict[tuple[str, str], list[RowChange]]]:
+    """Return the sides of the network while it is split, and a row for each node that says when it is cut off.
+
+    A node that is cut off still runs, but has left the cluster. Its state is Down, like that of a crashed node.
+    """
+    nodes, links = reading.begin.nodes, Links(reading.begin)
+    stopped: set[str | None] = set()
+    splits: list[RowChange] = []
+    cut_off: dict[tuple[str, str], list[RowChange]] = {(node, ""): [] for node in nodes}
+
+    def add(row: list[RowChange], index: int, what: str) -> None:
+        if not row or row[-1].what != what:
+            row.append(RowChange(index, what))
+
+    for index, event in enumerate(reading.history):
+        match event:
+            case events.Fault(fault="partition" | "heal" | "unavailable"):
+                links.take(event)
+            case events.Power(on=False) | events.Fault(fault="crash" | "disk-loss" | "stop-service" | "freeze"):
+                stopped.add(event.node)
+            case events.NodeState():
+                if event.state != "Down":
+                    stopped.discard(event.node)
+            case _:
+                continue
+
+        sides = dict.fromkeys(", ".join(filter(links.reached[node].__contains__, nodes)) for node in nodes)
+        is_split = len(sides) > 1
+        add(splits, index, " | ".join(sides) if is_split else "")
+        down = {node for node in nodes if reading.nodes[node].at(index) == "Down"}
+        members = {node for node in nodes if reading.nodes[node].at(index) in ("Up", "Paused")}
+        for (node, _), row in cut_off.items():
+            # A node that can reach a member is down for another reason, such as a command.
+            is_cut_off = is_split and node not in stopped and node in down and links.reached[node].isdisjoint(members)
+            add(row, index, CUT_OFF if is_cut_off else "")
+    return splits, cut_off
 
 
 def list_quorum_rows(reading: HistoryIndex) -> dict[str, list[RowChange]]:

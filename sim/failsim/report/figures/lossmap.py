@@ -4,10 +4,14 @@ from collections.abc import Iterator, Sequence
 from math import ceil
 from typing import Any
 
+import numpy as np
 from matplotlib.axes import Axes
+from matplotlib.axis import Axis
 from matplotlib.patches import Patch, Polygon, Rectangle
+from matplotlib.ticker import MaxNLocator
 
 from failsim.json_types import Frozen
+from failsim.judge.wording import format_elapsed
 from failsim.report.figures.canvas import filling, into, rank, shown, wrapped
 
 
@@ -40,13 +44,13 @@ def loss_map(
         if y:
             _draw_plane(regions, ax)
             _draw_legend(regions, names, ax)
-            ax.set_ylabel(shown(f"{y} (s)"))
+            _label_time(ax.yaxis, y)
         else:
             _draw_strips(regions, names, ax)
 
         across = [time for region in regions for time, _ in region.corners]
         ax.set_xlim(min(across), max(across))
-        ax.set_xlabel(shown(f"{x} (s)"))
+        _label_time(ax.xaxis, x)
         if title:
             legend_rows = ceil(len(names) / 3)  # with two axes, the legend is between the map and its title
             ax.set_title(wrapped(title, 60), pad=14 + 12 * legend_rows if y else 8)
@@ -57,6 +61,20 @@ def loss_map(
 
 MAP_SIZE, STRIP_WIDTH = (4.2, 3.9), 5.2
 OUTLINE: dict[str, Any] = {"edgecolor": "black", "linewidth": 0.7, "alpha": 0.75}
+
+
+def _label_time(axis: Axis, name: str) -> None:
+    """Name an axis that has its limits. From two minutes on, its ticks are in minutes and hours."""
+    low, high = axis.get_view_interval()
+    if high < 120:
+        axis.set_label_text(shown(f"{name} (s)"))
+        return
+
+    unit = next((seconds for seconds in (86_400, 3600, 60) if high - low >= 2 * seconds), 1)
+    ticks = unit * np.array(MaxNLocator(3, steps=[1, 2, 3, 5, 10]).tick_values(low / unit, high / unit))
+    ticks = ticks[(low <= ticks) & (ticks <= high)]
+    axis.set_ticks(ticks, [format_elapsed(round(at * 1e6)) for at in ticks])
+    axis.set_label_text(shown(name))
 
 
 def _draw_plane(regions: Sequence[Region], ax: Axes) -> None:

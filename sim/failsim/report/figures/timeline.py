@@ -1,34 +1,36 @@
 """Draws the timeline of a run: resource states by node, saves, restores and the fates of the writes.
 
 `report/timeline.py` derives the data. Each node has a horizontal band with a line for each write and a row for each
-resource. The bands of the checkpoints, the quorum, the outages and the lost settings follow.
+resource. The bands of the checkpoints, the network, the quorum, the outages and the lost settings follow.
 
 Units:    the data is in microseconds and the x axis in seconds. y grows downward, by about 1 for each row.
 """
 
 import re
+import warnings
 from collections import Counter
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from itertools import pairwise
-from math import log1p
+from math import ceil
 from typing import Any
 
-import numpy as np
 from matplotlib.artist import Artist
 from matplotlib.axes import Axes
 from matplotlib.lines import Line2D
 from matplotlib.patches import Patch, Rectangle
-from matplotlib.ticker import FixedFormatter, FixedLocator, NullLocator
 from matplotlib.transforms import ScaledTranslation
 
 from failsim.history.fates import Fate
 from failsim.history.faults import describe_fault
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.judge.wording import format_clock
+from failsim.judge.wording import format_elapsed
 from failsim.report.colors import AMBER, BLUE, COLOURS, FAINT, GREEN, PALE, SKY, VERMILLION
+from failsim.report.figures.abridged import abridge
 from failsim.report.figures.canvas import as_png, as_svg, drawn, into, saved, shown, style, symbol, wrapped
+from failsim.report.figures.labels import Labels, measure, to_pixels
+from failsim.report.figures.time_axis import draw_ticks, mark_compression, scale_time
 from failsim.report.quorum import NO_QUORUM, OFFLINE
-from failsim.report.timeline import DAMAGED, Arrow, Mark, Timeline, TimelineSpan, WriteLifetime
+from failsim.report.timeline import CUT_OFF, DAMAGED, Arrow, Mark, Timeline, TimelineSpan, WriteLifetime
 from failsim.report.timeline import timeline as data_of
 
 EDIT, CRASH = symbol("edit"), symbol("crash")
@@ -54,8 +56,12 @@ STATES: dict[str, dict[str, Any]] = {
 }
 
 DOWN = {"facecolor": "#F6CDB4", "edgecolor": VERMILLION}
+WEAKENED = {"facecolor": "#FFF0C2", "edgecolor": AMBER}
+INTACT = {"facecolor": "white", "edgecolor": "#8C8C8C"}
 
 CROSS: dict[str, Any] = {"color": VERMILLION, "markersize": 6, "markeredgewidth": 1.8, "zorder": 8}
+
+LIST_FONT: dict[str, Any] = {"fontsize": 6, "family": "DejaVu Sans Mono"}
 
 LONGEST = 12
 """The most commands and faults that are listed below a timeline. The rest are counted."""
@@ -90,7 +96,9 @@ def thumbnail(data: Timeline, mark: str) -> bytes:
 
 def timeline_size(data: Timeline) -> tuple[float, float]:
     """Return the figure size in inches: two columns of a paper wide, and high enough for all rows."""
-    return 7.2, 1.0 + 0.24 * _Layout(data).height + 0.14 * min(len(_list_numbered_marks(data)), LONGEST + 1)
+    data, omitted = abridge(data)
+    lines = min(len(_list_numbered_marks(data)), LONGEST + 1) + bool(omitted)
+    return 7.2, 1.15 + 0.22 * _Layout(data).height + 0.13 * lines
 
 
 class _Group:
@@ -102,13 +110,21 @@ class _Group:
         self.writes = [lifetime.write]
 
     @property
-    def text(self) -> str:
-        name = self.write.label or f"write {self.write.id}"
-        many = f" ×{len(self.writes)}" if len(self.writes) > 1 else ""
-        cause = f", {self.write.cause}" if self.write.cause else ""
-        if self.lifetime.node != self.write.node or self.lifetime.start > self.write.at:
-            return f"{name}{many}"
-        return f"{name}{many}: {self.write.fate}{cause}"
+    def is_made_here(self) -> bool:
+        return self.lifetime.node == self.write.node and self.lifetime.start == self.write.at
+
+    def list_texts(self, values: tuple[str, str]) -> list[str]:
+        """The label, such as `Port: 80 → 8080, lost (offline-edit)`, followed by shorter forms."""
+        write, (old, new) = self.write, (_shorten(value, 32) for value in values)
+        name = write.key.rpartition("\\")[2] if write.value is None else write.value or "(default)"
+        more = f" and {len(self.writes) - 1:,} more" if len(self.writes) > 1 else ""
+        if not self.is_made_here:
+            return [f"{name}: {new}{more}", f"{name}{more}"]
+
+        # A key has no old value, and one that is not known would only lengthen the label.
+        change = new if write.value is None or old == "not known" else f"{old} → {new}"
+        text = f"{_shorten(name, 32)}: {change}{more}, {write.fate}"
+        return [f"{text} ({write.cause})" if write.cause else text, text, f"{_shorten(name, 32)}{more}, {write.fate}"]
 
 
 class _Layout:
@@ -120,11 +136,13 @@ class _Layout:
         self.lines: dict[tuple[int, str, int], float] = {}  # by write, node and start of the lifetime
         self.rows: dict[tuple[str, str], float] = {}  # by `TimelineSpan.row`
         self.bands: list[tuple[str, float, float]] = []  # name, top and bottom
+        self.names: dict[float, str] = {}  # the labels of the y axis, by position
 
         y = 1.4
         for node in data.nodes:
             top = y
-            y += 0.3
+            # A node's state has a line of its own above the rest.
+            y += 0.75 if any(span.row[0] == node and span.what != "Up" for span in data.node_states) else 0.2
             for group in self.groups:
                 if group.lifetime.node == node:
                     y += 0.9
@@ -136,13 +154,16 @@ class _Layout:
                 y += 1.05
             y = max(y, top + 1.1) + 0.15
             self.bands.append((node, top, y))
+            self.names[(top + y) / 2] = node
             y += 0.35
 
         self.height = y - 0.35
         self._add_band(data.store, [(resource, str(key)) for resource, key in data.checkpoints])
-        for row in dict.fromkeys(span.row for span in data.quorum):
+        for row in dict.fromkeys(span.row for span in data.splits + data.quorum):
             self._add_band(row[0], [row])
-        self._add_band("outages", list(dict.fromkeys(span.row for span in data.outages)))
+        outages = list(dict.fromkeys(span.row for span in data.outages))
+        self._add_band("", outages)
+        self.names |= {self.rows[row]: f"{_shorten(row[1], 36)} down" for row in outages}
         self._add_band("lost settings", [("", text) for text in data.lost_settings])
 
     def _add_band(self, name: str, rows: list[tuple[str, str]]) -> None:
@@ -156,6 +177,8 @@ class _Layout:
             y += 1.05
         self.height = y + 0.1
         self.bands.append((name, top, self.height))
+        if name:
+            self.names[(top + self.height) / 2] = name
 
     def _group_writes(self) -> list[_Group]:
         """Lines in the order in which they begin."""
@@ -190,141 +213,180 @@ class _Layout:
 
 def draw_timeline(data: Timeline, ax: Axes, *, linear: bool = False, words: bool = True) -> Axes:
     """Draw the data into the axes. If `words` is false, omit all text."""
+    data, omitted = abridge(data)
     layout = _Layout(data)
-    _scale_time(data, ax, linear=linear)
+    scale_time(data, ax, linear=linear)
     ax.set_ylim(layout.height + 0.1, 0)
     _draw_bands(data, layout, ax)
-    _draw_rows(data, layout, ax)
-    for arrow in data.arrows:
-        _draw_arrow(arrow, layout, ax)
-    _draw_writes(layout, ax)
-    for text in data.lost_settings:  # at the end of the run, which is when a setting counts as lost
-        y = layout.rows["", text]
-        ax.plot(data.end / 1e6, y, "x", **CROSS)
-        _draw_label(ax, data.end / 1e6, y + 0.4, _shorten(text, 70), fontweight="bold")
 
-    for mark in data.marks:
-        if mark.kind == "save-failed" and data.checkpoints:
-            resource, key = data.checkpoints[0]
-            y = layout.rows[resource, str(key)] - 0.55
-            ax.plot(mark.at / 1e6, y, "^", color=AMBER, fillstyle="none", markersize=4, zorder=6)
-        elif (mark.kind, mark.text) == ("fault", "crash"):
-            top = next((top for name, top, _ in layout.bands if name == mark.node), 1.0)
-            ax.plot(mark.at / 1e6, top + 0.1, marker=CRASH, color=AMBER, markersize=9, markeredgewidth=0, zorder=8)
+    with warnings.catch_warnings():
+        warnings.filterwarnings("ignore", "Glyph .* missing from font")  # saving or showing the figure reports that
+        if words:
+            _draw_frame(data, ax, omitted, linear=linear)
 
-    if words:
-        _draw_commands(data, ax)
-        _draw_legend(data, ax)
-        ax.set_title(wrapped(data.title, 78), pad=8)
-    else:
+        # Arrows and symbols come first, so that the labels can keep clear of them.
+        labels = Labels(ax)
+        for arrow in data.arrows:
+            _draw_arrow(arrow, layout, ax, labels)
+        _draw_symbols(data, layout, ax, labels)
+        _draw_writes(layout, ax, labels)
+        _draw_node_states(data, layout, ax, labels)
+        _draw_rows(data, layout, ax, labels)
+
+    if not words:
         for text in list(ax.texts):
             text.remove()
-        ax.set(xlabel="", xticks=[])
+        ax.set_xticks([])
     return ax
 
 
-def _scale_time(data: Timeline, ax: Axes, *, linear: bool) -> None:
-    """Set a piecewise linear time axis on which each interval's width grows with the log of its duration."""
-    moments = np.array([moment / 1e6 for moment in data.moments])
+def _draw_frame(data: Timeline, ax: Axes, omitted: str, *, linear: bool) -> None:
+    """Draw everything that takes room from the axes, which then have their final size."""
     if linear:
-        places = moments
+        ax.set_xlabel("time", loc="left", fontsize=7)
     else:
-        widths = [0.35 + log1p((later - earlier) / 0.5) for earlier, later in pairwise(moments)]
-        places = np.concatenate([[0.0], np.cumsum(widths)])
+        mark_compression(data, ax)
 
-    margin = 0.015 * places[-1]
-    # The scale interpolates between each time and its position. One more second at each end fills the margin.
-    times = np.concatenate([[moments[0] - 1], moments, [moments[-1] + 1]])
-    positions = np.concatenate([[-margin], places, [places[-1] + margin]])
-    ax.set_xscale(
-        "function", functions=(lambda at: np.interp(at, times, positions), lambda x: np.interp(x, positions, times))
+    # The width depends on the names and on the last tick. Which other ticks fit depends on the width.
+    draw_ticks(data, ax)
+    _apply_layout(ax)
+    draw_ticks(data, ax)
+
+    # The texts above and below begin under the names, so that long names do not push them out of the figure.
+    left = min(name.get_window_extent().x0 for name in ax.get_yticklabels())
+    indent, width = (ax.bbox.x0 - left) / to_pixels(ax, 1), (ax.bbox.x1 - left) / to_pixels(ax, 1)
+    ax.set_title(wrapped(data.title, int(width / 6.4)), pad=8, x=(left - ax.bbox.x0) / ax.bbox.width)
+    legend_rows = _draw_legend(data, ax, indent, width)
+    columns = int(to_pixels(ax, width) / measure(ax, "0" * 100, **LIST_FONT) * 98)
+    ax.annotate(
+        "\n".join(shown(_shorten(line, columns)) for line in filter(None, [*_list_commands(data), omitted])),
+        (0, 0),
+        xycoords="axes fraction",
+        xytext=(-indent, -37 - 11 * legend_rows),
+        textcoords="offset points",
+        va="top",
+        linespacing=1.45,
+        **LIST_FONT,
     )
-    ax.set_xlim(times[0], times[-1])
-
-    ticks = _choose_ticks(data, dict(zip(moments, places, strict=True)), 0.062 * places[-1])
-    ax.xaxis.set_major_locator(FixedLocator(ticks))
-    ax.xaxis.set_major_formatter(FixedFormatter([format_clock(round(at * 1e6)).removesuffix(" s") for at in ticks]))
-    ax.xaxis.set_minor_locator(NullLocator())
-    ax.tick_params(axis="x", length=3, width=0.6)
-    ax.set_xlabel("time (s)" if linear else "time (s); idle periods are compressed", loc="left", fontsize=7)
+    _apply_layout(ax)
+    _draw_badges(data, ax)
 
 
-def _choose_ticks(data: Timeline, places: Mapping[float, float], apart: float) -> list[float]:
-    """Choose the tick labels by priority, keeping them at least `apart` from each other."""
-    ranked = [0.0, data.end / 1e6]
-    ranked += [write.at / 1e6 for write in data.writes]
-    ranked += [lifetime.end / 1e6 for lifetime in data.stands if lifetime.undone]
-    ranked += [arrow.end / 1e6 for arrow in data.arrows if arrow.kind == "saved"]
-    ranked += [mark.at / 1e6 for mark in data.marks]
-    ticks: list[float] = []
-    for at in dict.fromkeys((*ranked, *places)):
-        if all(abs(places[at] - places[other]) >= apart for other in ticks):
-            ticks.append(at)
-    return sorted(ticks)
+def _apply_layout(ax: Axes) -> None:
+    """Size the axes now, which matplotlib would do only when it shows the figure."""
+    figure = ax.figure.figure  # the axes can be in a subfigure
+    if engine := figure.get_layout_engine():
+        engine.execute(figure)
 
 
 def _draw_bands(data: Timeline, layout: _Layout, ax: Axes) -> None:
-    """Draw a named band for each node and the checkpoints, gray where the node is not up."""
+    """Draw a named band for each node, the checkpoints and the other rows."""
     left, right = ax.get_xlim()
     for name, top, bottom in layout.bands:
         ax.axhspan(top, bottom, facecolor=FAINT if name == data.store else "white", zorder=0)
         for y in (top, bottom):
             ax.axhline(y, color="#BBBBBB", linewidth=0.5, zorder=1)
 
-    for span in data.node_states:
-        top, bottom = next((top, bottom) for name, top, bottom in layout.bands if name == span.row[0])
-        if span.what == "Up":
-            continue
-        start, end = span.start / 1e6, span.end / 1e6
-        ax.add_patch(Rectangle((start, top), end - start, bottom - top, facecolor=PALE, edgecolor="#BDBDBD", lw=0))
-        _draw_fitting_text(ax, span, top + 0.42, span.what, color="#444444")
-
-    ax.set_yticks([(top + bottom) / 2 for _, top, bottom in layout.bands], [shown(name) for name, _, _ in layout.bands])
+    ax.set_yticks(list(layout.names), list(map(shown, layout.names.values())), fontweight="bold")
     ax.tick_params(axis="y", length=0, pad=6)
-    for tick in ax.get_yticklabels():
-        tick.set_fontweight("bold")
     ax.set_xlim(left, right)
     for side in ("top", "right", "left"):
         ax.spines[side].set_visible(False)
 
 
-def _draw_rows(data: Timeline, layout: _Layout, ax: Axes) -> None:
-    """Draw resource states, the witness, votes, outages and image versions."""
+def _draw_symbols(data: Timeline, layout: _Layout, ax: Axes, labels: Labels) -> None:
+    """Mark the failed saves and the crashes."""
+    for mark in data.marks:
+        if mark.kind == "save-failed":
+            for resource, key in [each for each in data.checkpoints if mark.text.startswith(f"{each[0]}: ")][:1]:
+                y = layout.rows[resource, str(key)] - 0.55
+                ax.plot(mark.at / 1e6, y, "^", color=AMBER, fillstyle="none", markersize=4, zorder=6)
+        elif (mark.kind, mark.text) == ("fault", "crash"):
+            y = next((top for name, top, _ in layout.bands if name == mark.node), 1.0) + 0.1
+            ax.plot(mark.at / 1e6, y, marker=CRASH, color=AMBER, markersize=9, markeredgewidth=0, zorder=8)
+            labels.avoid_symbol((mark.at / 1e6, y))
+
+
+def _draw_node_states(data: Timeline, layout: _Layout, ax: Axes, labels: Labels) -> None:
+    """Shade a node's band while it is not up, and draw a dashed line between the sides of a split network."""
+    bands = {name: (top, bottom) for name, top, bottom in layout.bands[: len(data.nodes)]}
+    for span in data.cut_off + data.node_states:
+        if span.what == "Up":
+            continue
+        (top, bottom), start, end = bands[span.row[0]], span.start / 1e6, span.end / 1e6
+        is_cut_off = span.what == CUT_OFF
+        look = {"facecolor": WEAKENED["facecolor"] if is_cut_off else PALE, "zorder": 1 + is_cut_off / 2}
+        ax.add_patch(Rectangle((start, top), end - start, bottom - top, linewidth=0, **look))
+
+        # The label of a Down node goes into the part in which it is not just cut off.
+        for other in () if is_cut_off else data.cut_off:
+            if other.row == span.row and span.start <= other.start < span.end:
+                start, end = (other.end / 1e6, end) if other.start == span.start else (start, other.start / 1e6)
+        texts = ("running, but cut off", CUT_OFF) if is_cut_off else (span.what,)
+        labels.inside(start, end, top + 0.42, texts, color="#444444")
+
+    for span in data.splits:
+        sides = [set(side.split(", ")) for side in span.what.split(" | ")]
+        for upper, lower in pairwise(data.nodes):
+            if not any({upper, lower} <= side for side in sides) and lower in set().union(*sides):
+                y = (bands[upper][1] + bands[lower][0]) / 2
+                ax.plot([span.start / 1e6, span.end / 1e6], [y, y], color=VERMILLION, lw=1.4, dashes=(3, 1.5))
+
+
+def _draw_rows(data: Timeline, layout: _Layout, ax: Axes, labels: Labels) -> None:
+    """Draw resource states, the network, the witness, votes, outages, image versions and lost settings."""
+
+    def draw(span: TimelineSpan, look: Mapping[str, Any], *texts: str) -> bool:
+        """Draw the span's box with the first text that fits, and return whether any does."""
+        start, end, y = span.start / 1e6, span.end / 1e6, layout.rows[span.row]
+        ax.add_patch(Rectangle((start, y - 0.38), end - start, 0.76, linewidth=0.6, zorder=2, **look))
+        return labels.inside(start, end, y, texts, color="#222222")
+
+    resources = {span.row[1] for span in data.states}
+    roles = Counter(map(data.role_of.get, resources))
     for span in data.states:
-        y = layout.rows[span.row]
-        node, resource = span.row
-        is_only_resource = sum(band == node for band, _ in layout.rows) == 1
-        short = span.what if is_only_resource else resource  # the filling says the rest
-        _draw_box(ax, span, y, STATES[span.what])
-        _draw_fitting_text(ax, span, y, f"{resource} {span.what}", short, arrows=data.arrows)
+        _, resource = span.row
+        role = data.role_of.get(resource, "")
+        # Without the state, the filling says the rest. The role's name is often shorter, and can be just as clear.
+        names = [resource, role] if roles[role] == 1 else [resource]
+        short = [span.what] if len(resources) == 1 else names
+        draw(span, STATES[span.what], *(f"{name} {span.what}" for name in names), *short)
+
+    for span in data.splits:
+        draw(span, DOWN, f"split: {span.what}", span.what, "split")
 
     for span in data.quorum:
-        y = layout.rows[span.row]
-        is_down = span.what.startswith((OFFLINE, NO_QUORUM))
-        _draw_box(ax, span, y, DOWN if is_down else {"facecolor": "white", "edgecolor": "#8C8C8C"})
         brief = span.what.split(" (")[0].removeprefix("owned by ")
-        _draw_fitting_text(ax, span, y, span.what, brief, brief.split(":")[0].removesuffix(" votes"))
+        look, counts = INTACT, []
+        if found := re.search(r"(\d+) of (\d+) vote", span.what):
+            counts = [f"{found[1]} of {found[2]}", f"{found[1]}/{found[2]}"]
+            look = INTACT if found[1] == found[2] else WEAKENED
+        if span.what.startswith((OFFLINE, NO_QUORUM)):
+            look = DOWN
+        draw(span, look, span.what, brief, *([NO_QUORUM] if brief.startswith(NO_QUORUM) else []), *counts)
 
     for span in data.outages:
-        y = layout.rows[span.row]
-        _, subject = span.row
-        down = f"{subject} {span.what.split(' (')[0]}"
-        _draw_box(ax, span, y, DOWN)
-        _draw_fitting_text(ax, span, y, f"{subject} {span.what}", down, down.replace(" down for", ":"), subject)
+        period = span.what.removeprefix("down ")
+        length = period.split(" (")[0].removeprefix("for ")
+        if not draw(span, DOWN, period, length):
+            labels.beside(span.end / 1e6, layout.rows[span.row], [length])
 
-    names = _name_checkpoints(data)
+    checkpoints = _name_checkpoints(data)
     shades = ("#FFFFFF", "#E8E8E8")  # alternating, to set successive versions apart
     for number, span in enumerate(data.images):
-        y = layout.rows[span.row]
-        intact = {"facecolor": shades[number % 2], "edgecolor": "#8C8C8C"}
-        _draw_box(ax, span, y, STATES["Failed"] if span.what == DAMAGED else intact)
-
+        look = STATES["Failed"] if span.what == DAMAGED else INTACT | {"facecolor": shades[number % 2]}
         version = span.what if span.what == DAMAGED else f"v{span.what}"
-        named = f"{names[span.row]} {version}"
+        named = f"{checkpoints[span.row]} {version}"
         first_value = re.sub(r", [^,=]+ = .*", "", span.stored)  # `A = 1` of `A = 1, B = 2`
         # If space is short, the name matters more than the values only where it tells checkpoints apart.
-        shorter = named if len(names) > 1 else span.stored
-        _draw_fitting_text(ax, span, y, f"{named}: {span.stored}".removesuffix(": "), shorter, first_value, version)
+        shorter = named if len(checkpoints) > 1 else span.stored
+        draw(span, look, f"{named}: {span.stored}".removesuffix(": "), shorter, first_value, version)
+
+    for text in data.lost_settings:  # at the end of the run, which is when a setting counts as lost
+        place = data.end / 1e6, layout.rows["", text]
+        ax.plot(*place, "x", **CROSS)
+        labels.avoid_symbol(place)
+        labels.beside(*place, [text, _shorten(text, 70), _shorten(text, 40)], fontweight="bold")
 
 
 def _name_checkpoints(data: Timeline) -> dict[tuple[str, str], str]:
@@ -337,32 +399,7 @@ def _name_checkpoints(data: Timeline) -> dict[tuple[str, str], str]:
     return labels
 
 
-def _draw_box(ax: Axes, span: TimelineSpan, y: float, look: Mapping[str, Any]) -> None:
-    seconds = (span.end - span.start) / 1e6
-    ax.add_patch(Rectangle((span.start / 1e6, y - 0.38), seconds, 0.76, linewidth=0.6, zorder=2, **look))
-
-
-def _draw_fitting_text(
-    ax: Axes, span: TimelineSpan, y: float, *texts: str, color: str = "#222222", arrows: Iterable[Arrow] = ()
-) -> None:
-    """Draw the first of the texts that fits into the span. The `arrows` pass behind the text of a resource state."""
-    left, right = ax.transData.transform([(span.start / 1e6, y), (span.end / 1e6, y)])[:, 0]  # pixels
-    available = (right - left) / ax.figure.dpi * 72 - 4  # points
-    for text in texts:
-        if text and len(text) * 3.9 < available:  # an estimate of a character's width
-            x, _ = ax.transData.inverted().transform(((left + right) / 2, 0))
-            label = ax.text(
-                x, y, shown(text), ha="center", va="center", fontsize=6.5, zorder=5, clip_on=True, color=color
-            )
-            if any(
-                label.get_window_extent().containsx(ax.transData.transform((arrow.start / 1e6, y))[0])
-                for arrow in arrows
-            ):
-                label.set_bbox({"facecolor": STATES[span.what]["facecolor"], "linewidth": 0, "pad": 0.5})
-            return
-
-
-def _draw_arrow(arrow: Arrow, layout: _Layout, ax: Axes) -> None:
+def _draw_arrow(arrow: Arrow, layout: _Layout, ax: Axes, labels: Labels) -> None:
     """Draw a save from write to image, or a restore from image to registry or to the reverted write."""
     resource, key = arrow.checkpoint
     image = layout.rows[resource, str(key)] - 0.38
@@ -387,41 +424,30 @@ def _draw_arrow(arrow: Arrow, layout: _Layout, ax: Axes) -> None:
             "shrinkA": 0,
             "shrinkB": 0 if is_save else 2,
         }
-        ax.annotate("", xy=stop, xytext=start, arrowprops=look, zorder=4)
+        ax.annotate("", xy=stop, xytext=start, arrowprops=look, zorder=4, in_layout=False)
+        labels.avoid_arrow(start, stop)
 
 
-def _draw_writes(layout: _Layout, ax: Axes) -> None:
+def _draw_writes(layout: _Layout, ax: Axes, labels: Labels) -> None:
     """Draw a line for each write's lifetime, with a pencil at its start and a cross where it is reverted."""
     for group in layout.groups:
         lifetime, write = group.lifetime, group.write
         y, colour = layout.lines[lifetime.write, lifetime.node, lifetime.start], COLOURS[write.fate]
-        made_here = lifetime.node == write.node and lifetime.start == write.at
         ax.plot(
             [lifetime.start / 1e6, lifetime.end / 1e6], [y, y], color=colour, lw=2.0, solid_capstyle="butt", zorder=5
         )
-        if made_here:
+        labels.avoid_symbol((lifetime.start / 1e6, y))
+        if group.is_made_here:
             ax.plot(lifetime.start / 1e6, y, marker=EDIT, color="black", markersize=7, markeredgewidth=0, zorder=7)
         if lifetime.undone:
             ax.plot(lifetime.end / 1e6, y, "x", **CROSS)
-        _draw_label(ax, lifetime.start / 1e6, y, group.text, fontweight="bold" if made_here else "normal")
+            labels.avoid_symbol((lifetime.end / 1e6, y))
 
-
-def _draw_label(ax: Axes, at: float, y: float, text: str, **options: Any) -> None:
-    """Draw the text above the start of a line, right-aligned if it would leave the figure."""
-    left = ax.transAxes.inverted().transform(ax.transData.transform((at, y)))[0]
-    # `left` is a fraction of the axes' width. A character is about 4.6 points wide, and an inch has 72 points.
-    overflows = left + len(text) * 4.6 / 72 / ax.get_window_extent().width * ax.figure.dpi > 1
-    ax.annotate(
-        shown(text),
-        (at, y),
-        xytext=(-5 if overflows else 5, 2.2),
-        textcoords="offset points",
-        fontsize=6.5,
-        ha="right" if overflows else "left",
-        va="bottom",
-        zorder=8,
-        **options,
-    )
+        # The values matter more than an unbroken arrow, so the form without them is the last resort.
+        texts = group.list_texts(layout.data.values[write.id])
+        place, weight = (lifetime.start / 1e6, y - 0.45), "bold" if group.is_made_here else "normal"
+        if not labels.beside(*place, texts[:2], fontweight=weight):
+            labels.cover(*place, texts, fontweight=weight)
 
 
 def _list_numbered_marks(data: Timeline) -> list[Mark]:
@@ -429,66 +455,68 @@ def _list_numbered_marks(data: Timeline) -> list[Mark]:
     return [mark for mark in data.marks if mark.kind in ("command", "fault")]
 
 
-def _draw_commands(data: Timeline, ax: Axes) -> None:
-    """Number the commands and faults at the top, and list them below the axis."""
+def _list_commands(data: Timeline) -> list[str]:
+    """Return a numbered line for each command and fault."""
+    marks = _list_numbered_marks(data)
+    times = [format_elapsed(mark.at) for mark in marks[:LONGEST]]
     lines = []
-    badges: list[dict[int, Mark]] = []  # marks within 10 points of a badge's first mark share the badge
-    badge_x = 0.0
-    for number, mark in enumerate(_list_numbered_marks(data), 1):
-        at = mark.at / 1e6
-        x, _ = ax.transData.transform((at, 0))  # pixels
-        if not badges or x - badge_x >= 10 * ax.figure.dpi / 72:
-            badges.append({})
-            badge_x = x
-        badges[-1][number] = mark
-        ax.axvline(at, color="#D5D5D5", linewidth=0.5, zorder=0.5)
+    for number, (mark, time) in enumerate(zip(marks, times, strict=False), 1):
         where = f"{mark.node}: " if mark.node else ""
         kind, blank, target = mark.text.partition(" ")
         what = describe_fault(kind, {}) + blank + target if mark.kind == "fault" else f"> {mark.text}"
-        lines.append(f"{number:>2} {format_clock(mark.at):>9}  {where}{what}")
+        lines.append(f"{number:>2}  {time:>{max(map(len, times))}}  {where}{what}")
+    return [*lines, f"    and {len(marks) - LONGEST:,} more"] if len(marks) > LONGEST else lines
 
-    for marks in badges:
-        first, last = min(marks), max(marks)
-        black = all(mark.kind == "fault" for mark in marks.values())
+
+def _draw_badges(data: Timeline, ax: Axes) -> None:
+    """Number the commands and faults at the top. Those that are too close for a badge each share one."""
+    marks = _list_numbered_marks(data)
+    places = [ax.transData.transform((mark.at / 1e6, 0))[0] for mark in marks]
+
+    def name(first: int, last: int) -> str:
+        return str(first + 1) if first == last else f"{first + 1}–{last + 1}"
+
+    def find_edges(first: int, last: int) -> tuple[float, float]:
+        middle = (places[first] + places[last]) / 2
+        reach = measure(ax, name(first, last), fontsize=5.5) / 2 + to_pixels(ax, 3.5)
+        return middle - reach, middle + reach
+
+    badges: list[tuple[int, int]] = []  # the first and the last mark of each
+    for last, mark in enumerate(marks):
+        ax.axvline(mark.at / 1e6, color="#D5D5D5", linewidth=0.5, zorder=0.5)
+        first = last
+        while badges and find_edges(*badges[-1])[1] > find_edges(first, last)[0]:
+            first, _ = badges.pop()
+        badges.append((first, last))
+
+    for first, last in badges:
+        black = all(mark.kind == "fault" for mark in marks[first : last + 1])
         look = {"facecolor": "black" if black else "white", "edgecolor": "black", "linewidth": 0.6}
         shape = "circle,pad=0.2" if first == last else "round4,pad=0.25"
+        x, _ = ax.transData.inverted().transform(((places[first] + places[last]) / 2, 0))
         ax.text(
-            (marks[first].at / 1e6 + marks[last].at / 1e6) / 2,
+            x,
             0.8,
-            str(first) if first == last else f"{first}–{last}",
+            name(first, last),
             ha="center",
             va="center",
             fontsize=5.5,
             color="white" if black else "black",
             bbox={"boxstyle": shape, **look},
             zorder=9,
+            in_layout=False,
         )
 
-    if len(lines) > LONGEST:
-        lines = [*lines[:LONGEST], f"   and {len(lines) - LONGEST} more"]
-    ax.annotate(
-        "\n".join(shown(_shorten(line)) for line in lines),
-        (0, 0),
-        xycoords="axes fraction",
-        xytext=(0, -50),
-        textcoords="offset points",
-        va="top",
-        ha="left",
-        fontsize=6,
-        family="DejaVu Sans Mono",
-        linespacing=1.45,
-    )
 
-
-def _shorten(line: str, width: int = 128) -> str:
-    """Fit a command into the width. The middle of its first path is dropped first, so that the value stays visible."""
+def _shorten(line: str, width: int) -> str:
+    """Fit a text into the width. The middle of its first path is dropped first, so that the value stays visible."""
     if len(line) > width:
         line = re.sub(r"""\\[^"'/:]+\\""", r"\\…\\", line, count=1)
     return line if len(line) <= width else f"{line[: width - 1]}…"
 
 
-def _draw_legend(data: Timeline, ax: Axes) -> None:
-    """Draw a legend for the states, arrows and crosses that occur, below the axis label."""
+def _draw_legend(data: Timeline, ax: Axes, indent: float, width: float) -> int:
+    """Draw a legend for the states and symbols that occur, and return its number of rows. Sizes are in points."""
     names = {
         "Online": "online",
         "OnlinePending": "coming online",
@@ -514,14 +542,18 @@ def _draw_legend(data: Timeline, ax: Axes) -> None:
             edge = 1.5 if marker == "x" else 0.0
             handles.append(Line2D([], [], linestyle="", marker=marker, color=colour, markeredgewidth=edge, label=label))
 
-    below = ax.transAxes + ScaledTranslation(0, -33 / 72, ax.figure.dpi_scale_trans)
+    if not handles:
+        return 0
+
+    rows = ceil(sum(26 + 3.6 * len(str(handle.get_label())) for handle in handles) / (0.9 * width))
+    below = ax.transAxes + ScaledTranslation(-indent / 72, -33 / 72, ax.figure.dpi_scale_trans)
     ax.legend(
         handles=handles,
         loc="upper left",
         bbox_to_anchor=(0.0, 0.0),
         bbox_transform=below,
         frameon=False,
-        ncols=len(handles),
+        ncols=ceil(len(handles) / rows),
         fontsize=6.5,
         handlelength=1.6,
         handleheight=0.9,
@@ -530,3 +562,4 @@ def _draw_legend(data: Timeline, ax: Axes) -> None:
         borderaxespad=0,
         handletextpad=0.4,
     )
+    return rows

@@ -5,6 +5,7 @@ from typing import NamedTuple
 from failsim.report.result_summary import Summary
 
 BEST_CHANGE, OTHER_CHANGES, WHY_NOT = "Best change", "Other changes", "Why not"
+WEAK_POINTS = "Single points of failure"
 
 TERMS = {
     "yes": "yes: every role comes back, after at most this downtime.",
@@ -35,6 +36,18 @@ class SurvivalTable(NamedTuple):
     sections: dict[str, list[str]]
     conclusions: tuple[dict[str, str], ...] = ()
     notes: Summary = Summary()  # the source of the sections "Settings" and "Assumed"
+
+    def list_slide_notes(self) -> dict[str, list[str]]:
+        """Return the notes without which the table could be misread, by heading. Advice and defaults are omitted."""
+        assumed = [note.short_text.removeprefix("Assumed: ") for note in self.notes.shown if note.is_assumption]
+        notes = {
+            WHY_NOT: self.sections.get(WHY_NOT, []),
+            "Key": [self.caption.replace(" (--all)", "")] if self.caption else [],
+            "Warnings": [note.short_text for note in self.notes.warnings],
+            "Assumed": [text[0].upper() + text[1:] for text in dict.fromkeys(assumed)],
+            "Left out": self.sections.get("Left out", []),
+        }
+        return {heading: lines for heading, lines in notes.items() if lines}
 
     def without(self, early: "SurvivalTable") -> "SurvivalTable":
         """Return what is left to print after the table of single failures, whose rows and reasons come first."""

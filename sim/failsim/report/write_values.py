@@ -1,0 +1,56 @@
+"""The old and the new value of a registry change in words, for figures and the reports on procedures."""
+
+from failsim.history.events import Change, Write
+from failsim.history.ledger import Ledger
+from failsim.judge.verdict import Verdict
+from failsim.registry import Value
+from failsim.registry.placeholders import CURRENT_VALUE, ORIGINAL, contains_unknown
+from failsim.registry.unknown_text import show_unknown
+from failsim.registry.unlisted import is_stand_in
+from failsim.sql_server.instance import PRODUCT_KEY
+from failsim.sql_server.settings import setting_at
+
+
+def describe_values(verdict: Verdict) -> dict[int, tuple[str, str]]:
+    """The old and the new value of each write, in words."""
+    ledger = Ledger(verdict.begin)
+    values = {}
+    for event in verdict.history[1:]:
+        if isinstance(event, Write):
+            values[event.write] = _describe_old_value(verdict, ledger, event), _describe_new_value(event)
+        ledger.take(event)
+    return values
+
+
+def _describe_old_value(verdict: Verdict, ledger: Ledger, event: Write) -> str:
+    """`ledger` must not have taken the write yet."""
+    if event.node in verdict.begin.nodes:
+        place = ledger.place_of(str(event.node), event.key)
+        data = place.value_at(event.key, event.value) if place.is_known(event.cell) else None
+        if isinstance(data, Value) and not (is_stand_in(data) or contains_unknown(data)):
+            return format_value(event, data)
+        if not data and not may_have_existed(verdict, event):
+            return "does not exist"
+    return "not known"
+
+
+def _describe_new_value(event: Write) -> str:
+    if event.data is None:
+        return "deleted" if event.change is Change.DELETE else "created"
+    return "not known" if is_stand_in(event.data) else show_unknown(format_value(event, event.data))
+
+
+def format_value(event: Write, data: Value) -> str:
+    if data.expression() == CURRENT_VALUE:
+        return ORIGINAL
+    setting = setting_at(event.key, event.value or "")
+    return data.show() if setting is None or contains_unknown(data) else setting.show(data)
+
+
+def may_have_existed(verdict: Verdict, event: Write) -> bool:
+    """Whether the real node may have the written key or value at the start, although the cluster file does not."""
+    key, tree = event.key, verdict.begin.registry[str(event.node)]
+    while (listed := tree.at(key)) is None:
+        key = key.parent
+    # A history does not record which keys the cluster file describes fully, so this errs toward "may".
+    return not listed.values or PRODUCT_KEY.covers(key) or any(contains_unknown(data) for _, data in listed.values)
