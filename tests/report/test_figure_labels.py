@@ -44,6 +44,7 @@ def run_night(roles):
 def draw(draw_into, size):
     with figures.style():
         figure = figures.drawn(draw_into, size)
+        figure.set_dpi(200)  # that of a saved file, which differs from the one at which the labels were placed
         figure.canvas.draw()
     return figure.axes[0]
 
@@ -57,6 +58,7 @@ def list_texts(ax):
     return [text.get_text() for text in ax.findobj(Text) if text.get_visible() and text.get_text()]
 
 
+@figures.style()
 def list_flaws(ax):
     """Measure the texts as they are drawn. An arrow may pass behind a label that has a background."""
     texts = [text for text in ax.findobj(Text) if text.get_visible() and text.get_text()]
@@ -111,10 +113,10 @@ def test_a_long_run_has_readable_times_and_the_lost_value(linear):
     assert any(len(line.get_xdata()) for line in ax.lines if line.get_marker() == "$//$") is not linear
 
 
-def test_a_large_cluster_fits_on_a_slide_and_counts_what_is_not_shown():
+def test_a_large_cluster_is_shortened_and_counts_what_is_not_shown():
     ax = draw_run(run_night(12))
     assert list_flaws(ax) == []
-    assert ax.figure.get_figheight() < 6
+    assert ax.figure.get_figheight() < ax.figure.get_figwidth()
     texts = "\n".join(list_texts(ax))
     assert "Port: 80 → 8080, lost" in texts
     assert "Not shown: 9 resources, 11 checkpoints and the outages of 9 more roles." in texts

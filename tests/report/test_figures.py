@@ -169,7 +169,8 @@ def test_time_runs_forward_whatever_the_scale(linear: bool) -> None:
     assert back == pytest.approx([moment / 1e6 for moment in data.moments])
 
 
-def test_similar_checkpoints_and_long_commands_can_be_told_apart() -> None:
+def test_similar_checkpoints_and_long_commands_can_be_told_apart(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("failsim.report.figures.abridged.MAX_ROWS", 100)
     texts = [each.get_text() for each in figures.timeline(verdict_of("sql-certificate"), axes()).texts]
     rows = [each for each in texts if " checkpoint " in each]
     assert len(set(rows)) == len(rows) == 7

@@ -23,7 +23,8 @@ from failsim.judge.outages.stops import find_settled_end
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import format_elapsed
 from failsim.registry import EMPTY, KeyPath, Value, physical
-from failsim.report.quorum import Links, involves_votes, list_votes, list_witness_states, name_witness
+from failsim.report.picture.follower import Follower
+from failsim.report.quorum import involves_votes, list_votes, list_witness_states, name_witness
 from failsim.report.write_values import describe_values
 
 Checkpoint = tuple[str, KeyPath]
@@ -116,8 +117,7 @@ class Timeline(Frozen, omit_defaults=True):
     def moments(self) -> tuple[int, ...]:
         """The times at which something is drawn, in order, with beginning and end."""
         spans = (self.states, self.node_states, self.images, self.stands, self.arrows, self.outages, self.quorum)
-        spans += (self.splits, self.cut_off)
-        bounds = (at for row in spans for span in row for at in (span.start, span.end))
+        bounds = (at for row in (*spans, self.splits, self.cut_off) for span in row for at in (span.start, span.end))
         return tuple(sorted({0, self.end, *bounds, *(mark.at for mark in self.marks)}))
 
 
@@ -126,7 +126,10 @@ def timeline(verdict: Verdict) -> Timeline:
     node_rows = {(node, ""): list_node_states(reading, node) for node in reading.nodes}
     image_rows = {(resource, str(key)): row for (resource, key), row in list_image_versions(reading).items()}
     quorum_rows = {(name, ""): row for name, row in list_quorum_rows(reading).items()}
-    splits, cut_off = _list_splits(reading)
+    split_rows: dict[tuple[str, str], list[RowChange]] = {}
+    for row, change in _list_splits(verdict):
+        split_rows.setdefault(row, []).append(change)
+    splits = {(NETWORK, ""): split_rows.pop(("", NETWORK), [])}
     return Timeline(
         title=verdict.begin.scenario,
         end=end,
@@ -145,47 +148,37 @@ def timeline(verdict: Verdict) -> Timeline:
         lost_settings=tuple(f"{lost.text} on {lost.node}" for lost in verdict.lost_settings),
         values=describe_values(verdict),
         role_of={name: resource.group for name, resource in verdict.begin.resources.items()},
-        splits=_build_spans({(NETWORK, ""): splits}, history, end),
-        cut_off=_build_spans(cut_off, history, end),
+        splits=_build_spans(splits, history, end),
+        cut_off=_build_spans(split_rows, history, end),
     )
 
 
-def _list_splits(reading: HistoryIndex) -> tuple[list[RowChange], dict[tuple[str, str], list[RowChange]]]:
-    """Return the sides of the network while it is split, and a row for each node that says when it is cut off.
+def _list_splits(verdict: Verdict) -> Iterator[tuple[tuple[str, str], RowChange]]:
+    """Yield the changes in the network's row, and in each node's. They follow the cluster's picture.
 
     A node that is cut off still runs, but has left the cluster. Its state is Down, like that of a crashed node.
     """
-    nodes, links = reading.begin.nodes, Links(reading.begin)
-    stopped: set[str | None] = set()
-    splits: list[RowChange] = []
-    cut_off: dict[tuple[str, str], list[RowChange]] = {(node, ""): [] for node in nodes}
+    history = verdict.history
+    if not any(isinstance(event, events.Fault) and event.fault in ("partition", "unavailable") for event in history):
+        return
 
-    def add(row: list[RowChange], index: int, what: str) -> None:
-        if not row or row[-1].what != what:
-            row.append(RowChange(index, what))
+    follower = Follower(verdict)
+    shown: dict[tuple[str, str], str] = {}
+    for index, event in enumerate(history[1:], 1):
+        follower.take(event)
+        if not isinstance(event, events.Fault | events.NodeState | events.Power):
+            continue
 
-    for index, event in enumerate(reading.history):
-        match event:
-            case events.Fault(fault="partition" | "heal" | "unavailable"):
-                links.take(event)
-            case events.Power(on=False) | events.Fault(fault="crash" | "disk-loss" | "stop-service" | "freeze"):
-                stopped.add(event.node)
-            case events.NodeState():
-                if event.state != "Down":
-                    stopped.discard(event.node)
-            case _:
-                continue
-
-        sides = dict.fromkeys(", ".join(filter(links.reached[node].__contains__, nodes)) for node in nodes)
-        is_split = len(sides) > 1
-        add(splits, index, " | ".join(sides) if is_split else "")
-        down = {node for node in nodes if reading.nodes[node].at(index) == "Down"}
-        members = {node for node in nodes if reading.nodes[node].at(index) in ("Up", "Paused")}
-        for (node, _), row in cut_off.items():
-            # A node that can reach a member is down for another reason, such as a command.
-            is_cut_off = is_split and node not in stopped and node in down and links.reached[node].isdisjoint(members)
-            add(row, index, CUT_OFF if is_cut_off else "")
-    return splits, cut_off
+        nodes = follower.picture().nodes
+        sides = dict.fromkeys(", ".join(other.name for other in nodes if other.side == node.side) for node in nodes)
+        split = " | ".join(sides) if len(sides) > 1 else ""
+        rows = {("", NETWORK): split}
+        for node in nodes:
+            has_left = node.state == "waiting" and follower.state.nodes[node.name] == "Down"
+            stays_cut_off = split and shown.get((node.name, ""))  # even if the other side has crashed since
+            rows[node.name, ""] = CUT_OFF if has_left and (node.is_cut_off or stays_cut_off) else ""
+        yield from ((row, RowChange(index, what)) for row, what in rows.items() if what != shown.get(row, ""))
+        shown = rows
 
 
 def list_quorum_rows(reading: HistoryIndex) -> dict[str, list[RowChange]]:

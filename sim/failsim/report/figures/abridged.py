@@ -28,7 +28,7 @@ def abridge(data: Timeline) -> tuple[Timeline, str]:
         downtimes[span.row[1]] += span.end - span.start
     roles = [role for role, _ in downtimes.most_common() if role in data.role_of.values()]
 
-    written = [KeyPath.parse(write.key.partition("\\")[2]) for write in data.writes]  # without HKLM
+    written = [physical(KeyPath.parse_hklm(write.key)) for write in data.writes]
     checkpoints = [each for each in data.checkpoints if any(map(physical(each[1]).covers, written))]
     resources = {resource for resource, _ in checkpoints}
 

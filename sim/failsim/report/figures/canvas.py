@@ -44,6 +44,7 @@ HATCHES = {
 STYLE = {
     "font.family": "DejaVu Sans",  # comes with matplotlib: the same letters on every machine
     "font.size": 8.0,
+    "text.hinting": "none",  # else a label's width depends on the resolution, and differs between PNG and SVG
     "axes.titlesize": 9.0,
     "axes.titleweight": "bold",
     "axes.titlelocation": "left",

@@ -21,15 +21,15 @@ FONT_SIZE = 6.5
 
 def measure(ax: Axes, text: str, **font: Any) -> float:
     """Return the width of a text in pixels."""
-    return Text(text=text, figure=ax.figure, **font).get_window_extent().width
+    return float(Text(text=text, figure=ax.figure, **font).get_window_extent().width)
 
 
 def to_pixels(ax: Axes, points: float) -> float:
-    return points * ax.figure.dpi / 72
+    return points * float(ax.figure.dpi) / 72
 
 
 class Labels:
-    """The room that is left in the axes."""
+    """Tracks the free space in the axes."""
 
     def __init__(self, ax: Axes) -> None:
         self._ax = ax

@@ -115,7 +115,7 @@ class _Group:
 
     def list_texts(self, values: tuple[str, str]) -> list[str]:
         """The label, such as `Port: 80 → 8080, lost (offline-edit)`, followed by shorter forms."""
-        write, (old, new) = self.write, (_shorten(value, 32) for value in values)
+        write, (old, new) = self.write, (_shorten(value, 24) for value in values)
         name = write.key.rpartition("\\")[2] if write.value is None else write.value or "(default)"
         more = f" and {len(self.writes) - 1:,} more" if len(self.writes) > 1 else ""
         if not self.is_made_here:
@@ -347,8 +347,8 @@ def _draw_rows(data: Timeline, layout: _Layout, ax: Axes, labels: Labels) -> Non
     for span in data.states:
         _, resource = span.row
         role = data.role_of.get(resource, "")
-        # Without the state, the filling says the rest. The role's name is often shorter, and can be just as clear.
-        names = [resource, role] if roles[role] == 1 else [resource]
+        # Without the state, the filling says the rest. `WEB01` is as clear as `Virtual Machine WEB01`.
+        names = [resource, role] if roles[role] == 1 and role in resource else [resource]
         short = [span.what] if len(resources) == 1 else names
         draw(span, STATES[span.what], *(f"{name} {span.what}" for name in names), *short)
 
