@@ -8,7 +8,7 @@ Never:    any other file is deleted or changed.
 import errno
 import os
 import re
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from enum import StrEnum
 from importlib.util import find_spec
@@ -22,6 +22,8 @@ from failsim.scenario.matrix import stem_with_variant
 
 if TYPE_CHECKING:
     from xml.etree.ElementTree import Element
+
+    from failsim.report.page.index_row import IndexRow
 
 RESERVED = {"con", "prn", "aux", "nul", *(f"{name}{n}" for name in ("com", "lpt") for n in "0123456789¹²³")}
 """Device names that Windows reserves, with any extension."""
@@ -57,7 +59,7 @@ class RenderedRun(NamedTuple):
     result: MarkedResult
     files: dict[str, bytes]
     suite: "Element"
-    row: str
+    row: "IndexRow | None"  # None if there are no pages
 
 
 def render_reports(verdicts: Sequence[Verdict], forms: Collection[ReportFormat]) -> dict[str, bytes]:
@@ -68,31 +70,36 @@ def render_reports(verdicts: Sequence[Verdict], forms: Collection[ReportFormat])
 
 def render_run(verdict: Verdict, name: str, forms: Collection[ReportFormat]) -> RenderedRun:
     from failsim.report.junit import build_suite  # noqa: PLC0415 - every command imports this module
-    from failsim.report.page.index import render_row  # noqa: PLC0415
+    from failsim.report.page.index_row import build_row  # noqa: PLC0415
 
     files = {f"{name}{end}": data for form in ReportFormat if form in forms for end, data in _made(verdict, form)}
     link = f"{name}.html"
-    row = render_row(link, verdict, [file for file in files if file != link])
+    row = build_row(link, verdict, [file for file in files if file != link]) if link in files else None
     return RenderedRun(mark_run(verdict), files, build_suite(verdict), row)
 
 
 def render_missing(file: str, word: str, why: str) -> RenderedRun:
     """List a test that has no result, so that the reports of the others cannot look like a pass."""
     from failsim.report.junit import build_missing_suite  # noqa: PLC0415
-    from failsim.report.page.index import format_row  # noqa: PLC0415
+    from failsim.report.page.index_row import IndexRow  # noqa: PLC0415
 
     suite = build_missing_suite(file, word.lower(), why)
-    return RenderedRun(MarkedResult(None), {}, suite, format_row("", word, file, why))
+    return RenderedRun(MarkedResult(None), {}, suite, IndexRow(MarkedResult(None), file, word, why))
 
 
-def join_reports(runs: Sequence[RenderedRun], forms: Collection[ReportFormat]) -> dict[str, bytes]:
-    """Return the reports by file name. All runs share one JUnit file, and several pages get an index."""
+def join_reports(
+    runs: Sequence[RenderedRun], forms: Collection[ReportFormat], roles: Mapping[str, str] | None = None
+) -> dict[str, bytes]:
+    """Return the reports by file name. All runs share one JUnit file, and several pages get an index.
+
+    `roles`: the role that each test of a generated suite is about, by the test's file.
+    """
     from failsim.report.junit import join_suites  # noqa: PLC0415
-    from failsim.report.page.index import join_rows  # noqa: PLC0415
+    from failsim.report.page.index import render_index  # noqa: PLC0415
 
     found = {name: data for run in runs for name, data in run.files.items()}
     if ReportFormat.PAGE in forms and len(runs) > 1:
-        found["index.html"] = join_rows([(run.result, run.row) for run in runs]).encode("ascii")
+        found["index.html"] = render_index([run.row for run in runs if run.row], roles or {}).encode("ascii")
     if ReportFormat.JUNIT in forms:
         found["junit.xml"] = join_suites([run.suite for run in runs])
     return found

@@ -1,10 +1,8 @@
-// The index is plain HTML, readable where no script may run; this only lets it be dark where the system is.
+// The index is plain HTML, readable where scripts are blocked. This only adds the picture of the cluster.
 
-const dark = matchMedia("(prefers-color-scheme: dark)");
-
-function setTheme() {
-  document.documentElement.dataset.theme = dark.matches ? "dark" : "light";
+const picture = JSON.parse(document.getElementById("data").textContent);
+if (picture) {
+  const figure = document.getElementById("picture");
+  figure.hidden = false;
+  new ClusterPicture(figure.lastElementChild).draw(picture);
 }
-
-dark.addEventListener("change", setTheme);
-setTheme();
