@@ -125,9 +125,11 @@ def test_an_unfinished_check_is_inconclusive_and_says_how_to_finish():
 
 
 @pytest.mark.slow
-def test_a_loss_that_depends_on_the_timing_says_how_often():
+def test_a_loss_that_depends_on_the_timing_names_one():
     lines = runbook("a.ps1", EDIT, "--check", "--pace", "0s-1min").stdout.splitlines()
-    assert lines[0].startswith("a.ps1:1: lost (unsaved): Port = 8080 reverts to 80 (in ")
+    assert lines[0].startswith(
+        "a.ps1:1: lost (unsaved): Port = 8080 reverts to 80 (for example with the default timing)"
+    )
     assert "in at least one timing" in lines[-1]
 
 

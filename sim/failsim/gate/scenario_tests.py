@@ -103,9 +103,10 @@ class ReportedRun(Run):
             faults = ", with the faults under 'may:'" if self._scenario.may else ""
             return f"Only one timing was tried. 'failsim report --check' tests every timing{faults}."
         shown = "This report shows a timing that fails" if self._run.failures else "This report shows one timing"
-        if self.check.complete:
-            return f"{shown}; all were checked."
-        return f"{shown}; the check is incomplete: {self.check.left[0].removesuffix('.')}."
+        extent = "all were checked" if self.check.complete else f"the check is incomplete: {self.check.left[0]}"
+        # The failures of the run that is shown do not say when they occur.
+        located = (f" {line}, {each.condition}." for line, each in self.check.failing.items() if each.condition)
+        return f"{shown}; {extent.removesuffix('.')}.{''.join(located)}"
 
 
 def judge_scenario(

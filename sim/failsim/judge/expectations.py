@@ -1,5 +1,6 @@
 """Checks a run against its scenario's `expect:` section and lists each unmet expectation."""
 
+import re
 from collections.abc import Callable, Iterable, Iterator
 from enum import StrEnum
 
@@ -299,6 +300,15 @@ def _check_anomalies(monitor: Monitor, anomalies: tuple[Anomaly, ...]) -> Iterat
     for kind in sorted(kinds - set(expected)):
         detail = next(anomaly.detail for anomaly in anomalies if anomaly.kind is kind)
         yield Failure(Subject.ANOMALIES, "", f"unexpected {kind}: {detail}", expectation=f"unexpected {kind}")
+
+
+def name_expectation(failure: str) -> str:
+    """The part of a failure's line that is the same for every way in which its expectation can fail.
+
+    It works on the line because sweep folders and JSON documents store failures as lines.
+    """
+    whole = re.match(r"(writes|commands|settings): .+?(?=: )|anomalies(?=: )|events(?=: )", failure)
+    return whole[0] if whole else re.split(", found |, but for ", failure)[0]
 
 
 def format_failure_briefly(failure: str, anomalies: Iterable[str]) -> str:

@@ -43,7 +43,7 @@ def render_run(verdict: Verdict) -> str:
 
 
 def render_check(document: Document) -> str:
-    """Render each fate with its number of schedules and its simplest example."""
+    """Render each fate with its simplest example."""
     every = "complete" if document["complete"] else "incomplete"
     parts = [_title(document["scenario"], f"Timings checked: {document['schedules']:,} ({every} search)")]
     parts += [_list(line for line in describe_bounds(dict(document["bounds"])) if line != DEFAULT_END)]
@@ -51,10 +51,10 @@ def render_check(document: Document) -> str:
         summary = summarize_fates(writes, complete=document["complete"])
         parts.append(f"<p><b>{escape_text(label)}</b> {escape_text(summary)}</p>")
         rows = (
-            (_fate(fate), f"{shown['schedules']:,}", _lines(shown["departures"] or ["the default timing"]))
+            (_fate(fate), _lines(shown["departures"] or ["the default timing"]))
             for fate, shown in writes["fates"].items()
         )
-        parts += [render_table(("result", "timings", "simplest example"), rows)] if writes["fates"] else []
+        parts += [render_table(("result", "simplest example"), rows)] if writes["fates"] else []
     parts.append(_list(line.text for line in describe_explored(document)))
     parts += _results(get_summary(document))
     return "\n".join(parts)

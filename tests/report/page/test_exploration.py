@@ -88,8 +88,8 @@ def test_outcome_links_to_its_run(opened: Opened) -> None:
     button.click()
     assert "seed 0" in there.locator(".settings").inner_text()
     assert fate in there.locator("[data-part=verdict]").inner_text()
-    there.keyboard.press("ArrowRight")
-    assert "event 2 of" in there.locator("[data-part=clock]").inner_text()
+    there.keyboard.press("Home")
+    assert "event 1 of" in there.locator("[data-part=clock]").inner_text()
     button.click()
     assert there.locator("article.run").count() == 1
     there.get_by_role("button", name="Back to the results").click()
@@ -103,8 +103,8 @@ def test_check_page_shows_whether_each_write_depends_on_timing(opened: Opened) -
     assert said(there, ".answer .expected h2").startswith("PASS: ")
     rows = there.locator(".outcomes tbody tr")
     assert [" ".join(text.split()) for text in rows.all_inner_texts()] == [
-        "kept the default timing 11",
-        "lost crash NODE1 at 3s step 1 (edit) at 2s 3 Show run",
+        "kept the default timing",
+        "lost crash NODE1 at 3s step 1 (edit) at 2s Show run",
     ]
 
 
@@ -132,13 +132,16 @@ def test_no_success_is_claimed_without_expectations(opened: Opened) -> None:
 def test_the_counterexample_opens(opened: Opened) -> None:
     lost = checked(passed=False, failures=["writes: edit: expected kept, found lost"], counterexample="b")
     there = opened(exploration(lost, {"b": failsim.run(scenario("offline-edit"))}))
+    top = there.locator("article.run").bounding_box()
+    assert top is not None
+    assert top["y"] < 230
     there.keyboard.press("Tab")
     button = there.get_by_role("button", name="Show the simplest failing run")
     button.focus()
     there.keyboard.press("Enter")
     assert there.locator("article.run h2").inner_text() == "Simplest failing run"
-    there.keyboard.press("ArrowRight")
-    assert "event 2 of" in there.locator("[data-part=clock]").inner_text()
+    there.keyboard.press("Home")
+    assert "event 1 of" in there.locator("[data-part=clock]").inner_text()
 
 
 # --- the loss map ---------------------------------------------------------------------------------------------------
@@ -180,7 +183,7 @@ def test_keyboard_jumps_to_fate_boundaries(opened: Opened) -> None:
         "16.149999 s: lost",
         "40 s: this timing cannot occur",
     ]
-    assert "event 1 of" in there.locator("[data-part=clock]").inner_text()
+    assert "The edit is lost" in there.inner_text(".happening")  # the keys have not moved the run
 
 
 def test_pointer_also_queries_the_map(opened: Opened) -> None:

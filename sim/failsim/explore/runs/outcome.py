@@ -15,11 +15,13 @@ from failsim.explore.runs.alternatives import judge_run
 from failsim.explore.runs.guided import make_guided_source
 from failsim.explore.runs.rerun import RunResult, make_token, run_scenario
 from failsim.history.account import Entry
+from failsim.history.events import QuorumOwner
 from failsim.history.fates import Cause, Fate
 from failsim.history.notes import IGNORED_SETTING, ScenarioNote, select_assumptions, select_copy_warnings
 from failsim.json_types import Frozen
 from failsim.judge.availability import Availability, RoleAvailability
 from failsim.judge.outages.parts import FaultsAndEffect, describe_parts, separate_faults
+from failsim.judge.outages.phases import select_events
 from failsim.judge.verdict import Verdict
 from failsim.judge.warnings import list_failed_steps, list_unchecked_state, list_unreached
 from failsim.scenario.model import Scenario
@@ -64,7 +66,8 @@ class RunFigures(Frozen, array_like=True):
     `causes`: by role and cause, the number and total length of the outages. `lost`: the number of lost changes, by
     label or step. `fault_sets`: the faults behind the `problems`. `unlabeled`: see `list_unlabeled_losses`.
     `warnings`: those about failed steps and commands that were not reached. `assumed_settings`: the assumptions
-    that the run used. `partly_online`: that time, for each role that has any. Older journals lack these.
+    that the run used. `partly_online`: that time, for each role that has any. `takeovers`: the roles that were
+    down while a node took over the witness. Older journals lack these.
     """
 
     downtime: dict[str, int]
@@ -76,6 +79,7 @@ class RunFigures(Frozen, array_like=True):
     warnings: tuple[ScenarioNote, ...] = ()
     assumed_settings: tuple[ScenarioNote, ...] = ()
     partly_online: dict[str, int] = {}
+    takeovers: tuple[str, ...] = ()
 
 
 class SeedBatch(Frozen, array_like=True):
@@ -178,7 +182,14 @@ def _measure_run(verdict: Verdict) -> RunFigures:
         ),
         select_assumptions(*verdict.monitor.notes_of_copies),
         {name: role.partly_online.length for name, role in roles.items() if role.partly_online.length},
+        tuple(name for name, role in roles.items() if _includes_takeover(verdict, role)),
     )
+
+
+def _includes_takeover(verdict: Verdict, role: RoleAvailability) -> bool:
+    """The challenge for the witness takes several seconds, which often is all that sets two failovers apart."""
+    during = (event for outage in role.outages for event in select_events(verdict.history, outage))
+    return any(isinstance(event, QuorumOwner) and event.owner and event.at for event in during)
 
 
 def list_unlabeled_losses(verdict: Verdict) -> tuple[str, ...]:

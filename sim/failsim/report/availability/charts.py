@@ -44,6 +44,9 @@ def chart_downtime(document: Mapping[str, Any]) -> list[Chart]:
             mean += f"; still down at the end of {format_count(unended, 'run')}"
         charts.append(Chart(f"{subject}: downtime per run ({mean})", list(_distribute(role["samples"]))))
 
+        if groups := list(_compare_groups(role.get("groups", ()))):  # an earlier release saved none
+            charts.append(Chart(f"{subject}: downtime by the outages in a run", groups))
+
         causes = []
         for cause, total in role["causes"].items():
             text = f"{100 * total['share']:.3g}% of downtime, {format_count(total['outages'], 'outage')}"
@@ -52,8 +55,18 @@ def chart_downtime(document: Mapping[str, Any]) -> list[Chart]:
     return [chart for chart in charts if chart.bars]
 
 
+def _compare_groups(groups: Sequence[Mapping[str, Any]]) -> Iterator[Bar]:
+    """Yield the downtime of the runs that have the same outages, which shows what separates short from long."""
+    total = sum(group["runs"] for group in groups)
+    for group in groups:
+        label = " and ".join(f"{count} {cause}" for cause, count in group["outages"].items()) or "no outage"
+        label += ", witness taken over" if group["witness_takeover"] else ""
+        span = " to ".join(dict.fromkeys(map(format_duration, group["downtime"])))
+        yield Bar(label, group["runs"] / total, f"{span}, {100 * group['runs'] / total:.3g}% of runs")
+
+
 def _distribute(samples: Sequence[float]) -> Iterator[Bar]:
-    """Yield the share of runs in each range of downtime. A range includes its upper end."""
+    """Yield the share of runs in each range of downtime that has any. A range includes its upper end."""
 
     def bar(label: str, count: int) -> Bar:
         return Bar(label, count / len(samples), f"{100 * count / len(samples):.3g}% of runs")
@@ -68,7 +81,7 @@ def _distribute(samples: Sequence[float]) -> Iterator[Bar]:
     edges = _choose_edges(min(down), max(down))
     counts = Counter(bisect_left(edges, seconds) for seconds in down)
     for index, (low, high) in enumerate(pairwise(edges), 1):
-        if min(counts) <= index <= max(counts):
+        if counts[index]:
             yield bar(f"{_format_edge(low)} to {_format_edge(high)}", counts[index])
 
 

@@ -1,6 +1,6 @@
 """Draws what a check found about each role and quorum."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from matplotlib.axes import Axes
@@ -13,15 +13,26 @@ from failsim.report.figures.canvas import into, wrapped
 _LOOKS = {True: ("o", GREEN, "yes"), False: ("X", VERMILLION, "no"), None: ("d", GREY, "not proven")}
 
 
-def guarantees(availability: Mapping[str, Any], ax: Axes | None = None, *, title: str = "") -> Axes:
-    """Draw a row for each role and for quorum. `availability`: that key of `failsim check --json`."""
+def guarantees(
+    availability: Mapping[str, Any] | None,
+    ax: Axes | None = None,
+    *,
+    title: str = "",
+    writes: Sequence[tuple[str, bool | None, str]] = (),
+) -> Axes:
+    """Draw a row for each role and for quorum. `availability`: that key of `failsim check --json`.
+
+    `writes`: rows to draw first, each with its question, its answer and a detail.
+    """
     alike: dict[tuple[bool | None, str], list[str]] = {}
-    for name, role in availability["roles"].items():
+    for name, role in availability["roles"].items() if availability else ():
         bound = f"at most {format_downtime(role['downtime_bound'])} of downtime" if "downtime_bound" in role else ""
         alike.setdefault((role["comes_back"]["always"], role["comes_back"].get("reason", bound)), []).append(name)
-    rows = [(f"{summarize_names(names)}: always online at the end?", *found) for found, names in alike.items()]
-    quorum = availability["keeps_quorum"]
-    rows.append(("Quorum: always kept?", quorum["always"], quorum.get("reason", "")))
+    rows = [*writes]
+    rows += [(f"{summarize_names(names)}: always online at the end?", *found) for found, names in alike.items()]
+    if availability:
+        quorum = availability["keeps_quorum"]
+        rows.append(("Quorum: always kept?", quorum["always"], quorum.get("reason", "")))
 
     def draw(ax: Axes) -> Axes:
         for y, (question, always, detail) in enumerate(rows):

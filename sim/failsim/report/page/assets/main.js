@@ -34,11 +34,10 @@ function compose() {
     page.main.append(question(content.runs[0]), element("div", { class: "runs" }));
     show(concealed(content.runs[0]), 0, false);
   } else if (content.exploration) {
-    page.main.append(...new Exploration(content, openRun).parts, element("div", { class: "runs" }));
-    const { unit, tables, availability } = content.exploration;
-    const example = availability.find(({ run }) => run !== null);
-    if (unit === "schedule" && !tables.length && example) // a check of availability has nothing else to draw
-      show({ ...content.runs[example.run], name: "Example run" }, example.run, true);
+    const { parts, example } = new Exploration(content, openRun);
+    const runs = element("div", { class: "runs" });
+    page.main.append(...(example?.leads ? [runs, ...parts] : [...parts, runs]));
+    if (example) show({ ...content.runs[example.run], name: example.name }, example.run, true);
   } else {
     const alone = content.runs.length === 1;
     const runs = alone ? content.runs : differingFirst(content.runs);
@@ -46,6 +45,7 @@ function compose() {
     page.main.append(element("div", { class: alone ? "runs" : "runs compared" }));
     runs.forEach((run, number) => show(run, number, !alone));
     together(shown.views);
+    shown.views[0].moment.seek(runs[0].story.opening);
     fromAddress();
   }
 }
@@ -117,7 +117,7 @@ function concealed(run) {
 }
 
 /** What is typed and what breaks, in order; what becomes of it is the question. */
-function question({ events }) {
+function question({ events, verdict }) {
   const asked = events.kind
     .map((kind, event) => ({ kind: events.kinds[kind], event }))
     .filter(({ kind }) => kind === "command" || kind === "fault");
@@ -131,7 +131,22 @@ function question({ events }) {
     ),
   );
   const evidence = content.evidence.map((text) => element("p", {}, isolated(text)));
-  return element("section", { class: "panel question" }, element("ol", {}, ...lines), ...evidence);
+  const choices = Object.entries(PREDICTIONS).map(([fate, text]) =>
+    element("button", { type: "button", text, on: { click: () => predict(fate) } }),
+  );
+  const prompt = element("div", { class: "choices", role: "group", "aria-label": "Your prediction" }, "Predict:", ...choices);
+  return element("section", { class: "panel question" }, element("ol", {}, ...lines), ...evidence, verdict.writes.length ? prompt : null);
+}
+
+const PREDICTIONS = { kept: "Every change survives", lost: "A change is lost", stranded: "A change stays on one node, unused" };
+
+/** Shows the answer below the prediction. */
+function predict(fate) {
+  content.guess = false;
+  compose();
+  const prediction = element("p", { class: "prediction", tabindex: "-1", text: `You predicted: ${PREDICTIONS[fate]}.` });
+  page.main.prepend(prediction);
+  prediction.focus();
 }
 
 /** The runs with the rarest result first, and otherwise in the given order. */
