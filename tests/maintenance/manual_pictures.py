@@ -84,9 +84,9 @@ def draw_run(verdict: Verdict) -> bytes:
     def draw(ax: Axes) -> None:
         draw_timeline(data, ax)
         ax.set_yticklabels([label.get_text().replace(" ", "\n") for label in ax.get_yticklabels()])
-        ax.set_title(fill(data.title, 38), fontsize=7)
+        ax.set_title(fill(data.title, 38), fontsize=7, x=-0.2)
         ax.set_xticks([0, 10, 20, 30])  # the times of the steps
-        ax.xaxis.set_major_formatter("{x:g}")
+        ax.xaxis.set_major_formatter("{x:g} s")
         ax.tick_params(labelsize=6.5)
         legend = ax.get_legend()
         assert legend is not None

@@ -46,7 +46,7 @@ def test_every_picture_is_labeled() -> None:
     svg = (gallery.GALLERY / "offline-edit.svg").read_text(encoding="utf-8")
     for label in (
         "NODE1",
-        "edit: lost, offline-edit",
+        "Port: 80 → 8080, lost (offline-edit)",
         "edit",
         "save",
         "restore",

@@ -76,7 +76,7 @@ def report(
     """Run scenarios and write HTML, Markdown, JUnit and other reports.
 
     \b
-    NAME.html           interactive timeline (index.html lists all reports)
+    NAME.html           interactive timeline (index.html sums up all tests)
     NAME.md             Markdown summary for a ticket
     junit.xml           test results for CI, one file for all scenarios
     NAME.trace.json     Chrome trace for Perfetto or speedscope
@@ -105,8 +105,9 @@ def report(
             print_stderr(f"{scenario.file}: INCONCLUSIVE: {why}")
     results = [finished[number] for number in sorted(finished)]
     invalid = [report_error(*each, batch.error_code) for each in batch.invalid.items()]
+    roles = {scenario.file: scenario.suite_role for scenario in batch.scenarios}
     with exit_on_interrupt(INTERRUPTED):
-        paths = write_reports(folder, join_reports([each.rendered for each in (*results, *invalid)], formats))
+        paths = write_reports(folder, join_reports([each.rendered for each in (*results, *invalid)], formats, roles))
     if context.get_parameter_source("folder") is ParameterSource.DEFAULT:
         report_written(folder)  # a suite has hundreds of files, which would push the failures out of sight
     else:

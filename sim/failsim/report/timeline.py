@@ -23,7 +23,9 @@ from failsim.judge.outages.stops import find_settled_end
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import format_elapsed
 from failsim.registry import EMPTY, KeyPath, Value, physical
+from failsim.report.picture.follower import Follower
 from failsim.report.quorum import involves_votes, list_votes, list_witness_states, name_witness
+from failsim.report.write_values import describe_values
 
 Checkpoint = tuple[str, KeyPath]
 """A resource and the key that it checkpoints."""
@@ -32,7 +34,7 @@ Stored = dict[tuple[int, str, KeyPath], str]
 """The stored values in words, by position in the history, resource and key."""
 
 
-VOTES = "votes"
+VOTES, NETWORK, CUT_OFF = "votes", "network", "cut off"
 
 DAMAGED = "damaged"
 """Replaces the version of an image that cannot be read."""
@@ -106,12 +108,16 @@ class Timeline(Frozen, omit_defaults=True):
     store: str = "quorum disk"  # where the checkpoints are kept
     quorum: tuple[TimelineSpan, ...] = ()  # the witness and the votes
     lost_settings: tuple[str, ...] = ()  # in words; no step writes them, so they have no lifetime
+    values: dict[int, tuple[str, str]] = {}  # the old and the new value of each write, in words
+    role_of: dict[str, str] = {}  # by resource
+    splits: tuple[TimelineSpan, ...] = ()  # the sides of a split network, such as `E1, E2 | W1`
+    cut_off: tuple[TimelineSpan, ...] = ()  # the parts of `node_states` in which a node runs, but is out of the cluster
 
     @property
     def moments(self) -> tuple[int, ...]:
         """The times at which something is drawn, in order, with beginning and end."""
         spans = (self.states, self.node_states, self.images, self.stands, self.arrows, self.outages, self.quorum)
-        bounds = (at for row in spans for span in row for at in (span.start, span.end))
+        bounds = (at for row in (*spans, self.splits, self.cut_off) for span in row for at in (span.start, span.end))
         return tuple(sorted({0, self.end, *bounds, *(mark.at for mark in self.marks)}))
 
 
@@ -120,6 +126,10 @@ def timeline(verdict: Verdict) -> Timeline:
     node_rows = {(node, ""): list_node_states(reading, node) for node in reading.nodes}
     image_rows = {(resource, str(key)): row for (resource, key), row in list_image_versions(reading).items()}
     quorum_rows = {(name, ""): row for name, row in list_quorum_rows(reading).items()}
+    split_rows: dict[tuple[str, str], list[RowChange]] = {}
+    for row, change in _list_splits(verdict):
+        split_rows.setdefault(row, []).append(change)
+    splits = {(NETWORK, ""): split_rows.pop(("", NETWORK), [])}
     return Timeline(
         title=verdict.begin.scenario,
         end=end,
@@ -136,7 +146,39 @@ def timeline(verdict: Verdict) -> Timeline:
         store=verdict.begin.store.removeprefix("the "),
         quorum=_build_spans(quorum_rows, history, end),
         lost_settings=tuple(f"{lost.text} on {lost.node}" for lost in verdict.lost_settings),
+        values=describe_values(verdict),
+        role_of={name: resource.group for name, resource in verdict.begin.resources.items()},
+        splits=_build_spans(splits, history, end),
+        cut_off=_build_spans(split_rows, history, end),
     )
+
+
+def _list_splits(verdict: Verdict) -> Iterator[tuple[tuple[str, str], RowChange]]:
+    """Yield the changes in the network's row, and in each node's. They follow the cluster's picture.
+
+    A node that is cut off still runs, but has left the cluster. Its state is Down, like that of a crashed node.
+    """
+    history = verdict.history
+    if not any(isinstance(event, events.Fault) and event.fault in ("partition", "unavailable") for event in history):
+        return
+
+    follower = Follower(verdict)
+    shown: dict[tuple[str, str], str] = {}
+    for index, event in enumerate(history[1:], 1):
+        follower.take(event)
+        if not isinstance(event, events.Fault | events.NodeState | events.Power):
+            continue
+
+        nodes = follower.picture().nodes
+        sides = dict.fromkeys(", ".join(other.name for other in nodes if other.side == node.side) for node in nodes)
+        split = " | ".join(sides) if len(sides) > 1 else ""
+        rows = {("", NETWORK): split}
+        for node in nodes:
+            has_left = node.state == "waiting" and follower.state.nodes[node.name] == "Down"
+            stays_cut_off = split and shown.get((node.name, ""))  # even if the other side has crashed since
+            rows[node.name, ""] = CUT_OFF if has_left and (node.is_cut_off or stays_cut_off) else ""
+        yield from ((row, RowChange(index, what)) for row, what in rows.items() if what != shown.get(row, ""))
+        shown = rows
 
 
 def list_quorum_rows(reading: HistoryIndex) -> dict[str, list[RowChange]]:

@@ -17,10 +17,10 @@ from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import summarize_names
 from failsim.judge.write_record import get_written_data
 from failsim.registry import Value, as_typed, physical
-from failsim.registry.placeholders import CURRENT_VALUE, ORIGINAL, PROGRAM_VALUE, contains_unknown
+from failsim.registry.placeholders import CURRENT_VALUE, PROGRAM_VALUE, contains_unknown
 from failsim.registry.unknown_text import show_unknown
 from failsim.registry.unlisted import CONTENTS, VALUES, is_stand_in
-from failsim.sql_server.instance import PRODUCT_KEY
+from failsim.report.write_values import format_value, may_have_existed
 from failsim.sql_server.settings import setting_at
 
 _UNKNOWN = object()
@@ -85,42 +85,6 @@ def select_writes(runs: Sequence[Verdict]) -> list[tuple[Verdict, WriteVerdict]]
     return sorted(listed, key=lambda pair: is_rollback(*pair))
 
 
-def describe_values(verdict: Verdict) -> dict[int, tuple[str, str]]:
-    """The old and the new value of each write, in words."""
-    ledger = Ledger(verdict.begin)
-    values = {}
-    for event in verdict.history[1:]:
-        if isinstance(event, Write):
-            values[event.write] = _describe_old_value(verdict, ledger, event), _describe_new_value(event)
-        ledger.take(event)
-    return values
-
-
-def _describe_old_value(verdict: Verdict, ledger: Ledger, event: Write) -> str:
-    """`ledger` must not have taken the write yet."""
-    if event.node in verdict.begin.nodes:
-        place = ledger.place_of(str(event.node), event.key)
-        data = place.value_at(event.key, event.value) if place.is_known(event.cell) else None
-        if isinstance(data, Value) and not (is_stand_in(data) or contains_unknown(data)):
-            return _format_value(event, data)
-        if not data and not _may_have_existed(verdict, event):
-            return "does not exist"
-    return "not known"
-
-
-def _describe_new_value(event: Write) -> str:
-    if event.data is None:
-        return "deleted" if event.change is Change.DELETE else "created"
-    return "not known" if is_stand_in(event.data) else show_unknown(_format_value(event, event.data))
-
-
-def _format_value(event: Write, data: Value) -> str:
-    if data.expression() == CURRENT_VALUE:
-        return ORIGINAL
-    setting = setting_at(event.key, event.value or "")
-    return data.show() if setting is None or contains_unknown(data) else setting.show(data)
-
-
 def _describe_subject(event: Write, name: str) -> str:
     if event.value in (CONTENTS, VALUES):
         return f"{'deleted content of' if event.data is None else 'new'} key {as_typed(event.key)}"
@@ -129,9 +93,9 @@ def _describe_subject(event: Write, name: str) -> str:
             return f"deleted {setting.title} ({event.value})"
         needs_equals = setting.choices or event.data.plain() == "" or contains_unknown(event.data)
         separator = " = " if needs_equals else " "
-        return f"{setting.title}{separator}{_format_value(event, event.data)}"
+        return f"{setting.title}{separator}{format_value(event, event.data)}"
     if event.data is not None:
-        return f"{name} = {_format_value(event, event.data)}"
+        return f"{name} = {format_value(event, event.data)}"
     what = f"key {as_typed(event.key)}" if event.value is None else f"value {name}"
     return f"{'deleted' if event.change is Change.DELETE else 'new'} {what}"
 
@@ -174,24 +138,15 @@ def _describe_reversion(verdict: Verdict, event: Write, data: object, *, future:
     is_previous = isinstance(data, Value) and data.expression() == CURRENT_VALUE
     if event.change is Change.DELETE:
         if isinstance(data, Value) and not is_previous and not is_stand_in(data):
-            return f"{comes} back as {_format_value(event, data)}"
+            return f"{comes} back as {format_value(event, data)}"
         return f"{comes} back"
     if data is _UNKNOWN or data == get_written_data(event):
         return f"{is_} overwritten"
-    if is_stand_in(data) or (not data and _may_have_existed(verdict, event)):
+    if is_stand_in(data) or (not data and may_have_existed(verdict, event)):
         return f"{is_} reverted"
     if is_previous:
         return f"{reverts} to its previous value"
-    return f"{reverts} to {_format_value(event, data)}" if isinstance(data, Value) else f"{is_} deleted"
-
-
-def _may_have_existed(verdict: Verdict, event: Write) -> bool:
-    """Whether the real node may have the written key or value at the start, although the cluster file does not."""
-    key, tree = event.key, verdict.begin.registry[str(event.node)]
-    while (listed := tree.at(key)) is None:
-        key = key.parent
-    # A history does not record which keys the cluster file describes fully, so this errs toward "may".
-    return not listed.values or PRODUCT_KEY.covers(key) or any(contains_unknown(data) for _, data in listed.values)
+    return f"{reverts} to {format_value(event, data)}" if isinstance(data, Value) else f"{is_} deleted"
 
 
 def _find_restored_data(verdict: Verdict) -> dict[int, object]:
