@@ -14,10 +14,8 @@ from failsim.design.suggestions import Suggestion
 from failsim.history.notes import summarize_names
 from failsim.json_types import Frozen
 from failsim.judge.wording import format_count, join_with_and
-from failsim.report.survival.table import BEST_CHANGE
+from failsim.report.survival.table import BEST_CHANGE, WEAK_POINTS
 from failsim.scenario.left_out import list_undeclared
-
-WEAK_POINTS = "Single points of failure"
 
 
 class Conclusion(Frozen):

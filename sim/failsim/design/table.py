@@ -4,7 +4,7 @@ from collections.abc import Hashable, Iterable, Iterator, Sequence
 
 from failsim.cluster.profile import Profile
 from failsim.design.components import list_hints
-from failsim.design.conclusion import WEAK_POINTS, Conclusion, conclude
+from failsim.design.conclusion import Conclusion, conclude
 from failsim.design.failures import Combination, Kind, find_untried_adapter
 from failsim.design.model import Design
 from failsim.design.names import list_features, name_designs
@@ -18,7 +18,7 @@ from failsim.judge.outages.parts import describe_parts
 from failsim.judge.wording import format_count, join_with_and, summarize_names
 from failsim.report import csv_text
 from failsim.report.result_summary import Summary
-from failsim.report.survival.table import OTHER_CHANGES, TERMS, WHY_NOT, Entry, SurvivalTable
+from failsim.report.survival.table import OTHER_CHANGES, TERMS, WEAK_POINTS, WHY_NOT, Entry, SurvivalTable
 from failsim.scenario.left_out import list_undeclared
 from failsim.scenario.starter import list_default_design
 

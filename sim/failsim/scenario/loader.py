@@ -119,7 +119,7 @@ def load_suite_test(source: Source, name: str, test: Test) -> Scenario:
     scenario = _load_variant(Source(source.file, source.folder), test.document, "", data)
     file, remarks = scenario.file and f"{scenario.file}{SEPARATOR}{name}", (*source.remarks, *scenario.remarks)
     scenario = replace(scenario, known_failures=test.known_failures, recorded_policies=test.policies)
-    return replace(scenario, variant=name, file=file, remarks=remarks, is_in_suite=True)
+    return replace(scenario, variant=name, file=file, remarks=remarks, is_in_suite=True, suite_role=test.role)
 
 
 def _load_document(source: Source, document: YamlNode, data: bytes, variant: str | None) -> list[Scenario]:

@@ -337,6 +337,7 @@ class Scenario(Frozen, kw_only=True, dict=True):
     `expected_failure`: why it is known to fail. Its failure is then reported, but does not fail a suite.
     `has_longest_times`: a run without a seed takes the upper end of each range under `timing:`.
     `is_in_suite`: it comes from a file with `for_each:`, which no earlier release could load.
+    `suite_role`: the role that such a test is about; empty if it is about the whole cluster.
     `known_failures`: what its table expects to fail. `recorded_policies`: that table's values, by role and item.
     `tolerate`: the longest window of an unavoidable loss that does not fail a check or a sweep.
     `variant`: its name in a matrix, which also ends `file` and `title`.
@@ -380,6 +381,7 @@ class Scenario(Frozen, kw_only=True, dict=True):
     expected_failure: str = ""
     has_longest_times: bool = False
     is_in_suite: bool = False
+    suite_role: str = ""
     known_failures: tuple[str, ...] = ()
     recorded_policies: dict[str, dict[str, str]] = {}
     tolerate: int | None = None

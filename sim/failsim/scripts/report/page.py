@@ -28,8 +28,9 @@ from failsim.report.page import document
 from failsim.report.page.answer import render_notes
 from failsim.report.page.escaping import escape_html
 from failsim.report.result_summary import Summary
+from failsim.report.write_values import describe_values
 from failsim.scripts.report.acceptance import Acceptance
-from failsim.scripts.report.changes import describe_values, is_rollback, select_writes
+from failsim.scripts.report.changes import is_rollback, select_writes
 from failsim.scripts.report.findings import FAILED, NOT_RUN, TOLERATED, WARNING, LineFinding
 from failsim.scripts.report.ignored_sentences import NO_IGNORED_TEXT, IgnoredText
 from failsim.scripts.report.result_lines import summarize_procedure

@@ -46,7 +46,12 @@ const ClusterPicture = (() => {
   }
 
   const count = (number, noun) => `${number} ${noun}${number === 1 ? "" : "s"}`;
-  const drawVote = (vote) => typeof vote === "boolean" && make("span", vote ? "vote" : "vote none", vote ? "1 vote" : "no vote");
+
+  /** A voter that has failed keeps its vote until dynamic quorum removes it, but cannot cast it. */
+  function drawVote(vote, isAbsent) {
+    if (typeof vote !== "boolean") return null;
+    return make("span", vote && !isAbsent ? "vote" : "vote none", !vote ? "no vote" : isAbsent ? "vote missing" : "1 vote");
+  }
 
   // --- values ---
 
@@ -118,7 +123,7 @@ const ClusterPicture = (() => {
     const cut = node.is_cut_off && [icon(CUT, false, "cut"), " cut off, "];
     const state = make("span", "server-state", node.state === "off" && [symbolIcon("crash"), " "], cut, node.label);
     return [
-      make("div", "faceplate", make("span", "led"), make("bdi", "node-name", node.name), make("span", "vents"), make("span", "status", state, " ", drawVote(node.vote))),
+      make("div", "faceplate", make("span", "led"), make("bdi", "node-name", node.name), make("span", "vents"), make("span", "status", state, " ", drawVote(node.vote, ["off", "frozen"].includes(node.state)))),
       (node.problems ?? []).map((text) => make("p", "bay problem", text)),
       picture.roles && drawRoles(picture.roles.filter((role) => role.node === node.name), isCrowded, shorten),
       node.registry && drawCopy("bay registry", "Registry", picture.value_name, node.registry, shorten),
@@ -131,7 +136,7 @@ const ClusterPicture = (() => {
   function drawPart({ kind, name, detail, problem, vote }) {
     const title = make("b", "", kind in PART_ICONS && [icon(PART_ICONS[kind], false, kind), " "], make("bdi", "", name));
     const state = problem && make("span", "part-state", problem);
-    return make("div", `part ${kind} ${problem ? "failed" : ""}`, title, " ", state, " ", drawVote(vote), detail && make("bdi", "detail", detail));
+    return make("div", `part ${kind} ${problem ? "failed" : ""}`, title, " ", state, " ", drawVote(vote, problem), detail && make("bdi", "detail", detail));
   }
 
   function drawParts(parts) {
@@ -186,15 +191,18 @@ const ClusterPicture = (() => {
       const copies = [store?.copy, ...nodes.flatMap((node) => [node.registry, node.checkpoint])];
       const shorten = shortener(copies.flatMap((copy) => [copy?.value, copy?.lost]));
       const fill = (element, ...children) => element.replaceChildren(...make("div", "", ...children).childNodes);
+      const isUnplugged = (node) => Boolean(nodes.length > 2 && node.is_cut_off) && nodes.every((other) => other === node || (other.side ?? 0) !== (node.side ?? 0));
       let previous = null;
       for (const [name, element] of this._nodes) {
         const node = nodes.find((each) => each.name === name);
         element.dataset.state = node.state;
         element.classList.toggle("cut-off", Boolean(node.is_cut_off));
-        // The line between two neighbors is broken if they cannot reach each other.
+        // The line between two neighbors is broken if they cannot reach each other. Of a node that is alone on its side,
+        // only its own cable is, because the line goes on to the others.
         const isSplit = previous !== null && (previous.side ?? 0) !== (node.side ?? 0);
-        const link = previous?.site === node.site ? element : this._sites.get(node.site)?.link;
-        link?.classList.toggle("split", isSplit);
+        element.classList.toggle("unplugged", isUnplugged(node));
+        if (previous?.site === node.site) element.classList.toggle("split", isSplit && !isUnplugged(node) && !isUnplugged(previous));
+        else this._sites.get(node.site).link.classList.toggle("split", isSplit);
         fill(element.querySelector(".server"), drawServer(node, picture, shorten));
         previous = node;
       }
@@ -254,27 +262,35 @@ const ClusterPicture = (() => {
       if (!disk || !node?.querySelector(".registry")) return null;
       const [server, registry, store] = [node.querySelector(".server"), node.querySelector(".registry"), disk].map((each) => this._locate(each));
       const side = server.x < store.x ? -1 : 1;
+      const others = [...this.root.querySelectorAll(".server, .site .part, .shared :is(.votes, .part), .controls > *")].map((each) => this._locate(each));
+
+      // The best wire leaves the registry sideways, and turns once to enter the checkpoint from above.
+      const edge = side < 0 ? server.right : server.left, room = side * (edge - store.x);
+      const corner = store.x + side * Math.min(30, room / 4);
+      const crosses = (box) => (box.top < registry.y && registry.y < box.bottom && box.left < Math.max(edge, corner) && Math.min(edge, corner) < box.right)
+        || (box.top < store.top && registry.y < box.bottom && box.left < corner && corner < box.right);
+      if (room > 10 && store.top > registry.y + 16 && !others.some(crosses)) return [[edge, registry.y], [corner, registry.y], [corner, store.top]];
+
       if (store.top < server.bottom + 8) {
         const [x, entry] = side < 0 ? [server.right, store.left] : [server.left, store.right];
         const turn = (x + entry) / 2, y = Math.min(Math.max(registry.y, store.top + 30), store.bottom - 30);
         return [[x, registry.y], [turn, registry.y], [turn, y], [entry, y]];
       }
-      const below = [...this.root.querySelectorAll(".server, .site .part, .shared :is(.votes, .part), .controls > *")].map((each) => this._locate(each));
       const y = store.top - 18, x = store.x + side * Math.min(24, Math.abs(store.x - server.x));
       const [left, right] = [Math.min(x, server.x), Math.max(x, server.x)];
       const isInWay = (box) => (box.top > server.bottom && box.top < y && box.left < server.x && server.x < box.right)
         || (box.top < y && y < box.bottom && box.left < right && left < box.right);
-      return below.some(isInWay) ? null : [[server.x, server.bottom], [server.x, y], [x, y], [x, store.top]];
+      return others.some(isInWay) ? null : [[server.x, server.bottom], [server.x, y], [x, y], [x, store.top]];
     }
 
     _drawWires() {
       if (!this.picture) return;
-      const { transfer } = this.picture;
+      const { transfer, earlier = [] } = this.picture; // the wires of `earlier` transfers stay lit
       const names = [...this._nodes.keys()].sort((one, other) => (one === transfer?.node) - (other === transfer?.node));
       this._wire.replaceChildren(...names.flatMap((name) => {
         const corners = this._route(name);
         if (!corners) return [];
-        const kind = name === transfer?.node ? transfer.kind : "";
+        const kind = [...earlier, transfer].findLast((each) => each?.node === name)?.kind ?? "";
         if (TRANSFERS[kind] === "restore") corners.reverse();
         const [[beforeX, beforeY], [x, y]] = corners.slice(-2);
         const [across, down] = [Math.sign(x - beforeX), Math.sign(y - beforeY)];
@@ -284,9 +300,11 @@ const ClusterPicture = (() => {
           const head = [[x, y], [x - across * 13 - down * 8, y - down * 13 - across * 8], [x - across * 13 + down * 8, y - down * 13 + across * 8]];
           wire.append(shape("polygon", { points: head.join(" ") }));
         }
-        const [one, other] = across ? [corners[0], corners[3]] : [corners[1], corners[2]];
+        const isBeside = across || corners.length === 3;
+        const [one, other] = isBeside ? [corners[0], corners.at(-1)] : [corners[1], corners[2]];
+        const labelY = corners.length === 3 ? corners[1][1] - 9 : isBeside ? Math.max(one[1], other[1]) + 24 : one[1] - 7;
         if (kind && Math.abs(one[0] - other[0]) > 72) {
-          wire.append(shape("text", { x: (one[0] + other[0]) / 2, y: across ? Math.max(one[1], other[1]) + 24 : one[1] - 7 }, TRANSFERS[kind]));
+          wire.append(shape("text", { x: (one[0] + other[0]) / 2, y: labelY }, TRANSFERS[kind]));
         }
         return [wire];
       }));
