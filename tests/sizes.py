@@ -114,6 +114,7 @@ WORDINGS = sized(4, 200)
 
 # playground/
 PLAYGROUND_GAMES = sized(5, 2_000)  # random games that are compared with `failsim run`
+OWN_GAMES = sized(2, 100)  # random games on each example cluster, whose download must pass
 PLAYGROUND_CLICKS = sized(2, 200)  # the same, clicked in a browser
 
 # harness/

@@ -8,9 +8,10 @@ import failsim
 from failsim.driver.core import world
 from failsim.history.jsonl import to_lines
 from failsim.simulated.run import run, start_run
-from tests.benchmarks import cases, scaling
+from tests.benchmarks import cases, own_clicks, scaling
 from tests.benchmarks.busy_cluster import busy, restless
 from tests.benchmarks.memory import peak
+from tests.playground.own_player import TWO_SITES, copy_cluster
 
 
 def test_skipping_heartbeats_preserves_busy_cluster_history() -> None:
@@ -48,3 +49,8 @@ def test_only_the_conditions_that_stop_the_careful_script_add_cases(subject, tmp
     cases.write(subject, tmp_path)
     result = failsim.check_procedure(tmp_path / "careful.ps1", tmp_path / "cluster.yaml")
     assert (result.passed, result.to_json()["cases"]["checked"], cases.CAREFUL.count("\n")) == (True, 4, 60)
+
+
+@pytest.mark.slow
+def test_clicks_on_an_own_cluster_are_answered_and_their_scenario_passes(tmp_path) -> None:
+    assert [number for number, *_ in own_clicks.measure(copy_cluster(TWO_SITES, tmp_path), (1, 5))] == [1, 5]

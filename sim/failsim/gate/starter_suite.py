@@ -5,7 +5,7 @@ Holds:   only limits and expected failures come from runs. A row that exists is 
 
 import json
 import math
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from importlib.resources import files
 from itertools import product
 from pathlib import Path
@@ -210,6 +210,11 @@ def _compute_limit(test: Test, part: Part, role: RoleAvailability) -> int:
     outages = [each.length + delay for each in role.outages]
     if name == "patch-night" and outages:  # how often a role moves depends on the order of the nodes
         outages = [max(outages)] * max(len(outages), len(part.plan.nodes) + 1)
+    return add_margin(outages)
+
+
+def add_margin(outages: Iterable[int]) -> int:
+    """Return the downtime limit, in seconds, for outages of these lengths in microseconds."""
     return math.ceil(sum(max(each * MARGIN, each + _MIN_MARGIN) for each in outages) / SECOND)
 
 

@@ -9,6 +9,7 @@ Units:   microseconds.
 
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
+from itertools import count
 from threading import Thread, current_thread
 from typing import cast
 
@@ -18,7 +19,8 @@ from failsim.commands.arguments import find_name
 from failsim.commands.requests import Command, Shell
 from failsim.driver.execution.registry_commands import resolve_outcome
 from failsim.driver.execution.steps import RunStep
-from failsim.driver.run import RunError
+from failsim.driver.handlers.forced_quorum import list_lost_images
+from failsim.driver.run import RunError, list_unfinished
 from failsim.explore.runs.rerun import get_run_monitor
 from failsim.harness.findings import Findings
 from failsim.history import events
@@ -94,6 +96,17 @@ class Session:
 
     def list_problems(self) -> tuple[str, ...]:
         return tuple(dict.fromkeys(message for message, unless in list(self._problems) if not (unless and unless())))
+
+    def build_history(self, monitor: Monitor) -> tuple[events.AnyEvent, ...]:
+        """Return the history as if the run ended now. Only `monitor`, a copy, gets the final events."""
+        world = self.world
+        unfinished, problems = list_unfinished(world, world.steps), self.list_problems()
+        ids = count(world.recorder.last + 1)
+        lost = [
+            monitor.take(events.ImageDamaged(id=next(ids), at=world.now, **each)) for each in list_lost_images(world)
+        ]
+        end = events.End(id=next(ids), at=world.now, reason="until", unfinished=unfinished, problems=problems)
+        return (monitor.begin, *world.recorder.after(1), *lost, monitor.take(end))
 
     def check_thread(self) -> None:
         if current_thread() not in (self._thread, self.guest):
@@ -179,6 +192,7 @@ class Session:
             self.authors[index] = loaded.act.resource, loaded.act.node
         self.steps.append(step)
         world.steps += (loaded,)
+        world.recorder.ledger.step_count = len(world.steps)  # a step beyond this count is taken for one under `may:`
 
         # A step first waits for its time. That is now, so cancel the timer and complete the wait directly.
         before, operation = world.recorder.last, RunStep(None, index)

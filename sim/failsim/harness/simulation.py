@@ -7,7 +7,6 @@ import warnings
 import weakref
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager
-from itertools import count
 from os import PathLike
 from typing import Any
 
@@ -16,7 +15,6 @@ from msgspec.structs import replace
 from failsim.api import ScenarioOrPath, as_scenario, run
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.profile import Profile
-from failsim.driver.handlers.forced_quorum import list_lost_images
 from failsim.driver.run import list_unfinished
 from failsim.explore.repair.adviser import Adviser
 from failsim.explore.runs.alternatives import judge_run
@@ -315,14 +313,7 @@ class Simulation:
             monitor.observed = ObservedState(monitor.begin, self._world.recorder.after(1))
             monitor.is_disturbed = expected.accepts_rejections
 
-        # Only the copy of the monitor gets the final events, so that the real run can continue.
-        unfinished, problems = list_unfinished(world, world.steps), self._session.list_problems()
-        ids = count(world.recorder.last + 1)
-        lost = [
-            monitor.take(events.ImageDamaged(id=next(ids), at=world.now, **each)) for each in list_lost_images(world)
-        ]
-        end = events.End(id=next(ids), at=world.now, reason="until", unfinished=unfinished, problems=problems)
-        history = (monitor.begin, *world.recorder.after(1), *lost, monitor.take(end))
+        history, problems = self._session.build_history(monitor), self._session.list_problems()
 
         # Tokens, fixes and assumed checkpoints need more runs. They repeat the record, not the user's code.
         taken, policy = dict(world.choices.taken), self._session.scenario.cluster.policy

@@ -29,8 +29,11 @@ class Page(NamedTuple):
     policy: str
 
 
-def build_page(levels: Mapping[str, Level], runtime: str = "") -> Page:
-    """Return the page for `failsim play`, or the one-file version if `runtime` is the markup that embeds Pyodide."""
+def build_page(levels: Mapping[str, Level], runtime: str = "", *, own: object = None) -> Page:
+    """Return the page for `failsim play`, or the one-file version if `runtime` is the markup that embeds Pyodide.
+
+    `own` replaces the levels: it is the result of `OwnGame.describe`.
+    """
     style = _join_assets(".css")
     script = f'(() => {{\n"use strict";\n{_join_assets(".js")}}})();\n'
 
@@ -42,7 +45,8 @@ def build_page(levels: Mapping[str, Level], runtime: str = "") -> Page:
     )
 
     # Without '<', the data cannot end its element.
-    data = json.dumps({"levels": [_describe(level, levels) for level in levels.values()]}).replace("<", "\\u003c")
+    described = [msgspec.to_builtins(own)] if own else [_describe(level, levels) for level in levels.values()]
+    data = json.dumps({"levels": described}).replace("<", "\\u003c")
     body = (ASSETS / "playground.html").read_text(encoding="utf-8")
     body += f'<script type="application/json" id="playground-data">{data}</script>\n{runtime}'
 

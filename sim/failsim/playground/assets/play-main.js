@@ -2,6 +2,9 @@
 
 (() => {
   const PATIENCE_MS = 400;
+  /** With `failsim play CLUSTER`, the only level is the user's cluster, and `own` describes it. */
+  const { own } = playLevels.firstUnfinished();
+  const controls = own ? ownControls : playControls;
   let level = null;
   /** The student's actions, oldest first, each as `{action, response}`. `response` is missing until the engine answers. */
   let turns = [];
@@ -41,10 +44,11 @@
     const entries = turns.map(({ action, response }, index) => {
       const frames = response ? narrate(response.frames, response.revealed) : [];
       const happened = (response === latest() ? seen(frames) : frames).filter((frame) => frame.time <= endOf(index));
-      return { ...playControls.describe(action), frames: happened };
+      return { ...controls.describe(action, response), frames: happened };
     });
     if (help) entries.splice(help.position, 0, help.entry);
-    playLog.draw(entries.slice(clearedCount));
+    const opening = own && !clearedCount ? [{ label: "Start", command: "", frames: level.first.frames }] : [];
+    playLog.draw([...opening, ...entries.slice(clearedCount)]);
   }
 
   /** The verdict waits for a turn's last frame, so that it does not give away what the picture is about to show. */
@@ -59,7 +63,8 @@
     const wasMet = byId("lesson").classList.contains("met");
     const focused = document.activeElement;
     playLesson.draw({ goal, revealed, hasActed: turns.length > 0, progress: isWaiting() ? progress : "", inCounterexample });
-    playControls.update(latest(), isWaiting() && isSlow, inCounterexample);
+    if (own) ownControls.update(latest(), actions());
+    else playControls.update(latest(), isWaiting() && isSlow, inCounterexample);
     drawLog();
     showText("mode", modeText());
     byId("skip").hidden = !isPlaying || isWaiting();
@@ -98,14 +103,14 @@
     playPlayer.play([{ ...start, sentence }, ...rest], true);
   }
 
-  function showError(message) {
-    playScene.say(message, "refused");
+  function showMessage(message, event = "refused") {
+    playScene.say(message, event);
     announce(message);
   }
 
   /** The student's click counts at the moment on the screen, except in a level that replays the actions at fixed times. */
   function click(action) {
-    const at = isWaiting() || level.goal?.survives_crash ? undefined : playPlayer.interrupt();
+    const at = own || isWaiting() || level.goal?.survives_crash ? undefined : playPlayer.interrupt();
     act({ ...action, at }, true);
   }
 
@@ -117,7 +122,7 @@
   /** `help` and `cls` concern only the log, so they are no actions. */
   function runPromptCommand(name) {
     if (name === "cls") [help, clearedCount] = [null, turns.length];
-    else help = { position: turns.length, entry: playControls.help(level.first) };
+    else help = { position: turns.length, entry: controls.help(level.first) };
     drawLog();
     announce(name === "cls" ? "The log is empty." : help.entry.frames[0].output);
   }
@@ -135,7 +140,7 @@
       draw();
     };
     const patience = setTimeout(noteDelay, isEngineReady ? PATIENCE_MS : 0);
-    const response = await engine.call({ kind: "play", level: level.id, actions: actions() }, noteDelay);
+    const response = await engine.call({ kind: own ? "own" : "play", level: level.id, actions: actions() }, noteDelay);
     clearTimeout(patience);
     if (!turns.includes(turn)) return; // undone, or the level was left
     progress = "";
@@ -145,7 +150,7 @@
     const showsCrash = animate && response.goal?.met && response.goal.counterexample.length && !isWaiting();
     showLatest(animate && !response.error && !showsCrash);
     if (showsCrash) showCrash();
-    if (response.error) showError(response.error);
+    if (response.error) showMessage(response.error);
   }
 
   function keepTurns(count) {
@@ -157,7 +162,7 @@
   function openLevel(newLevel) {
     level = newLevel;
     playLesson.open(level);
-    playControls.build(level.first);
+    controls.build(level.first, own);
     showText("picture-note", level.first.note);
     keepTurns(0);
   }
@@ -181,7 +186,7 @@
     if (!location.hash.startsWith("#failsim")) return;
     byId("play-tab-button").click();
     const error = openShared(location.hash);
-    if (error) showError(error);
+    if (error) showMessage(error);
   }
 
   /** Opens the game that this tab had before it was reloaded, or else a linked game or the first unfinished level. */
@@ -203,12 +208,18 @@
     byId("legend").append(...Object.entries(meanings).map(([name, text]) => makeElement("li", "", symbolIcon(name), ` ${text}`)));
   }
 
+  async function download() {
+    if (!own) return playShare.download(`${level.id}.yaml`, latest().scenario);
+    playPlayer.finish(); // the scenario expects only what the log shows
+    showMessage(...(await ownControls.download(actions())));
+  }
+
   const clicks = {
     undo: () => keepTurns(-1),
     restart: () => keepTurns(0),
     skip: playPlayer.finish,
     counterexample: () => (inCounterexample ? showLatest(false) : showCrash()),
-    download: () => playShare.download(level, latest().scenario),
+    download,
     "next-level": () => goTo(playLevels.after(level)),
     "open-levels": () => playLevels.openList(level, goTo),
     "open-share": () => playShare.openDialog(level, actions()),
@@ -222,6 +233,7 @@
   addEventListener("hashchange", openFragment);
   playPlayer.listen(draw);
   playControls.listen((action, isEnabled) => isAllowed(action, isEnabled) && click(action), runPromptCommand);
+  ownControls.listen(click);
   // engine.js itself reports a failure to start.
   engine.ready.then(() => (isEngineReady = true), () => {});
   drawLegend();

@@ -43,7 +43,7 @@ const playShare = (() => {
 
   function remember(level, actions) {
     try {
-      sessionStorage.setItem(STORAGE_KEY, encode(level, actions));
+      sessionStorage.setItem(STORAGE_KEY, JSON.stringify({ id: level.id, actions }));
     } catch {
       // Without storage, a reload starts the level again.
     }
@@ -52,7 +52,8 @@ const playShare = (() => {
   /** After a reload, returns the remembered game as `decode` does. Otherwise returns `{}`. */
   function recall() {
     try {
-      return performance.getEntriesByType("navigation")[0].type === "navigate" ? {} : decode(sessionStorage.getItem(STORAGE_KEY));
+      const { id, actions } = JSON.parse(sessionStorage.getItem(STORAGE_KEY));
+      return performance.getEntriesByType("navigation")[0].type === "navigate" ? {} : { level: playLevels.named(id), actions };
     } catch {
       return {}; // nothing is stored, or the browser denies storage
     }
@@ -69,10 +70,10 @@ const playShare = (() => {
     byId("share-dialog").showModal();
   }
 
-  function download(level, scenario) {
+  function download(file, scenario) {
     const link = makeElement("a");
     link.href = URL.createObjectURL(new Blob([scenario], { type: "application/yaml" }));
-    link.download = `${level.id}.yaml`;
+    link.download = file;
     link.click();
     setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
   }

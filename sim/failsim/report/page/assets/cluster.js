@@ -192,6 +192,8 @@ const ClusterPicture = (() => {
       const shorten = shortener(copies.flatMap((copy) => [copy?.value, copy?.lost]));
       const fill = (element, ...children) => element.replaceChildren(...make("div", "", ...children).childNodes);
       const isUnplugged = (node) => Boolean(nodes.length > 2 && node.is_cut_off) && nodes.every((other) => other === node || (other.side ?? 0) !== (node.side ?? 0));
+      // The link between two sites works while any of their nodes reach each other.
+      const areLinked = (one, other) => nodes.some((near) => near.site === one && nodes.some((far) => far.site === other && far.side === near.side));
       let previous = null;
       for (const [name, element] of this._nodes) {
         const node = nodes.find((each) => each.name === name);
@@ -202,7 +204,7 @@ const ClusterPicture = (() => {
         const isSplit = previous !== null && (previous.side ?? 0) !== (node.side ?? 0);
         element.classList.toggle("unplugged", isUnplugged(node));
         if (previous?.site === node.site) element.classList.toggle("split", isSplit && !isUnplugged(node) && !isUnplugged(previous));
-        else this._sites.get(node.site).link.classList.toggle("split", isSplit);
+        else this._sites.get(node.site).link.classList.toggle("split", previous !== null && !areLinked(previous.site, node.site));
         fill(element.querySelector(".server"), drawServer(node, picture, shorten));
         previous = node;
       }
