@@ -112,3 +112,41 @@ def test_outage_is_not_blamed_for_a_wrong_owner():
     assert result.passed is False
     assert find_opening(result).what == "Reports: expected on E1, found on E2."
     assert [role.node for role in opening_picture(result).roles if role.is_subject] == ["E2"]
+
+
+def test_outage_that_never_ends_is_not_hidden_by_an_earlier_one():
+    result = run("{at: 1s, do: Move-ClusterGroup Reports -Node E2}", "{at: 60s, fault: crash, site: East}")
+    opening = find_opening(result)
+    assert opening.what == "Reports is down from 60 s on."
+    assert opening.why.endswith("Orders, Reports are down at the end.")
+
+
+@pytest.mark.parametrize("expected", ["max_failovers: 0", "owner: W1"])
+def test_failover_is_blamed_on_its_crash_not_on_a_later_stop(expected):
+    steps = "{at: 10s, fault: crash, node: W1}", "{at: 5min, do: Stop-ClusterGroup Orders}"
+    assert find_opening(run(*steps, expect=f"{{roles: {{Orders: {{{expected}}}}}}}")).why.startswith("W1 crashed")
+
+
+@pytest.mark.parametrize(("option", "witnesses"), [("-NoWitness", []), (r"-FileShareWitness \\NEW\W", [r"\\NEW\W"])])
+def test_picture_follows_a_change_of_the_witness(option, witnesses):
+    *_, changed, end = tell(run(f"{{at: 1s, do: 'Set-ClusterQuorum {option}'}}"))
+    assert [part.detail for part in end.picture.parts if part.kind == "witness"] == witnesses
+    assert (changed.sentence.split()[0], end.picture.value_name) == ("'Set-ClusterQuorum", "")
+
+
+def test_removed_role_is_no_longer_drawn():
+    removals = (
+        "Stop-ClusterGroup Reports",
+        "Remove-ClusterResource Renderer -Force",
+        "Remove-ClusterGroup Reports -Force",
+    )
+    steps = (f"{{at: {5 * number}s, do: {command}}}" for number, command in enumerate(removals, 1))
+    scenes = tell(run(*steps, "{at: 20s, fault: crash, node: W1}"))
+    assert [role.name for role in scenes[-1].picture.roles] == ["Orders"]
+    assert any("Remove-ClusterGroup" in scene.sentence for scene in scenes)
+
+
+def test_save_is_told_with_the_value_that_was_saved():
+    saves = [scene for scene in tell(failsim.run(variants("merged-edit")[0])) if scene.kind == "save"]
+    assert saves
+    assert all(f"= {scene.picture.store.copy.value} " in scene.sentence for scene in saves)

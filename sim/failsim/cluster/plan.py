@@ -21,10 +21,10 @@ from failsim.cluster.clocks import EXACT_CLOCK, NodeClock
 from failsim.cluster.network import DEFAULT, UNNAMED, WITNESS, Role
 from failsim.cluster.profile import GENERATIONS, Profile, Span, Timing, resolve_release, timing
 from failsim.cluster.votes import DISK, Model, QuorumConfiguration
+from failsim.history.layout import Layout
 from failsim.history.properties import Unsimulated
 from failsim.history.replica_modes import Failover, read_mode
 from failsim.history.resource_types import ResourceType, service_of
-from failsim.history.layout import Layout
 from failsim.json_types import Frozen
 from failsim.registry import KeyPath, Value
 

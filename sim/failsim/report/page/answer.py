@@ -7,6 +7,9 @@ from failsim.report.page.escaping import escape_html
 from failsim.report.picture.opening import Opening
 from failsim.report.result_summary import Summary
 
+MAX_OTHER_FAILURES = 2
+"""Besides the first, which can be less serious. The others are folded."""
+
 
 def render_answer(summary: Summary, *, has_loss: bool, has_expectations: bool, opening: Opening | None = None) -> str:
     """The verdict in one line and its reason, then the rest. A pass that `has_loss` does not look like good news.
@@ -15,7 +18,8 @@ def render_answer(summary: Summary, *, has_loss: bool, has_expectations: bool, o
     """
     tone = "expected" if summary.passed and has_loss else RESULT_WORDS[summary.passed].lower()
     headline, lines = summary.headline, [*summary.failures, *summary.causes, *summary.unresolved]
-    story = f"{opening.what} {opening.why}".strip() if opening else ""
+    # Below a failure or a doubt, an unrelated outage would read as its reason.
+    story = f"{opening.what} {opening.why}".strip() if opening and summary.passed else ""
     if summary.passed and not has_expectations:
         tone, headline = "", "The scenario has no expectations to check."
     if opening and opening.what and (opening.is_failure or not tone):
@@ -25,13 +29,16 @@ def render_answer(summary: Summary, *, has_loss: bool, has_expectations: bool, o
         headline, story = prefix + opening.what, convert_long_times(" ".join((opening.why, *causes)))
 
     rest = render_list(map(convert_long_times, lines))
-    rest += summary.next_step and f"<p>{escape_html(summary.next_step)}</p>"
+    next_step = summary.next_step and f"<p>{escape_html(summary.next_step)}</p>"
     notes = render_notes(summary)
     # Only a failure folds its notes. They cannot make it worse, but they can make a pass doubtful.
     if summary.passed is False and opening and opening.is_failure:
-        rest = f'<details class="note"><summary>{_count_details(summary)}</summary>{rest}{notes}</details>\n'
+        others = [line for line in summary.failures if line != opening.failure]
+        shown = render_list(map(convert_long_times, others[:MAX_OTHER_FAILURES]))
+        folded = f'<details class="note"><summary>{_count_details(summary)}</summary>{rest}{notes}</details>\n'
+        rest = shown + next_step + folded
     else:
-        rest += notes
+        rest += next_step + notes
     story = story and f'<p class="reason">{escape_html(story)}</p>'
     return (
         f'<section class="answer" aria-label="Result"><div class="headline {tone}">'
@@ -41,12 +48,13 @@ def render_answer(summary: Summary, *, has_loss: bool, has_expectations: bool, o
 
 def _count_details(summary: Summary) -> str:
     counts = {
-        "failed expectation": len(summary.failures),
+        "failure": len(summary.failures),
+        "doubt": len(summary.unresolved),
         "warning": len(summary.warnings),
         "assumption": sum(note.is_assumption for note in (*summary.shown, *summary.counted)),
     }
     topics = [format_count(count, noun) for noun, count in counts.items() if count]
-    topics[1:1] = ["causes"] * bool(summary.causes) + ["next step"] * bool(summary.next_step)
+    topics[1:1] = ["causes"] * bool(summary.causes)
     return f"Details: {', '.join(topics)}"
 
 

@@ -14,6 +14,8 @@ from importlib.resources import files
 from pathlib import Path
 from typing import Any
 
+from msgspec.structs import replace
+
 from failsim.history.fates import Fate
 from failsim.json_types import JsonObject
 from failsim.judge.outages.stops import find_settled_end
@@ -23,6 +25,7 @@ from failsim.registry.unknown_text import show_unknown
 from failsim.report.availability.compared import tabulate_availability
 from failsim.report.event_text import EventGroup, describe_event, event_group
 from failsim.report.evidence import list_evidence
+from failsim.report.last_line import mark_run
 from failsim.report.page.answer import render_answer, render_notes
 from failsim.report.page.escaping import escape_html, escape_invisible
 from failsim.report.page.exploration import build_exploration_data, render_result
@@ -77,7 +80,10 @@ def page(verdict: Verdict, *, guess: bool = False, before: str = "", heading: st
         return _document("What happens to the change?", content, before + _render_aside(assumed), heading)
     if heading == TITLE:  # any other headline states the result itself
         has_loss = any(write.fate in LOSSES for write in verdict.writes)
+        has_loss |= any(role.outages and not role.serves_clients for role in verdict.availability.roles.values())
         summary, is_expected = summarize_run(verdict), verdict.begin.expect.stated
+        if note := mark_run(verdict).note:
+            summary = replace(summary, next_step=note)
         before += render_answer(summary, has_loss=has_loss, has_expectations=is_expected, opening=find_opening(verdict))
     return _document(title, content, before, heading)
 

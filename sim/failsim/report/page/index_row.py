@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import convert_long_times, inflect, summarize_names
+from failsim.judge.wording import convert_long_times, format_count, inflect, summarize_names
 from failsim.report.expected_failure import MarkedResult
 from failsim.report.failure_text import summarize_writes
 from failsim.report.last_line import mark_run
@@ -49,9 +49,7 @@ def build_row(page: str, verdict: Verdict, others: Sequence[str]) -> IndexRow:
     why = "".join(summary.causes[:1])  # they list settings, which the run's page has in full
     if opening.is_failure:
         more = len(summary.failures) - 1
-        what = opening.what + (
-            f" {more:,} more {inflect(more, 'expectation fails', 'expectations fail')}." * (more > 0)
-        )
+        what = opening.what + f" The run has {format_count(more, 'more failure')}." * (more > 0)
         why = opening.why or why
     elif not what:
         what = summarize_writes(verdict) if verdict.writes else summary.reason

@@ -6,22 +6,25 @@ Holds:    a role is drawn as online only outside its outages, and as down only d
 
 from collections.abc import Collection, Iterator
 
+from msgspec.structs import replace
+
 from failsim.history import events
 from failsim.history.events import AnyEvent
 from failsim.history.faults import TARGETS
 from failsim.history.service_state import AVAILABLE_STORAGE, ObservedState
-from failsim.judge.outages import OutageCause
 from failsim.judge.outages.stops import QUORUM_LOST, WITNESS
 from failsim.judge.verdict import Verdict
+from failsim.registry import KeyPath
 from failsim.report.picture.model import Node, NodeState, Part, Picture, Role, RoleState, Votes
-from failsim.report.picture.opening import find_opening, includes
+from failsim.report.picture.opening import PLANNED, find_opening, includes
 from failsim.report.picture.values import ValueFollower
 from failsim.report.quorum import OFFLINE, Links, count_votes, has_votes, list_witness_states, name_witness
 
 CORE_GROUPS = ("cluster group", AVAILABLE_STORAGE)
 """The groups that are not roles, in lowercase. They are drawn only if the story is about them."""
 
-_PLANNED = (OutageCause.MOVED, OutageCause.TAKEN_OFFLINE)
+_QUORUM_KEY = KeyPath.parse(r"Cluster\Quorum")
+_QUORUM_VALUES = {"QuorumType": "model", "Resource": "witness"}
 
 _NODE_STATES: dict[str, tuple[NodeState, str]] = {
     "Up": ("up", "up"),
@@ -55,6 +58,7 @@ class Follower:
         self._counts = count_votes(history, verdict.monitor.initial_votes)
         self._witness_states = list_witness_states(history)
         self._roles: dict[str, Role] = {}  # those that no event has affected since they were last drawn
+        self._with_resources = set(self.state.role_of.values())
         self._advance_votes()
 
     def take(self, event: AnyEvent) -> Collection[str]:
@@ -66,6 +70,12 @@ class Follower:
         match event:
             case events.GroupOwner():
                 self.owners[event.group] = event.owner
+            case events.ResourceCreated() | events.ResourceMoved() | events.ResourceDeleted():
+                self._with_resources = {self.state.role_of[name] for name in self.state.resources}
+            case events.Write(rejected=False, value=str(name)) if event.key == _QUORUM_KEY and name in _QUORUM_VALUES:
+                # A command has changed the witness. From here on, `begin` has the new one.
+                setting = {_QUORUM_VALUES[name]: "" if event.data is None else str(event.data.plain())}
+                self.begin = replace(self.begin, quorum=self.begin.quorum | setting)
             case events.Power(on=False) | events.Fault(fault="crash" | "disk-loss"):
                 self.off.add(event.node)
             case events.Power() | events.Fault(fault="boot") if event.node in self.off:
@@ -93,7 +103,7 @@ class Follower:
         _, self.witness_state = next(self._witness_states)
 
     def is_drawn(self, role: str) -> bool:
-        return role in self.subjects or (role.lower() not in CORE_GROUPS and role in self.owners)
+        return role in self.subjects or (role.lower() not in CORE_GROUPS and role in self._with_resources)
 
     def picture(self) -> Picture:
         sides = list(dict.fromkeys(self._reached(node) for node in self.begin.nodes))
@@ -158,7 +168,7 @@ class Follower:
         if found and "Offline" not in found:
             return "down", "not responding"  # the cluster believes that a hung or unreachable resource is online
         outages = self.availability.roles[role].outages if role in self.availability.roles else ()
-        is_unplanned = any(includes(each, self.now) and each.cause not in _PLANNED for each in outages)
+        is_unplanned = any(includes(each, self.now) and each.cause not in PLANNED for each in outages)
         return ("down", "down") if is_unplanned else ("offline", "offline")
 
     def _list_parts(self) -> Iterator[Part]:
@@ -170,7 +180,7 @@ class Follower:
             if not fault.node
         ]
         has_vote = WITNESS in self.count.voters
-        if kind := name_witness(self.begin) or ("witness" if has_vote else ""):
+        if kind := name_witness(self.begin):
             problem = "offline" if self.witness_state == OFFLINE else ""
             vote = has_vote if has_votes(self.begin) else None
             detail = self.begin.quorum.get("witness", "")

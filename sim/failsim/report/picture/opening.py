@@ -7,15 +7,19 @@ from operator import attrgetter
 
 from msgspec.structs import replace
 
+from failsim.history import events
 from failsim.history.fates import Fate
 from failsim.json_types import Frozen
 from failsim.judge.expectations import Failure, Subject
-from failsim.judge.outages import Outage
+from failsim.judge.outages import Outage, OutageCause
 from failsim.judge.verdict import Verdict, WriteVerdict
-from failsim.judge.wording import convert_long_times, format_elapsed
+from failsim.judge.wording import convert_long_times, format_elapsed, inflect, summarize_names
+from failsim.report.account import word_failure
 
 MAX_QUOTED = 24
 """A sentence leaves a longer value to the picture."""
+
+PLANNED = (OutageCause.MOVED, OutageCause.TAKEN_OFFLINE)
 
 _TIME = attrgetter("at")
 
@@ -33,34 +37,59 @@ class Opening(Frozen):
     roles: tuple[str, ...] = ()
     caption: str = ""
     """A sentence for the picture, if the event itself does not explain it."""
-    is_failure: bool = False
-    """Whether `what` is the reason why the run fails."""
+    is_permanent: bool = False
+    """Whether `what` is an outage that never ends."""
+    failure: str = ""
+    """The line of the failure that `what` explains, if it explains one."""
+
+    @property
+    def is_failure(self) -> bool:
+        return bool(self.failure)
 
 
 def find_opening(verdict: Verdict) -> Opening:
-    failing = [opening for failure in verdict.failed if (opening := _open_failure(verdict, failure))]
+    failing = [(opening, failure) for failure in verdict.failed if (opening := _open_failure(verdict, failure))]
     if failing:
-        first = min(failing, key=attrgetter("position"))
-        return replace(first, is_failure=bool(first.what))
-    return _open_incident(verdict) or Opening(len(verdict.history) - 1, write=_find_first_write(verdict))
+        first, failure = min(failing, key=lambda each: each[0].position)
+        opening = replace(first, failure=word_failure(verdict, str(failure)) if first.what else "")
+    else:
+        opening = _open_incident(verdict) or Opening(len(verdict.history) - 1, write=_find_first_write(verdict))
+
+    # Whatever comes first, a role that stays down must not go unmentioned.
+    roles = verdict.availability.roles
+    down = [name for name, role in roles.items() if role.outages and not role.serves_clients]
+    if opening.what and down and not (opening.is_permanent and opening.roles in ((), tuple(down))):
+        ending = f"{summarize_names(down)} {inflect(len(down), 'is', 'are')} down at the end."
+        return replace(opening, why=f"{opening.why} {ending}".lstrip())
+    return opening
+
+
+def is_edit(verdict: Verdict, write: events.Write) -> bool:
+    """Whether the write is an edit of a registry, and not the way in which the cluster stores a command's effect."""
+    is_by_hand = write.direct or verdict.monitor.commands[write.command].names_registry_tool
+    return not write.rejected and (write.nodes is None or is_by_hand)
 
 
 def _find_first_write(verdict: Verdict) -> int | None:
     """Prefer a value to the keys that its command creates on the way."""
-    made = [write for write in verdict.writes if write.fate is not Fate.REJECTED]
-    return min(made, key=lambda write: write.value is None).id if made else None
+    made = [record.event for record in verdict.monitor.records.values() if is_edit(verdict, record.event)]
+    return min(made, key=_is_detail).write if made else None
+
+
+def _is_detail(write: events.Write | WriteVerdict) -> bool:
+    """A new key usually only holds the value that matters, but a deleted key matters more than its values."""
+    return (write.value is None) != (write.change == events.Change.DELETE)
 
 
 def _open_incident(verdict: Verdict) -> Opening | None:
-    """A lost change matters more than the outage that was planned for it."""
+    """A lost change matters more than an outage, and one that a command has planned matters least."""
     lost = (write for write in verdict.writes if write.fate in (Fate.LOST, Fate.STRANDED))
-    if first := min(lost, key=lambda write: (write.value is None, write.undone_at or write.at), default=None):
+    if first := min(lost, key=lambda write: (_is_detail(write), write.undone_at or write.at), default=None):
         return _open_write(verdict, first)
-    roles = verdict.availability.roles
-    down = [(role.outages[0], name) for name, role in roles.items() if role.outages]
+    down = [(outage, name) for name, role in verdict.availability.roles.items() for outage in role.outages]
     if not down:
         return None
-    outage, name = min(down, key=lambda each: (each[0].start, -each[0].length))
+    outage, name = min(down, key=lambda each: (each[0].cause in PLANNED, each[0].end is not None, each[0].start))
     return _open_outage(verdict, outage, name)
 
 
@@ -74,31 +103,40 @@ def _open_failure(verdict: Verdict, failure: Failure) -> Opening | None:
         write = _find_unexpected_loss(verdict, failure)
         return None if write is None else _open_write(verdict, write)
 
+    found_at = verdict.ended_at if failure.at is None else failure.at
+    found = Opening(bisect_right(verdict.history, found_at, key=_TIME) - 1, write=_find_first_write(verdict))
     resource = verdict.begin.resources.get(failure.name) if failure.subject is Subject.RESOURCES else None
     name = resource.group if resource else failure.name
-    role = availability.roles.get(name) if resource or failure.subject is Subject.ROLES else None
-    if role is None and failure.at is None:
-        return None
+    if name in availability.roles and (resource or failure.subject is Subject.ROLES):
+        return _open_role(verdict, failure, name, replace(found, roles=(name,)))
+    return None if failure.at is None else found
+
+
+def _open_role(verdict: Verdict, failure: Failure, role: str, found: Opening) -> Opening:
+    """Return the outage that explains a failed expectation about a role. `found` is the moment of the failure."""
+    outages, expectation = verdict.availability.roles[role].outages, failure.expectation or failure.why
+    found = replace(found, what=convert_long_times(f"{role}: {failure.why}."))
+
+    # An owner or a number of failovers is explained by the role's last move, and in the second case, not by a command.
+    is_count = "failover" in expectation
+    if is_count or expectation.startswith("expected on "):
+        moves = (each for each in verdict.history[: found.position + 1] if isinstance(each, events.GroupOwner))
+        commands = verdict.monitor.commands.keys() if is_count else frozenset[int]()
+        times = [move.at for move in moves if move.group == role and commands.isdisjoint(move.because)]
+        for outage in (each for time in times[-1:] for each in outages if includes(each, time)):
+            opening = _open_outage(verdict, outage, role)
+            return replace(opening, what=found.what) if is_count else replace(found, why=opening.why)
+        return found
 
     # Any outage counts against a limit on downtime. Otherwise, only one that lasts when the failure is found does.
-    found_at = verdict.ended_at if failure.at is None else failure.at
-    is_limit = "downtime" in failure.expectation
-    outages = [each for each in role.outages if is_limit or includes(each, found_at)] if role else []
-    if not outages:
-        position = bisect_right(verdict.history, found_at, key=_TIME) - 1
-        what = convert_long_times(f"{name}: {failure.why}.") if role else ""
-        # The role's latest outage tells how it came to its owner, or why it failed over.
-        earlier = [each for each in role.outages if each.start <= found_at] if role else []
-        why = _explain(verdict, earlier[-1]) if earlier else ""
-        if earlier and failure.subject is Subject.ROLES:
-            return replace(_open_outage(verdict, earlier[-1], name), what=what)
-        return Opening(position, what, why, _find_first_write(verdict), (name,) if role else ())
-
-    opening = _open_outage(verdict, max(outages, key=lambda outage: (outage.end is None, outage.length)), name)
-    total = format_elapsed(sum(outage.length for outage in outages))
-    others = f", and for {total} in total" if len(outages) > 1 else ""
-    expectation = convert_long_times(failure.expectation or failure.why)
-    return replace(opening, what=f"{opening.what.removesuffix('.')}{others} ({expectation}).")
+    time = verdict.history[found.position].at if failure.at is None else failure.at
+    relevant = [each for each in outages if "downtime" in expectation or includes(each, time)]
+    if not relevant:
+        return found
+    opening = _open_outage(verdict, max(relevant, key=lambda outage: (outage.end is None, outage.length)), role)
+    total = format_elapsed(sum(outage.length for outage in relevant))
+    others = f", and for {total} in total" if len(relevant) > 1 else ""
+    return replace(opening, what=f"{opening.what.removesuffix('.')}{others} ({convert_long_times(expectation)}).")
 
 
 def includes(outage: Outage, time: int) -> bool:
@@ -110,7 +148,7 @@ def _find_unexpected_loss(verdict: Verdict, failure: Failure) -> WriteVerdict | 
     accepted = (Fate.REJECTED, *(expected.fates if expected else ()))
     named = (write for write in verdict.writes if failure.write == write.id or failure.name == write.label)
     doomed = (write for write in named if not write.survives and write.fate not in accepted)
-    return min(doomed, key=lambda write: write.value is None, default=None)
+    return min(doomed, key=_is_detail, default=None)
 
 
 def _open_write(verdict: Verdict, write: WriteVerdict) -> Opening:
@@ -123,7 +161,8 @@ def _open_write(verdict: Verdict, write: WriteVerdict) -> Opening:
 
     name = write.key if write.value is None else write.value or "(default)"
     data = "" if event.data is None else event.data.show()
-    change = f"{name} = {data}" if 0 < len(data) <= MAX_QUOTED else f"The change to {name}"
+    verb = "deletion of" if event.change is events.Change.DELETE else "change to"
+    change = f"{name} = {data}" if 0 < len(data) <= MAX_QUOTED else f"The {verb} {name}"
     what = f"{change} on {write.node} is {write.fate}."
     why = " ".join(verdict.story(write.id, advice=False)[1:])  # the first sentence only repeats the change
     return Opening(shown - 1, what, convert_long_times(why), write.id, tuple(dict.fromkeys(groups)))
@@ -140,7 +179,8 @@ def _open_outage(verdict: Verdict, outage: Outage, role: str) -> Opening:
     why = _explain(verdict, outage)
     is_later = verdict.history[position].at > outage.start
     caption = f"{role or 'The cluster'} has been down since {start}." if is_later else ""
-    return Opening(position, what, why, _find_first_write(verdict), (role,) if role else (), caption)
+    roles = (role,) if role else ()
+    return Opening(position, what, why, _find_first_write(verdict), roles, caption, is_permanent=outage.end is None)
 
 
 def _explain(verdict: Verdict, outage: Outage) -> str:

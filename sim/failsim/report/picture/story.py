@@ -13,7 +13,8 @@ from failsim.judge.wording import join_with_and
 from failsim.report.event_text import describe_event
 from failsim.report.picture.follower import Follower
 from failsim.report.picture.model import Picture
-from failsim.report.picture.opening import MAX_QUOTED
+from failsim.report.picture.opening import MAX_QUOTED, is_edit
+from failsim.report.picture.values import EXISTS
 from failsim.report.quorum import name_witness
 
 Kind = Literal["note", "refused", "edit", "save", "restore", "revert", "crash", "fault", "down", "online"]
@@ -102,7 +103,8 @@ class _Narrator:
         self.witness = name_witness(verdict.begin)
         self.stops = Stops(verdict.history, verdict.monitor.initial_votes)
         self.commands = verdict.monitor.commands
-        self.writing = {record.event.command for record in verdict.monitor.records.values()}
+        writes = (record.event for record in verdict.monitor.records.values())
+        self.writing = {write.command for write in writes if is_edit(verdict, write)}  # these are told as their edits
         self.serving = set(filter(self.follower.state.serves_clients, verdict.begin.groups))
         self.node_states = dict.fromkeys(verdict.begin.nodes, "Up")
 
@@ -123,9 +125,12 @@ class _Narrator:
         if not (lost or values.transfer or event is values.watched):
             return []
 
-        value = values.read_node(node)
-        is_short = value is not None and len(value) <= MAX_QUOTED
-        now = f"{values.name} = {value}" if is_short else values.name if value else f"the key without {values.name}"
+        store = values.draw_store() if isinstance(event, events.Saved) else None
+        value = store.copy.value if store and store.copy else values.read_node(node)
+        is_short = value is not None and value != EXISTS and len(value) <= MAX_QUOTED
+        now = (
+            f"{values.name} = {value}" if is_short else values.name if value else f"the settings without {values.name}"
+        )
         if lost:
             cause = "The cluster restored" if isinstance(event, events.Restored) else "The registry went back to"
             subject = f"This edit and {len(lost) - 1:,} more are" if len(lost) > 1 else "The edit is"
@@ -137,7 +142,7 @@ class _Narrator:
         if isinstance(event, events.Restored):
             return [_Line("restore", f"The cluster restored {now} from the checkpoint to {node}.")]
         change = f"was set to {value}" if is_short else "was changed" if value else "was deleted"
-        return [_Line("edit", f"{values.name} {'was created' if value == 'exists' else change} on {node}.")]
+        return [_Line("edit", f"{values.name} {'was created' if value == EXISTS else change} on {node}.")]
 
     def _narrate_cluster(self, event: AnyEvent) -> Iterator[_Line]:
         node = str(event.node)

@@ -9,6 +9,10 @@ from failsim.history.ledger import DATABASE, Image, Ledger
 from failsim.judge.verdict import Verdict
 from failsim.registry import KeyPath, KeyTree, physical
 from failsim.report.picture.model import Copy, Store, Transfer
+from failsim.report.picture.opening import is_edit
+
+EXISTS = "exists"
+"""Stands for the value if a key itself is watched."""
 
 MAX_LENGTH = 200
 """Longer values are shortened. The page shows less, but needs the rest to find where two values differ."""
@@ -42,7 +46,7 @@ class ValueFollower:
             self._lost[event.node, write.cell] = None if write.data is None else write.data.show(MAX_LENGTH)
 
         match event:
-            case events.Write(rejected=False):
+            case events.Write() if event.write == self.first or is_edit(self.verdict, event):
                 self.watched = event
                 self._lost.pop((event.node, event.cell), None)
             case events.Saved(node=str(node)) if self._covers(event.key):
@@ -64,7 +68,7 @@ class ValueFollower:
         """Return the watched value in the tree of its key."""
         assert self.watched
         if tree is None or self.watched.value is None:
-            return None if tree is None else "exists"
+            return None if tree is None else EXISTS
         value = tree.value(self.watched.value)
         return None if value is None else value.show(MAX_LENGTH)
 
