@@ -165,9 +165,13 @@ def __dir__() -> list[str]:
     return [*__all__, "__doc__", "__file__", "__name__", "__path__"]
 
 
-def __getattr__(name: str) -> object:
+def _import_name(name: str) -> object:
     if name not in __all__ and name != "strategies":
         raise AttributeError(f"module 'failsim' has no attribute {name!r}")
     if name in ("strategies", "winreg"):
         return import_module(f"failsim.{name}")
     return getattr(import_module(_HOMES.get(name, "failsim.api")), name)
+
+
+if not TYPE_CHECKING:  # a type checker would accept any misspelled name
+    __getattr__ = _import_name

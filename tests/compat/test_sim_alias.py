@@ -1,5 +1,6 @@
 """`import sim` is `import failsim`, but only where nobody else has that name: a project's own `sim` always wins."""
 
+import re
 from pathlib import Path
 
 import pytest
@@ -86,12 +87,42 @@ reveal_type(edit.fate)
 wrong: int = run.replay
 """
 
+# In strict mode, each of these comments is itself an error unless its line has exactly that one.
+MISSPELLED = """
+import failsim
+
+failsim.Simulaton  # type: ignore[attr-defined]
+sim = failsim.Simulation("x.yaml")
+sim.fault("crsh", node="NODE1")  # type: ignore[arg-type]
+sim.fault("crash", nod="NODE1")  # type: ignore[call-arg]
+sim.do("hostname", onn="NODE1")  # type: ignore[call-arg]
+sim.script("hostname", shell="bash")  # type: ignore[arg-type]
+failsim.crashes("x.yaml", applications={}, during="1s", shard=["data"])  # type: ignore[call-arg]
+
+sim.fault("partition", between=[["NODE1"], ["NODE2"]], for_="5s")
+sim.script("hostname", on="NODE1", shell="cmd")
+failsim.crashes("x.yaml", applications={}, during="1s", shared=["data"], seed=7)
+"""
+
+
+def write_examples(folder):
+    """Save the manual's Python examples, except the services, which need Windows' modules and not failsim's."""
+    for page in (ROOT / "README.md", *sorted((ROOT / "sim" / "docs").glob("*/*.md"))):
+        for index, code in enumerate(re.findall(r"(?ms)^```python\n(.*?)^```", page.read_text(encoding="utf-8"))):
+            if "failsim" in code:
+                file = folder / f"example_{page.stem.replace('-', '_')}_{index}.py"
+                file.write_text(f"# mypy: allow-untyped-defs, allow-untyped-calls\n{code}", encoding="utf-8")
+                yield file.name
+
 
 @pytest.mark.slow
 def test_typed_programs_still_check(tmp_path):
     (tmp_path / "program.py").write_text(PROGRAM, encoding="utf-8")
+    (tmp_path / "misspelled.py").write_text(MISSPELLED, encoding="utf-8")
+    files = ["program.py", "misspelled.py", *write_examples(tmp_path)]
+    assert len(files) > 10
     settings = str(ROOT / "pyproject.toml")  # with other settings, mypy cannot reuse the cache that `.ci/run` fills
-    status, out, _ = python(tmp_path, "-m", "mypy", "--config-file", settings, "--strict", "program.py")
+    status, out, _ = python(tmp_path, "-m", "mypy", "--config-file", settings, "--strict", *files)
     messages = [line.split(": ", 2)[1:] for line in out.splitlines()[:-1]]
     assert [kind for kind, _ in messages] == ["note", "error"], out
     assert "failsim.history.fates.Fate" in messages[0][1]

@@ -203,7 +203,7 @@ applications = dict(Orders=failsim.Program({str(service.target)!r}))
 points = failsim.crashes({make_cluster()}, applications=applications, during='1s')
 for sim in points: assert sim.node('NODE1').running"""
     error = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, timeout=60, check=False).stderr
-    assert "settings.py line 8: RegSetValue" in error
+    assert "settings.py line 8 (called from " in error
     assert error.endswith("pass only=2 to failsim.crashes().\n")
 
 

@@ -130,6 +130,30 @@ def test_an_edit_wakes_a_program_that_watches_the_key(program):
     assert read_log(sim) == "81"
 
 
+@pytest.mark.parametrize("close", ["win32api.RegCloseKey(key)", "key.Close()", "del key"])
+def test_closing_a_key_signals_its_notification(program, close):
+    text = f"""
+key, event = win32api.RegOpenKeyEx(settings.key, "", 0, win32con.KEY_READ), CreateEvent(None, 0, 0, None)
+win32api.RegNotifyChangeKeyValue(key, 0, 4, event, 1)
+before = WaitForSingleObject(event, 0)
+{close}
+log((before, WaitForSingleObject(event, 0), WaitForSingleObject(event, 0)))
+win32api.Sleep(INFINITE)
+"""
+    assert read_log(start(program(IMPORTS + text))) == "(258, 0, 258)"
+
+
+def test_closing_a_key_wakes_the_thread_that_watches_it(program):
+    text = """
+key = win32api.RegOpenKeyEx(settings.key, "", 0, win32con.KEY_READ)
+threading.Thread(target=lambda: log(win32api.RegNotifyChangeKeyValue(key, 0, 4, None, 0))).start()
+win32api.Sleep(1)
+win32api.RegCloseKey(key)
+win32api.Sleep(INFINITE)
+"""
+    assert read_log(start(program(IMPORTS + text))) == "None"
+
+
 def test_a_console_handler_gets_the_stop(program):
     text = "win32api.SetConsoleCtrlHandler(log, True); win32api.Sleep(INFINITE)"
     assert read_log(move(program(IMPORTS + text)), "NODE2") == "0"

@@ -275,11 +275,13 @@ def test_failing_test_shows_the_timelines_of_its_runs(project: Project) -> None:
     )
 
 
-def test_fixture_reports_a_missing_file(project: Project) -> None:
-    project.write("test_it.py", "def test_it(failsim):\n    failsim.run('nowhere.yaml')\n")
+@pytest.mark.parametrize("call", ["run", "load", "check", "Simulation"])
+def test_fixture_reports_a_missing_file(project: Project, call: str) -> None:
+    project.write("test_it.py", f"def test_it(failsim):\n    failsim.{call}('nowhere.yaml')\n")
     result = project.run()
     result.assert_outcomes(failed=1)
     result.stdout.fnmatch_lines(["E*ScenarioError: nowhere.yaml:*file not found*"])
+    result.stdout.no_fnmatch_line("*failsim?*.py:*")
 
 
 OPEN = """scenario: An edit, and a crash at some time

@@ -79,3 +79,68 @@ def test_it():
     result, _ = run_tests(project, text)
     result.stdout.fnmatch_lines(["* test_it.py line *STRANDED (wrong-node)"])
     result.stdout.no_fnmatch_line("*called from*")
+
+
+ORDERS = r"""
+cluster: {nodes: [NODE1, NODE2], groups: {Orders: {resources: {Orders: {checkpoints: ['SOFTWARE\Orders']}}}}}
+registry: {all: {HKLM\SOFTWARE\Orders: {Port: 80}}}
+"""
+FAILS_AT_RESTART = r"""import time, winreg
+key = winreg.CreateKey(winreg.HKEY_LOCAL_MACHINE, r"SOFTWARE\Orders")
+def save(port):
+    winreg.SetValueEx(key, "Port", 0, winreg.REG_DWORD, port)
+if winreg.QueryValueEx(key, "Port")[0] == 81:
+    raise RuntimeError("torn")
+save(81)
+time.sleep(1e6)
+"""
+
+
+@pytest.mark.slow
+def test_every_call_of_the_fixture_finds_files_beside_the_test(project):
+    project.write("tests/near.yaml", ORDERS)
+    project.write("tests/service.py", FAILS_AT_RESTART)
+    project.write("tests/change.cmd", "hostname")
+    project.write("tests/both.yaml", "scenario: beside" + ORDERS)
+    project.write("both.yaml", "scenario: current" + ORDERS)
+    text = """
+def test_it(failsim):
+    assert failsim.check("near.yaml").file == failsim.sweep(scenario="near.yaml", seeds=1).file == "tests/near.yaml"
+    assert len(failsim.find_scenarios("ne*.yaml")) == len(failsim.survive("near.yaml", classes="witness")) == 1
+    failsim.runbook("change.cmd", cluster="near.yaml")
+    failsim.strategies.runs("near.yaml")
+    applications = {"Orders": failsim.Program("service.py")}
+    assert len(list(failsim.crashes("near.yaml", applications=applications, during="1s", only=2))) == 1
+
+    assert failsim.variants("both.yaml")[0].title == "current"
+    assert failsim.load("both.yaml").title == "beside"
+    assert failsim.Program("service").target == "service"
+
+    class Own(failsim.Simulation):
+        pass
+    assert isinstance(failsim.Simulation("near.yaml"), failsim.Simulation) and issubclass(Own, failsim.Simulation)
+"""
+    project.write("tests/test_it.py", text)
+    project.run().assert_outcomes(passed=1)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("in_pytest", [True, False])
+@pytest.mark.parametrize("body", ["pass", "assert sim.result().passed"])
+@pytest.mark.parametrize("points", ["", "held := "])
+def test_a_failed_crash_point_and_its_traceback_are_shown_once(project, points, body, in_pytest):
+    project.write("near.yaml", ORDERS)
+    project.write("service.py", FAILS_AT_RESTART)
+    text = f"""import failsim
+def test_it():
+    applications = dict(Orders=failsim.Program("service.py"))
+    for sim in ({points}failsim.crashes("near.yaml", applications=applications, during="1s", within="20s")):
+        {body}
+if __name__ == "__main__":
+    test_it()
+"""
+    file = project.write("test_it.py", text)
+    result = project.alone() if in_pytest else project.pytester.runpython(file)
+    output = f"{result.stdout}\n{result.stderr}"
+    assert output.count("Crash point 1 of 3") == output.count('raise RuntimeError("torn")') == 1
+    assert "Last write: service.py line 4 (called from service.py line 7): RegSetValue" in output

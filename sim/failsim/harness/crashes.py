@@ -10,17 +10,21 @@ import weakref
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import closing, contextmanager, suppress
 from random import Random
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, Unpack
 
 from failsim.api import ScenarioOrPath
 from failsim.cluster.effects import Lapse
 from failsim.driver.execution.scripts import RunScript
 from failsim.harness.applications import Application
+from failsim.harness.keywords import SimulationKeywords
+from failsim.harness.node_process import describe_outer_caller
+from failsim.harness.observers import OBSERVERS
 from failsim.harness.programs.files import release_files, remove_created_files
 from failsim.harness.programs.process import current
 from failsim.harness.programs.program import Program
 from failsim.harness.session import Interrupted, SimulationError
 from failsim.harness.simulation import Simulation
+from failsim.harness.tracebacks import omit_repeated_tracebacks
 from failsim.history import events
 from failsim.history.notes import ScenarioNote
 from failsim.registry import physical
@@ -55,6 +59,7 @@ class CrashSimulation(Simulation):
     """A simulation from `crashes`. `crash_point` describes the write and the fault, and how to repeat them."""
 
     crash_point = ""
+    cancel_notice: Callable[[], object]  # for pytest, if its report names the point
     _inherited: tuple[ScenarioNote, ...] = ()  # the findings without a crash, which may come after the last write
     _judged_at: tuple[int, int] | None = None
 
@@ -109,7 +114,7 @@ class CrashSimulation(Simulation):
                 if write.step in self._world.scripts:
                     self._child_commands[event.id] = write
                 else:
-                    self._writes.append(write)
+                    self._writes.append(write._replace(line=write.line + describe_outer_caller()))
             elif isinstance(event, events.Write) and not event.rejected and event.command in self._child_commands:
                 self._writes.append(self._child_commands.pop(event.command))
         if self._count and len(self._writes) >= self._count:
@@ -197,7 +202,7 @@ def crashes(
     within: int | str = "5min",
     sample: int | None = None,
     only: int | None = None,
-    **options: Any,
+    **options: Unpack[SimulationKeywords],
 ) -> Iterator[CrashSimulation]:
     """Yield a simulation for each crash point, once the role is back or has had the time `within` to return.
 
@@ -267,7 +272,14 @@ def _reporting(sim: CrashSimulation, point: str) -> Iterator[CrashSimulation]:
     A generator never sees the exception of a loop's body, and cannot tell it from `break`. If a variable holds the
     generator, it is not even closed. Finalizers then run at exit, while the program's threads can still end.
     """
-    report = weakref.finalize(sim, lambda: print(f"failsim.crashes() stopped early.\n{point}", file=sys.stderr))
+    findings = set() if OBSERVERS else sim._reported  # pytest shows them with the timeline
+
+    def print_notice() -> None:
+        text = "\n".join(["failsim.crashes() stopped early.", point, *sorted(findings)])
+        print(omit_repeated_tracebacks(text), file=sys.stderr)
+
+    report = weakref.finalize(sim, print_notice)
+    sim.cancel_notice = report.detach
     close = weakref.finalize(sim, sim.close)
     try:
         yield sim

@@ -43,6 +43,22 @@ _APPLICATIONS = _one_of(lambda machine: machine.applications)
 _EDITABLE = _one_of(lambda machine: machine._editable)
 
 
+def _rule(when: Callable[[Any], Any] | None = None, **arguments: Any) -> Callable[[Callable[..., None]], Any]:
+    """Declare a rule and its precondition. Its type is `Any`, so that a subclass can remove it with `crash = None`."""
+    declare = rule(**arguments)
+    return (lambda method: precondition(when)(declare(method))) if when else declare
+
+
+def _stop_line_tracing() -> None:
+    """Turn off Hypothesis's line tracer for this example, but not a debugger or coverage.py.
+
+    After a failure, it traces every line to find one that explains it. Before Python 3.12, that makes a simulation five
+    times slower, and the line that it finds is one of the simulator's.
+    """
+    if getattr(sys.gettrace(), "__module__", "").startswith("hypothesis."):
+        sys.settrace(None)
+
+
 class ClusterMachine(RuleBasedStateMachine):
     """A state machine that edits values, moves roles, kills processes, and drains, crashes and isolates nodes.
 
@@ -74,6 +90,7 @@ class ClusterMachine(RuleBasedStateMachine):
         # A machine that the test drives itself keeps its first seed and its files, even under `@given`.
         callers = (frame.f_globals.get("__name__") for frame, _ in walk_stack(sys._getframe()))
         if is_example := RuleBasedStateMachine.__module__ in callers:
+            _stop_line_tracing()
             remove_created_files()  # only now, because a test may read those of its last example
             # An `initialize` rule would be too late for subclasses that use `self.sim`.
             seed = current_build_context().data.draw(st.sampled_from(self.seeds))
@@ -99,49 +116,44 @@ class ClusterMachine(RuleBasedStateMachine):
         """Return the data for an edit: a number plus 1000, or a string plus `x`. Override it to get valid data."""
         return f"{old}x" if isinstance(old, str) else (old + 1000) % 2**32
 
-    @precondition(lambda self: self._editable and not self._is_partitioned)
-    @rule(name=_EDITABLE)
+    @_rule(lambda self: self._editable and not self._is_partitioned, name=_EDITABLE)
     def edit(self, name: str) -> None:
         for role, resource, path, found in list(self._list_values()):
             state = self.sim.role(role)
             if found == name and state.online and state.resources[resource] == "Online":
                 self._edit_value(state.owner, resource, path, name)
 
-    @precondition(lambda self: self.sim.roles)
-    @rule(role=_ROLES)
+    @_rule(lambda self: self.sim.roles, role=_ROLES)
     def move(self, role: str) -> None:
         self.sim.do(f"Move-ClusterGroup {_quote(role)}")
 
-    @precondition(lambda self: self._editable and not self._is_partitioned)
-    @rule(name=_EDITABLE, role=_ROLES)
+    @_rule(lambda self: self._editable and not self._is_partitioned, name=_EDITABLE, role=_ROLES)
     def edit_and_move(self, name: str, role: str) -> None:
         """Change a setting and apply it. Hypothesis rarely chooses this pair from the two separate rules."""
         ClusterMachine.edit(self, name)
         ClusterMachine.move(self, role)
 
-    @rule(node=_NODES)
+    @_rule(node=_NODES)
     def drain(self, node: str) -> None:
         self.sim.do(f"Suspend-ClusterNode {_quote(node)} -Drain -Wait")
 
-    @rule(node=_NODES)
+    @_rule(node=_NODES)
     def crash(self, node: str) -> None:
         self.sim.fault("crash", node=node)
         self.sim.advance(self.settling_time)
 
-    @precondition(lambda self: self.applications)
-    @rule(resource=_APPLICATIONS)
+    @_rule(lambda self: self.applications, resource=_APPLICATIONS)
     def kill(self, resource: str) -> None:
         self.sim.fault("fail", resource=resource)
         self.sim.advance(self.settling_time)
 
-    @precondition(lambda self: len(self.sim.nodes) > 1)
-    @rule(node=_NODES)
+    @_rule(lambda self: len(self.sim.nodes) > 1, node=_NODES)
     def partition(self, node: str) -> None:
         self._is_partitioned = True
         self.sim.fault("partition", between=[[node], [each for each in self.sim.nodes if each != node]])
         self.sim.advance(self.settling_time)
 
-    @rule()
+    @_rule()
     def recover(self) -> None:
         """Heal the network, boot and resume every node, and start the failed roles."""
         if self._is_partitioned:
@@ -158,7 +170,7 @@ class ClusterMachine(RuleBasedStateMachine):
             if not self.sim.role(role).online:
                 self.sim.do(f"Start-ClusterGroup {_quote(role)}")
 
-    @rule(seconds=st.integers(1, 60))
+    @_rule(seconds=st.integers(1, 60))
     def wait(self, seconds: int) -> None:
         self.sim.advance(f"{seconds}s")
 

@@ -4,6 +4,7 @@ import sys
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
+from types import FrameType
 from typing import NoReturn
 
 from failsim.commands.arguments import find_name
@@ -141,12 +142,28 @@ class NodeProcess:
 
 def find_caller() -> Location:
     """Return the current line of user code. Its file is relative to the working directory, if it is inside it."""
+    return _locate(_find_user_frame())
+
+
+def describe_outer_caller() -> str:
+    """Name the line that called the current function of user code, to tell the uses of a helper function apart."""
+    outer = _find_user_frame().f_back
+    return f" (called from {_locate(outer)})" if outer and _is_user_code(outer) else ""
+
+
+def _find_user_frame() -> FrameType:
     frame = sys._getframe(1)
-    while frame.f_back and (
-        frame.f_globals.get("__name__", "").startswith(("failsim.winreg.", "failsim.harness."))
-        or is_standard_library(frame.f_globals)
-    ):
+    while frame.f_back and not _is_user_code(frame):
         frame = frame.f_back
+    return frame
+
+
+def _is_user_code(frame: FrameType) -> bool:
+    is_own = frame.f_globals.get("__name__", "").startswith(("failsim.winreg.", "failsim.harness."))
+    return not (is_own or is_standard_library(frame.f_globals))
+
+
+def _locate(frame: FrameType) -> Location:
     file = Path(frame.f_code.co_filename)
     if file.is_relative_to(Path.cwd()):
         file = file.relative_to(Path.cwd())

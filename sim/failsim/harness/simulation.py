@@ -8,7 +8,7 @@ import weakref
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from os import PathLike
-from typing import Any
+from typing import Any, Unpack
 
 from msgspec.structs import replace
 
@@ -23,6 +23,7 @@ from failsim.explore.runs.rerun import RunResult
 from failsim.harness.applications import Application, Applications
 from failsim.harness.documents import get_folder, read_document
 from failsim.harness.findings import Findings
+from failsim.harness.keywords import CommandKeywords, FaultKeywords, FaultName, NodeOrOwner, ScriptKeywords
 from failsim.harness.node_process import NodeProcess
 from failsim.harness.observers import report_use
 from failsim.harness.programs import patches
@@ -43,6 +44,7 @@ from failsim.scenario.loading.expectations import expect as load_expectations
 from failsim.scenario.loading.sites import load_sites
 from failsim.scenario.loading.source import Source
 from failsim.scenario.loading.steps import StepLoader
+from failsim.scenario.model import FaultKind
 from failsim.scenario.schema import EXPECT
 from failsim.scenario.script_protocol import ScriptEnd
 from failsim.scenario.spelling import normalize
@@ -138,18 +140,26 @@ class Simulation:
     # --- driving ------------------------------------------------------------------------------------------
 
     def do(
-        self, command: str | Sequence[str], *, label: str | None = None, wait: bool = True, **step: Any
+        self,
+        command: str | Sequence[str],
+        *,
+        on: NodeOrOwner | None = None,
+        label: str | None = None,
+        wait: bool = True,
+        **step: Unpack[CommandKeywords],
     ) -> CommandResult:
         """Run a command, or a list of commands, to its end. A command that fails raises nothing: test `status`.
 
-        `label` names its writes. With `wait=False` it only starts, so that a fault can interrupt it. Other keywords
-        are those of a scenario's `do:` step, such as `on="NODE1"`.
+        `on` is the node that runs it, and `label` names its writes. With `wait=False` it only starts, so that a fault
+        can interrupt it. Other keywords are those of a scenario's `do:` step.
         """
-        return self._run_step({"do": command, **step}, label, wait=wait)
+        return self._run_step({"do": command, "on": on, **step}, label, wait=wait)
 
-    def script(self, text: str, *, wait: bool = True, **step: Any) -> CommandResult:
+    def script(
+        self, text: str, *, on: NodeOrOwner | None = None, wait: bool = True, **step: Unpack[ScriptKeywords]
+    ) -> CommandResult:
         """Run a script to its end, like `do`. The keywords are those of a `script:` step, such as `shell="cmd"`."""
-        return self._run_step({"script": text, **step}, None, wait=wait)
+        return self._run_step({"script": text, "on": on, **step}, None, wait=wait)
 
     def run(self, program: Program, *, on: str, within: int | str = "1d") -> CommandResult:
         """Run a program on a node to its end. An uncaught exception gives `status` 1, and prevents a pass."""
@@ -161,7 +171,7 @@ class Simulation:
         self._enable_applications()
         return self._applications.run_tool(program, self._session.find_node(on), self._deadline(within, "within"))
 
-    def fault(self, kind: str, **step: Any) -> None:
+    def fault(self, kind: FaultName | FaultKind, **step: Unpack[FaultKeywords]) -> None:
         """Inject a fault or begin a recovery. The keywords are those of a `fault:` step; write `for` as `for_`."""
         self._run_step(
             {"fault": kind, **{key.removesuffix("_"): value for key, value in step.items()}}, None, wait=False

@@ -10,6 +10,7 @@ import pytest
 
 from failsim.files.scenario_files import is_yaml
 from failsim.harness.observers import OBSERVERS
+from failsim.pytest_plugin.files import ShortErrors, WithFolders, find_file
 from failsim.pytest_plugin.items import FailsimItem, is_enabled, near
 from failsim.pytest_plugin.notes import list_properties, render_notes, summarize_notes
 from failsim.pytest_plugin.runbooks import SUPPRESSED, RunbookFile
@@ -127,20 +128,21 @@ class Failsim:
     def __getattr__(self, name: str) -> Any:
         import failsim  # noqa: PLC0415
 
-        return getattr(failsim, name)
+        return getattr(WithFolders(failsim, self._folders), name)
 
     def load(self, file: str | Path) -> Scenario:
         """The scenario in a file. Raises `failsim.ScenarioError`."""
         from failsim.scenario.loader import load  # noqa: PLC0415
-        from failsim.scenario.matrix import split_variant  # noqa: PLC0415
 
-        found = (folder / file for folder in self._folders if (folder / split_variant(str(file))[0]).exists())
-        return load(near(next(found, self._folders[0] / file)))
+        __tracebackhide__ = True
+        with ShortErrors():
+            return load(near(find_file(str(file), [*self._folders, Path.cwd()]) or self._folders[0] / file))
 
     def run(self, scenario: str | Path | Scenario, **how: Any) -> Verdict:
         """Run a scenario once, as `failsim.run` does and with its options (`seed`, `policy`, ...)."""
         from failsim.api import run  # noqa: PLC0415
 
+        __tracebackhide__ = True
         how.setdefault("strict", self._strict)
         verdict = run(self.load(scenario) if isinstance(scenario, str | Path) else scenario, **how)
         self._runs.append(verdict)
@@ -169,7 +171,9 @@ def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object
 
 
 @pytest.hookimpl(wrapper=True)
-def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestReport, pytest.TestReport]:
+def pytest_runtest_makereport(
+    item: pytest.Item, call: pytest.CallInfo[None]
+) -> Generator[None, pytest.TestReport, pytest.TestReport]:
     """Append the verdicts of a failed test's runs, and the timelines of its simulations, to its report."""
     report = yield
     if report.failed and report.when == "call" and isinstance(item, FailsimItem) and item.has_internal_error:
@@ -177,7 +181,8 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestR
     if report.failed:
         report.sections += render_notes(item.user_properties, verbose=item.config.option.verbose > 0)
     if report.failed and _SIMULATIONS in item.stash:
-        report.sections += item.stash[_SIMULATIONS].render_sections()
+        shown = report.capstderr + (call.excinfo.exconly() if call.excinfo else "")
+        report.sections += item.stash[_SIMULATIONS].render_sections(shown)
     if report.failed and report.when == "call" and _RUNS in item.stash:
         from failsim.report.failure_text import render_golden  # noqa: PLC0415
 

@@ -5,7 +5,9 @@ from __future__ import annotations
 import sys
 from collections.abc import Iterator
 from io import StringIO
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
+
+from failsim.harness.tracebacks import omit_repeated_tracebacks
 
 if TYPE_CHECKING:
     from failsim.harness.simulation import Simulation
@@ -34,15 +36,19 @@ class UsedSimulations:
         if simulation not in self._used:
             self._used = [*self._used, simulation][-MAX_SIMULATIONS:]
 
-    def render_sections(self) -> Iterator[tuple[str, str]]:
-        """Yield a title and a text for each simulation."""
+    def render_sections(self, shown: str) -> Iterator[tuple[str, str]]:
+        """Yield a title and a text for each simulation. `shown`: what the report already has, which is not repeated."""
+        simulation: Any
         for simulation in self._used:
             try:
-                text = _render(simulation)
+                text = omit_repeated_tracebacks(_render(simulation), shown)
             except Exception as error:  # such as a simulation of another thread; pytest must still report the test
                 text = f"The timeline is not available: {error}"
             yield "failsim: simulation", text
-            if point := getattr(simulation, "crash_point", ""):
+
+            # `crashes` prints the point when its loop ends. If a variable holds the iterator, that has yet to happen.
+            if (point := getattr(simulation, "crash_point", "")) and point not in shown:
+                simulation.cancel_notice()
                 yield "failsim: crash point", point
 
 

@@ -135,6 +135,10 @@ def resolve_subkey(handle: Handle, sub_key: str | None, access: int = constants.
     return resolve(handle).below(name, access)
 
 
+def is_open(number: int) -> bool:
+    return number in _open or number % 2**32 in _ROOTS
+
+
 def close(handle: Handle | None) -> None:
     """Close a handle. This needs no simulation, so that cleaning up never fails."""
     if isinstance(handle, HKEYType):

@@ -1,6 +1,7 @@
 """The registry functions, on `failsim.winreg`, and the few others that services use.
 
 Limits:   `RegNotifyChangeKeyValue` compares contents, so it misses a change that is undone before the program waits.
+          Unlike Windows, it does not signal its event when the calling thread exits.
 """
 # ruff: noqa: N802, N803 - the names are those of pywin32
 
@@ -16,7 +17,7 @@ from failsim.harness.pywin32 import hosting, objects
 from failsim.harness.pywin32.errors import make_error
 from failsim.harness.pywin32.modules import get_process, refuse
 from failsim.registry import KeyTree, Win32
-from failsim.winreg.handles import Handle, resolve, resolve_subkey
+from failsim.winreg.handles import Handle, is_open, resolve, resolve_subkey
 
 
 def _translate(function: Callable[..., Any], name: str = "") -> Callable[..., Any]:
@@ -115,6 +116,7 @@ def RegDeleteTree(Key: Handle, SubKey: str | None) -> None:
 @_translate
 def RegNotifyChangeKeyValue(handle: Handle, subtree: int, changes: int, event: Any, is_asynchronous: int) -> None:
     key, process = resolve(handle, winreg.KEY_NOTIFY), get_process()
+    number = int(handle)  # a reference to the object would keep the key open
     if key.node != process.node:
         refuse("win32api.RegNotifyChangeKeyValue", " for another node")
 
@@ -128,7 +130,8 @@ def RegNotifyChangeKeyValue(handle: Handle, subtree: int, changes: int, event: A
 
     def has_changed() -> bool:
         tree = process.system.read(key.node, key.path)
-        return tree is None or list_watched(tree) != before
+        # Closing the key also signals (fact 102; winreg RegNotifyChangeKeyValue).
+        return not is_open(number) or tree is None or list_watched(tree) != before
 
     before = list_watched(key.read())
     if is_asynchronous:
