@@ -60,6 +60,7 @@ if TYPE_CHECKING:
     from failsim.harness.programs.program import Program
     from failsim.harness.session import SimulationError
     from failsim.harness.simulation import Simulation
+    from failsim.harness.storage.folders import SharedFolder
     from failsim.history.fates import AnomalyKind, Cause, Fate
     from failsim.inventory.audit import Audit, audit
     from failsim.inventory.model import ClusterError
@@ -87,6 +88,7 @@ __all__ = [
     "Run",
     "Scenario",
     "ScenarioError",
+    "SharedFolder",
     "Shrunk",
     "Simulation",
     "SimulationError",
@@ -132,6 +134,7 @@ _HOMES = {
     "LossMap": "failsim.results",
     "MapError": "failsim.explore.lossmap",
     "ProcedureResult": "failsim.scripts.runbook.result",
+    "SharedFolder": "failsim.harness.storage.folders",
     "Program": "failsim.harness.programs.program",
     "Run": "failsim.results",
     "Scenario": "failsim.scenario.model",

@@ -14,6 +14,7 @@ from hypothesis import strategies as st
 from hypothesis.stateful import run_state_machine_as_test
 
 import failsim
+from failsim.harness.applications import close_abandoned
 from failsim.harness.programs.files import release_files, remove_created_files
 from failsim.strategies import ClusterMachine
 
@@ -133,15 +134,18 @@ def test_a_folder_that_the_test_moves_into_place_is_kept(run, tmp_path):
     assert (tmp_path / "a" / "b").read_text() == "1"
 
 
-def test_only_created_files_are_removed(run, tmp_path):
+def test_created_files_are_removed_and_changed_ones_restored(run, tmp_path):
     (tmp_path / "a").write_text("1")
     first, second = failsim.Simulation(CLUSTER), failsim.Simulation(CLUSTER)
     run("os.mkdir('b'); Path('b/c').touch(); Path('d').touch(); log = open('a', 'a'); log.write('2')", first)
     (tmp_path / "d").write_text("the test's")
+    first.close()
+    assert (tmp_path / "a").read_text() == "12"
     release_files(first._session)
     remove_created_files()
+    close_abandoned()
     assert sorted(each.name for each in tmp_path.glob("?")) == ["a", "d"]
-    assert (run("print(file.read_text())", second), list_codes(second)) == ("12", ["leaked-state"])
+    assert (run("print(file.read_text())", second), list_codes(second)) == ("1", [])
 
 
 @pytest.mark.parametrize(
@@ -153,12 +157,14 @@ def test_only_created_files_are_removed(run, tmp_path):
         "shutil.copy('a', 'b'); kept = open('a', 'r+'); kept.write('22')",
     ],
 )
-def test_the_only_copy_of_a_users_file_is_kept(move, run, tmp_path):
+def test_a_users_file_is_put_back(move, run, tmp_path):
     (tmp_path / "a").write_text("1")
     run(move, sim := failsim.Simulation(CLUSTER))
+    sim.close()
     release_files(sim._session)
     remove_created_files()
-    assert (tmp_path / "b").read_text() == "1"
+    close_abandoned()
+    assert {each.name: each.read_text() for each in tmp_path.glob("?")} == {"a": "1"}
 
 
 @pytest.mark.parametrize(

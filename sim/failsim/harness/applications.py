@@ -12,15 +12,18 @@ Assumed:  a service that is stopped or started directly (`Stop-Service`) gets no
 Units:    microseconds.
 """
 
+import atexit
 import weakref
 from collections import Counter
 from collections.abc import Callable, Generator, Mapping
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from dataclasses import dataclass
 from inspect import isgenerator, signature, unwrap
 
 from failsim.driver.handlers.processes import STOP_CHOICE, PendingStop
 from failsim.harness.node_process import NodeProcess
+from failsim.harness.observers import AFTER_TEST
+from failsim.harness.programs.files import close_files
 from failsim.harness.programs.instance import ProgramCode, simulating
 from failsim.harness.programs.process import ProgramProcess, format_traceback
 from failsim.harness.programs.program import Program
@@ -140,18 +143,31 @@ def _start(application: Application, process: Process) -> Generator[Sleep, None,
     return (yield from code)
 
 
-_abandoned: list[ProgramCode] = []
-"""The programs of simulations that no longer exist. The garbage collector may run while any lock is held, so it cannot
-end their threads; the next simulation does."""
+_owners: dict["Applications", Callable[[], object]] = {}
+"""For those whose files have not been restored, a function that returns their simulation while it is in use."""
+
+
+def close_abandoned() -> None:
+    """Finish the simulations that are closed or gone. The garbage collector cannot, because any lock may be held."""
+    for applications in [each for each, owner in _owners.items() if owner() is None]:
+        applications.finish()
+
+
+AFTER_TEST.append(close_abandoned)
+
+
+@atexit.register
+def _close_all() -> None:
+    """Give the user's files back, also after Ctrl-C."""
+    with ExitStack() as closers:
+        for applications in _owners:
+            closers.callback(applications.finish)
 
 
 class Applications:
     """The applications of a simulation. They follow the start and end of their resources' processes."""
 
     def __init__(self, session: Session, applications: Mapping[str, Application | Program], seed: int | None) -> None:
-        while _abandoned:
-            _abandoned.pop().close()
-        self._programs: list[ProgramCode] = []
         self._seed, self._started = seed, 0
         self._session, self._world = session, session.world
         if not isinstance(applications, Mapping):
@@ -200,21 +216,31 @@ class Applications:
 
     def close_after(self, owner: object) -> None:
         """End the programs once `owner` is gone. Their threads keep everything else alive."""
-        weakref.finalize(owner, _abandoned.extend, self._programs)
+        _owners[self] = weakref.ref(owner)
 
     def close(self) -> None:
-        """Discard all processes."""
-        self._programs.clear()
+        """Discard all processes. The test can still read their files."""
+        if self in _owners:
+            _owners[self] = lambda: None
         while self._instances:
             self._instances.pop().code.close()
+
+    def finish(self) -> None:
+        """Discard all processes, and undo their changes to files."""
+        _owners.pop(self, None)
+        try:
+            self.close()
+        finally:
+            close_files(self._session.storage)
 
     def _add(self, application: Application | Program, resource: str, node: str) -> _Instance:
         self._started += 1
         session, seed = self._session, f"{self._seed}/{self._started}"
+        if resource:  # its disk may have come from another node, which then wrote out its cache
+            session.storage.cache.flush(but_on=node)
         code: _GeneratorCode | ProgramCode
         if isinstance(application, Program):
             code = ProgramCode(ProgramProcess(application, session, node, resource or None, seed))
-            self._programs.append(code)
         else:
             code = _GeneratorCode(session, resource, node, application)
         self._instances.append(_Instance(code, resource, node, session.boots[node]))
@@ -331,10 +357,10 @@ class Applications:
     def _end(self, instance: _Instance, failure: str = "", detail: str = "") -> None:
         """Discard the instance, and complete a stop that waits for it. With `failure`, the resource then fails."""
         self._instances.remove(instance)
-        if isinstance(instance.code, ProgramCode):
-            self._programs.remove(instance.code)
         instance.code.close()
         if instance.stop is not None:
+            if not (instance.is_suspended or instance.exit):  # the disk may go offline next
+                self._session.storage.cache.flush()
             # The stop ends just after this instant, because the export makes the last writes at the instant's end.
             stop, choice = instance.stop
             length = self._world.choices.taken[choice] = self._world.now + 1 - stop.began

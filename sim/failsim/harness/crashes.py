@@ -1,4 +1,4 @@
-"""`crashes`: repeats a simulation with a crash after each registry write of its applications.
+"""`crashes`: repeats a simulation with a crash after each of its applications' writes to the registry or a shared file.
 
 A run without a crash lists the writes. Each crash point is a new run, which `Interrupted` leaves just after its write.
 The application then stays suspended, as any process can be between two calls, until an ordinary fault ends it.
@@ -7,7 +7,7 @@ The application then stays suspended, as any process can be between two calls, u
 import sys
 import warnings
 import weakref
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import closing, contextmanager, suppress
 from random import Random
 from typing import Any, NamedTuple, Unpack
@@ -17,8 +17,8 @@ from failsim.cluster.effects import Lapse
 from failsim.driver.execution.scripts import RunScript
 from failsim.harness.applications import Application
 from failsim.harness.keywords import SimulationKeywords
-from failsim.harness.node_process import describe_outer_caller
-from failsim.harness.observers import OBSERVERS
+from failsim.harness.node_process import describe_outer_caller, find_caller
+from failsim.harness.observers import OBSERVERS, announce
 from failsim.harness.programs.files import release_files, remove_created_files
 from failsim.harness.programs.process import current
 from failsim.harness.programs.program import Program
@@ -37,6 +37,12 @@ KILL = "the process on {} is killed"
 BEFORE_SAVE = "{} loses power before the checkpoint is saved"
 AFTER_SAVE = "{} loses power after the cluster has had time to save the checkpoint"
 FAULTS = (KILL, BEFORE_SAVE, AFTER_SAVE)
+"""The faults that follow each registry write."""
+POWER_LOSS = "{} loses power"
+"""After a change to a file, this replaces both power losses if the checkpoint is already saved."""
+
+MIN_FILE_POINTS = 100
+"""The points that concern files get a sample of at least this size, however many points the registry has."""
 
 ApplicationsByResource = Mapping[str, Application | Program]
 
@@ -55,6 +61,20 @@ class _Write(NamedTuple):
         return f"{self.line}: {self.text} at {format_time(self.at)}"
 
 
+class _Point(NamedTuple):
+    """`count`: the write's position, from 1, among those to the registry or, if `is_file`, the changes to files."""
+
+    write: _Write
+    count: int  # type: ignore[assignment]
+    fault: str
+    is_file: bool = False
+    loses_unsynced: bool = False
+
+    def describe(self) -> str:
+        loss = ", and the data that was not synced is lost" if self.loses_unsynced else ""
+        return f"{self.fault.format(self.write.node)}{loss}.\nLast write: {self.write}"
+
+
 class CrashSimulation(Simulation):
     """A simulation from `crashes`. `crash_point` describes the write and the fault, and how to repeat them."""
 
@@ -63,10 +83,11 @@ class CrashSimulation(Simulation):
     _inherited: tuple[ScenarioNote, ...] = ()  # the findings without a crash, which may come after the last write
     _judged_at: tuple[int, int] | None = None
 
-    def __init__(self, count: int | None, fault: str, cluster: ScenarioOrPath, **options: Any) -> None:
-        """Prepare to be interrupted after `count` writes."""
-        self._count, self._scanned = count, 1
-        self._may_continue = fault == BEFORE_SAVE
+    def __init__(self, point: _Point | None, cluster: ScenarioOrPath, **options: Any) -> None:
+        """Prepare to be interrupted at the point."""
+        self._point, self._scanned, self._changes = point, 1, 0
+        self._may_continue = bool(point and point.fault == BEFORE_SAVE and not point.is_file)
+        self._file_points: list[_Point] = []  # listed only in a run without a crash
         self._writes: list[_Write] = []
         self._child_commands: dict[int, _Write] = {}
         self._reported: set[str] = set()
@@ -74,8 +95,9 @@ class CrashSimulation(Simulation):
             super().__init__(cluster, **options)
 
     def close(self) -> None:
-        """Also remove the files that its programs created, so that the next run starts as this one did."""
+        """Also undo its programs' changes to files, so that the next run starts as this one did."""
         super().close()
+        self._applications.finish()
         release_files(self._session)
         remove_created_files()
 
@@ -102,6 +124,28 @@ class CrashSimulation(Simulation):
     def _enable_applications(self) -> None:
         super()._enable_applications()
         self._session.on_progress = self._count_writes
+        self._session.storage.on_change = self._count_change
+
+    def _count_change(self, resource: str, node: str, text: str) -> None:
+        """Like `_count_writes`, for a change to a shared file."""
+        self._changes += 1
+        if self._point is None:
+            write = _Write(resource, node, f"{find_caller()}{describe_outer_caller()}", text, self.now, -1)
+            is_saved = self._is_saved(self._world.plan.resources[resource].group, node)
+            self._add_points(write, self._changes, (KILL, POWER_LOSS) if is_saved else FAULTS, is_file=True)
+        elif self._point.is_file:
+            self._count_writes()
+
+    def _add_write(self, write: _Write) -> None:
+        self._writes.append(write)
+        self._add_points(write, len(self._writes), FAULTS, is_file=False)
+
+    def _add_points(self, write: _Write, count: int, faults: tuple[str, ...], *, is_file: bool) -> None:
+        """Add the points that concern files. Only a power loss can take what the system has in its cache."""
+        if is_file:
+            self._file_points += [_Point(write, count, fault, is_file) for fault in faults]
+        if self._session.storage.cache:
+            self._file_points += [_Point(write, count, fault, is_file, True) for fault in faults if fault != KILL]
 
     def _count_writes(self) -> None:
         """Raise `Interrupted` after the chosen write, and again if user code catches it and tries to continue."""
@@ -114,10 +158,11 @@ class CrashSimulation(Simulation):
                 if write.step in self._world.scripts:
                     self._child_commands[event.id] = write
                 else:
-                    self._writes.append(write._replace(line=write.line + describe_outer_caller()))
+                    self._add_write(write._replace(line=write.line + describe_outer_caller()))
             elif isinstance(event, events.Write) and not event.rejected and event.command in self._child_commands:
-                self._writes.append(self._child_commands.pop(event.command))
-        if self._count and len(self._writes) >= self._count:
+                self._add_write(self._child_commands.pop(event.command))
+        point = self._point
+        if point and (self._changes if point.is_file else len(self._writes)) >= point.count:
             # The application may act on a write that is then lost. The next call comes at its next write or wait.
             if self._may_continue and self._writes[-1].step not in self._world.scripts:
                 self._may_continue = False
@@ -134,9 +179,11 @@ class CrashSimulation(Simulation):
                 during(self)
             else:
                 self._wait(lambda: False, during, "during")
-        if expected is None:
+        # Changes to files are not compared, because their names and number can depend on real times and random names.
+        if expected is None or (self._point and self._point.is_file):
             return
-        for first, later in zip([*expected, "no write"][: self._count], [*self._writes, "no write"], strict=False):
+        count = self._point and self._point.count
+        for first, later in zip([*expected, "no write"][:count], [*self._writes, "no write"], strict=False):
             if first != later:
                 raise SimulationError(
                     f"the applications do not repeat their writes: the first run had {first}, but a later run had "
@@ -147,18 +194,19 @@ class CrashSimulation(Simulation):
     def _wait(self, condition: Callable[[], object], time: int | str, name: str = "within") -> bool:
         return self._session.advance(self._deadline(time, name), condition)
 
-    def _crash(self, write: _Write, fault: str, within: int | str) -> None:
+    def _crash(self, point: _Point, within: int | str) -> None:
         """Inject the fault, and wait for the role."""
+        write, fault = point.write, point.fault
         role = self._world.plan.resources[write.resource].group
         self._applications.suspend(write.resource)
         if fault == KILL:
             self.fault("fail", resource=write.resource)
-        elif fault == BEFORE_SAVE:
-            self.fault("crash", node=write.node)
+        elif fault != AFTER_SAVE:
+            self.fault("crash", node=write.node, lose_unsynced=point.loses_unsynced)
         else:
             with self._suspend_child(write.step):
                 self._wait(lambda: self._is_saved(role, write.node), "1min")
-                self.fault("crash", node=write.node)
+                self.fault("crash", node=write.node, lose_unsynced=point.loses_unsynced)
 
         def is_back() -> bool:
             return self.role(role).online and self._world.cluster.resources[write.resource].process
@@ -213,56 +261,69 @@ def crashes(
         if number is not None and (type(number) is not int or number < 1):
             raise SimulationError(f"'{name}' is {number!r}; pass a whole number from 1")
 
-    def create(count: int | None, fault: str = "") -> CrashSimulation:
+    def create(point: _Point | None) -> CrashSimulation:
         given = applications() if callable(applications) else applications
-        return CrashSimulation(count, fault, cluster, applications=given, **options)
+        return CrashSimulation(point, cluster, applications=given, **options)
 
-    def run_without_crash(expected: list[_Write] | None) -> tuple[list[_Write], tuple[ScenarioNote, ...]]:
+    def run_without_crash(expected: list[_Write] | None) -> tuple[list[_Write], list[_Point], tuple[ScenarioNote, ...]]:
         with closing(create(None)) as sim:
             sim._drive(during, expected)
             if problems := sim._session.list_problems():
                 raise SimulationError(f"the simulation fails even without a crash: {problems[0]}")
-            return sim._writes, sim.result().application_warnings if expected else ()
+            return sim._writes, sim._file_points, () if expected is None else sim.result().application_warnings
 
     remove_created_files()  # those of an earlier `ClusterMachine`
     # A crash point ends at its write, so only a second full run shows that later runs have no additional writes.
-    writes, findings = run_without_crash(run_without_crash(None)[0])
-    total = len(writes) * len(FAULTS)
+    writes, file_points, findings = run_without_crash(run_without_crash(None)[0])
+    # The registry's points come first, so a number for `only` means the same with and without shared files.
+    points = [_Point(write, count, fault) for count, write in enumerate(writes, 1) for fault in FAULTS] + file_points
+    numbers = _select_points(len(points), len(file_points), sample, only, options.get("seed") or 0)
 
-    def try_points(numbers: Iterable[int]) -> Iterator[CrashSimulation]:
+    def try_points() -> Iterator[CrashSimulation]:
         warned: set[str] = set()
         for number in numbers:
-            index, kind = divmod(number - 1, len(FAULTS))
-            write, fault = writes[index], FAULTS[kind]
-            point = (
-                f"Crash point {number} of {total}: {fault.format(write.node)}.\nLast write: {write}\n"
+            point = points[number - 1]
+            text = (
+                f"Crash point {number} of {len(points)}: {point.describe()}\n"
                 f"To repeat only this point, pass only={number} to failsim.crashes()."
             )
-            with _reporting(create(index + 1, fault), point) as sim:
+            with _reporting(create(point), text) as sim:
                 sim._drive(during, writes)
-                sim.crash_point, sim._inherited = point, findings
-                sim._crash(write, fault, within)
+                sim.crash_point, sim._inherited = text, findings
+                sim._crash(point, within)
                 yield sim
                 sim._report_unseen(warned)
 
-    return try_points(_select_points(total, sample, only, options.get("seed") or 0))
+    return try_points()
 
 
-def _select_points(total: int, sample: int | None, only: int | None, seed: int) -> Iterable[int]:
+def _select_points(total: int, for_files: int, sample: int | None, only: int | None, seed: int) -> list[int]:
+    """Return the numbers of the points to try. The last `for_files` of them concern files."""
     if not total:
         raise SimulationError(
-            "no application wrote to the registry, so there is no crash point; extend 'during', "
-            "or use ClusterMachine or Simulation.fault() for a service that writes only files"
+            "no application wrote to the registry or to a shared file, so there is no crash point; "
+            "extend 'during', or list the program's folders in 'shared'"
         )
     if only:
         if only > total:
             raise SimulationError(f"'only' is {only}, but there are {total} crash points; remove it to try them all")
         return [only]
-    if not sample and total > MAX_POINTS:
+    if sample:
+        return sorted(Random(seed).sample(range(1, total + 1), min(sample, total)))
+
+    for_registry = total - for_files
+    if for_registry > MAX_POINTS:
         raise SimulationError(
             f"there are {total} crash points, and the limit is {MAX_POINTS}; shorten 'during', or pass sample=100"
         )
-    return sorted(Random(seed).sample(range(1, total + 1), min(sample or total, total)))
+    count = min(for_files, max(MAX_POINTS - for_registry, MIN_FILE_POINTS))
+    if count < for_files:
+        # Not a Python warning, which would fail a test that passed before files had crash points, under `-W error`.
+        announce(
+            f"failsim.crashes() tries a sample of {count} of the {for_files} crash points in files. "
+            f"To try them all, shorten 'during', or pass sample={total}."
+        )
+    return [*range(1, for_registry + 1), *sorted(Random(seed).sample(range(for_registry + 1, total + 1), count))]
 
 
 @contextmanager

@@ -1,9 +1,7 @@
 """The findings about applications. `result()` warns of them, because a test may intend them; `ClusterMachine` fails."""
 
 from collections import Counter
-from collections.abc import Iterable, Iterator
-from os import PathLike
-from pathlib import Path
+from collections.abc import Iterator
 
 from failsim.history.events import Cell
 from failsim.history.notes import (
@@ -20,20 +18,16 @@ from failsim.registry import as_typed
 
 
 class Findings:
-    """The findings of a simulation. `shared`: the files and folders that all nodes can reach."""
+    """The findings of a simulation."""
 
-    def __init__(self, shared: Iterable[str | PathLike[str]] = ()) -> None:
+    def __init__(self) -> None:
         self.notes: dict[tuple[str, str], ScenarioNote] = {}
         self.exits: Counter[tuple[str, str]] = Counter()  # the abnormal ones, by resource and reason
         self.reads: set[Cell] = set()  # the values, and the missing keys, that applications have tried to read
-        self._shared = [Path(each).resolve() for each in shared]
 
     def add(self, code: str, key: str, message: str) -> None:
         """Add a finding, unless there is one with this code and key. Any thread may call this."""
         self.notes.setdefault((code, key), make_warning(code, key, message))
-
-    def is_shared(self, path: str | PathLike[str]) -> bool:
-        return any(map(Path(path).resolve().is_relative_to, self._shared))
 
     def list_warnings(self, verdict: Verdict) -> tuple[ScenarioNote, ...]:
         """Return the findings so far, except those in the cluster's `accept_warnings`."""

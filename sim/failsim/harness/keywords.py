@@ -1,11 +1,13 @@
 """The keywords of `Simulation` and `crashes`, for editors and type checkers.
 
-At run time, the scenario schema validates a step, and also accepts other spellings. A test keeps these types equal to it.
+At run time, the scenario schema validates a step, and also accepts other spellings. A test compares the two.
 """
 
 from collections.abc import Mapping, Sequence
 from os import PathLike
 from typing import Literal, TypedDict
+
+from failsim.harness.storage.folders import SharedFolder
 
 FaultName = Literal[
     "crash", "boot", "reboot", "stop-service", "start-service", "freeze", "thaw",
@@ -64,7 +66,7 @@ class ScriptKeywords(_StepKeywords, total=False):
 
 class SimulationKeywords(TypedDict, total=False):
     seed: int | None
-    shared: Sequence[str | PathLike[str]]
+    shared: Sequence[str | PathLike[str] | SharedFolder]
     choices: Mapping[str, int] | None
     policy: str | None
     profile: str | None

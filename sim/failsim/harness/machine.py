@@ -23,6 +23,7 @@ from failsim.harness.programs.files import release_files, remove_created_files
 from failsim.harness.programs.program import Program
 from failsim.harness.session import SimulationError
 from failsim.harness.simulation import Simulation
+from failsim.harness.storage.folders import SharedFolder
 from failsim.history.fates import Fate
 from failsim.history.notes import RISKY_SETTING
 from failsim.judge.application_writes import is_unavoidable_loss
@@ -45,8 +46,11 @@ _EDITABLE = _one_of(lambda machine: machine._editable)
 
 def _rule(when: Callable[[Any], Any] | None = None, **arguments: Any) -> Callable[[Callable[..., None]], Any]:
     """Declare a rule and its precondition. Its type is `Any`, so that a subclass can remove it with `crash = None`."""
-    declare = rule(**arguments)
-    return (lambda method: precondition(when)(declare(method))) if when else declare
+    declare: Callable[[Any], Any] = rule(**arguments)
+    if when is None:
+        return declare
+    require: Callable[[Any], Any] = precondition(when)
+    return lambda method: require(declare(method))
 
 
 def _stop_line_tracing() -> None:
@@ -69,7 +73,7 @@ class ClusterMachine(RuleBasedStateMachine):
     """The cluster, as `Simulation` takes it."""
     applications: ClassVar[Mapping[str, Application | Program]] = {}
     """The application of each resource."""
-    shared: ClassVar[Sequence[str | PathLike[str]]] = ()
+    shared: ClassVar[Sequence[str | PathLike[str] | SharedFolder]] = ()
     """The files and folders that are on shared storage in production."""
     editable: ClassVar[Iterable[str] | None] = None
     """The names of the values to edit. By default, every number and string in a checkpoint."""
@@ -89,7 +93,8 @@ class ClusterMachine(RuleBasedStateMachine):
         seed = self.seeds[0]
         # A machine that the test drives itself keeps its first seed and its files, even under `@given`.
         callers = (frame.f_globals.get("__name__") for frame, _ in walk_stack(sys._getframe()))
-        if is_example := RuleBasedStateMachine.__module__ in callers:
+        self._is_example = RuleBasedStateMachine.__module__ in callers
+        if self._is_example:
             _stop_line_tracing()
             remove_created_files()  # only now, because a test may read those of its last example
             # An `initialize` rule would be too late for subclasses that use `self.sim`.
@@ -97,7 +102,7 @@ class ClusterMachine(RuleBasedStateMachine):
             if seed != self.seeds[0]:
                 note(f"{type(self).__name__}.seeds = [{seed}]")
         self.sim = Simulation(self.cluster, seed, applications=self.applications, shared=self.shared)
-        if is_example:
+        if self._is_example:
             cleanup(self.__close)  # after `teardown`, which subclasses override
         self._is_partitioned = False
         names = list(dict.fromkeys(name for *_, name in self._list_values()))
@@ -139,7 +144,11 @@ class ClusterMachine(RuleBasedStateMachine):
 
     @_rule(node=_NODES)
     def crash(self, node: str) -> None:
-        self.sim.fault("crash", node=node)
+        # An argument of the rule would double the choices of every machine, also of one without files.
+        may_lose = self._is_example and self.sim._session.storage.cache
+        if loses := bool(may_lose and current_build_context().data.draw(st.booleans())):
+            note(f"# The next crash also loses unsynced data: sim.fault('crash', node={node!r}, lose_unsynced=True)")
+        self.sim.fault("crash", node=node, lose_unsynced=loses)
         self.sim.advance(self.settling_time)
 
     @_rule(lambda self: self.applications, resource=_APPLICATIONS)

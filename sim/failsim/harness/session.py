@@ -23,6 +23,7 @@ from failsim.driver.handlers.forced_quorum import list_lost_images
 from failsim.driver.run import RunError, list_unfinished
 from failsim.explore.runs.rerun import get_run_monitor
 from failsim.harness.findings import Findings
+from failsim.harness.storage.folders import Storage
 from failsim.history import events
 from failsim.history.account import Location
 from failsim.json_types import JsonObject
@@ -76,6 +77,7 @@ class Session:
         self.steps: list[JsonObject] = []
         self.boots = dict.fromkeys(scenario.cluster.nodes, 0)
         self.findings = Findings()
+        self.storage = Storage()
         self.on_use: Callable[[], None] = lambda: None
         self.on_progress: Callable[[], None] = lambda: None
         self.authors: dict[int, tuple[str, str]] = {}

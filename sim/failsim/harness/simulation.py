@@ -7,7 +7,8 @@ import warnings
 import weakref
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager
-from os import PathLike
+from os import PathLike, fspath
+from pathlib import Path
 from typing import Any, Unpack
 
 from msgspec.structs import replace
@@ -20,20 +21,22 @@ from failsim.explore.repair.adviser import Adviser
 from failsim.explore.runs.alternatives import judge_run
 from failsim.explore.runs.pinned_scenario import build_choices_section
 from failsim.explore.runs.rerun import RunResult
-from failsim.harness.applications import Application, Applications
+from failsim.harness.applications import Application, Applications, close_abandoned
 from failsim.harness.documents import get_folder, read_document
-from failsim.harness.findings import Findings
 from failsim.harness.keywords import CommandKeywords, FaultKeywords, FaultName, NodeOrOwner, ScriptKeywords
 from failsim.harness.node_process import NodeProcess
 from failsim.harness.observers import report_use
 from failsim.harness.programs import patches
+from failsim.harness.programs.files import open_storages
 from failsim.harness.programs.instance import simulating
 from failsim.harness.programs.program import Program
 from failsim.harness.programs.real_effects import RealEffects
 from failsim.harness.session import Session, SimulationError, as_simulation_error
+from failsim.harness.storage.folders import SharedFolder, Storage
 from failsim.harness.views import CommandResult, Node, RegistryView, Role
 from failsim.history import events
 from failsim.history.expect import Expect, Invariant
+from failsim.history.faults import FaultKind
 from failsim.history.service_state import ObservedState, ServiceState
 from failsim.json_types import JsonObject
 from failsim.registry import EMPTY, physical
@@ -44,7 +47,6 @@ from failsim.scenario.loading.expectations import expect as load_expectations
 from failsim.scenario.loading.sites import load_sites
 from failsim.scenario.loading.source import Source
 from failsim.scenario.loading.steps import StepLoader
-from failsim.scenario.model import FaultKind
 from failsim.scenario.schema import EXPECT
 from failsim.scenario.script_protocol import ScriptEnd
 from failsim.scenario.spelling import normalize
@@ -62,6 +64,8 @@ REFUSED = {
 }
 """The keys of a scenario that a simulation does not take, and what replaces each."""
 
+_SHARED = (str, PathLike, SharedFolder)
+
 SHORTEST_BARE_TIME = 10_000
 """A smaller number of microseconds is probably meant in seconds."""
 
@@ -72,7 +76,7 @@ class Simulation:
     `cluster` is what `failsim.run` takes, without `steps`, `may`, `until` and `cases`. Its `expect` is the default for
     `result`. The keywords are those of `failsim.run`. Times are strings such as `"5s"`, or microseconds.
     `applications` has a `Program` or a generator function for each resource whose process is Python code.
-    `shared` lists the files and folders that are on shared storage in production.
+    `shared` lists the files and folders that are on shared storage in production, each a path or a `SharedFolder`.
     """
 
     def __init__(
@@ -81,13 +85,13 @@ class Simulation:
         seed: int | None = None,
         *,
         applications: Mapping[str, Application | Program] | None = None,
-        shared: Sequence[str | PathLike[str]] = (),
+        shared: Sequence[str | PathLike[str] | SharedFolder] = (),
         choices: Mapping[str, int] | None = None,
         policy: str | None = None,
         profile: str | None = None,
     ) -> None:
-        if not isinstance(shared, list | tuple) or not all(isinstance(each, str | PathLike) for each in shared):
-            raise SimulationError("'shared' must be a list of paths, such as ['data']")
+        if not isinstance(shared, list | tuple) or not all(isinstance(each, _SHARED) for each in shared):
+            raise SimulationError("'shared' must be a list of paths or of failsim.SharedFolder, such as ['data']")
         scenario = as_scenario(cluster)
         stated = {
             "steps": scenario.steps,
@@ -117,7 +121,7 @@ class Simulation:
         loader = StepLoader(self._source, scenario.cluster, sites=sites)
         loader.recorded = True
         self._session = Session(scenario, loader, seed)
-        self._session.findings = Findings(shared)
+        self._open_storage(shared)
         reference = weakref.ref(self)  # the threads of programs keep the session alive
         self._session.on_use = lambda: report_use(used) if (used := reference()) else None
         report_use(self)
@@ -126,9 +130,24 @@ class Simulation:
         self._service, self._seen = ServiceState(self._world.recorder.begin), 0
         self._applications = Applications(self._session, applications or {}, seed)
         self._applications.close_after(self)
+        open_storages.append(self._session.storage)
         if applications:
             self._enable_applications()
             self.advance(0)
+
+    def _open_storage(self, shared: Sequence[str | PathLike[str] | SharedFolder]) -> None:
+        """Prepare the shared folders, without the changes of any earlier simulation."""
+        close_abandoned()
+        resources = tuple(self._session.world.plan.resources)
+        folders = []
+        for folder in (each if isinstance(each, SharedFolder) else SharedFolder(each) for each in shared):
+            disk = folder.disk and self._session.find("resource", folder.disk, resources)
+            if isinstance(folder.files, str | PathLike) and not Path(folder.files).is_dir():
+                raise SimulationError(f"'files' is {folder.files}, which is no folder; pass one, or a dictionary")
+            folders.append(SharedFolder(folder.path, disk=disk, files=folder.files))
+        storage = self._session.storage = Storage(folders)
+        for other in filter(storage.overlaps, open_storages[::-1]):
+            other.reset()
 
     def _enable_applications(self) -> None:
         self._session.run_applications = self._applications.run
@@ -171,11 +190,19 @@ class Simulation:
         self._enable_applications()
         return self._applications.run_tool(program, self._session.find_node(on), self._deadline(within, "within"))
 
-    def fault(self, kind: FaultName | FaultKind, **step: Unpack[FaultKeywords]) -> None:
-        """Inject a fault or begin a recovery. The keywords are those of a `fault:` step; write `for` as `for_`."""
+    def fault(self, kind: FaultName | FaultKind, *, lose_unsynced: bool = False, **step: Unpack[FaultKeywords]) -> None:
+        """Inject a fault or begin a recovery. The keywords are those of a `fault:` step; write `for` as `for_`.
+
+        With `lose_unsynced`, a crash also takes what applications have written to shared files but not synced.
+        """
+        if lose_unsynced and kind != FaultKind.CRASH:
+            raise SimulationError(f"only a crash can lose unsynced data; remove 'lose_unsynced' from {kind!r}")
+        boots = dict(self._session.boots)
         self._run_step(
             {"fault": kind, **{key.removesuffix("_"): value for key, value in step.items()}}, None, wait=False
         )
+        if lose_unsynced:
+            self._session.storage.lose_unsynced(boots.items() - self._session.boots.items())
 
     def on(self, node: str, *, label: str | None = None) -> AbstractContextManager[None]:
         """Return a context in which `winreg`, child processes, `do` and `script` work on this node.
@@ -210,7 +237,11 @@ class Simulation:
             raise SimulationError(f"the condition did not hold within {format_time(self._world.now - start)}{roles}")
 
     def close(self) -> None:
-        """End all applications; results stay available. Needed only if a stand-in refers to the simulation."""
+        """End all applications. Results stay available.
+
+        Their changes to files are undone later: when another simulation starts, a pytest test ends, or Python exits.
+        At those times, a simulation that is garbage is also closed.
+        """
         self._session.check_thread()
         self._session.is_closed = True
         self._applications.close()
@@ -295,6 +326,13 @@ class Simulation:
     def registry(self, node: str) -> RegistryView:
         """Return a node's registry."""
         return RegistryView(self._session.registry(node))
+
+    def path(self, name: str | PathLike[str]) -> Path:
+        r"""Return where a shared file such as `S:\Queue\state.json` really is, for the test to read or write."""
+        path, mount = self._session.storage.locate(fspath(name))
+        if mount is None:
+            raise SimulationError(f"{name} is not in a shared folder; list its folder in 'shared'")
+        return Path(path)
 
     def checkpoints(self, resource: str) -> RegistryView:
         """Return the keys that a resource's checkpoints would restore."""

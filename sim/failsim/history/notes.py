@@ -22,6 +22,7 @@ IGNORED_STATE = "ignored-state"
 EARLY_CHECK, UNINTENDED_ERROR = "early-check", "unintended-error"
 UNCHECKED_LOSS, UNCHECKED_OUTAGE, FEW_OUTAGES = "unchecked-loss", "unchecked-outage", "few-outages"
 ABNORMAL_EXIT, UNPROTECTED_STATE, REVERTED_CHANGE = "abnormal-exit", "unprotected-state", "reverted-change"
+MISSING_DEPENDENCY = "missing-dependency"
 UNSHARED_FILE, LEAKED_STATE, FAILED_ASSERT = "unshared-file", "leaked-state", "failed-assert"
 
 WARNING_CODES = (
@@ -29,6 +30,7 @@ WARNING_CODES = (
     *(REJECTED_COMMAND, SCRIPT_ERROR, UNCHECKED_LOSS, UNCHECKED_OUTAGE, FEW_OUTAGES, IGNORED_STATE),
     *(EARLY_CHECK, UNINTENDED_ERROR),
     *(ABNORMAL_EXIT, FAILED_ASSERT, UNPROTECTED_STATE, REVERTED_CHANGE, UNSHARED_FILE, LEAKED_STATE),
+    MISSING_DEPENDENCY,
     *("checkpoint-removed", "invalid-value", "likely-typo", "not-reached", "stale-overwrite", "type-change"),
     *("unverified-copy", CLUSTER_SERVICE_DISABLED, MISSING_ON_REPLICA),
 )

@@ -18,7 +18,7 @@ from failsim.pytest_plugin.items import near
 __tracebackhide__ = True  # pytest omits the frames of this module
 
 FILE_PARAMETERS = ("scenario", "cluster", "clusters", "file", "path", "folder", "target")
-"""The parameters of the public API that name an input. `shared` is missing, because programs open its paths as given."""
+"""The parameters of the public API that name an input. `shared` is missing: programs open its paths as given."""
 
 
 def find_file(name: str, folders: Sequence[Path]) -> Path | None:

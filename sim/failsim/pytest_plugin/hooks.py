@@ -9,9 +9,9 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from failsim.files.scenario_files import is_yaml
-from failsim.harness.observers import OBSERVERS
+from failsim.harness.observers import AFTER_TEST, ANNOUNCEMENTS, OBSERVERS
 from failsim.pytest_plugin.files import ShortErrors, WithFolders, find_file
-from failsim.pytest_plugin.items import FailsimItem, is_enabled, near
+from failsim.pytest_plugin.items import NOTED, FailsimItem, is_enabled, near
 from failsim.pytest_plugin.notes import list_properties, render_notes, summarize_notes
 from failsim.pytest_plugin.runbooks import SUPPRESSED, RunbookFile
 from failsim.pytest_plugin.scenarios import EXPECTED, ONCE, UPDATED, ScenarioFile
@@ -167,7 +167,9 @@ def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object
         return (yield)
     finally:
         OBSERVERS.remove(used.note)
-        del item.stash[_SIMULATIONS]
+        del item.stash[_SIMULATIONS], used
+        for function in AFTER_TEST:
+            function()
 
 
 @pytest.hookimpl(wrapper=True)
@@ -175,6 +177,8 @@ def pytest_runtest_makereport(
     item: pytest.Item, call: pytest.CallInfo[None]
 ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
     """Append the verdicts of a failed test's runs, and the timelines of its simulations, to its report."""
+    while ANNOUNCEMENTS:
+        item.user_properties.append((NOTED, f"{item.name}: {ANNOUNCEMENTS.pop(0)}"))
     report = yield
     if report.failed and report.when == "call" and isinstance(item, FailsimItem) and item.has_internal_error:
         report.when = "setup"  # pytest and its JUnit file count every exception of the call as a failure, not an error

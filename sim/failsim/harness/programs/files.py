@@ -1,4 +1,4 @@
-"""Files are real, so all nodes and simulations see the same ones. This warns where a program depends on that.
+"""Follows what programs and the test do to real files, to undo it, and to warn where a program depends on a local one.
 
 A read:   opening a file that has contents, except to replace it or append to it. The program's own test for a file's
           existence is one too, unless the file is a log.
@@ -8,6 +8,7 @@ Limits:   folder listings are not seen, nor are the files of real children and o
 import atexit
 import os
 import sys
+from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass
 from inspect import isbuiltin, isfunction
@@ -19,14 +20,19 @@ from urllib.parse import urlsplit
 from weakref import WeakKeyDictionary
 
 from failsim.harness.node_process import find_caller
-from failsim.harness.programs.process import ProgramProcess, current, report_foreign_code
+from failsim.harness.programs.process import ProgramProcess, current, outside, report_foreign_code
 from failsim.harness.programs.state import Globals
 from failsim.harness.programs.windows import is_programs
 from failsim.harness.session import Session
+from failsim.harness.storage.folders import Storage
+from failsim.harness.storage.journal import Journal
 from failsim.history.notes import LEAKED_STATE, UNSHARED_FILE
 
-EVENTS = {"open", "sqlite3.connect", "os.rename", "os.remove", "os.mkdir", "shutil.rmtree", "_winapi.CopyFile2"}
-_WRITES = os.O_WRONLY | os.O_RDWR | os.O_CREAT
+_REMOVALS = {"os.remove", "os.rmdir", "shutil.rmtree"}
+_COPIES = {"os.rename", "os.link", "_winapi.CopyFile2"}
+EVENTS = {"open", "sqlite3.connect", "os.mkdir", "os.truncate", *_REMOVALS, *_COPIES}
+
+WRITES = os.O_WRONLY | os.O_RDWR | os.O_CREAT
 Version = tuple[int, int] | None
 
 
@@ -40,17 +46,10 @@ def _get_version(path: str) -> Version:
 
 @dataclass
 class _File:
-    """`is_new`: a program has created it. `opener`: the node that last opened it for writing, when it had `version`.
-
-    `is_lost`: it existed before, and a program has removed or replaced it.
-    `is_rewritable`: it existed before, and a program has opened it to write in place.
-    """
+    """`opener`: the node that last opened it for writing, when it had `version`."""
 
     path: str
-    is_new: bool
     is_log: bool = False
-    is_lost: bool = False
-    is_rewritable: bool = False
     opener: str = ""
     version: Version = None
     earlier_writer: str = ""
@@ -63,64 +62,91 @@ class _File:
 
 _files: WeakKeyDictionary[Session, dict[str, _File]] = WeakKeyDictionary()
 _left: dict[str, Version] = {}
-"""The changed files that closed simulations have left."""
+"""The files that closed simulations have created outside their shared folders."""
 _removable: dict[str, Version] = {}
-"""The files and folders that closed simulations created."""
+"""Those of them, and the folders, that `crashes` and `ClusterMachine` remove before their next simulation."""
+
+open_storages: list[Storage] = []
+"""The files of the simulations that have not been closed."""
 
 
 def _normalize(name: Any) -> str:
-    return os.path.normcase(os.path.realpath(os.fsdecode(name)))
+    return os.path.realpath(os.fsdecode(name))
+
+
+def parse_database_name(name: str) -> str:
+    """Return the path in a name that SQLite takes."""
+    if not name.startswith("file:"):
+        return name
+    from urllib.request import url2pathname  # noqa: PLC0415 (slow)
+
+    return url2pathname(urlsplit(name).path)
+
+
+def _list_targets(event: str, arguments: tuple[Any, ...]) -> Iterator[tuple[str, int]]:
+    """Yield each path that the event reads or changes, with the flags of an `open` that would do the same."""
+    name = os.fsdecode(arguments[0])
+    if event == "sqlite3.connect":
+        name = parse_database_name(name)
+    if "__pycache__" in name or name in (":memory:", ""):
+        return
+    path = _normalize(name)
+    if event == "open":
+        yield path, arguments[2]
+    elif event == "sqlite3.connect":
+        yield path, os.O_RDWR
+        yield from ((path + suffix, os.O_WRONLY | os.O_APPEND) for suffix in ("-journal", "-wal", "-shm"))
+    else:  # a folder is renamed or removed with everything in it
+        has_tree = event in ("os.rename", "shutil.rmtree")
+        for each in (path, *map(str, Path(path).rglob("*") if has_tree else ())):
+            if event not in ("os.link", "_winapi.CopyFile2"):
+                yield each, os.O_WRONLY
+            if event in _COPIES:
+                yield _normalize(arguments[1]) + each.removeprefix(path), os.O_WRONLY | os.O_TRUNC
 
 
 def audit(process: ProgramProcess | None, event: str, arguments: tuple[Any, ...]) -> None:
     """Follow one of `EVENTS`, which comes before its operation."""
-    if not (process or _files or _left or _removable) or not isinstance(arguments[0], str | bytes | os.PathLike):
+    is_relevant = (process or open_storages or _left or _removable) and not Journal.is_busy
+    if not is_relevant or not isinstance(arguments[0], str | bytes | os.PathLike):
         return
-    name, flags = os.fsdecode(arguments[0]), os.O_WRONLY
-    if event == "open":
-        flags = arguments[2]
-    elif event == "sqlite3.connect":
-        flags = os.O_RDWR
-        if name.startswith("file:"):
-            from urllib.request import url2pathname  # noqa: PLC0415 (slow)
-
-            name = url2pathname(urlsplit(name).path)
-    elif event in ("os.rename", "_winapi.CopyFile2"):
-        if event == "os.rename":
-            audit(process, "os.remove", arguments)
-        name, flags = os.fsdecode(arguments[1]), os.O_WRONLY | os.O_TRUNC
-    if "__pycache__" in name or name == ":memory:" or not (process or flags & _WRITES):
+    if event in ("os.remove", "os.rmdir") and arguments[1] not in (None, -1):
+        return  # the name is relative to an open folder, in `shutil.rmtree`, which has its own event
+    if process is None and event == "open" and not arguments[2] & WRITES:
         return
 
-    path = _normalize(name)
-    if process is None:  # the file now belongs to the test
+    for path, flags in outside(lambda: list(_list_targets(event, arguments))):
+        if process:
+            _follow(process, path, flags)
+            continue
+        # SQLite opens a database for writing even if the test only inspects it.
+        if event == "sqlite3.connect" and any(path in each.journal.list_changed() for each in open_storages):
+            continue
+        # The file now belongs to the test.
         known: list[dict[str, Any]] = [_left, _removable, *_files.values()]
         for files in known:
-            moved = [each for each in files if each.startswith(path + os.sep)] if event == "os.rename" else []
-            for each in (path, *moved):
-                files.pop(each, None)
-    else:
-        _follow(process, path, flags, is_removal=event in ("os.remove", "shutil.rmtree"))
+            files.pop(path, None)
+        for storage in open_storages:
+            storage.journal.hand_over(path, is_shared=storage.is_shared(path))
+            storage.cache.forget(path)
 
 
-def _follow(process: ProgramProcess, path: str, flags: int, *, is_removal: bool) -> None:
+def _follow(process: ProgramProcess, path: str, flags: int) -> None:
     report_foreign_code()
     version = _get_version(path)
     if version and (flags & os.O_EXCL or (version[0] and not flags & (os.O_WRONLY | os.O_TRUNC | os.O_APPEND))):
         _check_read(process, path)
-    is_new = not os.path.lexists(path)
-    if flags & _WRITES and not (is_new and is_removal):
-        file = _files.setdefault(process.session, {}).setdefault(path, _File(path, is_new))
+    if flags & WRITES:
+        outside(process.session.storage.journal.remember, path)
+        file = _files.setdefault(process.session, {}).setdefault(path, _File(path))
         file.earlier_writer = process.node if flags & os.O_TRUNC else file.writer
         file.opener, file.version, file.is_log = process.node, version, bool(flags & os.O_APPEND)
-        file.is_lost |= not file.is_new and bool(is_removal or (version and flags & os.O_TRUNC))
-        file.is_rewritable |= bool(version) and not (file.is_new or file.is_log)
 
 
 def _check_read(process: ProgramProcess, path: str) -> None:
     findings, file = process.session.findings, _files.get(process.session, {}).get(path)
     writer = file and file.writer
-    if writer and writer != process.node and not findings.is_shared(path):
+    if writer and writer != process.node and not outside(process.session.storage.is_shared, path):
         message = (
             f"{find_caller()}: {process.node} reads {path}, which {writer} wrote. A local file does not move with "
             f"the role, so in production, {process.node} would not see that write. "
@@ -128,7 +154,7 @@ def _check_read(process: ProgramProcess, path: str) -> None:
         )
         findings.add(UNSHARED_FILE, path, message)
     elif not writer and path in _left and _left[path] == _get_version(path):
-        message = f"{find_caller()}: an earlier simulation changed {path}. Restore that file before each simulation."
+        message = f"{find_caller()}: an earlier simulation created {path}. Remove that file before each simulation."
         findings.add(LEAKED_STATE, path, message)
 
 
@@ -136,7 +162,7 @@ def _watch(exists: Any) -> Any:
     def test(path: Any, **keywords: Any) -> Any:
         is_found, process = exists(path, **keywords), current()
         if is_found and process and is_programs(sys._getframe(1)) and not isinstance(path, int):
-            file = _files.get(process.session, {}).get(_normalize(path))
+            file = _files.get(process.session, {}).get(outside(_normalize, path))
             if file and not file.is_log:
                 _check_read(process, file.path)
         return is_found
@@ -150,25 +176,23 @@ def watch_existence_tests(process: ProgramProcess) -> None:
     process.local(Globals).add(Path, exists=_watch(Path.exists), is_file=_watch(Path.is_file))
 
 
-def release_files(session: Session) -> None:
-    """Mark the files and folders that the programs of a closed simulation created for `remove_created_files`.
+def close_files(storage: Storage) -> None:
+    """Undo the changes of a simulation that has ended. Its new local files stay, because they can be its output."""
+    if storage in open_storages:
+        open_storages.remove(storage)
+        storage.close()
+        _left.update({path: version for path in storage.journal.list_created() if (version := _get_version(path))})
 
-    If one of the user's files is lost or rewritten, all are kept, because any of them may be its only copy.
-    """
-    files = _files.pop(session, {})
-    is_safe = not any(file.is_lost or (file.is_rewritable and file.writer) for file in files.values())
-    for path, file in files.items():
-        version = _get_version(path)
-        if file.is_new and is_safe and (version or os.path.isdir(path)):
-            _removable[path] = version
-        if file.writer and version:
-            _left[path] = version
+
+def release_files(session: Session) -> None:
+    """Mark the local files and folders that a closed simulation has created for `remove_created_files`."""
+    _removable.update({path: _get_version(path) for path in session.storage.journal.list_created()})
 
 
 @atexit.register
 def remove_created_files() -> None:
     """Remove the released files that have not changed since, and empty folders, so that a simulation can repeat."""
     for path in sorted(_removable, reverse=True):
-        if _removable.pop(path) == (version := _get_version(path)):
+        if _removable.pop(path, False) == (version := _get_version(path)):
             with suppress(OSError):
                 (os.remove if version else os.rmdir)(path)

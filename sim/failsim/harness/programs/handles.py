@@ -5,21 +5,22 @@ A file that a library has opened stays open, because the library is shared. Its 
 """
 
 import gc
-import io
 import os
 import sys
-from contextlib import suppress
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from pathlib import Path
 from traceback import walk_stack
 from types import FrameType
 from typing import Any
 from weakref import WeakKeyDictionary
 
-from failsim.harness.programs.aliases import replace_everywhere
-from failsim.harness.programs.process import ProgramProcess, current
-from failsim.harness.programs.windows import is_private
+from failsim.harness.programs.process import ProgramProcess, current, outside
+from failsim.harness.programs.windows import PASSED_THROUGH, is_private
+from failsim.harness.storage.journal import Journal
 
 EVENTS = {"sqlite3.connect/handle", "socket.bind", "fcntl.flock", "fcntl.lockf", "msvcrt.locking"}
-_open, _open_descriptor, _close_descriptor = open, os.open, os.close
+_open = open
 
 
 class Handles:
@@ -44,16 +45,18 @@ class Handles:
         """Only its own thread can close a connection. An open cursor would keep its lock."""
         if self.databases:
             sqlite = sys.modules["_sqlite3"]
-            found = gc.get_referrers(sqlite.Cursor, *set(self.databases.values()))
-            cursors = [each for each in found if type(each) is sqlite.Cursor and id(each.connection) in self.databases]
+            kinds = [sqlite.Cursor, *sqlite.Cursor.__subclasses__()]
+            found = gc.get_referrers(*kinds, *set(self.databases.values()))
+            cursors = [each for each in found if type(each) in kinds and id(each.connection) in self.databases]
             connections = [each for each in found if self.databases.get(id(each)) is type(each)]
             self.databases = {}
-            for each in cursors + connections:
-                try:
-                    each.close()
-                except sqlite.Error:
-                    if each in connections:
-                        self.databases[id(each)] = type(each)
+            with _keeping_journals(connections):
+                for each in cursors + connections:
+                    try:
+                        each.close()
+                    except sqlite.Error:
+                        if each in connections:
+                            self.databases[id(each)] = type(each)
 
     def _close(self) -> None:
         _living.remove(self)
@@ -73,6 +76,27 @@ class Handles:
                     _unfinished.append(None)
         if self.databases:  # their threads ended earlier
             _unfinished.append(None)
+
+
+@contextmanager
+def _keeping_journals(connections: list[Any]) -> Iterator[None]:
+    """Closing a database merges its write-ahead log or rolls its journal back, but a dead process does neither."""
+    files = (file for each in connections if (file := getattr(each, "failsim_file", None)) and file.mount)
+    groups = [[Path(file.path + suffix) for suffix in ("-wal", "-journal", "")] for file in files]
+
+    def read() -> dict[Path, bytes]:
+        unfinished = (group for group in groups if group[0].exists() or group[1].exists())
+        return {path: path.read_bytes() for group in unfinished for path in group if path.exists()}
+
+    def put_back() -> None:
+        if not any(group[0].exists() or group[1].exists() for group in groups):  # otherwise, one is still open
+            for path, data in before.items():
+                path.write_bytes(data)
+
+    with Journal.unobserved():
+        before = outside(read)
+        yield
+        outside(put_back)
 
 
 _living: list[Handles] = []
@@ -104,40 +128,26 @@ def audit(process: ProgramProcess | None, event: str, arguments: tuple[Any, ...]
         own.locks[handle] = os.fstat(handle)
 
 
-def _is_for_program(caller: FrameType) -> bool:
+def _is_for_program() -> bool:
     """Return whether the program's own code makes this call, directly or through the standard library."""
-    for frame, _ in walk_stack(caller):
+    for frame, _ in walk_stack(sys._getframe()):
         if is_private(frame):
             return True
-        if frame.f_globals.get("__name__", "").partition(".")[0] not in sys.stdlib_module_names:
+        if frame.f_globals.get("__name__", "").partition(".")[0] not in PASSED_THROUGH:
             break
     return False
 
 
-def _open_file(process: ProgramProcess, file: Any, *arguments: Any, **keywords: Any) -> Any:
-    opened = _open(file, *arguments, **keywords)
+def add_file(process: ProgramProcess, name: object, opened: Any) -> None:
+    """Note the result of `open`, which its audit event lacks."""
     process.local(Handles).descriptors.pop(opened.fileno(), None)
     for each in _living:
-        if file != opened.fileno():
+        if name != opened.fileno():
             each.locks.pop(opened.fileno(), None)
-    if _is_for_program(sys._getframe(2)):
+    if _is_for_program():
         process.local(Handles).objects[opened] = None
-    return opened
 
 
-def _open_raw(process: ProgramProcess, *arguments: Any, **keywords: Any) -> int:
-    descriptor = _open_descriptor(*arguments, **keywords)
-    if is_private(sys._getframe(2)):
+def add_descriptor(process: ProgramProcess, descriptor: int, caller: FrameType) -> None:
+    if is_private(caller):
         process.local(Handles).descriptors[descriptor] = os.fstat(descriptor)
-    return descriptor
-
-
-def _close_raw(process: ProgramProcess, fd: int) -> None:
-    process.local(Handles).descriptors.pop(fd, None)
-    _close_descriptor(fd)
-
-
-# The audit event of these lacks the result.
-replace_everywhere(io, "open", _open_file)
-replace_everywhere(os, "open", _open_raw)
-replace_everywhere(os, "close", _close_raw)

@@ -23,13 +23,18 @@ from importlib.machinery import ExtensionFileLoader, ModuleSpec, PathFinder, Sou
 from importlib.util import find_spec
 from pathlib import Path
 from pkgutil import iter_modules, resolve_name
+from traceback import walk_stack
 from types import FunctionType, ModuleType
 from typing import Any
 
+from failsim.harness.programs import msvcrt
 from failsim.harness.programs.process import OWNER, ProgramProcess, current
 from failsim.harness.programs.state import Globals
 from failsim.harness.programs.termination import Killed
+from failsim.harness.programs.windows import is_programs
 from failsim.harness.pywin32.modules import find_module, has_module
+
+_IMPORT_SYSTEM = ("importlib", "_frozen_importlib", "failsim.")
 
 _ALWAYS_PRIVATE = ("schedule",)
 """Libraries whose usual interface is one global list of jobs."""
@@ -73,6 +78,13 @@ def _find_misspelled(parent: object, name: str) -> str | None:
         return None
     similar = [other for other in dir(parent) if abs(len(other) - len(name)) <= 1]
     return next(iter(get_close_matches(name, similar, cutoff=0.8)), None)
+
+
+def _is_own_import() -> bool:
+    """Return whether the program's own code is importing a module that this system lacks."""
+    frames = (frame for frame, _ in walk_stack(sys._getframe(2)))
+    importers = (frame for frame in frames if not frame.f_globals.get("__name__", "").startswith(_IMPORT_SYSTEM))
+    return sys.platform != "win32" and is_programs(next(importers, sys._getframe()))
 
 
 class _StandInLoader(SourceFileLoader):
@@ -181,6 +193,8 @@ class Imports(Loader):
                     return ModuleSpec(name, self, loader_state=stand_in, is_package=True)
         if has_module(name) and not _is_users(PathFinder.find_spec(name, path)):
             return ModuleSpec(name, self)
+        if name == "msvcrt" and _is_own_import():  # to a library, its absence means that this is not Windows
+            return ModuleSpec(name, self, loader_state=msvcrt, is_package=True)
         own = {key[len(name) + 1 :]: value for key, value in self._stand_ins.items() if key.rpartition(".")[0] == name}
         if own and (spec := PathFinder.find_spec(name, path)) and _is_users(spec) and str(spec.origin).endswith(".py"):
             spec.loader = loader = _StandInLoader(name, str(spec.origin))

@@ -7,16 +7,19 @@ from threading import Thread
 
 from failsim.harness.programs import (
     clocks,
+    databases,  # noqa: F401
     event_loops,  # noqa: F401
+    file_calls,  # noqa: F401
     finalizers,  # noqa: F401
     guards,
     handles,
     identity,  # noqa: F401
     patches,
+    windows_paths,  # noqa: F401
 )
 from failsim.harness.programs.exits import run_exit_functions, send_signal
 from failsim.harness.programs.loading import run_main
-from failsim.harness.programs.process import ProgramProcess
+from failsim.harness.programs.process import ProgramProcess, outside
 from failsim.harness.programs.threads import join_threads
 from failsim.winreg.process import Process, running
 
@@ -63,8 +66,16 @@ class ProgramCode:
         finally:
             table["_module_locks"] = usual
 
+    @contextmanager
+    def _note_run(self) -> Iterator[None]:
+        try:
+            yield
+        finally:
+            outside(self.process.session.storage.journal.note_run)
+
     def _run(self) -> None:
         process = self.process
+        process.while_running(self._note_run)
         process.while_running(self._use_own_import_locks)
         process.on_stop = lambda: send_signal(process)
         outcome: BaseException = SystemExit()

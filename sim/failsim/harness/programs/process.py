@@ -153,7 +153,8 @@ class ProgramProcess:
     def local(self, factory: Callable[[], State]) -> State:
         """Return this process's own result of `factory()`."""
         if factory not in self._locals:
-            self._locals[factory] = factory()
+            # The garbage collector can run a finalizer inside the factory, and that can need the same result.
+            self._locals.setdefault(factory, factory())
         return cast("State", self._locals[factory])
 
     def at_exit(self, cleanup: Callable[[], object]) -> None:

@@ -1,6 +1,7 @@
 """Shows Windows to the user's code. Libraries see the real system, because they call it.
 
-Paths keep the real system's rules. Modules such as `msvcrt` need a stand-in where they do not exist.
+Paths keep the real system's rules, except as `windows_paths` says. Modules such as `winsound` need a stand-in where
+they do not exist.
 """
 
 import asyncio
@@ -32,6 +33,8 @@ _BUILDS = {
     "2022": 20348,
     "2025": 26100,
 }
+PASSED_THROUGH = sys.stdlib_module_names | {"failsim"}
+"""The packages whose calls count as those of their callers."""
 _classes: dict[ModuleType, type] = {}
 
 

@@ -1,0 +1,339 @@
+"""The file functions of programs. They find shared folders, apply Windows' rules, and report each change.
+
+A change:  a new file, a truncation, a write that leaves Python's buffers, a rename or a removal.
+Holds:     a process that has ended changes no shared file, and writes to none, even while its threads unwind.
+Limits:    writes through `mmap` are not seen.
+"""
+
+import errno
+import io
+import os
+import shutil
+import sys
+import weakref
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from functools import partial
+from os import fstat
+from stat import S_ISREG
+from typing import Any, NamedTuple
+
+from failsim.harness.node_process import find_caller
+from failsim.harness.programs import handles
+from failsim.harness.programs.aliases import replace_everywhere
+from failsim.harness.programs.open_files import OpenFile, OpenFiles, find_refusal, find_region, is_locked, make_error
+from failsim.harness.programs.patches import replace
+from failsim.harness.programs.process import ProgramProcess, current, outside
+from failsim.harness.storage.folders import Mount, is_online_on
+from failsim.history.notes import MISSING_DEPENDENCY
+
+_open, _open_descriptor, _close_descriptor, _write_descriptor = open, os.open, os.close, os.write
+_scan, _truncate = os.scandir, os.truncate
+_WRITE_THROUGH = getattr(os, "O_SYNC", 0) | getattr(os, "O_DSYNC", 0)
+
+
+class Place(NamedTuple):
+    """`name`: what the program has passed. `path`: what to pass on, which is a string for a shared file."""
+
+    name: Any
+    path: Any
+    mount: Mount | None = None
+
+
+def locate(process: ProgramProcess, name: Any) -> Place:
+    """Raises FileNotFoundError if the path is on a disk that the node cannot use."""
+    storage = process.session.storage
+    if not (storage.has_folders and isinstance(name, str | os.PathLike) and isinstance(text := os.fspath(name), str)):
+        return Place(name, name)
+    path, mount = outside(storage.locate, text)
+    if mount and not can_use(process, mount):
+        raise make_error(3, text)
+    return Place(name, name) if path is text else Place(text, path, mount)
+
+
+def can_use(process: ProgramProcess, mount: Mount) -> bool:
+    """Return whether the folder's disk is online for the process. Warn if nothing makes sure of that."""
+    if mount.disk is None:
+        return True
+    cluster, resource = process.session.world.cluster, process.resource
+    if resource in cluster.resources and mount.disk not in (resource, *cluster.all_dependencies(resource)):
+        message = (
+            f"{find_caller()}: {resource} uses a file on {mount.disk}, but does not depend on that disk, so it can "
+            f"start before the disk is online, and run after it is offline. Add {mount.disk} to its 'depends_on'."
+        )
+        process.session.findings.add(MISSING_DEPENDENCY, f"{resource}: {mount.disk}", message)
+    return is_online_on(cluster, mount.disk, process.node)
+
+
+@contextmanager
+def _naming(*places: Place) -> Iterator[None]:
+    """Give an error the program's own paths, because those of temporary folders differ between runs."""
+    try:
+        yield
+    except OSError as error:
+        for attribute, place in zip(("filename", "filename2"), places, strict=False):
+            if place.mount and getattr(error, attribute):
+                setattr(error, attribute, place.name)
+        raise
+
+
+def report_change(process: ProgramProcess, text: str) -> None:
+    """This is a crash point, at which the process can end."""
+    if process.resource:
+        process.session.storage.on_change(process.resource, process.node, text)
+
+
+def _prepare_change(process: ProgramProcess, path: str) -> None:
+    """Call this before the contents of a shared file change. A tool's data is input, so it is never lost."""
+    cache = process.session.storage.cache
+    if process.resource:
+        outside(cache.prepare_change, path, (process.node, process.session.boots[process.node]))
+    else:
+        cache.forget(path)
+
+
+# --- functions that take paths ---------------------------------------------------------------------------------------
+
+
+def _redirect(function: Callable[..., Any], process: ProgramProcess, *arguments: Any, **keywords: Any) -> Any:
+    if not arguments and "path" not in keywords:
+        return function(**keywords)
+    place = locate(process, arguments[0] if arguments else keywords.pop("path"))
+    with _naming(place):
+        return function(place.path, *arguments[1:], **keywords)
+
+
+def _remove(function: Callable[..., None], process: ProgramProcess, path: Any, **keywords: Any) -> None:
+    place = locate(process, path)
+    if place.mount:
+        process.check_alive()
+    if keywords.get("dir_fd") is None and (code := find_refusal(process, place.path)):
+        raise make_error(code, os.fspath(path))
+    with _naming(place):
+        function(place.path, **keywords)
+    if place.mount:
+        process.session.storage.cache.forget(place.path)
+        report_change(process, f"removed {place.name}")
+
+
+def _rename(function: Callable[..., None], process: ProgramProcess, src: Any, dst: Any, **keywords: Any) -> None:
+    """Also makes hard links."""
+    source, target, kind = locate(process, src), locate(process, dst), function.__name__
+    if source.mount or target.mount:
+        process.check_alive()
+    if kind != "link" and (code := find_refusal(process, source.path, target.path, replaces=kind == "replace")):
+        raise make_error(code, os.fspath(src), os.fspath(dst))
+    with _naming(source, target):
+        function(source.path, target.path, **keywords)
+    if source.mount or target.mount:
+        process.session.storage.cache.rename(str(source.path), str(target.path), is_link=kind == "link")
+        report_change(process, f"{'linked' if kind == 'link' else 'renamed'} {source.name} to {target.name}")
+
+
+def _truncate_path(process: ProgramProcess, path: Any, length: int) -> None:
+    if isinstance(path, int):
+        _use_descriptor("truncated", _truncate, process, path, length)
+    else:
+        with _open_file(process, path, "r+b") as file:
+            file.truncate(length)
+
+
+class _Entry:
+    """An entry of `os.scandir` whose `path` starts with the program's name for the folder."""
+
+    def __init__(self, entry: os.DirEntry[str], folder: str) -> None:
+        self._entry, self.path = entry, os.path.join(folder, entry.name)
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._entry, name)
+
+    def __fspath__(self) -> str:
+        return self.path
+
+
+class _Listing:
+    """The result of `os.scandir` for a shared folder. NTFS lists names in order, ignoring case."""
+
+    def __init__(self, place: Place) -> None:
+        with _naming(place), _scan(place.path) as entries:
+            found = [_Entry(each, place.name) for each in entries]
+        self._entries = iter(sorted(found, key=lambda entry: entry.name.upper()))
+
+    def __enter__(self) -> "_Listing":
+        return self
+
+    __iter__ = __enter__
+
+    def __next__(self) -> _Entry:
+        return next(self._entries)
+
+    def close(self, *_: object) -> None:
+        pass
+
+    __exit__ = close
+
+
+def _scan_folder(process: ProgramProcess, path: Any = ".") -> Any:
+    place = locate(process, path)
+    return _Listing(place) if place.mount else _scan(place.path)
+
+
+def _list_folder(function: Callable[..., list[str]], process: ProgramProcess, path: Any = ".") -> list[str]:
+    place = locate(process, path)
+    return [entry.name for entry in _Listing(place)] if place.mount else function(place.path)
+
+
+# --- opening ---------------------------------------------------------------------------------------------------------
+
+
+@contextmanager
+def _opening(process: ProgramProcess, place: Place, *, creates: bool, truncates: bool) -> Iterator[None]:
+    change = ""
+    if place.mount and creates and not os.path.lexists(place.path):
+        change = "created"
+        process.check_alive()
+    elif place.mount and truncates and os.path.isfile(place.path) and os.stat(place.path).st_size:
+        change = "truncated"
+        process.check_alive()
+        _prepare_change(process, place.path)
+    with _naming(place):
+        yield
+    if change:
+        report_change(process, f"{change} {place.name}")
+
+
+def _register(process: ProgramProcess, descriptor: int, place: Place, *, writes_through: bool = False) -> None:
+    files, status = process.local(OpenFiles), fstat(descriptor)
+    files.pop(descriptor, None)
+    if S_ISREG(status.st_mode):
+        names = os.fsdecode(place.name), os.fsdecode(place.path)
+        files[descriptor] = OpenFile(process, *names, place.mount, status, writes_through=writes_through)
+
+
+def _open_file(process: ProgramProcess, file: Any, mode: str = "r", *arguments: Any, **keywords: Any) -> Any:
+    # A descriptor, or the one from an `opener`, has come from `os.open`.
+    has_descriptor = isinstance(file, int) or keywords.get("opener") is not None
+    place = Place(file, file) if has_descriptor else locate(process, file)
+    with _opening(process, place, creates=not {*"wax"}.isdisjoint(mode), truncates="w" in mode):
+        opened = _open(place.path, mode, *arguments, **keywords)
+        handles.add_file(process, file, opened)
+        buffer = getattr(opened, "buffer", opened)
+        raw: Any = getattr(buffer, "raw", buffer)
+        if not has_descriptor:
+            _register(process, raw.fileno(), place)
+            raw.name = place.name if place.mount else raw.name
+        known = process.local(OpenFiles).get(raw.fileno())
+        if known and known.is_open():
+            _watch(raw, known, is_owner=raw.closefd)
+    return opened
+
+
+def _open_raw(process: ProgramProcess, path: Any, flags: int, *arguments: Any, **keywords: Any) -> int:
+    place = locate(process, path) if keywords.get("dir_fd") is None else Place(path, path)
+    with _opening(process, place, creates=bool(flags & os.O_CREAT), truncates=bool(flags & os.O_TRUNC)):
+        descriptor = _open_descriptor(place.path, flags, *arguments, **keywords)
+        handles.add_descriptor(process, descriptor, sys._getframe(2))
+        _register(process, descriptor, place, writes_through=bool(flags & _WRITE_THROUGH))
+    return descriptor
+
+
+def _close_raw(process: ProgramProcess, fd: int) -> None:
+    process.local(handles.Handles).descriptors.pop(fd, None)
+    if file := process.local(OpenFiles).pop(fd, None):
+        file.is_open = lambda: False
+    _close_descriptor(fd)
+
+
+# --- open files ------------------------------------------------------------------------------------------------------
+
+
+def _watch(raw: io.FileIO, file: OpenFile, *, is_owner: bool) -> None:
+    """Intercept the calls that Python's buffers make. A strong reference would keep a dropped file open."""
+    reference, descriptor = weakref.ref(raw), raw.fileno()
+    if is_owner:
+        file.is_open = lambda: not getattr(reference(), "closed", True)
+
+    def intercept(method: str, verb: str) -> Callable[..., Any]:
+        def call(*arguments: Any) -> Any:
+            # The garbage collector clears the reference before a buffer makes its last write.
+            target = reference()
+            function = partial(getattr(io.FileIO, method), target) if target else partial(_write_descriptor, descriptor)
+            is_closed = target is not None and target.closed
+            return function(*arguments) if is_closed else _use(file, descriptor, verb, function, *arguments)
+
+        return call
+
+    verbs = {"write": "wrote to", "truncate": "truncated", "read": "", "readinto": "", "readall": ""}
+    vars(raw).update({method: intercept(method, verb) for method, verb in verbs.items()})
+
+
+def _use_descriptor(verb: str, function: Callable[..., Any], process: ProgramProcess, fd: Any, *arguments: Any) -> Any:
+    descriptor = fd if isinstance(fd, int) else fd.fileno()
+    file = process.local(OpenFiles).get(descriptor)
+    if file is None or not file.is_open():
+        return function(fd, *arguments)
+    return _use(file, descriptor, verb, partial(function, fd), *arguments)
+
+
+def _use(file: OpenFile, descriptor: int, verb: str, function: Callable[..., Any], *arguments: Any) -> Any:
+    """Read, write, truncate or sync an open file. `verb` is empty for a read."""
+    process = current()
+    amount = arguments[0] if arguments else None
+    length = memoryview(amount).nbytes if not isinstance(amount, int | None) else amount or -1
+    if verb and (process or file.process).outcome is not None:
+        return max(length, 0)
+    if process is None:
+        return function(*arguments)
+
+    if file.mount and not can_use(process, file.mount):
+        raise make_error(21, file.name)
+    if verb in ("", "wrote to") and is_locked(file, find_region(descriptor, sys.maxsize if length < 0 else length)):
+        raise PermissionError(errno.EACCES, os.strerror(errno.EACCES))
+    if not (file.mount and verb):
+        return function(*arguments)
+
+    is_sync = verb == "synced"
+    if not is_sync:
+        _prepare_change(process, file.path)
+    result = None if is_sync else function(*arguments)  # a real sync would only take time
+    if is_sync or file.writes_through:
+        process.session.storage.cache.forget(file.path)
+    if not is_sync:
+        report_change(process, f"{verb} {file.name}")
+    return result
+
+
+def _replace_all(module: Any, simulated: Callable[..., Any], *names: str) -> None:
+    """Replace those of the functions that this system has. `simulated` gets the original first."""
+    for name in names:
+        if hasattr(module, name):
+            replace_everywhere(module, name, partial(simulated, getattr(module, name)))
+
+
+def _copy_file(_: Any, process: ProgramProcess, source: str, target: str, *_flags: object) -> None:
+    shutil.copyfile(source, target)
+    shutil.copystat(source, target)
+
+
+replace_everywhere(io, "open", _open_file)
+replace_everywhere(os, "open", _open_raw)
+replace_everywhere(os, "close", _close_raw)
+replace_everywhere(os, "scandir", _scan_folder)
+replace_everywhere(os, "truncate", _truncate_path)
+_replace_all(os, _list_folder, "listdir")
+_replace_all(os, _redirect, "stat", "lstat", "access", "mkdir", "rmdir", "chdir", "chmod", "utime", "statvfs")
+_replace_all(os, _redirect, "readlink", "listxattr", "getxattr", "setxattr")
+_replace_all(os, _remove, "remove", "unlink")
+_replace_all(os, _rename, "rename", "replace", "link")
+for _verb, _names in {"": "read", "wrote to": "write", "truncated": "ftruncate", "synced": "fsync fdatasync"}.items():
+    _replace_all(os, partial(_use_descriptor, _verb), *_names.split())
+
+# The standard library has shortcuts that would bypass the functions above.
+if sys.platform == "win32":
+    _replace_all(sys.modules["nt"], _redirect, *(f"_path_{test}" for test in ("exists", "lexists", "isdir", "isfile")))
+    _replace_all(sys.modules["_winapi"], _copy_file, "CopyFile2")
+for _name in ("_USE_CP_SENDFILE", "_USE_CP_COPY_FILE_RANGE", "_HAS_FCOPYFILE", "_use_fd_functions"):
+    if hasattr(shutil, _name):
+        replace(shutil, _name, False)
+if hasattr(shutil, "_rmtree_impl"):
+    replace(shutil, "_rmtree_impl", vars(shutil)["_rmtree_unsafe"])

@@ -1,0 +1,114 @@
+"""The files that programs have open, and the rules of Windows that depend on them.
+
+Python opens a file without FILE_SHARE_DELETE, so nobody can remove or rename it meanwhile (Microsoft, "CreateFileW").
+`os.rename` never replaces a file (Python, `os.rename`). A locked region is closed to every other handle, also for
+reading (Microsoft, "LockFile" and "_locking"). Windows itself needs no simulation of these rules.
+
+Checked:  `tests/harness/test_file_rules.py` has the same expected results here and for Windows Python under Wine.
+"""
+
+import errno
+import os
+import sys
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from dataclasses import dataclass, field
+from os import lseek, stat
+from traceback import walk_stack
+from types import FrameType
+
+from failsim.harness.programs.process import ProgramProcess, current
+from failsim.harness.programs.windows import PASSED_THROUGH, is_programs
+from failsim.harness.storage.folders import Mount
+
+IS_SIMULATED = sys.platform != "win32"
+
+_ERRORS = {
+    3: (errno.ENOENT, "The system cannot find the path specified"),
+    5: (errno.EACCES, "Access is denied"),
+    21: (errno.EACCES, "The device is not ready"),
+    32: (errno.EACCES, "The process cannot access the file because it is being used by another process"),
+    183: (errno.EEXIST, "Cannot create a file when that file already exists"),
+}
+
+
+def make_error(code: int, name: str, other: str | None = None) -> OSError:
+    """Return the exception for a Windows error code."""
+    error = OSError(*_ERRORS[code], name, code, other)
+    setattr(error, "winerror", code)  # noqa: B010 - other systems do not have the attribute
+    return error
+
+
+@dataclass(eq=False)
+class OpenFile:
+    """`name`: the path as the program gave it. `path`: the real one."""
+
+    process: ProgramProcess
+    name: str
+    path: str
+    mount: Mount | None
+    status: os.stat_result
+    is_open: Callable[[], bool] = lambda: True
+    writes_through: bool = False
+    locks: list[range] = field(default_factory=list)
+
+
+class OpenFiles(dict[int, OpenFile]):
+    """The calling process's files by descriptor, and its databases by `id`. It can include some that are closed."""
+
+    def __init__(self) -> None:
+        process = current()
+        assert process
+        _living[process] = None
+        process.at_exit(lambda: _living.pop(process, None))
+
+
+_living: dict[ProgramProcess, None] = {}
+
+
+def list_handles(process: ProgramProcess, status: os.stat_result) -> Iterator[OpenFile]:
+    """Yield the open handles of a file. A local file is another one on each node."""
+    for other in [each for each in _living if each.session is process.session and each.outcome is None]:
+        for file in list(other.local(OpenFiles).values()):
+            if os.path.samestat(file.status, status) and (file.mount or other.node == process.node) and file.is_open():
+                yield file
+
+
+def _is_own_call(caller: FrameType) -> bool:
+    """Libraries see the real system, and may have chosen a call that works only there. So may `tempfile`."""
+    for frame, _ in walk_stack(caller):
+        package = frame.f_globals.get("__name__", "").partition(".")[0]
+        if package == "tempfile" or package not in PASSED_THROUGH:
+            return package != "tempfile" and is_programs(frame)
+    return False
+
+
+def _is_open(process: ProgramProcess, path: str) -> bool:
+    with suppress(OSError):
+        return any(list_handles(process, stat(path, follow_symlinks=False)))
+    return False
+
+
+def find_refusal(process: ProgramProcess, source: str, target: str | None = None, *, replaces: bool = False) -> int:
+    """Return the Windows error code for a removal, or for a rename to `target`; 0 if Windows would allow it."""
+    if not (IS_SIMULATED and os.path.lexists(source) and _is_own_call(sys._getframe())):
+        return 0
+    if _is_open(process, source):
+        return 32
+    if target is None or not os.path.lexists(target) or os.path.samefile(source, target):
+        return 0
+    if not replaces:
+        return 183
+    return 5 if _is_open(process, target) or os.path.isdir(target) else 0
+
+
+def is_locked(file: OpenFile, region: range, *, by_itself: bool = False) -> bool:
+    """Return whether another handle, or with `by_itself` any handle, has locked a part of the region."""
+    locks = (each.locks for each in list_handles(file.process, file.status) if by_itself or each is not file)
+    return any(max(lock.start, region.start) < min(lock.stop, region.stop) for held in locks for lock in held)
+
+
+def find_region(descriptor: int, length: int) -> range:
+    """Return the bytes that start at the file's position."""
+    start = lseek(descriptor, 0, os.SEEK_CUR)
+    return range(start, start + length)

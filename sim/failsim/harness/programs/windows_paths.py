@@ -1,0 +1,46 @@
+r"""Lets a program take a path such as `S:\Queue\1.order` apart on a system with other rules for paths.
+
+`os.path` applies Windows' rules to a path with a drive or a server. `pathlib` gets it with forward slashes, so `name`
+and `parent` are right, although `is_absolute` is not. Both happen only in a simulation with shared folders.
+"""
+
+import ntpath
+import os
+import pathlib
+import sys
+from collections.abc import Callable
+from functools import partial
+from typing import Any
+
+from failsim.harness.programs.aliases import replace_everywhere
+from failsim.harness.programs.patches import replaces
+from failsim.harness.programs.process import ProgramProcess
+from failsim.harness.storage.folders import WINDOWS_PATH
+
+
+def _is_windows_path(process: ProgramProcess, path: object) -> bool:
+    text = os.fspath(path) if isinstance(path, os.PathLike) else path
+    return process.session.storage.has_folders and isinstance(text, str) and bool(WINDOWS_PATH.match(text))
+
+
+def _apply(name: str, usual: Callable[..., Any], process: ProgramProcess, *paths: Any, **keywords: Any) -> Any:
+    if not any(_is_windows_path(process, path) for path in paths):
+        return usual(*paths, **keywords)
+    if name in ("abspath", "realpath"):  # here, they would ask this system
+        return ntpath.normpath(paths[0])
+    return getattr(ntpath, name)(*paths, **keywords)
+
+
+def _parse(usual: Callable[..., Any], process: ProgramProcess, subject: Any, *parts: Any, **keywords: Any) -> Any:
+    """`subject` is the new path, or before Python 3.12 its class."""
+    is_concrete = issubclass(subject if isinstance(subject, type) else type(subject), pathlib.Path)
+    if is_concrete and any(_is_windows_path(process, part) for part in parts):
+        parts = tuple(os.fspath(part).replace("\\", "/") for part in parts)
+    return usual(subject, *parts, **keywords)
+
+
+if sys.platform != "win32":
+    for _name in "abspath basename dirname isabs join normpath realpath relpath split splitdrive".split():  # noqa: SIM905
+        replace_everywhere(os.path, _name, partial(_apply, _name, getattr(os.path, _name)))
+    _owner, _method = (pathlib.PurePath, "__init__") if sys.version_info >= (3, 12) else (pathlib.Path, "__new__")
+    replaces(_owner, _method)(partial(_parse, getattr(_owner, _method)))

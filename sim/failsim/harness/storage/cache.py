@@ -1,0 +1,47 @@
+"""The data in shared files that a power loss can take, because it was written but never synced.
+
+Windows keeps written data in its cache until a program flushes it (Microsoft, "File Caching"; Python, `os.fsync`).
+
+Assumed:  a file either keeps all of its unsynced changes, or returns to its last synced contents. Sectors are not
+          simulated. A new file stays, empty. Renames, removals, SQLite commits and the initial files are durable.
+"""
+
+import os
+from collections.abc import Collection
+from contextlib import suppress
+from pathlib import Path
+
+Boot = tuple[str, int]
+"""A node, and its count in `Session.boots`."""
+
+
+class WriteCache:
+    def __init__(self) -> None:
+        self._synced: dict[str, tuple[Boot, bytes]] = {}  # by path: whose cache has the changes, and the old contents
+
+    def __bool__(self) -> bool:
+        return bool(self._synced)
+
+    def prepare_change(self, path: str, boot: Boot) -> None:
+        """Call this before a write or truncation."""
+        if path not in self._synced or self._synced[path][0] != boot:
+            with suppress(FileNotFoundError):
+                self._synced[path] = boot, Path(path).read_bytes()
+
+    def forget(self, path: str) -> None:
+        """The file is synced or removed."""
+        self._synced.pop(path, None)
+
+    def rename(self, source: str, target: str, *, is_link: bool = False) -> None:
+        """Unsynced data stays unsynced under its new name, also if its folder is renamed."""
+        self.forget(target)
+        for path in [each for each in self._synced if f"{each}{os.sep}".startswith(source + os.sep)]:
+            self._synced[target + path.removeprefix(source)] = self._synced[path] if is_link else self._synced.pop(path)
+
+    def flush(self, but_on: str | None = None) -> None:
+        """Make all data durable, as taking a disk offline does, except that in one node's cache."""
+        self._synced = {path: each for path, each in self._synced.items() if each[0][0] == but_on}
+
+    def take(self, boots: Collection[Boot]) -> dict[str, bytes]:
+        """Return the contents to which files return if these systems lose power."""
+        return {path: self._synced.pop(path)[1] for path, (boot, _) in list(self._synced.items()) if boot in boots}

@@ -1,0 +1,153 @@
+"""Shared folders: the names by which programs call them, where they really are, and the disks that they are on.
+
+A folder that exists on this computer is used in place, so the test sees its files. Any other is a temporary folder.
+"""
+
+import ntpath
+import os
+import re
+import shutil
+import tempfile
+from collections.abc import Callable, Collection, Iterable, Mapping
+from dataclasses import KW_ONLY, dataclass
+from os import PathLike
+from pathlib import Path
+from typing import NamedTuple
+
+from failsim.cluster.components.blockers import find_blocker
+from failsim.cluster.state import ClusterState, State
+from failsim.harness.storage.cache import Boot, WriteCache
+from failsim.harness.storage.journal import Journal
+
+WINDOWS_PATH = re.compile(r"[A-Za-z]:([\\/]|$)|[\\/]{2}[^\\/]")
+"""The start of a path with a drive or a server."""
+
+_BELOW_CURRENT_FOLDER = re.compile(r"^/.*?/(?=[A-Za-z]:(/|$))")  # other systems take a drive for a relative folder
+
+
+@dataclass(frozen=True)
+class SharedFolder:
+    r"""A folder on shared storage, for the list `shared`.
+
+    `path`: as the program names it, such as `S:\Queue`.
+    `disk`: the resource that it is on. It is then available only on the node where that resource is online.
+    `files`: its initial contents, as a folder to copy, or as the text or bytes for each relative path.
+    """
+
+    path: str | PathLike[str]
+    _: KW_ONLY
+    disk: str | None = None
+    files: Mapping[str, str | bytes] | str | PathLike[str] | None = None
+
+
+class Mount(NamedTuple):
+    name: str
+    """An absolute path by which programs can reach it, as `spell` writes it."""
+    root: str
+    """Where it really is."""
+    disk: str | None
+
+
+def spell(name: str) -> str:
+    """Return an absolute path with forward slashes, and without one at the end."""
+    name = _BELOW_CURRENT_FOLDER.sub("", name.replace("\\", "/"))
+    absolute = ntpath.normpath(name) if WINDOWS_PATH.match(name) else os.path.abspath(name)
+    return absolute.replace("\\", "/").rstrip("/")
+
+
+def _is_within(path: str, folder: str) -> bool:
+    return f"{path}/".lower().startswith(f"{folder}/".lower())
+
+
+def _join_ignoring_case(root: str, rest: str) -> str:
+    """Return the path below the root, in the case of the names that exist."""
+    path = Path(root)
+    for name in filter(None, rest.split("/")):
+        is_other_case = path.is_dir() and not os.path.lexists(path / name)
+        others = (each for each in path.iterdir() if each.name.lower() == name.lower()) if is_other_case else ()
+        path = min(others, default=path / name)
+    return str(path)
+
+
+class Storage:
+    """The files of one simulation. Its methods use real paths, so call them outside any program.
+
+    `on_change`: called with the resource, the node and a description after an application has changed a shared file.
+    """
+
+    def __init__(self, folders: Iterable[SharedFolder] = ()) -> None:
+        self.cache, self.journal = WriteCache(), Journal()
+        self.on_change: Callable[[str, str, str], None] = lambda *_: None
+        self._temporary: tempfile.TemporaryDirectory[str] | None = None
+        self._mounts: list[Mount] = []
+        for folder in folders:
+            self._mount(folder)
+        self._mounts.sort(key=lambda mount: -len(mount.name))  # a subfolder can be on another disk
+
+    @property
+    def has_folders(self) -> bool:
+        return bool(self._mounts)
+
+    def _mount(self, folder: SharedFolder) -> None:
+        given = os.fspath(folder.path)
+        name = spell(given)
+        is_elsewhere = WINDOWS_PATH.match(given) and not (os.name == "nt" and Path(given).parent.is_dir())
+        root = self._find_temporary(name) if is_elsewhere or folder.files is not None else os.path.realpath(given)
+        self._mounts += [Mount(each, root, folder.disk) for each in dict.fromkeys((name, spell(root)))]
+
+        if isinstance(folder.files, str | PathLike):
+            shutil.copytree(folder.files, root, dirs_exist_ok=True)
+        elif is_elsewhere or folder.files is not None:
+            Path(root).mkdir(parents=True, exist_ok=True)
+            for relative, data in (folder.files or {}).items():
+                file = Path(root, relative.replace("\\", "/"))
+                file.parent.mkdir(parents=True, exist_ok=True)
+                file.write_bytes(data.encode() if isinstance(data, str) else data)
+
+    def _find_temporary(self, name: str) -> str:
+        self._temporary = self._temporary or tempfile.TemporaryDirectory(prefix="failsim-", ignore_cleanup_errors=True)
+        return _join_ignoring_case(os.path.realpath(self._temporary.name), name.replace(":", ""))
+
+    def locate(self, name: str) -> tuple[str, Mount | None]:
+        """Return the real path for a program's path, and the shared folder that it is in."""
+        path = spell(name) if self._mounts and name else ""
+        for mount in self._mounts if path else ():
+            if _is_within(path, mount.name):
+                return _join_ignoring_case(mount.root, path[len(mount.name) :]), mount
+        # The drive and the parents of a temporary folder must exist too, or `os.makedirs` would create them for real.
+        is_parent = self._temporary and WINDOWS_PATH.match(path) and not Path(name).exists()
+        if is_parent and any(_is_within(mount.name, path) for mount in self._mounts):
+            return self._find_temporary(path), None
+        return name, None
+
+    def is_shared(self, name: str) -> bool:
+        return self.locate(name)[1] is not None
+
+    def overlaps(self, other: "Storage") -> bool:
+        """Return whether the other simulation has changed a file in one of these folders."""
+        return any(map(self.is_shared, other.journal.list_changed()))
+
+    def lose_unsynced(self, boots: Collection[Boot]) -> None:
+        with Journal.unobserved():
+            for path, data in self.cache.take(boots).items():
+                Path(path).write_bytes(data)
+        self.journal.note_run()
+
+    def reset(self) -> None:
+        """Undo what programs have done to shared folders, and to other files that existed before."""
+        self.journal.restore(self.is_shared)
+        self.cache.flush()
+
+    def close(self) -> None:
+        self.reset()
+        if self._temporary:
+            self._temporary.cleanup()
+
+
+def is_online_on(cluster: ClusterState, disk: str, node: str) -> bool:
+    """Return whether the node can use the disk. One that is going offline waits only for its dependents."""
+    if disk not in cluster.resources or cluster.owner(disk) != node or find_blocker(cluster, disk, node):
+        return False
+    state = cluster.resources[disk].state
+    is_awaited = any(cluster.resources[name].process for name in cluster.all_dependents(disk))
+    return state is State.ONLINE or (state is State.OFFLINE_PENDING and is_awaited)

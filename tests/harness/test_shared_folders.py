@@ -1,0 +1,294 @@
+"""Shared folders: their disks, their crash points, the data that a power loss takes, and the user's own files."""
+
+import signal
+import sqlite3
+import subprocess
+import sys
+from contextlib import closing
+
+import pytest
+from hypothesis import Phase, settings
+from hypothesis.stateful import run_state_machine_as_test
+
+import failsim
+from failsim.harness import crashes as crash_points
+from failsim.strategies import ClusterMachine
+
+KEY = r"SOFTWARE\Contoso\Orders"
+HEAD = "import glob, os, shutil, sqlite3, time, settings\nfrom pathlib import Path\nQ = Path(r'S:\\Queue')\n"
+IDLE = "\ntime.sleep(1e6)"
+
+
+def make_cluster(*, depends_on=("Disk",)):
+    resources = {"Disk": {"type": "Physical Disk"}, "Orders": {"checkpoints": [KEY], "depends_on": list(depends_on)}}
+    cluster = {"release": 2022, "nodes": ["NODE1", "NODE2"], "groups": {"Orders": {"resources": resources}}}
+    return {"cluster": cluster, "registry": {"all": {rf"HKLM\{KEY}": {"Count": 0}}}}
+
+
+def queue(**files):
+    return [failsim.SharedFolder(r"S:\Queue", disk="Disk", files=files)]
+
+
+@pytest.fixture
+def start(program):
+    def run(text, shared=None, cluster=None):
+        applications = {"Orders": program(HEAD + text + IDLE)}
+        sim = failsim.Simulation(cluster or make_cluster(), applications=applications, shared=shared or queue(a="1"))
+        sim.advance("1s")
+        return sim
+
+    return run
+
+
+@pytest.fixture
+def points(program):
+    def run(text, shared=None, **options):
+        applications = {"Orders": program(HEAD + text + IDLE)}
+        shared = shared or queue(a="1")
+        return failsim.crashes(make_cluster(), applications=applications, during="1s", shared=shared, **options)
+
+    return run
+
+
+def list_codes(sim):
+    return [each.code for each in sim.result().application_warnings]
+
+
+# --- disks and paths -------------------------------------------------------------------------------------------------
+
+
+def test_a_folder_is_available_only_where_its_disk_is_online(program):
+    sim = failsim.Simulation(make_cluster(), shared=queue(a="1"))
+    tool = program(HEAD + "print((Q / 'a').exists())")
+
+    def list_nodes():
+        return [node for node in sim.nodes if sim.run(tool, on=node).output.strip() == "True"]
+
+    assert list_nodes() == ["NODE1"]
+    sim.do("Move-ClusterGroup Orders")
+    assert list_nodes() == ["NODE2"]
+    sim.do("Stop-ClusterResource Disk")
+    assert list_nodes() == []
+
+
+@pytest.mark.parametrize(("depends_on", "codes"), [(["Disk"], []), ([], ["missing-dependency"])])
+def test_a_missing_dependency_on_the_disk_is_found(start, depends_on, codes):
+    assert list_codes(start("(Q / 'a').read_text()", cluster=make_cluster(depends_on=depends_on))) == codes
+
+
+def test_an_open_file_fails_once_its_disk_is_offline(start):
+    text = "log = open(Q / 'a', 'ab', 0)\nwhile True: log.write(b'x'); time.sleep(5)"
+    sim = start(text, cluster=make_cluster(depends_on=[]))
+    sim.do("Stop-ClusterResource Disk")
+    sim.advance("10s")
+    assert "The device is not ready" in str(sim.result().tracebacks)
+
+
+def test_a_service_can_write_during_its_stop(start):
+    sim = start("try: time.sleep(99)\nexcept KeyboardInterrupt: (Q / 'a').write_text('stopped'); raise SystemExit")
+    sim.do("Stop-ClusterGroup Orders")
+    assert sim.path(r"S:\Queue\a").read_text() == "stopped"
+
+
+@pytest.mark.parametrize(
+    ("expression", "expected"),
+    [
+        (r"open(r's:\QUEUE\A').read()", "1"),
+        ("os.listdir('S:/Queue')", "['a', 'Sub']"),
+        (r"[os.path.basename(each) for each in glob.glob(r'S:\Queue\*\*.txt')]", "['b.txt']"),
+        ("[(each.parent.name, each.read_text()) for each in Q.rglob('*.txt')]", "[('Sub', '2')]"),
+        (r"os.makedirs(r'S:\Queue\x\y') or (Q / 'x' / 'y').is_dir()", "True"),
+        (r"shutil.rmtree(r'S:\Queue\Sub') or os.listdir(Q)", "['a']"),
+    ],
+)
+@pytest.mark.filterwarnings("ignore::ResourceWarning", "ignore::pytest.PytestUnraisableExceptionWarning")
+def test_a_windows_path_works_on_any_system(program, tmp_path, monkeypatch, expression, expected):
+    (current := tmp_path / "current").mkdir()
+    monkeypatch.chdir(current)
+    sim = failsim.Simulation(make_cluster(), shared=queue(**{"a": "1", r"Sub\b.txt": b"2"}))
+    assert sim.run(program(f"{HEAD}print({expression})"), on="NODE1").output.strip() == expected
+    assert not list(current.iterdir())
+
+
+@pytest.mark.parametrize(
+    ("shared", "message"),
+    [
+        ([failsim.SharedFolder("data", disk="Dsik")], "Disk"),
+        ([failsim.SharedFolder("data", files="nowhere")], "which is no folder"),
+        ("data", "must be a list"),
+    ],
+)
+def test_a_mistake_in_shared_gets_a_message(shared, message):
+    with pytest.raises(failsim.SimulationError, match=message):
+        failsim.Simulation(make_cluster(), shared=shared)
+
+
+# --- power loss ------------------------------------------------------------------------------------------------------
+
+WRITE = "with open(Q / 'b', 'w') as file: file.write('2')"
+SYNC = WRITE + "; file.flush(); os.fsync(file.fileno())"
+
+
+@pytest.mark.parametrize(
+    ("text", "expected"),
+    [
+        ("(Q / 'a').write_text('2')", {"a": "1"}),
+        (WRITE, {"a": "1", "b": ""}),
+        (SYNC, {"a": "1", "b": "2"}),
+        (WRITE + "\nos.replace(Q / 'b', Q / 'a')", {"a": ""}),
+        (SYNC + "\nos.replace(Q / 'b', Q / 'a')", {"a": "2"}),
+        ("os.remove(Q / 'a')", {}),
+    ],
+)
+def test_a_power_loss_can_take_only_data_that_was_not_synced(start, text, expected):
+    sim = start(text)
+    sim.fault("crash", node="NODE1", lose_unsynced=True)
+    assert {each.name: each.read_text() for each in sim.path(r"S:\Queue").iterdir()} == expected
+
+
+def test_a_move_makes_the_data_durable(start):
+    sim = start("if (Q / 'a').read_text() == '1': (Q / 'a').write_text('2')")
+    sim.do("Move-ClusterGroup Orders")
+    for node in sim.nodes:
+        sim.fault("crash", node=node, lose_unsynced=True)
+    assert sim.path(r"S:\Queue\a").read_text() == "2"
+
+
+def test_no_other_fault_loses_data(start):
+    with pytest.raises(failsim.SimulationError, match="only a crash"):
+        start("").fault("fail", resource="Orders", lose_unsynced=True)
+
+
+def test_a_killed_process_leaves_its_write_ahead_log(start):
+    sim = start(
+        "db = sqlite3.connect(Q / 'db'); db.execute('pragma journal_mode=wal'); db.execute('create table t (x)')"
+    )
+    sim.fault("crash", node="NODE1")
+    sim.close()
+    assert sim.path(r"S:\Queue\db-wal").stat().st_size
+    with closing(sqlite3.connect(sim.path(r"S:\Queue\db"))) as database:
+        assert database.execute("select * from t").fetchall() == []
+
+
+@pytest.mark.slow
+def test_the_state_machine_also_loses_unsynced_data(program):
+    text = "assert int((Q / 'a').read_text()) >= settings.read('Count')\n"
+    text += "(Q / 'a').write_text('1'); settings.write('Count', 1)"
+
+    class Machine(ClusterMachine):
+        cluster, shared, editable, seeds = make_cluster(), queue(a="0"), [], [None]
+        applications = {"Orders": program(HEAD + text + IDLE)}
+        move = drain = kill = partition = recover = None
+
+    limits = settings(max_examples=100, stateful_step_count=4, database=None, derandomize=True, phases=[Phase.generate])
+    with pytest.raises(AssertionError) as raised:
+        run_state_machine_as_test(Machine, settings=limits)
+    assert "lose_unsynced=True" in "".join(raised.value.__notes__)
+
+
+# --- crash points ----------------------------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize(
+    ("text", "changes"),
+    [
+        ("(Q / 'a').write_text('2')", ["truncated", "wrote"]),
+        ("with open(Q / 'b', 'w') as file: file.write('2'); file.write('3')", ["created", "wrote"]),
+        ("os.replace(Q / 'a', Q / 'b')", ["renamed"]),
+        ("os.remove(Q / 'a')", ["removed"]),
+        (
+            "db = sqlite3.connect(Q / 'db'); db.execute('create table t (x)'); db.execute('select * from t')",
+            ["committed"],
+        ),
+    ],
+)
+def test_each_change_to_a_shared_file_is_a_crash_point(points, text, changes):
+    once = f"if os.listdir(Q) == ['a'] and (Q / 'a').read_text() == '1':\n {text}"
+    killed = [sim.crash_point for sim in points(once) if "is killed" in sim.crash_point]
+    assert [each.splitlines()[1].rpartition(" at ")[0].rpartition(": ")[2].split()[0] for each in killed] == changes
+
+
+def test_only_a_power_loss_is_also_tried_without_unsynced_data(points):
+    found = [sim.crash_point for sim in points("with open(Q / 'a', 'a') as file: file.write('2')")]
+    assert [each.splitlines()[0].partition(": ")[2] for each in found] == [
+        "the process on NODE1 is killed.",
+        "NODE1 loses power.",
+        "NODE1 loses power, and the data that was not synced is lost.",
+    ]
+
+
+def test_too_many_points_in_files_are_sampled(points, monkeypatch, capsys):
+    monkeypatch.setattr(crash_points, "MAX_POINTS", 4)
+    monkeypatch.setattr(crash_points, "MIN_FILE_POINTS", 2)
+    found = [sim.crash_point for sim in points("settings.write('Count', 1)\nfor n in '234': (Q / 'a').write_text(n)")]
+    assert ["RegSetValue" in each for each in found] == [True, True, True, False, False]
+    assert "tries a sample of 2 of the" in capsys.readouterr().err
+
+
+# --- the user's files ------------------------------------------------------------------------------------------------
+
+CHANGES = """
+data = Path({!r})
+(data / 'new').write_text('2'); (data / 'changed').write_text('2'); (data / 'removed').unlink(missing_ok=True)
+db = sqlite3.connect(data / 'db')
+with db: db.execute('insert into t values (1)')
+"""
+
+
+@pytest.fixture
+def data(tmp_path):
+    """A folder of the user's, which must be the same when the test ends."""
+    (folder := tmp_path / "data").mkdir()
+    for name in ("changed", "removed"):
+        (folder / name).write_text("1")
+    with closing(sqlite3.connect(folder / "db")) as database:
+        database.execute("create table t (x)")
+    return folder
+
+
+def read_all(folder):
+    return {each.name: each.read_bytes() for each in folder.iterdir()}
+
+
+def count_rows(folder):
+    with closing(sqlite3.connect(folder / "db")) as database:
+        return database.execute("select count(*) from t").fetchone()[0]
+
+
+@pytest.mark.slow
+def test_crash_points_start_from_the_same_files_and_restore_them(points, data):
+    before = read_all(data)
+    assert {count_rows(data) for _ in points(CHANGES.format(str(data)), [data])} == {1, 2}
+    assert read_all(data) == before
+
+
+def test_a_second_simulation_starts_from_the_same_files(start, data):
+    first = start(CHANGES.format(str(data)), [data])
+    first.close()
+    assert count_rows(data) == 1
+    start(CHANGES.format(str(data)), [data]).close()
+    assert count_rows(data) == 1
+
+
+def test_a_file_that_the_test_has_rewritten_is_kept(start, data):
+    start(CHANGES.format(str(data)), [data]).close()
+    (data / "changed").write_text("3")
+    start("", [data])
+    assert (data / "changed").read_text() == "3"
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(sys.platform == "win32", reason="Ctrl+C would reach the whole console")
+def test_the_files_are_restored_after_ctrl_c(program, data):
+    before = read_all(data)
+    service = program(HEAD + CHANGES.format(str(data)) + "print(flush=True)\nwhile True: pass")
+    code = f"""import failsim, signal
+signal.signal(signal.SIGINT, signal.default_int_handler)
+applications = dict(Orders=failsim.Program({str(service.target)!r}))
+failsim.Simulation({make_cluster()}, applications=applications, shared=[{str(data)!r}])
+"""
+    with subprocess.Popen([sys.executable, "-uc", code], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as child:
+        child.stdout.readline()
+        assert read_all(data) != before
+        child.send_signal(signal.SIGINT)
+    assert read_all(data) == before
