@@ -14,8 +14,7 @@ from hypothesis import strategies as st
 from hypothesis.stateful import run_state_machine_as_test
 
 import failsim
-from failsim.harness.applications import close_abandoned
-from failsim.harness.programs.files import release_files, remove_created_files
+from failsim.harness.programs.files import release_files, remove_created_files, restore_files
 from failsim.strategies import ClusterMachine
 
 GROUPS = {"Orders": {"resources": {"Orders": {"checkpoints": [r"SOFTWARE\Contoso\Orders"]}}}}
@@ -143,7 +142,7 @@ def test_created_files_are_removed_and_changed_ones_restored(run, tmp_path):
     assert (tmp_path / "a").read_text() == "12"
     release_files(first._session)
     remove_created_files()
-    close_abandoned()
+    restore_files()
     assert sorted(each.name for each in tmp_path.glob("?")) == ["a", "d"]
     assert (run("print(file.read_text())", second), list_codes(second)) == ("1", [])
 
@@ -163,7 +162,7 @@ def test_a_users_file_is_put_back(move, run, tmp_path):
     sim.close()
     release_files(sim._session)
     remove_created_files()
-    close_abandoned()
+    restore_files()
     assert {each.name: each.read_text() for each in tmp_path.glob("?")} == {"a": "1"}
 
 

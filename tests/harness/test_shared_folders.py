@@ -12,6 +12,8 @@ from hypothesis.stateful import run_state_machine_as_test
 
 import failsim
 from failsim.harness import crashes as crash_points
+from failsim.harness.programs.files import restore_files
+from failsim.harness.storage import journal
 from failsim.strategies import ClusterMachine
 
 KEY = r"SOFTWARE\Contoso\Orders"
@@ -115,6 +117,7 @@ def test_a_windows_path_works_on_any_system(program, tmp_path, monkeypatch, expr
     [
         ([failsim.SharedFolder("data", disk="Dsik")], "Disk"),
         ([failsim.SharedFolder("data", files="nowhere")], "which is no folder"),
+        ([failsim.SharedFolder("data", files={"../a": ""})], "a path inside the folder"),
         ("data", "must be a list"),
     ],
 )
@@ -152,6 +155,24 @@ def test_a_move_makes_the_data_durable(start):
     for node in sim.nodes:
         sim.fault("crash", node=node, lose_unsynced=True)
     assert sim.path(r"S:\Queue\a").read_text() == "2"
+
+
+def test_the_stop_of_another_role_does_not(program):
+    cluster = make_cluster()
+    cluster["cluster"]["groups"]["Web"] = {"resources": {"Web": {}}}
+    writer = program(HEAD + "(Q / 'a').write_text('2')" + IDLE)
+    applications = {"Orders": writer, "Web": program(HEAD + IDLE, name="web.py")}
+    sim = failsim.Simulation(cluster, applications=applications, shared=queue(a="1"))
+    sim.do("Stop-ClusterGroup Web")
+    sim.fault("crash", node="NODE1", lose_unsynced=True)
+    assert sim.path(r"S:\Queue\a").read_text() == "1"
+
+
+def test_a_shared_file_can_get_unsynced_data_from_a_local_one(start, tmp_path):
+    text = f"Path({str(tmp_path / 'new')!r}).write_text('2'); os.replace({str(tmp_path / 'new')!r}, Q / 'a.txt')"
+    sim = start(text, [r"S:\Queue\a.txt"])
+    sim.fault("crash", node="NODE1", lose_unsynced=True)
+    assert sim.path(r"S:\Queue\a.txt").read_text() == ""
 
 
 def test_no_other_fault_loses_data(start):
@@ -196,6 +217,8 @@ def test_the_state_machine_also_loses_unsynced_data(program):
         ("with open(Q / 'b', 'w') as file: file.write('2'); file.write('3')", ["created", "wrote"]),
         ("os.replace(Q / 'a', Q / 'b')", ["renamed"]),
         ("os.remove(Q / 'a')", ["removed"]),
+        ("os.remove(os.fsencode(Q / 'a'))", ["removed"]),
+        ("import tempfile; tempfile.NamedTemporaryFile(dir=Q).close()", ["created", "removed"]),
         (
             "db = sqlite3.connect(Q / 'db'); db.execute('create table t (x)'); db.execute('select * from t')",
             ["committed"],
@@ -206,6 +229,12 @@ def test_each_change_to_a_shared_file_is_a_crash_point(points, text, changes):
     once = f"if os.listdir(Q) == ['a'] and (Q / 'a').read_text() == '1':\n {text}"
     killed = [sim.crash_point for sim in points(once) if "is killed" in sim.crash_point]
     assert [each.splitlines()[1].rpartition(" at ")[0].rpartition(": ")[2].split()[0] for each in killed] == changes
+
+
+def test_a_statement_that_returns_rows_commits_when_they_are_read(points):
+    text = "db = sqlite3.connect(Q / 'db', isolation_level=None); db.execute('create table if not exists t (x)')\n"
+    found = [sim.crash_point for sim in points(text + "db.execute('insert into t values (1) returning x').fetchall()")]
+    assert sum("is killed" in each for each in found) == 2
 
 
 def test_only_a_power_loss_is_also_tried_without_unsynced_data(points):
@@ -292,3 +321,43 @@ failsim.Simulation({make_cluster()}, applications=applications, shared=[{str(dat
         assert read_all(data) != before
         child.send_signal(signal.SIGINT)
     assert read_all(data) == before
+
+
+@pytest.mark.parametrize("is_shared", [True, False])
+def test_two_simulations_at_once_start_from_the_same_file(program, data, is_shared):
+    before = read_all(data)
+    tool = program(f"{HEAD}file = Path({str(data / 'changed')!r})\nfile.write_text(file.read_text() + '2')")
+    both = [failsim.Simulation(make_cluster(), shared=[data] if is_shared else []) for _ in range(2)]
+    for sim in both:
+        sim.run(tool, on="NODE1")
+        assert (data / "changed").read_text() == "12"
+    for sim in both:
+        sim.close()
+    restore_files()
+    assert read_all(data) == before
+
+
+def test_a_later_simulation_leaves_the_output_in_another_folder(start, data):
+    start(CHANGES.format(str(data)), [data]).close()
+    start("")
+    assert (data / "new").exists()
+
+
+@pytest.mark.parametrize(("statement", "rows"), [("select * from t", 0), ("insert into t values (2)", 2)])
+def test_a_database_is_restored_unless_the_test_has_changed_it(start, data, monkeypatch, statement, rows):
+    text = CHANGES.format(str(data)).replace("with db:", "db.execute('pragma journal_mode=wal')\nwith db:")
+    start(text, [data]).close()
+    monkeypatch.setattr(journal, "SLACK", -(10**12))  # as if the test read it much later
+    with closing(sqlite3.connect(data / "db")) as database, database:
+        database.execute(statement)
+    restore_files()
+    assert count_rows(data) == rows
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="a link needs a privilege")
+def test_links_and_permissions_are_restored(start, data):
+    (data / "link").symlink_to("changed")
+    mode = (data / "changed").stat().st_mode
+    start(f"os.remove({str(data / 'link')!r}); os.chmod({str(data / 'changed')!r}, 0o444)", [data]).close()
+    restore_files()
+    assert ((data / "link").readlink().name, (data / "changed").stat().st_mode) == ("changed", mode)

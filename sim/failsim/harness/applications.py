@@ -23,7 +23,7 @@ from inspect import isgenerator, signature, unwrap
 from failsim.driver.handlers.processes import STOP_CHOICE, PendingStop
 from failsim.harness.node_process import NodeProcess
 from failsim.harness.observers import AFTER_TEST
-from failsim.harness.programs.files import close_files
+from failsim.harness.programs.files import close_files, restore_files
 from failsim.harness.programs.instance import ProgramCode, simulating
 from failsim.harness.programs.process import ProgramProcess, format_traceback
 from failsim.harness.programs.program import Program
@@ -143,25 +143,26 @@ def _start(application: Application, process: Process) -> Generator[Sleep, None,
     return (yield from code)
 
 
-_owners: dict["Applications", Callable[[], object]] = {}
-"""For those whose files have not been restored, a function that returns their simulation while it is in use."""
+_owners: dict["Applications", weakref.ref[object]] = {}
+"""The simulations that have not been closed."""
 
 
 def close_abandoned() -> None:
-    """Finish the simulations that are closed or gone. The garbage collector cannot, because any lock may be held."""
+    """Close the simulations that no longer exist. The garbage collector cannot, because any lock may be held."""
     for applications in [each for each, owner in _owners.items() if owner() is None]:
-        applications.finish()
+        applications.close()
 
 
-AFTER_TEST.append(close_abandoned)
+AFTER_TEST.extend((close_abandoned, restore_files))
 
 
 @atexit.register
 def _close_all() -> None:
     """Give the user's files back, also after Ctrl-C."""
     with ExitStack() as closers:
+        closers.callback(restore_files)
         for applications in _owners:
-            closers.callback(applications.finish)
+            closers.callback(applications.close)
 
 
 class Applications:
@@ -214,22 +215,20 @@ class Applications:
         for instance in self._instances:
             instance.is_suspended |= instance.resource == resource
 
+    @property
+    def has_generators(self) -> bool:
+        return not all(isinstance(each, Program) for each in self._applications.values())
+
     def close_after(self, owner: object) -> None:
         """End the programs once `owner` is gone. Their threads keep everything else alive."""
         _owners[self] = weakref.ref(owner)
 
     def close(self) -> None:
         """Discard all processes. The test can still read their files."""
-        if self in _owners:
-            _owners[self] = lambda: None
-        while self._instances:
-            self._instances.pop().code.close()
-
-    def finish(self) -> None:
-        """Discard all processes, and undo their changes to files."""
         _owners.pop(self, None)
         try:
-            self.close()
+            while self._instances:
+                self._instances.pop().code.close()
         finally:
             close_files(self._session.storage)
 
@@ -237,7 +236,7 @@ class Applications:
         self._started += 1
         session, seed = self._session, f"{self._seed}/{self._started}"
         if resource:  # its disk may have come from another node, which then wrote out its cache
-            session.storage.cache.flush(but_on=node)
+            session.storage.cache.flush(resource, but_on=node)
         code: _GeneratorCode | ProgramCode
         if isinstance(application, Program):
             code = ProgramCode(ProgramProcess(application, session, node, resource or None, seed))
@@ -360,7 +359,7 @@ class Applications:
         instance.code.close()
         if instance.stop is not None:
             if not (instance.is_suspended or instance.exit):  # the disk may go offline next
-                self._session.storage.cache.flush()
+                self._session.storage.cache.flush(instance.resource)
             # The stop ends just after this instant, because the export makes the last writes at the instant's end.
             stop, choice = instance.stop
             length = self._world.choices.taken[choice] = self._world.now + 1 - stop.began

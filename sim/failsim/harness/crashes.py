@@ -19,7 +19,7 @@ from failsim.harness.applications import Application
 from failsim.harness.keywords import SimulationKeywords
 from failsim.harness.node_process import describe_outer_caller, find_caller
 from failsim.harness.observers import OBSERVERS, announce
-from failsim.harness.programs.files import release_files, remove_created_files
+from failsim.harness.programs.files import release_files, remove_created_files, restore_files
 from failsim.harness.programs.process import current
 from failsim.harness.programs.program import Program
 from failsim.harness.session import Interrupted, SimulationError
@@ -97,8 +97,8 @@ class CrashSimulation(Simulation):
     def close(self) -> None:
         """Also undo its programs' changes to files, so that the next run starts as this one did."""
         super().close()
-        self._applications.finish()
         release_files(self._session)
+        restore_files(self._session.storage)
         remove_created_files()
 
     def result(self, expect: Mapping[str, Any] | None = None) -> Run:
@@ -267,12 +267,15 @@ def crashes(
 
     def run_without_crash(expected: list[_Write] | None) -> tuple[list[_Write], list[_Point], tuple[ScenarioNote, ...]]:
         with closing(create(None)) as sim:
+            if expected is None and sim._session.storage.has_folders and sim._applications.has_generators:
+                announce("failsim.crashes() does not see the files of a generator function. Use a failsim.Program.")
             sim._drive(during, expected)
             if problems := sim._session.list_problems():
                 raise SimulationError(f"the simulation fails even without a crash: {problems[0]}")
             return sim._writes, sim._file_points, () if expected is None else sim.result().application_warnings
 
-    remove_created_files()  # those of an earlier `ClusterMachine`
+    restore_files()  # those of an earlier `ClusterMachine`
+    remove_created_files()
     # A crash point ends at its write, so only a second full run shows that later runs have no additional writes.
     writes, file_points, findings = run_without_crash(run_without_crash(None)[0])
     # The registry's points come first, so a number for `only` means the same with and without shared files.

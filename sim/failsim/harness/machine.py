@@ -19,7 +19,7 @@ from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, 
 from failsim import winreg
 from failsim.api import ScenarioOrPath
 from failsim.harness.applications import Application
-from failsim.harness.programs.files import release_files, remove_created_files
+from failsim.harness.programs.files import release_files, remove_created_files, restore_files
 from failsim.harness.programs.program import Program
 from failsim.harness.session import SimulationError
 from failsim.harness.simulation import Simulation
@@ -96,7 +96,8 @@ class ClusterMachine(RuleBasedStateMachine):
         self._is_example = RuleBasedStateMachine.__module__ in callers
         if self._is_example:
             _stop_line_tracing()
-            remove_created_files()  # only now, because a test may read those of its last example
+            restore_files()  # only now, because a test may read those of its last example
+            remove_created_files()
             # An `initialize` rule would be too late for subclasses that use `self.sim`.
             seed = current_build_context().data.draw(st.sampled_from(self.seeds))
             if seed != self.seeds[0]:

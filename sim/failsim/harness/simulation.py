@@ -27,7 +27,7 @@ from failsim.harness.keywords import CommandKeywords, FaultKeywords, FaultName, 
 from failsim.harness.node_process import NodeProcess
 from failsim.harness.observers import report_use
 from failsim.harness.programs import patches
-from failsim.harness.programs.files import open_storages
+from failsim.harness.programs.files import open_files
 from failsim.harness.programs.instance import simulating
 from failsim.harness.programs.program import Program
 from failsim.harness.programs.real_effects import RealEffects
@@ -121,7 +121,7 @@ class Simulation:
         loader = StepLoader(self._source, scenario.cluster, sites=sites)
         loader.recorded = True
         self._session = Session(scenario, loader, seed)
-        self._open_storage(shared)
+        self._open_storage(shared, applications)
         reference = weakref.ref(self)  # the threads of programs keep the session alive
         self._session.on_use = lambda: report_use(used) if (used := reference()) else None
         report_use(self)
@@ -130,24 +130,26 @@ class Simulation:
         self._service, self._seen = ServiceState(self._world.recorder.begin), 0
         self._applications = Applications(self._session, applications or {}, seed)
         self._applications.close_after(self)
-        open_storages.append(self._session.storage)
+        open_files(self._session.storage)
         if applications:
             self._enable_applications()
             self.advance(0)
 
-    def _open_storage(self, shared: Sequence[str | PathLike[str] | SharedFolder]) -> None:
+    def _open_storage(self, shared: Sequence[str | PathLike[str] | SharedFolder], applications: object) -> None:
         """Prepare the shared folders, without the changes of any earlier simulation."""
         close_abandoned()
-        resources = tuple(self._session.world.plan.resources)
+        programs = applications if isinstance(applications, Mapping) else ()
+        disks = [name for name in self._session.world.plan.resources if name not in programs]
         folders = []
         for folder in (each if isinstance(each, SharedFolder) else SharedFolder(each) for each in shared):
-            disk = folder.disk and self._session.find("resource", folder.disk, resources)
-            if isinstance(folder.files, str | PathLike) and not Path(folder.files).is_dir():
-                raise SimulationError(f"'files' is {folder.files}, which is no folder; pass one, or a dictionary")
+            if mistake := folder.find_mistake():
+                raise SimulationError(mistake)
+            try:
+                disk = folder.disk and self._session.find("disk resource", folder.disk, tuple(disks))
+            except SimulationError as error:
+                raise SimulationError(f"{error} (for a Cluster Shared Volume or a file share, omit 'disk')") from None
             folders.append(SharedFolder(folder.path, disk=disk, files=folder.files))
-        storage = self._session.storage = Storage(folders)
-        for other in filter(storage.overlaps, open_storages[::-1]):
-            other.reset()
+        self._session.storage = Storage(folders)
 
     def _enable_applications(self) -> None:
         self._session.run_applications = self._applications.run
@@ -239,8 +241,8 @@ class Simulation:
     def close(self) -> None:
         """End all applications. Results stay available.
 
-        Their changes to files are undone later: when another simulation starts, a pytest test ends, or Python exits.
-        At those times, a simulation that is garbage is also closed.
+        Their changes to files are undone later: when another simulation needs the files, a pytest test ends, or Python
+        exits. A simulation that is garbage is closed when another starts.
         """
         self._session.check_thread()
         self._session.is_closed = True

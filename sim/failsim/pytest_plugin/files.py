@@ -73,7 +73,10 @@ class WithFolders:
             return found if found and found.suffix in (".py", ".pyw") else value
         return near(found) if found else value
 
-    # These let a wrapped class serve in `isinstance`, in `issubclass` and as a base class.
+    # These let a wrapped class serve in `isinstance`, in `issubclass`, in an annotation and as a base class.
+
+    def __or__(self, other: object) -> object:
+        return self.__wrapped__ | other
 
     def __instancecheck__(self, instance: object) -> bool:
         return isinstance(instance, self.__wrapped__)

@@ -27,17 +27,17 @@ _CHANGES_SCHEMA = re.compile(r"(?i)(^|;)\s*(create|drop|alter|pragma\s+user_vers
 def _follow(method: str) -> Callable[..., Any]:
     """Return a method of a connection or a cursor that reports a commit."""
 
-    def call(self: Any, *arguments: Any) -> Any:
+    def call(self: Any, *arguments: Any, **keywords: Any) -> Any:
         connection: Any = self.connection if isinstance(self, sqlite3.Cursor) else self
         function = getattr(super(_Cursor if connection is not self else _Connection, self), method)
         file, process = connection.failsim_file, current()
         if not (file and file.mount and process):
-            return function(*arguments)
+            return function(*arguments, **keywords)
 
         process.check_alive()
         if not can_use(process, file.mount):
             raise sqlite3.OperationalError("disk I/O error")
-        result = function(*arguments)
+        result = function(*arguments, **keywords)
         if method.startswith("execute") and _CHANGES_SCHEMA.search(arguments[0]):
             connection.failsim_reported = -1
         if not connection.in_transaction and connection.total_changes != connection.failsim_reported:
@@ -50,6 +50,8 @@ def _follow(method: str) -> Callable[..., Any]:
 
 class _Cursor(sqlite3.Cursor):
     execute, executemany, executescript = map(_follow, ("execute", "executemany", "executescript"))
+    # A statement with RETURNING commits when its last row is read.
+    fetchone, fetchmany, fetchall, __next__ = map(_follow, ("fetchone", "fetchmany", "fetchall", "__next__"))
 
 
 class _Connection(sqlite3.Connection):
@@ -57,8 +59,10 @@ class _Connection(sqlite3.Connection):
     failsim_reported = 0
     """`total_changes` at the last commit."""
 
-    execute, executemany, executescript = map(_follow, ("execute", "executemany", "executescript"))
-    commit, __exit__ = _follow("commit"), _follow("__exit__")
+    executemany, executescript, commit, __exit__ = map(_follow, ("executemany", "executescript", "commit", "__exit__"))
+
+    def execute(self, *arguments: Any) -> Any:
+        return super().cursor(_Cursor).execute(*arguments)
 
     def cursor(self, factory: Any = sqlite3.Cursor) -> Any:
         return super().cursor(_extend(factory, _Cursor))

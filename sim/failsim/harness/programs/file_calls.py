@@ -10,6 +10,7 @@ import io
 import os
 import shutil
 import sys
+import tempfile
 import weakref
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -24,6 +25,7 @@ from failsim.harness.programs.aliases import replace_everywhere
 from failsim.harness.programs.open_files import OpenFile, OpenFiles, find_refusal, find_region, is_locked, make_error
 from failsim.harness.programs.patches import replace
 from failsim.harness.programs.process import ProgramProcess, current, outside
+from failsim.harness.storage.cache import Writer
 from failsim.harness.storage.folders import Mount, is_online_on
 from failsim.history.notes import MISSING_DEPENDENCY
 
@@ -43,8 +45,9 @@ class Place(NamedTuple):
 def locate(process: ProgramProcess, name: Any) -> Place:
     """Raises FileNotFoundError if the path is on a disk that the node cannot use."""
     storage = process.session.storage
-    if not (storage.has_folders and isinstance(name, str | os.PathLike) and isinstance(text := os.fspath(name), str)):
+    if not (storage.has_folders and isinstance(name, str | bytes | os.PathLike)):
         return Place(name, name)
+    text = os.fsdecode(name)
     path, mount = outside(storage.locate, text)
     if mount and not can_use(process, mount):
         raise make_error(3, text)
@@ -83,13 +86,18 @@ def report_change(process: ProgramProcess, text: str) -> None:
         process.session.storage.on_change(process.resource, process.node, text)
 
 
-def _prepare_change(process: ProgramProcess, path: str) -> None:
+def _prepare_change(process: ProgramProcess, path: str, *, is_new: bool = False) -> None:
     """Call this before the contents of a shared file change. A tool's data is input, so it is never lost."""
     cache = process.session.storage.cache
     if process.resource:
-        outside(cache.prepare_change, path, (process.node, process.session.boots[process.node]))
+        writer = Writer(process.resource, (process.node, process.session.boots[process.node]))
+        outside(cache.prepare_change, path, writer, is_new=is_new)
     else:
         cache.forget(path)
+
+
+def _identify(status: os.stat_result) -> tuple[int, int]:
+    return status.st_dev, status.st_ino
 
 
 # --- functions that take paths ---------------------------------------------------------------------------------------
@@ -126,7 +134,10 @@ def _rename(function: Callable[..., None], process: ProgramProcess, src: Any, ds
     with _naming(source, target):
         function(source.path, target.path, **keywords)
     if source.mount or target.mount:
-        process.session.storage.cache.rename(str(source.path), str(target.path), is_link=kind == "link")
+        cache = process.session.storage.cache
+        cache.rename(str(source.path), str(target.path), is_link=kind == "link")
+        if not source.mount and _identify(os.lstat(target.path)) in cache.local:
+            _prepare_change(process, target.path, is_new=True)
         report_change(process, f"{'linked' if kind == 'link' else 'renamed'} {source.name} to {target.name}")
 
 
@@ -175,12 +186,17 @@ class _Listing:
 
 def _scan_folder(process: ProgramProcess, path: Any = ".") -> Any:
     place = locate(process, path)
-    return _Listing(place) if place.mount else _scan(place.path)
+    return _Listing(place) if place.mount and not isinstance(path, bytes) else _scan(_like(path, place.path))
 
 
 def _list_folder(function: Callable[..., list[str]], process: ProgramProcess, path: Any = ".") -> list[str]:
     place = locate(process, path)
-    return [entry.name for entry in _Listing(place)] if place.mount else function(place.path)
+    return [_like(path, entry.name) for entry in _Listing(place)] if place.mount else function(_like(path, place.path))
+
+
+def _like(given: Any, path: Any) -> Any:
+    """A listing has bytes if its path has."""
+    return os.fsencode(path) if isinstance(given, bytes) else path
 
 
 # --- opening ---------------------------------------------------------------------------------------------------------
@@ -289,10 +305,12 @@ def _use(file: OpenFile, descriptor: int, verb: str, function: Callable[..., Any
         raise make_error(21, file.name)
     if verb in ("", "wrote to") and is_locked(file, find_region(descriptor, sys.maxsize if length < 0 else length)):
         raise PermissionError(errno.EACCES, os.strerror(errno.EACCES))
+    is_sync, local = verb == "synced", process.session.storage.cache.local
+    if verb and not file.mount:
+        (local.discard if is_sync or file.writes_through else local.add)(_identify(file.status))
     if not (file.mount and verb):
         return function(*arguments)
 
-    is_sync = verb == "synced"
     if not is_sync:
         _prepare_change(process, file.path)
     result = None if is_sync else function(*arguments)  # a real sync would only take time
@@ -335,5 +353,9 @@ if sys.platform == "win32":
 for _name in ("_USE_CP_SENDFILE", "_USE_CP_COPY_FILE_RANGE", "_HAS_FCOPYFILE", "_use_fd_functions"):
     if hasattr(shutil, _name):
         replace(shutil, _name, False)
+_closer = vars(tempfile)["_TemporaryFileCloser"]
+_delete = getattr(_closer, "cleanup", _closer.close)  # it keeps the real `os.unlink` as its last default
+if _delete.__defaults__:
+    replace(_delete, "__defaults__", (*_delete.__defaults__[:-1], lambda path: os.unlink(path)))  # noqa: PLW0108
 if hasattr(shutil, "_rmtree_impl"):
     replace(shutil, "_rmtree_impl", vars(shutil)["_rmtree_unsafe"])

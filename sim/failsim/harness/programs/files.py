@@ -25,12 +25,12 @@ from failsim.harness.programs.state import Globals
 from failsim.harness.programs.windows import is_programs
 from failsim.harness.session import Session
 from failsim.harness.storage.folders import Storage
-from failsim.harness.storage.journal import Journal
+from failsim.harness.storage.journal import DATABASE_SUFFIXES, Journal
 from failsim.history.notes import LEAKED_STATE, UNSHARED_FILE
 
 _REMOVALS = {"os.remove", "os.rmdir", "shutil.rmtree"}
 _COPIES = {"os.rename", "os.link", "_winapi.CopyFile2"}
-EVENTS = {"open", "sqlite3.connect", "os.mkdir", "os.truncate", *_REMOVALS, *_COPIES}
+EVENTS = {"open", "sqlite3.connect", "os.mkdir", "os.truncate", "os.chmod", *_REMOVALS, *_COPIES}
 
 WRITES = os.O_WRONLY | os.O_RDWR | os.O_CREAT
 Version = tuple[int, int] | None
@@ -67,7 +67,7 @@ _removable: dict[str, Version] = {}
 """Those of them, and the folders, that `crashes` and `ClusterMachine` remove before their next simulation."""
 
 open_storages: list[Storage] = []
-"""The files of the simulations that have not been closed."""
+"""The files of the simulations whose changes have not been undone."""
 
 
 def _normalize(name: Any) -> str:
@@ -91,11 +91,13 @@ def _list_targets(event: str, arguments: tuple[Any, ...]) -> Iterator[tuple[str,
     if "__pycache__" in name or name in (":memory:", ""):
         return
     path = _normalize(name)
+    if event in ("os.remove", "os.rename") and os.path.islink(name):  # these do not follow the link
+        path = os.path.join(_normalize(os.path.dirname(name)), os.path.basename(name))
     if event == "open":
         yield path, arguments[2]
     elif event == "sqlite3.connect":
         yield path, os.O_RDWR
-        yield from ((path + suffix, os.O_WRONLY | os.O_APPEND) for suffix in ("-journal", "-wal", "-shm"))
+        yield from ((path + suffix, os.O_WRONLY | os.O_APPEND) for suffix in DATABASE_SUFFIXES)
     else:  # a folder is renamed or removed with everything in it
         has_tree = event in ("os.rename", "shutil.rmtree")
         for each in (path, *map(str, Path(path).rglob("*") if has_tree else ())):
@@ -115,12 +117,14 @@ def audit(process: ProgramProcess | None, event: str, arguments: tuple[Any, ...]
     if process is None and event == "open" and not arguments[2] & WRITES:
         return
 
-    for path, flags in outside(lambda: list(_list_targets(event, arguments))):
+    targets = outside(lambda: list(_list_targets(event, arguments)))
+    for storage in open_storages if process is None and event == "sqlite3.connect" and targets else ():
+        if storage.journal.is_changed(database := targets[0][0]):
+            storage.journal.note_database(database)
+            return
+    for path, flags in targets:
         if process:
             _follow(process, path, flags)
-            continue
-        # SQLite opens a database for writing even if the test only inspects it.
-        if event == "sqlite3.connect" and any(path in each.journal.list_changed() for each in open_storages):
             continue
         # The file now belongs to the test.
         known: list[dict[str, Any]] = [_left, _removable, *_files.values()]
@@ -133,14 +137,26 @@ def audit(process: ProgramProcess | None, event: str, arguments: tuple[Any, ...]
 
 def _follow(process: ProgramProcess, path: str, flags: int) -> None:
     report_foreign_code()
+    is_read = not flags & (os.O_WRONLY | os.O_TRUNC | os.O_APPEND)
+    outside(_claim, process.session.storage, path, is_read=is_read)
     version = _get_version(path)
-    if version and (flags & os.O_EXCL or (version[0] and not flags & (os.O_WRONLY | os.O_TRUNC | os.O_APPEND))):
+    if version and (flags & os.O_EXCL or (version[0] and is_read)):
         _check_read(process, path)
     if flags & WRITES:
         outside(process.session.storage.journal.remember, path)
         file = _files.setdefault(process.session, {}).setdefault(path, _File(path))
         file.earlier_writer = process.node if flags & os.O_TRUNC else file.writer
         file.opener, file.version, file.is_log = process.node, version, bool(flags & os.O_APPEND)
+
+
+def _claim(storage: Storage, path: str, *, is_read: bool) -> None:
+    """Before a program uses a path, undo another simulation's change to it, or for a log, take over that duty."""
+    for other in open_storages:
+        if other is not storage and other.journal.is_changed(path) and path in (paths := other.list_restorable()):
+            if is_read:
+                other.journal.restore(paths & {path + suffix for suffix in ("", *DATABASE_SUFFIXES)})
+            else:
+                storage.journal.take_over(other.journal, path)
 
 
 def _check_read(process: ProgramProcess, path: str) -> None:
@@ -160,7 +176,10 @@ def _check_read(process: ProgramProcess, path: str) -> None:
 
 def _watch(exists: Any) -> Any:
     def test(path: Any, **keywords: Any) -> Any:
-        is_found, process = exists(path, **keywords), current()
+        process = current()
+        if process and len(open_storages) > 1 and isinstance(path, str | os.PathLike):
+            outside(lambda: _claim(process.session.storage, _normalize(path), is_read=True))
+        is_found = exists(path, **keywords)
         if is_found and process and is_programs(sys._getframe(1)) and not isinstance(path, int):
             file = _files.get(process.session, {}).get(outside(_normalize, path))
             if file and not file.is_log:
@@ -176,12 +195,29 @@ def watch_existence_tests(process: ProgramProcess) -> None:
     process.local(Globals).add(Path, exists=_watch(Path.exists), is_file=_watch(Path.is_file))
 
 
+def open_files(storage: Storage) -> None:
+    """Start a simulation. What earlier ones have changed elsewhere stays for now, because the test may compare it."""
+    for other in open_storages[::-1]:
+        if storage.overlaps(other):
+            other.reset()
+        if other.has_ended and not other.list_restorable():
+            restore_files(other)
+    open_storages.append(storage)
+
+
 def close_files(storage: Storage) -> None:
-    """Undo the changes of a simulation that has ended. Its new local files stay, because they can be its output."""
-    if storage in open_storages:
-        open_storages.remove(storage)
+    """Call this when the programs of a simulation have ended."""
+    if not storage.has_ended:
+        storage.has_ended = True
+        new_and_local = (path for path in storage.journal.list_created() if not storage.is_shared(path))
+        _left.update({path: version for path in new_and_local if (version := _get_version(path))})
+
+
+def restore_files(only: Storage | None = None) -> None:
+    """Undo the changes of the simulations that have ended, the newest first."""
+    for storage in [each for each in open_storages[::-1] if each.has_ended and only in (None, each)]:
         storage.close()
-        _left.update({path: version for path in storage.journal.list_created() if (version := _get_version(path))})
+        open_storages.remove(storage)
 
 
 def release_files(session: Session) -> None:

@@ -136,6 +136,7 @@ add_windows_names(
 if sys.platform != "win32":
     replaces(os.path, "expandvars")(lambda _, path: ntpath.expandvars(path))
     add_windows_names(signal, SIGBREAK=SIGBREAK, CTRL_C_EVENT=0, CTRL_BREAK_EVENT=1)
+    add_windows_names(os, O_BINARY=0, O_TEXT=0, O_NOINHERIT=0)
     add_windows_names(
         subprocess,
         STARTUPINFO=partial(SimpleNamespace, dwFlags=0),

@@ -39,8 +39,16 @@ def _parse(usual: Callable[..., Any], process: ProgramProcess, subject: Any, *pa
     return usual(subject, *parts, **keywords)
 
 
+def _join(usual: Callable[..., Any], process: ProgramProcess, parent: Any, parts: Any) -> Any:
+    if isinstance(parent, pathlib.Path) and _is_windows_path(process, parent):
+        parts = [os.fspath(part).replace("\\", "/") for part in parts]
+    return usual(parent, parts)
+
+
 if sys.platform != "win32":
     for _name in "abspath basename dirname isabs join normpath realpath relpath split splitdrive".split():  # noqa: SIM905
         replace_everywhere(os.path, _name, partial(_apply, _name, getattr(os.path, _name)))
     _owner, _method = (pathlib.PurePath, "__init__") if sys.version_info >= (3, 12) else (pathlib.Path, "__new__")
     replaces(_owner, _method)(partial(_parse, getattr(_owner, _method)))
+    # Before Python 3.12, `/` does not call the constructor.
+    replaces(pathlib.PurePath, "_make_child")(partial(_join, getattr(pathlib.PurePath, "_make_child", _parse)))

@@ -10,23 +10,31 @@ import os
 from collections.abc import Collection
 from contextlib import suppress
 from pathlib import Path
+from typing import NamedTuple
 
 Boot = tuple[str, int]
 """A node, and its count in `Session.boots`."""
 
 
+class Writer(NamedTuple):
+    resource: str
+    boot: Boot
+
+
 class WriteCache:
     def __init__(self) -> None:
-        self._synced: dict[str, tuple[Boot, bytes]] = {}  # by path: whose cache has the changes, and the old contents
+        self._synced: dict[str, tuple[Writer, bytes]] = {}  # by path: who has changed it, and its old contents
+        self.local: set[tuple[int, int]] = set()
+        """The device and inode of each unsynced file outside the shared folders, which a rename can bring in."""
 
     def __bool__(self) -> bool:
         return bool(self._synced)
 
-    def prepare_change(self, path: str, boot: Boot) -> None:
+    def prepare_change(self, path: str, writer: Writer, *, is_new: bool = False) -> None:
         """Call this before a write or truncation."""
-        if path not in self._synced or self._synced[path][0] != boot:
+        if path not in self._synced or self._synced[path][0].boot != writer.boot:
             with suppress(FileNotFoundError):
-                self._synced[path] = boot, Path(path).read_bytes()
+                self._synced[path] = writer, b"" if is_new else Path(path).read_bytes()
 
     def forget(self, path: str) -> None:
         """The file is synced or removed."""
@@ -38,10 +46,13 @@ class WriteCache:
         for path in [each for each in self._synced if f"{each}{os.sep}".startswith(source + os.sep)]:
             self._synced[target + path.removeprefix(source)] = self._synced[path] if is_link else self._synced.pop(path)
 
-    def flush(self, but_on: str | None = None) -> None:
-        """Make all data durable, as taking a disk offline does, except that in one node's cache."""
-        self._synced = {path: each for path, each in self._synced.items() if each[0][0] == but_on}
+    def flush(self, resource: str, but_on: str | None = None) -> None:
+        """Make a resource's data durable, as taking its disk offline does, except that in one node's cache."""
+        for path, (writer, _) in list(self._synced.items()):
+            if writer.resource == resource and writer.boot[0] != but_on:
+                self.forget(path)
 
     def take(self, boots: Collection[Boot]) -> dict[str, bytes]:
         """Return the contents to which files return if these systems lose power."""
-        return {path: self._synced.pop(path)[1] for path, (boot, _) in list(self._synced.items()) if boot in boots}
+        lost = [path for path, (writer, _) in self._synced.items() if writer.boot in boots]
+        return {path: self._synced.pop(path)[1] for path in lost}

@@ -11,7 +11,7 @@ import tempfile
 from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import KW_ONLY, dataclass
 from os import PathLike
-from pathlib import Path
+from pathlib import Path, PureWindowsPath
 from typing import NamedTuple
 
 from failsim.cluster.components.blockers import find_blocker
@@ -38,6 +38,20 @@ class SharedFolder:
     _: KW_ONLY
     disk: str | None = None
     files: Mapping[str, str | bytes] | str | PathLike[str] | None = None
+
+    def find_mistake(self) -> str:
+        """Return what is wrong with it, and how to correct that."""
+        if not isinstance(self.path, str | PathLike):
+            return f"the path of a SharedFolder is {self.path!r}; pass a string"
+        if isinstance(self.files, str | PathLike) and Path(self.files).is_dir():
+            return ""
+        if not isinstance(self.files, Mapping | None):
+            return f"'files' is {self.files!r}, which is no folder; pass one, or a dictionary"
+        for name, data in (self.files or {}).items():
+            path = PureWindowsPath(name) if isinstance(name, str | PathLike) else None
+            if not (path and path.parts) or path.anchor or ".." in path.parts or not isinstance(data, str | bytes):
+                return f"'files' has {name!r}; give a path inside the folder, with text or bytes as its contents"
+        return ""
 
 
 class Mount(NamedTuple):
@@ -77,6 +91,7 @@ class Storage:
 
     def __init__(self, folders: Iterable[SharedFolder] = ()) -> None:
         self.cache, self.journal = WriteCache(), Journal()
+        self.has_ended = False  # its programs, that is
         self.on_change: Callable[[str, str, str], None] = lambda *_: None
         self._temporary: tempfile.TemporaryDirectory[str] | None = None
         self._mounts: list[Mount] = []
@@ -98,9 +113,10 @@ class Storage:
         if isinstance(folder.files, str | PathLike):
             shutil.copytree(folder.files, root, dirs_exist_ok=True)
         elif is_elsewhere or folder.files is not None:
-            Path(root).mkdir(parents=True, exist_ok=True)
+            may_be_file = Path(root).suffix and folder.disk is None and folder.files is None
+            (Path(root).parent if may_be_file else Path(root)).mkdir(parents=True, exist_ok=True)
             for relative, data in (folder.files or {}).items():
-                file = Path(root, relative.replace("\\", "/"))
+                file = Path(root, os.fspath(relative).replace("\\", "/"))
                 file.parent.mkdir(parents=True, exist_ok=True)
                 file.write_bytes(data.encode() if isinstance(data, str) else data)
 
@@ -125,7 +141,7 @@ class Storage:
 
     def overlaps(self, other: "Storage") -> bool:
         """Return whether the other simulation has changed a file in one of these folders."""
-        return any(map(self.is_shared, other.journal.list_changed()))
+        return any(map(self.is_shared, other.list_restorable()))
 
     def lose_unsynced(self, boots: Collection[Boot]) -> None:
         with Journal.unobserved():
@@ -133,10 +149,16 @@ class Storage:
                 Path(path).write_bytes(data)
         self.journal.note_run()
 
+    def list_restorable(self) -> set[str]:
+        """Return the user's paths that programs have changed. New local files stay, because they can be output."""
+        new_and_local = (path for path in self.journal.list_created() if not self.is_shared(path))
+        changed = {*self.journal.list_changed()} - {*new_and_local}
+        temporary = self._temporary and os.path.realpath(self._temporary.name)
+        return {path for path in changed if not (temporary and Path(path).is_relative_to(temporary))}
+
     def reset(self) -> None:
-        """Undo what programs have done to shared folders, and to other files that existed before."""
-        self.journal.restore(self.is_shared)
-        self.cache.flush()
+        self.journal.restore(self.list_restorable())
+        self.cache = WriteCache()
 
     def close(self) -> None:
         self.reset()

@@ -4,15 +4,21 @@ Never:    a file is restored if the test or another process has changed it since
 """
 
 import os
+import shutil
+import sqlite3
+import tempfile
 import time
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from collections.abc import Iterable, Iterator
+from contextlib import closing, contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
-from stat import S_IMODE, S_ISDIR, S_ISREG
+from stat import S_IMODE, S_ISDIR, S_ISLNK, S_ISREG, S_IWUSR
 
 SLACK = 2_000_000_000
 """Nanoseconds by which a file's time can be later than its change. FAT rounds to two seconds."""
+
+DATABASE_SUFFIXES = ("-journal", "-wal", "-shm")
+"""SQLite keeps these files beside a database."""
 
 
 @dataclass
@@ -20,6 +26,7 @@ class _Original:
     status: os.stat_result | None
     """None if the path did not exist."""
     data: bytes = b""
+    """A file's contents, or a link's target."""
     is_programs: bool = False
     """Whether the last change was a program's."""
 
@@ -41,6 +48,7 @@ class Journal:
 
     def __init__(self) -> None:
         self._originals: dict[str, _Original] = {}
+        self._opened_databases: dict[str, bytes] = {}  # their contents when the test opened them
         self._last_ran = 0
 
     def remember(self, path: str) -> None:
@@ -58,13 +66,28 @@ class Journal:
         if is_followed and (original := self._read(path)):
             original.is_programs = False
 
+    def note_database(self, path: str) -> None:
+        """Call this before the test opens a database that a program has changed.
+
+        Even a reader can rewrite its files, so only the contents can show later whether the test has changed it.
+        """
+        if path not in self._opened_databases:
+            with self.unobserved():
+                self._opened_databases[path] = _read_database(path)
+
+    def take_over(self, other: "Journal", path: str) -> None:
+        """Become responsible for a path that another simulation has changed, because it knows the true original."""
+        self._originals[path] = other._originals.pop(path)
+
     def _read(self, path: str) -> _Original | None:
         """Return None for a device, and for a file that cannot be read."""
         if path not in self._originals:
             with suppress(OSError):
-                status = os.stat(path) if os.path.lexists(path) else None
+                status = os.lstat(path) if os.path.lexists(path) else None
                 if status is None or S_ISDIR(status.st_mode):
                     self._originals[path] = _Original(status)
+                elif S_ISLNK(status.st_mode):
+                    self._originals[path] = _Original(status, os.fsencode(os.readlink(path)))
                 elif S_ISREG(status.st_mode):
                     self._originals[path] = _Original(status, Path(path).read_bytes())
         return self._originals.get(path)
@@ -72,6 +95,10 @@ class Journal:
     def note_run(self) -> None:
         """Call this whenever a program pauses or ends. The real time only protects files, and affects no result."""
         self._last_ran = time.time_ns()
+        self._opened_databases.clear()  # what the test has written was input
+
+    def is_changed(self, path: str) -> bool:
+        return path in self._originals and self._originals[path].is_programs
 
     def list_changed(self) -> Iterator[str]:
         return (path for path, original in self._originals.items() if original.is_programs)
@@ -79,37 +106,62 @@ class Journal:
     def list_created(self) -> list[str]:
         return [path for path in self.list_changed() if self._originals[path].status is None]
 
-    def restore(self, may_remove: Callable[[str], bool]) -> None:
-        """Put back what existed, and remove the new paths for which `may_remove` holds."""
+    def restore(self, paths: Iterable[str]) -> None:
+        """Put these changed paths back, or remove them if they are new."""
+        paths = set(paths)
         with self.unobserved():
             try:
-                self._restore(may_remove)
+                self._restore(paths)
             except KeyboardInterrupt:  # the only copy of a user's file may be here
-                self._restore(may_remove)
+                self._restore(paths)
                 raise
 
-    def _restore(self, may_remove: Callable[[str], bool]) -> None:
-        created = self.list_created()
+    def _restore(self, paths: set[str]) -> None:
+        only_read: set[str] = set()
+        for database in paths.intersection(self._opened_databases):
+            files = {database + suffix for suffix in ("", *DATABASE_SUFFIXES)}
+            if _read_database(database) == self._opened_databases[database]:
+                only_read |= files
+            else:
+                self._originals = {path: each for path, each in self._originals.items() if path not in files}
+
         # New files go first, from the deepest, because one can be in the place of an old folder's file.
-        for path in [*filter(may_remove, sorted(created, reverse=True)), *sorted({*self.list_changed()} - {*created})]:
-            file, original = Path(path), self._originals[path]
+        created, changed = paths.intersection(self.list_created()), paths.intersection(self.list_changed())
+        for path in [*sorted(created, reverse=True), *sorted(changed - created)]:
+            file = Path(path)
             with suppress(OSError):
-                if not (file.is_file() and file.stat().st_mtime_ns > self._last_ran + SLACK):
-                    _put_back(file, original)
+                if path in only_read or not (file.is_file() and file.lstat().st_mtime_ns > self._last_ran + SLACK):
+                    _put_back(file, self._originals[path])
             del self._originals[path]
+            self._opened_databases.pop(path, None)
+
+
+def _read_database(path: str) -> bytes:
+    """Return the committed pages. This opens a copy, because SQLite would merge the log of the original."""
+    with suppress(OSError, sqlite3.Error), tempfile.TemporaryDirectory() as folder:
+        for suffix in ("", "-journal", "-wal"):
+            if os.path.exists(path + suffix):
+                shutil.copyfile(path + suffix, Path(folder, f"copy{suffix}"))
+        with closing(sqlite3.connect(Path(folder, "copy"))) as copy:
+            return copy.serialize()
+    return b""
 
 
 def _put_back(file: Path, original: _Original) -> None:
-    status = original.status
-    if file.is_dir() and not (status and S_ISDIR(status.st_mode)):
-        file.rmdir()  # fails if it has a file that is not the program's
-    elif file.is_file() and not (status and S_ISREG(status.st_mode)):
+    mode = original.status.st_mode if original.status else 0
+    if file.is_symlink() or (file.is_file() and not S_ISREG(mode)):
         file.unlink()
+    elif file.is_dir() and not S_ISDIR(mode):
+        file.rmdir()  # fails if it has a file that is not the program's
 
-    if status and S_ISDIR(status.st_mode):
+    if S_ISDIR(mode):
         file.mkdir(parents=True, exist_ok=True)
-    elif status:
+    elif S_ISLNK(mode):
+        file.symlink_to(os.fsdecode(original.data))
+    elif status := original.status:
+        if file.exists():
+            file.chmod(S_IMODE(mode) | S_IWUSR)
         if not file.exists() or file.read_bytes() != original.data:
             file.write_bytes(original.data)
-        file.chmod(S_IMODE(status.st_mode))
         os.utime(file, ns=(status.st_atime_ns, status.st_mtime_ns))
+        file.chmod(S_IMODE(mode))
