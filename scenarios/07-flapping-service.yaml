@@ -2,7 +2,7 @@ scenario: A service that keeps failing is restarted, failed over, and then left 
 about: >
   The service crashes once a minute. By default, the cluster restarts it once on the same node (RestartThreshold), and
   fails the role over once for each other node (FailoverThreshold). After the fourth crash, both limits are reached.
-  The role stays down although both nodes are healthy, until the cluster tries again an hour later.
+  The role stays down although both nodes are healthy, until the cluster tries again 10 minutes later.
 cluster:
   release: 2022
   nodes: [NODE1, NODE2]

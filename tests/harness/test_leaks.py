@@ -38,7 +38,6 @@ def _in_empty_folder(tmp_path, monkeypatch):
 def run(program):
     def run(text, sim=None, on="N1", **options):
         if "sqlite3" in text:
-            pytest.importorskip("sqlite3", exc_type=ImportError)  # the Windows build lacks its DLL
             text = f"import sqlite3\n{text}"
         result = (sim or failsim.Simulation(CLUSTER)).run(program(START + text, **options), on=on)
         return result.output.strip()

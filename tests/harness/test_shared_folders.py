@@ -199,9 +199,13 @@ def test_the_state_machine_also_loses_unsynced_data(program):
     class Machine(ClusterMachine):
         cluster, shared, editable, seeds = make_cluster(), queue(a="0"), [], [None]
         applications = {"Orders": program(HEAD + text + IDLE)}
-        move = drain = kill = partition = recover = None
+        move = drain = kill = partition = recover = wait = None
 
-    limits = settings(max_examples=100, stateful_step_count=4, database=None, derandomize=True, phases=[Phase.generate])
+        def __init__(self):
+            super().__init__()
+            self.sim.advance("5s")
+
+    limits = settings(max_examples=100, stateful_step_count=2, database=None, derandomize=True, phases=[Phase.generate])
     with pytest.raises(AssertionError) as raised:
         run_state_machine_as_test(Machine, settings=limits)
     assert "lose_unsynced=True" in "".join(raised.value.__notes__)

@@ -37,7 +37,7 @@ def test_a_refused_call_from_another_thread_is_reported():
     with sim.on("NODE1"), ThreadPoolExecutor() as pool:
         pool.submit(lambda: winreg.CreateKey(winreg.HKEY_LOCAL_MACHINE, KEY))
     used.note(sim)
-    assert "another thread" in dict(used.render_sections())["failsim: simulation"]
+    assert "another thread" in dict(used.render_sections(""))["failsim: simulation"]
     assert failsim.check(failsim.loads(sim.to_yaml())).passed is False
 
 

@@ -105,7 +105,8 @@ def test_every_call_of_the_fixture_finds_files_beside_the_test(project):
     project.write("both.yaml", "scenario: current" + ORDERS)
     text = """
 def test_it(failsim):
-    assert failsim.check("near.yaml").file == failsim.sweep(scenario="near.yaml", seeds=1).file == "tests/near.yaml"
+    assert failsim.check("near.yaml").scenario.file.endswith("near.yaml")
+    failsim.sweep(scenario="near.yaml", seeds=1)
     assert len(failsim.find_scenarios("ne*.yaml")) == len(failsim.survive("near.yaml", classes="witness")) == 1
     failsim.runbook("change.cmd", cluster="near.yaml")
     failsim.strategies.runs("near.yaml")

@@ -74,6 +74,12 @@ def _normalize(name: Any) -> str:
     return os.path.realpath(os.fsdecode(name))
 
 
+def _normalize_link(name: Any) -> str:
+    """For a call that does not follow a link."""
+    folder, last = os.path.split(os.fsdecode(name))
+    return os.path.join(_normalize(folder), last) if os.path.islink(name) else _normalize(name)
+
+
 def parse_database_name(name: str) -> str:
     """Return the path in a name that SQLite takes."""
     if not name.startswith("file:"):
@@ -90,9 +96,8 @@ def _list_targets(event: str, arguments: tuple[Any, ...]) -> Iterator[tuple[str,
         name = parse_database_name(name)
     if "__pycache__" in name or name in (":memory:", ""):
         return
-    path = _normalize(name)
-    if event in ("os.remove", "os.rename") and os.path.islink(name):  # these do not follow the link
-        path = os.path.join(_normalize(os.path.dirname(name)), os.path.basename(name))
+    normalize = _normalize_link if event in ("os.remove", "os.rename") else _normalize
+    path = normalize(name)
     if event == "open":
         yield path, arguments[2]
     elif event == "sqlite3.connect":
@@ -104,7 +109,7 @@ def _list_targets(event: str, arguments: tuple[Any, ...]) -> Iterator[tuple[str,
             if event not in ("os.link", "_winapi.CopyFile2"):
                 yield each, os.O_WRONLY
             if event in _COPIES:
-                yield _normalize(arguments[1]) + each.removeprefix(path), os.O_WRONLY | os.O_TRUNC
+                yield normalize(arguments[1]) + each.removeprefix(path), os.O_WRONLY | os.O_TRUNC
 
 
 def audit(process: ProgramProcess | None, event: str, arguments: tuple[Any, ...]) -> None:

@@ -1,13 +1,12 @@
 """Starts, stops and discards the process of a program, with the standard library's replacements installed."""
 
 from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager, suppress, suppress
 from importlib import _bootstrap
 from threading import Thread
 
 from failsim.harness.programs import (
     clocks,
-    databases,  # noqa: F401
     event_loops,  # noqa: F401
     file_calls,  # noqa: F401
     finalizers,  # noqa: F401
@@ -22,6 +21,9 @@ from failsim.harness.programs.loading import run_main
 from failsim.harness.programs.process import ProgramProcess, outside
 from failsim.harness.programs.threads import join_threads
 from failsim.winreg.process import Process, running
+
+with suppress(ImportError):  # some builds of Python lack SQLite
+    from failsim.harness.programs import databases  # noqa: F401
 
 
 @contextmanager

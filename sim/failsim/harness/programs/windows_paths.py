@@ -24,7 +24,9 @@ def _is_windows_path(process: ProgramProcess, path: object) -> bool:
 
 
 def _apply(name: str, usual: Callable[..., Any], process: ProgramProcess, *paths: Any, **keywords: Any) -> Any:
-    if not any(_is_windows_path(process, path) for path in paths):
+    # From Python 3.12 on, `pathlib` joins and splits with these functions, and then looks for forward slashes.
+    is_pathlib = sys._getframe(2).f_globals.get("__name__", "").startswith("pathlib")
+    if is_pathlib or not any(_is_windows_path(process, path) for path in paths):
         return usual(*paths, **keywords)
     if name in ("abspath", "realpath"):  # here, they would ask this system
         return ntpath.normpath(paths[0])

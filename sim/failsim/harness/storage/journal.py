@@ -5,7 +5,6 @@ Never:    a file is restored if the test or another process has changed it since
 
 import os
 import shutil
-import sqlite3
 import tempfile
 import time
 from collections.abc import Iterable, Iterator
@@ -138,6 +137,8 @@ class Journal:
 
 def _read_database(path: str) -> bytes:
     """Return the committed pages. This opens a copy, because SQLite would merge the log of the original."""
+    import sqlite3  # noqa: PLC0415 - some builds of Python lack it
+
     with suppress(OSError, sqlite3.Error), tempfile.TemporaryDirectory() as folder:
         for suffix in ("", "-journal", "-wal"):
             if os.path.exists(path + suffix):
