@@ -9,7 +9,7 @@ from failsim.inventory.audit import Audit, Coverage, Finding
 from failsim.judge.wording import RESULT_WORDS, format_count
 from failsim.registry import as_typed
 from failsim.report.console import audit_result
-from failsim.report.page.document import fill_template, read_asset
+from failsim.report.page.document import fill_template
 from failsim.report.page.escaping import escape_html
 
 MAX_EXPANDED = 20
@@ -20,7 +20,7 @@ def render_audit_page(audit: Audit) -> str:
     passed, summary = audit_result.decide_audit_result(audit)
     return fill_template(
         "audit.html",
-        read_asset("index.js"),
+        script="",
         title=_text(audit_result.headline(audit)),
         result=RESULT_WORDS[passed].lower(),
         headline=_text(f"{RESULT_WORDS[passed]}: {summary}"),
