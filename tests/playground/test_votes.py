@@ -1,6 +1,7 @@
 """The levels on quorum show the votes, the downtime and the checkpoints that the simulator has."""
 
 import pytest
+from msgspec.structs import replace
 
 import failsim
 from failsim.playground.game import play
@@ -36,6 +37,23 @@ def test_the_clock_runs_on_while_no_server_has_quorum():
     last = respond("coin-toss", *LEVELS["coin-toss"].solution).frames[-1]
     assert last.sentence == "The service stays down, because no server has quorum."
     assert last.quorum.downtime == pytest.approx(100, abs=0.01)  # two minutes, less 20 missed heartbeats
+
+
+@pytest.mark.parametrize(
+    ("later", "downtime"),
+    [
+        ((), 0),
+        ((Action("heal"),), 0),
+        ((Action("crash", "NODE2"),), 0),
+        ((Action("crash", "NODE2"), Action("crash", "NODE1")), 120),
+        ((Action("crash", "NODE1"), Action("crash", "NODE2")), 120),
+    ],
+)
+def test_the_clock_stands_still_while_either_side_of_a_split_brain_runs_the_service(later, downtime):
+    level = replace(LEVELS["split-brain"], buttons=("cut", "force", "heal", "crash"))
+    last = play(level, (Action("cut"), Action("force", "NODE2"), *later), lambda _: None).frames[-1]
+    assert last.event != "refused"
+    assert last.quorum.downtime == pytest.approx(downtime, abs=0.01)
 
 
 def test_a_failed_witness_still_counts_in_the_total():

@@ -140,7 +140,9 @@ class _Narrator:
         details = {"node": self.event.node, "time": self.event.at / 1e6, "checkpoint": self._saved_port()} | details
         if self.votes:
             connected = self.members & self.follower.links.reached[self.owner]
-            details["quorum"] = self.votes.describe(self.event.at, connected, self._saved_port())
+            details["quorum"] = self.votes.describe(
+                self.event.at, connected, self._saved_port(), runs_elsewhere=any(self.split.values())
+            )
         frame = Frame(event=kind, sentence=sentence, picture=self.follower.picture(), servers=tuple(servers), **details)
         self.frames.append(draw(frame, self.marked))
         self.marked.append(frame)

@@ -16,7 +16,10 @@ OUTDATED = 1561
 
 
 class VoteCounter:
-    """Follows a history. The vote counts and the outages are those that `failsim run` reports."""
+    """Follows a history. The vote counts and the outages are those that `failsim run` reports.
+
+    In a split brain, those outages are the forced cluster's. They are no downtime while the other runs the service.
+    """
 
     def __init__(self, verdict: Verdict, checkpoint: str | None) -> None:
         self.losses = Stops(verdict.history).vote_counts
@@ -25,6 +28,9 @@ class VoteCounter:
         self.witness = True if WITNESS in self.voters else None
         self.copies: dict[str, str | None] = dict.fromkeys(NODES, checkpoint)
         self.has_forced_old_copy = False
+        # As of the latest frame, with times in microseconds.
+        self.outage_time = self.downtime = 0
+        self.runs_elsewhere = False
 
     def take(self, event: events.AnyEvent, count: VoteCount, checkpoint: str | None) -> tuple[EventKind, str] | None:
         """Return the kind and the sentence of the event's frame, if it concerns quorum."""
@@ -60,11 +66,17 @@ class VoteCounter:
                 return "quorum", f"{survivor} has quorum: {len(count.available)} of {len(count.voters)} votes."
         return None
 
-    def describe(self, time: int, members: Collection[str], checkpoint: str | None) -> Quorum:
-        """Return the state at this time. Only members receive a saved checkpoint."""
+    def describe(self, time: int, members: Collection[str], checkpoint: str | None, *, runs_elsewhere: bool) -> Quorum:
+        """Return the state at this time. Only members receive a saved checkpoint.
+
+        `runs_elsewhere`: whether a second cluster runs the service, from now until the next frame.
+        """
         self.copies |= dict.fromkeys(members, checkpoint)
-        downtime = sum(min(outage.length, time - outage.start) for outage in self.outages if outage.start < time)
-        return Quorum(self.voters, self.witness, dict(self.copies), downtime / 1e6)
+        outage_time = sum(min(outage.length, time - outage.start) for outage in self.outages if outage.start < time)
+        if not self.runs_elsewhere:
+            self.downtime += outage_time - self.outage_time
+        self.outage_time, self.runs_elsewhere = outage_time, runs_elsewhere
+        return Quorum(self.voters, self.witness, dict(self.copies), self.downtime / 1e6)
 
 
 def add_wait(frames: tuple[Frame, ...], now: float) -> tuple[Frame, ...]:
