@@ -121,7 +121,9 @@ def test_a_level_on_quorum_shows_votes_and_two_checkpoints_instead_of_the_disk(s
     open_level(page, "by-force")
     assert page.is_hidden(".store")
     assert page.locator(".copy .value").all_inner_texts() == ["8080", "80"]
-    assert page.locator(".vote").all_inner_texts() == ["1 vote"] * 3
+    # NODE1 has no power, so only NODE2 and the witness cast their votes.
+    assert page.locator(".server-state").first.inner_text().strip() == "no power"
+    assert page.locator(".vote").all_inner_texts() == ["vote missing", "1 vote", "1 vote"]
     assert page.inner_text(".tally") == "2 of 3 votes, 2 needed"
     assert page.inner_text("#clock b") == "4:00"
     assert_accessible(page)

@@ -126,7 +126,8 @@ def test_comparison_leads_with_the_run_that_differs(opened: Opened) -> None:
 @pytest.mark.slow
 def test_outages_have_a_heading_and_lead_a_run_without_changes(opened: Opened) -> None:
     there = opened(page(verdict_of("07-flapping-service")))
-    assert " is down for " in there.inner_text(".answer .reason")
+    # The outage that never ends leads, and not the short ones before it.
+    assert there.inner_text(".answer .reason").startswith("Billing is down from 3 min 30 s on.")
     assert there.locator(".outages h4").inner_text() == "Outages"
     assert there.locator(".outage.detail").count() > 1
 
