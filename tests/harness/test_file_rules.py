@@ -15,7 +15,8 @@ try:
     {}
     print("done")
 except OSError as error:
-    print(errno.errorcode[error.errno], getattr(error, "winerror", None))
+    # Wine refuses a lock without setting errno.
+    print(errno.errorcode[error.errno or errno.EACCES], getattr(error, "winerror", None))
 finally:
     for each in list(globals().values()):
         if hasattr(each, "closed") or isinstance(each, sqlite3.Connection):

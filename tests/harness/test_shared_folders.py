@@ -222,7 +222,6 @@ def test_the_state_machine_also_loses_unsynced_data(program):
         ("os.replace(Q / 'a', Q / 'b')", ["renamed"]),
         ("os.remove(Q / 'a')", ["removed"]),
         ("os.remove(os.fsencode(Q / 'a'))", ["removed"]),
-        ("import tempfile; tempfile.NamedTemporaryFile(dir=Q).close()", ["created", "removed"]),
         (
             "db = sqlite3.connect(Q / 'db'); db.execute('create table t (x)'); db.execute('select * from t')",
             ["committed"],
@@ -233,6 +232,11 @@ def test_each_change_to_a_shared_file_is_a_crash_point(points, text, changes):
     once = f"if os.listdir(Q) == ['a'] and (Q / 'a').read_text() == '1':\n {text}"
     killed = [sim.crash_point for sim in points(once) if "is killed" in sim.crash_point]
     assert [each.splitlines()[1].rpartition(" at ")[0].rpartition(": ")[2].split()[0] for each in killed] == changes
+
+
+def test_a_temporary_file_is_removed_when_it_is_closed(start):
+    sim = start(r"import tempfile; tempfile.NamedTemporaryFile(dir=r'S:\Queue').close()")
+    assert (list_codes(sim), [each.name for each in sim.path("S:/Queue").iterdir()]) == ([], ["a"])
 
 
 def test_a_statement_that_returns_rows_commits_when_they_are_read(points):

@@ -11,10 +11,10 @@ import sys
 from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass
-from inspect import isbuiltin, isfunction
 from os import stat
 from pathlib import Path
 from stat import S_ISREG
+from types import BuiltinFunctionType, FunctionType
 from typing import Any
 from urllib.parse import urlsplit
 from weakref import WeakKeyDictionary
@@ -191,7 +191,8 @@ def _watch(exists: Any) -> Any:
                 _check_read(process, file.path)
         return is_found
 
-    return test if isfunction(exists) or isbuiltin(exists) else exists  # the test may have mocked it
+    is_mocked = not isinstance(exists, FunctionType | BuiltinFunctionType | staticmethod)
+    return exists if is_mocked else test
 
 
 def watch_existence_tests(process: ProgramProcess) -> None:

@@ -5,6 +5,7 @@ Python opens a file without FILE_SHARE_DELETE, so nobody can remove or rename it
 reading (Microsoft, "LockFile" and "_locking"). Windows itself needs no simulation of these rules.
 
 Checked:  `tests/harness/test_file_rules.py` has the same expected results here and for Windows Python under Wine.
+          Wine does not set `errno` for a lock, or refuse to read a locked region, so those two rest on the documents.
 """
 
 import errno
