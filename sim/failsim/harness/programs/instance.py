@@ -1,7 +1,7 @@
 """Starts, stops and discards the process of a program, with the standard library's replacements installed."""
 
 from collections.abc import Iterator
-from contextlib import contextmanager, suppress, suppress
+from contextlib import contextmanager, suppress
 from importlib import _bootstrap
 from threading import Thread
 
