@@ -34,7 +34,7 @@ def pages() -> dict[Path, str]:
     """Every generated page as it should be."""
     made = {
         "language": language(),
-        "runs": runs(),
+        "faults": faults(),
         "typed": typed(),
         "harmless": harmless(),
         "rules": rules() + reason_codes(),
@@ -149,10 +149,10 @@ def _escaped(text: str) -> str:
 # --- faults ---------------------------------------------------------------------------------------------------
 
 
-def runs() -> str:
-    """The hand-written page "How a scenario runs", with a current table of faults."""
+def faults() -> str:
+    """The hand-written page "Inject faults", with a current table of faults."""
     header = "| Fault | Effect | Ended by |\n| --- | --- | --- |\n"
-    before, rest = (REFERENCE / "runs.md").read_text(encoding="utf-8").split(header)
+    before, rest = (REFERENCE / "faults.md").read_text(encoding="utf-8").split(header)
     return before + header + "\n".join(_fault_rows()) + rest[rest.index("\n\n") :]
 
 

@@ -1,4 +1,4 @@
-"""Who holds the witness, and which nodes stay in the cluster (the manual's runs.md; facts 75 to 79, 220 and 221)."""
+"""Who holds the witness, and which nodes stay in the cluster (the manual's cluster.md; facts 75 to 79, 220 and 221)."""
 
 import pytest
 

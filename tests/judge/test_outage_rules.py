@@ -1,4 +1,4 @@
-"""Each outage's cause, obstacles and whole reason, by the section Availability of sim/docs/reference/runs.md."""
+"""Each outage's cause, obstacles and whole reason, by the section Availability of the manual's expectations.md."""
 
 from tests.judge.builder import (
     FAIL,

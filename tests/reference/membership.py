@@ -1,6 +1,6 @@
 """The reference for Server 2008 R2 and later: heartbeats, network splits, witnesses and quorum.
 
-Written from sim/docs/explanation/generations.md and sim/docs/reference/runs.md. Resources and groups behave as in
+Written from sim/docs/explanation/generations.md and sim/docs/reference/faults.md. Resources and groups behave as in
 `Model`. A split always separates whole sets of nodes, in both directions.
 """
 
@@ -359,7 +359,7 @@ class VotingModel(Model):
         return not hears_founder and claim != "minority" and not (claim == "needs witness" and is_defended)
 
     def queue_up(self, nodes: list[str]) -> None:
-        """Send the nodes to the back of the queue, in their present order ('Lost and forced quorum' in runs.md)."""
+        """Send the nodes to the back of the queue, in their present order ('Lost and forced quorum' in faults.md)."""
         for node in sorted(nodes, key=lambda each: self.turn.get(each, 0)):
             self.turn[node] = self.tick()
 
@@ -413,7 +413,7 @@ class VotingModel(Model):
         return {place: newest for place, (newest, _) in self.image.items()}
 
     def run(self) -> None:
-        """A checkpoint that no node has at the end counts as damaged (`disk-loss` in runs.md)."""
+        """A checkpoint that no node has at the end counts as damaged (`disk-loss` in faults.md)."""
         super().run()
         for (r, number), (newest, previous) in self.image.items():
             copies = [self.kept_images.get(node, self.newest_images()).get((r, number)) for node in self.nodes]

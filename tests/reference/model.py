@@ -909,7 +909,7 @@ class Model(Scheduler):
         heapq.heappush(self.heap, (due, 2 * self.rank[r] + (every == ASK) - 10**9, asked))
 
     def do_write_error(self, act: dict[str, Any]) -> None:
-        """If faults overlap, the disk accepts writes again when the last one ends (runs.md)."""
+        """If faults overlap, the disk accepts writes again when the last one ends (faults.md)."""
         self.refusing += 1
 
         def over() -> None:

@@ -1,4 +1,4 @@
-"""Restarts after a loss of quorum, and forced quorum, written from 'Lost and forced quorum' in runs.md."""
+"""Restarts after a loss of quorum, and forced quorum, written from 'Lost and forced quorum' in faults.md."""
 
 from __future__ import annotations
 

@@ -2,6 +2,7 @@
 
 Each page is processed in order. "Save this as `NAME`" saves the next block for later commands.
 A console block is one command and its complete output, except where a line "..." replaces omitted lines.
+A script whose last line is a verdict, such as "# FAIL (offline-edit)" or "# With --check: PASS", runs on basic.yaml.
 """
 
 from __future__ import annotations
@@ -24,13 +25,15 @@ import failsim
 from failsim.cli import main
 from failsim.cli.examples import examples
 from failsim.compat.renderers import render_cause_table
+from failsim.rules import CLUSTERS
 from failsim.scenario.loader import loads
 from failsim.scenario.model import FaultKind
 from tests.library import ROOT
-from tests.support.code_blocks import blocks
+from tests.support.code_blocks import Block, blocks
 
 DOCS = ROOT / "sim" / "docs"
 PAGES = [ROOT / "README.md", *sorted(DOCS.rglob("*.md"))]
+VERDICT = re.compile(r"(?m)^# (?:With (.+): )?(PASS|FAIL|INCONCLUSIVE)(?: \((.+)\))?\n\Z")
 
 
 def of_language(language: str) -> list[Any]:
@@ -96,6 +99,30 @@ def test_a_command_prints_what_the_page_shows(page: Path, number: int, tmp_path:
     assert matches(shown, printed), printed
 
 
+def scripts_with_verdicts() -> Iterator[Any]:
+    for page in PAGES:
+        for number, block in enumerate(blocks(page)):
+            # Every example on these two pages needs a verdict, so that a mistyped one cannot go untested.
+            if page.stem in {"cases", "runbook"} or VERDICT.search(block.text):
+                marks = [pytest.mark.slow] if page.stem == "runbook" else []  # these search many timings
+                yield pytest.param(block, id=f"{page.stem}-{number}", marks=marks)
+
+
+@pytest.mark.parametrize("block", list(scripts_with_verdicts()))
+def test_a_script_gets_the_verdict_that_the_page_shows(block: Block, tmp_path: Path) -> None:
+    verdict = VERDICT.search(block.text)
+    assert verdict, "the example must end with its verdict"
+    options, result, rule = verdict.groups(default="")
+    name = "change.ps1" if block.language == "powershell" else "change.txt"
+    (tmp_path / name).write_text(block.text, encoding="utf-8", newline="\n")
+    (tmp_path / "basic.yaml").write_text(CLUSTERS["basic"].yaml, encoding="utf-8", newline="\n")
+
+    printed = output_of(f"failsim runbook {name} --cluster basic.yaml {options}", tmp_path)
+
+    assert re.findall(r"(?m)^(PASS|FAIL|INCONCLUSIVE):", printed) == [result], printed
+    assert not rule or f"({rule})" in printed, printed
+
+
 @pytest.mark.parametrize(("page", "number"), of_language("yaml"))
 def test_documented_scenario_meets_its_expectations(page: Path, number: int, tmp_path: Path) -> None:
     block = list(blocks(page))[number]
@@ -134,7 +161,7 @@ def test_causes_page_lists_causes_in_the_order_of_the_judge() -> None:
 
 
 def test_every_fault_is_explained() -> None:
-    explained = (DOCS / "reference" / "runs.md").read_text(encoding="utf-8")
+    explained = (DOCS / "reference" / "faults.md").read_text(encoding="utf-8")
     assert [kind for kind in FaultKind if f"`{kind}`" not in explained] == []
 
 
