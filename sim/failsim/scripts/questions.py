@@ -3,6 +3,9 @@
 `inquiring` makes a script's `Inquiry` current while the script runs, so nested shells share it. An `ask_` function
 returns None if the question has no answer: in a scenario without `cases:`, or outside a run. The interpreter then skips
 the code and reports it. `failsim.history.inquiry` explains identities.
+
+Assumed: `-eq` and `-ne` are opposites, even if the unknown value could be a list. An unlisted registry entry exists if
+         the script writes it, deletes it or would stop without it, unless it looks like a misspelling of a listed one.
 """
 
 from __future__ import annotations

@@ -11,6 +11,17 @@ that check to fail. A start without changed settings is a trial only if a write 
 If a write has still run in no case, less likely failures are tried as a *last resort*: any other such start, several
 handled failures together, and a failed query or resource, a moved role or a down node when the script tests for one.
 The very last is a resource that is not online from the start. Such a case is dropped unless it may get to that write.
+
+What can fail:
+- Whatever is not simulated, if the script handles errors or tests the status, even of a remote block or job.
+- A simulated edit, stop, move, export or connection to another node. A wait for a job or service can time out.
+- A log write or a cast of an unknown value, if a `catch` or `trap` then changes something. A log write can also fail
+  if its own result is tested with `$?`, `||`, `-ErrorVariable` or `-ErrorAction Stop`.
+- A `Get-Cluster*` cmdlet, if a handler then supplies a value, or makes a change while its `try` block makes none.
+- A T-SQL statement, where `CATCH`, `@@ERROR` or the exit code of `sqlcmd` shows the failure.
+
+An unprotected or pending value is unfinished work only if another case keeps it, and this case omits some of that
+case's writes or ends in a state that the other passes through. A rollback that never reaches a changed node fails.
 """
 
 from collections.abc import Callable, Container, Iterator, Mapping, Set
