@@ -10,14 +10,12 @@ from typing import Any
 
 project = "failsim"
 author = "The failsim team"
-extensions = ["myst_nb", "sphinx.ext.autodoc", "sphinx_click", "sphinx_copybutton"]
-myst_enable_extensions = ["colon_fence"]
+extensions = ["myst_nb", "sphinx_copybutton"]
 myst_heading_anchors = 3
 nb_execution_mode = "off"  # they are executed, and compared with what they show, by the suite
 copybutton_prompt_text = "$ "
 exclude_patterns = ["README.md"]
 smartquotes = False  # what is typed is shown as it is typed
-default_role = "code"  # single backticks in docstrings mean code
 nitpicky = False
 html_theme = "furo"
 html_title = "failsim"
@@ -25,20 +23,7 @@ html_theme_options: dict[str, Any] = {
     "light_css_variables": {"color-brand-primary": "#0072B2", "color-brand-content": "#0072B2"},
     "dark_css_variables": {"color-brand-primary": "#56B4E9", "color-brand-content": "#56B4E9"},
 }
-autodoc_typehints = "signature"
-autodoc_member_order = "bysource"
 linkcheck_ignore = [r"https?://.*"]
-
-
-def examples(_app: Any, _command: Any, lines: list[str]) -> None:
-    """Show a command's epilog as a literal block, so that a `*` in it is not emphasis."""
-    if lines:
-        lines[:] = ["::", "", *(f"    {line.removeprefix('| ')}" for line in lines)]
-
-
-def escape_help(_app: Any, _command: Any, lines: list[str]) -> None:
-    """Keep the wildcards and backslashes of help text, except in the markup that sphinx-click adds."""
-    lines[:] = [re.sub(r"(``.*?``|\*\*Required\*\*)|[*\\]", lambda m: m[1] or f"\\{m[0]}", line) for line in lines]
 
 
 def fit(_app: Any, page: str, text: list[str]) -> None:
@@ -57,6 +42,3 @@ def setup(app: Any) -> None:
     """Fetch and fit the sources before they are read."""
     app.connect("builder-inited", fetch)
     app.connect("source-read", fit)
-    app.connect("sphinx-click-process-description", escape_help)
-    app.connect("sphinx-click-process-options", escape_help)
-    app.connect("sphinx-click-process-epilog", examples)

@@ -1,0 +1,250 @@
+"""Generate reference/api.md from the signatures and docstrings of the public API.
+
+The source is parsed instead of imported, because each Python version prints annotations in its own way.
+"""
+
+import ast
+import re
+from collections.abc import Iterator
+from functools import cache
+from inspect import cleandoc
+from itertools import pairwise
+from pathlib import Path
+
+from markdown_text import code_block, escape, join_page, table
+
+SOURCE = Path(__file__).parent.parent
+
+SECTIONS = {
+    "Run and check scenarios": "run check sweep survive loss_map blame shrink replay stream images",
+    "Load scenarios": "load loads variants find_scenarios Scenario",
+    "Scripts and collected clusters": "check_procedure runbook owner_conditions audit import_cluster",
+    "Drive a simulation": """Simulation harness.views.Role harness.views.Node harness.views.CommandResult
+        harness.views.RegistryView""",
+    "Programs and crashes": "Program SharedFolder crashes Stopping",
+    "Hypothesis": "strategies.runs strategies.schedules strategies.scenarios strategies.ClusterMachine",
+    "The pytest fixture": "pytest_plugin.hooks.Failsim",
+    "Results of one run": """Run Verdict judge.verdict.WriteGroup judge.verdict.WriteVerdict Fate Cause AnomalyKind
+        judge.lost_settings.LostSetting history.account.Entry history.account.Location
+        judge.conditions.OwnerCondition judge.conditions.OtherOwner report.moment.Moment""",
+    "Results of many runs": """Check explore.check.CheckedWrites explore.check.Shown
+        explore.checker.availability.CheckedAvailability explore.checker.availability.Guarantee
+        Sweep explore.sweep.SweptWrites explore.sweep.SweptAvailability explore.sweep.SweptRole explore.sweep.Share
+        Survival design.results.Cell design.results.Answer design.results.Survives
+        LossMap Shrunk explore.blame.Cure""",
+    "Results of scripts and audits": "ProcedureResult scripts.runbook.result.Correction Audit",
+    "Errors": "ScenarioError ClusterError TokenError SimulationError MapError",
+    "Helpers of the command line": """api.as_scenario api.run_and_blame api.load_designs api.scenario_imported
+        api.write_imported""",
+}
+"""The names in each section, relative to the package `failsim`."""
+
+CREATED_BY_USERS = {"Simulation", "Program", "SharedFolder"}
+"""The classes whose constructor is shown. failsim creates the instances of the others."""
+
+ONLY_MEMBERS = {
+    "ClusterMachine": "cluster applications editable settling_time new_value seeds shared",
+    "LostSetting": "text why",
+    "ProcedureResult": "passed reasons findings notes to_json to_html show",
+    "Shrunk": "steps",
+    **dict.fromkeys(("Audit", "CheckedAvailability", "Correction", "Cure", "Entry", "Location"), ""),
+    **dict.fromkeys(("ScenarioError", "SharedFolder"), ""),
+}
+"""The public methods and properties of classes that also have internal ones."""
+
+SEE_ALSO = {
+    "Scenario": "See the [scenario keys](language.md).",
+    "Failsim": "A test gets it through an argument named `failsim`.",
+    **dict.fromkeys(("Fate", "Cause"), "See [fates and causes](fates.md)."),
+}
+
+Definition = ast.FunctionDef | ast.ClassDef
+
+
+@cache
+def _parse(module: str) -> ast.Module | None:
+    """Parse one of failsim's modules. Return None for any other name."""
+    path = SOURCE.joinpath(*module.split("."))
+    files = [file for file in (path.with_suffix(".py"), path / "__init__.py") if file.is_file()]
+    return ast.parse(files[0].read_bytes()) if files else None
+
+
+def _find(name: str) -> tuple[str, Definition] | None:
+    """Follow imports from a dotted name to its module and definition. Return None if it is not failsim's."""
+    module, _, last = name.rpartition(".")
+    if not module or not (tree := _parse(module)):
+        return None
+    for node in reversed(tree.body):  # an implementation follows its overloads
+        if isinstance(node, Definition) and node.name == last:
+            return module, node
+    imported = _list_imports(module).get(last)
+    return _find(imported) if imported and imported != name else None
+
+
+@cache
+def _list_imports(module: str) -> dict[str, str]:
+    tree = _parse(module)
+    assert tree is not None
+    statements = [each for node in tree.body for each in (node.body if isinstance(node, ast.If) else [node])]
+    imports = [node for node in statements if isinstance(node, ast.ImportFrom)]
+    return {alias.asname or alias.name: f"{node.module}.{alias.name}" for node in imports for alias in node.names}
+
+
+def _list_members(module: str, definition: ast.ClassDef) -> dict[str, tuple[ast.stmt, str]]:
+    """Return each member with its docstring, including those inherited from classes that have no section."""
+    members: dict[str, tuple[ast.stmt, str]] = {}
+    for base in definition.bases:
+        first, dot, rest = ast.unparse(base).partition(".")
+        name = _list_imports(module).get(first, f"{module}.{first}") + dot + rest
+        match _find(name):
+            case home, ast.ClassDef() as parent if parent.name != "Verdict":
+                members |= _list_members(home, parent)
+    for node, following in pairwise([*definition.body, None]):
+        match node:
+            case ast.FunctionDef(name=name):
+                inherited = members[name][1] if name in members else ""
+                members[name] = node, ast.get_docstring(node) or inherited
+            case ast.AnnAssign(target=ast.Name(id=name)) | ast.Assign(targets=[ast.Name(id=name)]):
+                members[name] = node, _read_attribute_docstring(following)
+    return members
+
+
+def _read_attribute_docstring(following: ast.stmt | None) -> str:
+    match following:
+        case ast.Expr(value=ast.Constant(value=str(text))):
+            return cleandoc(text)
+    return ""
+
+
+def _format_docstring(text: str) -> Iterator[str]:
+    """Yield Markdown paragraphs. An indented paragraph is code, and a line that describes an argument starts one."""
+    for paragraph in re.split(r"\n\n|(?<=\.)\n(?=`\w+`:)", text):
+        yield paragraph if paragraph.startswith("    ") else escape(paragraph)
+
+
+def _format_parameter(name: str, annotation: ast.expr | None, default: ast.expr | None) -> str:
+    annotated = f"{name}: {ast.unparse(annotation)}" if annotation else name
+    return f"{annotated} = {ast.unparse(default)}" if default else annotated
+
+
+def _list_parameters(arguments: ast.arguments) -> Iterator[str]:
+    positional = [*arguments.posonlyargs, *arguments.args]
+    defaults = [*[None] * (len(positional) - len(arguments.defaults)), *arguments.defaults]
+    for argument, default in zip(positional, defaults, strict=True):
+        if argument.arg not in ("self", "cls"):
+            yield _format_parameter(argument.arg, argument.annotation, default)
+        if [argument] == arguments.posonlyargs[-1:]:
+            yield "/"
+    if arguments.vararg:
+        yield _format_parameter(f"*{arguments.vararg.arg}", arguments.vararg.annotation, None)
+    elif arguments.kwonlyargs:
+        yield "*"
+    for argument, default in zip(arguments.kwonlyargs, arguments.kw_defaults, strict=True):
+        yield _format_parameter(argument.arg, argument.annotation, default)
+    if arguments.kwarg:
+        yield _format_parameter(f"**{arguments.kwarg.arg}", arguments.kwarg.annotation, None)
+
+
+def _list_field_parameters(definition: ast.ClassDef) -> Iterator[str]:
+    """Yield the parameters of a dataclass's constructor."""
+    for node in definition.body:
+        if isinstance(node, ast.AnnAssign):
+            parameter = _format_parameter(ast.unparse(node.target), node.annotation, node.value)
+            yield "*" if parameter == "_: KW_ONLY" else parameter.replace("field(default_factory=dict)", "{}")
+
+
+def _format_signature(name: str, parameters: list[str], returns: ast.expr | None = None) -> str:
+    result = f" -> {ast.unparse(returns)}" if returns else ""
+    signature = f"{name}({', '.join(parameters)}){result}"
+    if len(signature) > 100:
+        signature = "\n".join((f"{name}(", *(f"    {each}," for each in parameters), f"){result}"))
+    return code_block(signature, "py")  # a `python` block is an example, which the tests run
+
+
+def _describe_function(name: str, function: ast.FunctionDef, docstring: str) -> Iterator[str]:
+    yield _format_signature(name, list(_list_parameters(function.args)), function.returns)
+    yield from _format_docstring(docstring)
+
+
+def _describe_class(name: str, module: str, definition: ast.ClassDef) -> Iterator[str]:
+    if definition.name == "Scenario":  # users pass it on, and most of its fields are internal
+        yield (ast.get_docstring(definition) or "").partition("\n\n")[0]
+        return
+
+    members = _list_members(module, definition)
+    if definition.name in CREATED_BY_USERS:
+        match members.get("__init__"):
+            case ast.FunctionDef(args=arguments), _:
+                yield _format_signature(name, list(_list_parameters(arguments)))
+            case _:
+                yield _format_signature(name, list(_list_field_parameters(definition)))
+    yield from _format_docstring(ast.get_docstring(definition) or "")
+    if "Verdict" in map(ast.unparse, definition.bases):
+        yield "It also has the attributes and methods of [`Verdict`](#verdict)."
+
+    only = ONLY_MEMBERS.get(definition.name)
+    is_enum = any(ast.unparse(base).endswith("Enum") for base in definition.bases)
+    attributes: list[tuple[str, str, str]] = []
+    methods: list[str] = []
+    for member, (node, docstring) in members.items():
+        if member.startswith("_"):
+            continue
+        is_public = bool(docstring) if only is None else member in only.split()
+        match node:
+            case ast.AnnAssign() if docstring or definition.name not in CREATED_BY_USERS:
+                default = f"Default: `{ast.unparse(node.value)}`." if node.value else ""
+                is_setting = ast.unparse(node.annotation).startswith("ClassVar")
+                description = f"{escape(docstring)} {default if is_setting else ''}"
+                attributes.append((f"`{member}`", f"`{ast.unparse(node.annotation)}`", description))
+            case ast.Assign() if is_enum:
+                attributes.append((f"`{member}`", f"`{ast.unparse(node.value)}`", escape(docstring)))
+            case ast.FunctionDef(returns=ast.expr() as returns) if is_public and _is_property(node):
+                attributes.append((f"`{member}`", f"`{ast.unparse(returns)}`", escape(docstring)))
+            case ast.FunctionDef() if is_public:
+                methods += [f"#### {definition.name}.{member}", *_describe_function(member, node, docstring)]
+    if attributes:
+        header = ("Member", "Value", "Description") if is_enum else ("Attribute", "Type", "Description")
+        columns = 3 if any(description.strip() for _, _, description in attributes) else 2
+        yield table(header[:columns], (row[:columns] for row in attributes))
+    yield from methods
+
+
+def _is_property(function: ast.FunctionDef) -> bool:
+    return any(ast.unparse(decorator).endswith("property") for decorator in function.decorator_list)
+
+
+def _describe(name: str) -> Iterator[str]:
+    if not (found := _find(name)):
+        raise ValueError(f"{name} is not a function or class; correct SECTIONS in sim/docs/api_reference.py")
+    module, definition = found
+    if isinstance(definition, ast.FunctionDef):
+        yield f"### {name}"
+        yield from _describe_function(name, definition, ast.get_docstring(definition) or "")
+    else:
+        yield f"### {definition.name}"
+        if definition.name not in CREATED_BY_USERS:
+            yield f"Class `{name}`. {SEE_ALSO.get(definition.name, '')}".rstrip()
+        yield from _describe_class(name, module, definition)
+
+
+def page() -> str:
+    """Return a table of contents, followed by every function and class."""
+    contents, blocks = [], []
+    for section, names in SECTIONS.items():
+        blocks.append(f"## {section}")
+        links = []
+        for name in names.split():
+            heading, *rest = _describe(f"failsim.{name}")
+            blocks += [heading, *rest]
+            anchor = re.sub(r"\W", "", heading.lower())
+            links.append(f"[`{name.rpartition('.')[2]}`](#{anchor})")
+        contents.append((section, ", ".join(links)))
+    api = _parse("failsim.api")
+    assert api is not None
+    introduction = [
+        "# Python API reference",
+        "This page lists signatures and docstrings. For examples and explanations, see [Python API](python.md).",
+        *_format_docstring((ast.get_docstring(api) or "").partition("\n\n")[2]),
+        table(("Subject", "Functions and classes"), contents),
+    ]
+    return join_page("the docstrings and api_reference.py", [*introduction, *blocks])
