@@ -14,6 +14,9 @@ from itertools import groupby, pairwise
 from pathlib import Path
 from typing import Any
 
+import api_reference
+import command_reference
+import scenario_index
 from failsim.cluster.profile import GENERATIONS
 from failsim.commands import catalog, cluster_exe, reg_exe, side_effects
 from failsim.commands.cmdlet_specs import PLAIN_ALIASES, SUPPORTED_CMDLETS
@@ -33,6 +36,8 @@ REFERENCE = Path(__file__).parent / "reference"
 def pages() -> dict[Path, str]:
     """Every generated page as it should be."""
     made = {
+        "commands": command_reference.page(),
+        "api": api_reference.page(),
         "language": language(),
         "faults": faults(),
         "typed": typed(),
@@ -43,7 +48,8 @@ def pages() -> dict[Path, str]:
         "fidelity": fidelity.markdown(fidelity.load_ledger(), "facts.md"),
         "measurements": runpy.run_path(str(REFERENCE.parent / "measured.py"))["page"](),
     }
-    return {REFERENCE / f"{name}.md": text for name, text in made.items()}
+    index = {scenario_index.FOLDER / "README.md": scenario_index.page()}
+    return {REFERENCE / f"{name}.md": text for name, text in made.items()} | index
 
 
 # --- the scenario language ------------------------------------------------------------------------------------

@@ -48,7 +48,7 @@ def test_current_versions_lead_and_nt4_has_its_own_section(capsys: Capture) -> N
 
 
 def test_all_examples_are_copied_and_copying_again_changes_nothing(capsys: Capture) -> None:
-    bundled = contents(ROOT / "scenarios")
+    bundled = {name: data for name, data in contents(ROOT / "scenarios").items() if str(name) != "README.md"}
     assert called(capsys, "examples", "--copy", "new") == (0, f"Copied {len(bundled)} files to new\n", "")
     assert called(capsys, "examples", "--copy", "new")[1].endswith(f"({len(bundled)} already up to date)\n")
     assert contents(Path("new")) == bundled

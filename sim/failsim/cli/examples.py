@@ -42,7 +42,7 @@ def examples(names: Sequence[str], folder: str | None) -> None:
     NAME selects an example; the default is all but the PowerShell module. --copy also copies the files that an example
     needs. It never overwrites a file: if DIR has a different file with the same name, nothing is copied.
     """
-    bundled = _bundled()
+    bundled = read_bundled()
     files = bundled | {name: (_PACKAGE / "data" / name).read_bytes() for name in _MODULE}
     listed = (name for name in files if name.endswith((".yaml", ".txt", ".ps1", ".psd1", ".json")))
     known = {Path(_top(name)).stem.lower(): name for name in listed}
@@ -53,11 +53,12 @@ def examples(names: Sequence[str], folder: str | None) -> None:
         _copy({name: files[name] for name in (_with_needed(chosen, files) if names else bundled)}, Path(folder))
 
 
-def _bundled() -> dict[str, bytes]:
+def read_bundled() -> dict[str, bytes]:
+    """Read the examples, without the checkout's index of them: a copy of it would clash with the user's README."""
     folder = next((each for each in _FOLDERS if each.is_dir()), None)
     if folder is None:
         fail("failsim: the examples are missing from this installation; reinstall failsim")
-    paths = sorted(path for path in folder.rglob("*") if path.is_file())
+    paths = sorted(path for path in folder.rglob("*") if path.is_file() and path.name != "README.md")
     return {path.relative_to(folder).as_posix(): path.read_bytes() for path in paths}
 
 
@@ -76,7 +77,7 @@ def _file_of(name: str, known: dict[str, str]) -> str:
     return known[name.lower()]
 
 
-def _title(name: str, data: bytes) -> str:
+def read_title(name: str, data: bytes) -> str:
     """A scenario's title, a collected cluster's note, or the comment on the first line of a script."""
     if name.endswith(".json"):
         return str(json.loads(data)["note"])
@@ -107,7 +108,7 @@ def _list(files: dict[str, bytes]) -> None:
             out.print()
         print_paragraph(out, f"{heading}:", style="bold underline")
         for name in (name for name in files if sections[name] == heading):
-            title = _title(name, files[name])
+            title = read_title(name, files[name])
             if out.is_terminal:
                 print_paragraph(out, name, style="bold")
                 print_paragraph(out, title, indent=4)
