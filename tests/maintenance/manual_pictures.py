@@ -42,6 +42,16 @@ steps:
   - {at: 30s, do: Move-ClusterGroup Billing -Node NODE2}
 """
 
+LOST_EDIT = r"""
+scenario: The port is changed while the service is offline
+cluster: cluster.yaml
+steps:
+  - {at: 10s, do: Stop-ClusterResource OrderSvc}
+  - {at: 20s, do: 'Set-ItemProperty HKLM:\SOFTWARE\Contoso\Orders Port 8080'}
+  - {at: 30s, do: Start-ClusterResource OrderSvc}
+"""
+"""Runs on the README's cluster."""
+
 BANDS = {
     "compat": "Interfaces",
     "scripts": "Script checker",
@@ -137,25 +147,42 @@ def draw_layers() -> bytes:
     return "\n".join(lines).encode()
 
 
-def capture_review() -> bytes:
-    """Return a screenshot of the diagram of `failsim survive --page`."""
+def capture(arguments: list[str], files: dict[str, str], selector: str, width: int) -> bytes:
+    """Run a command on the given files, and return a screenshot of one element of its `--page`."""
     from playwright.sync_api import sync_playwright
 
     from tests.report.page.conftest import launched
 
     with TemporaryDirectory() as folder, sync_playwright() as driver, launched(driver) as browser:
-        design, review = Path(folder, "witness.yaml"), Path(folder, "review.html")
-        design.write_text(read_example("how-to/review-design.md", design.name), encoding="utf-8")
-        command = [sys.executable, "-m", "failsim", "survive", design, "--jobs", "1", "--page", review]
-        subprocess.run(command, stdout=subprocess.DEVNULL, check=True)
-        page = browser.new_page(viewport={"width": 530, "height": 1400})
-        page.goto(review.as_uri())
-        return page.locator("#scene").screenshot(animations="disabled")
+        for name, text in files.items():
+            Path(folder, name).write_text(text, encoding="utf-8")
+        command = [sys.executable, "-m", "failsim", *arguments, "--page", "page.html"]
+        subprocess.run(command, cwd=folder, stdout=subprocess.DEVNULL, check=True)
+        page = browser.new_page(viewport={"width": width, "height": 1400})
+        page.goto(Path(folder, "page.html").as_uri())
+        # The player would cast its shadow on the picture.
+        return page.locator(selector).screenshot(animations="disabled", style=".player { visibility: hidden }")
+
+
+def capture_review() -> bytes:
+    """Return the diagram of a design review."""
+    files = {"witness.yaml": read_example("how-to/review-design.md", "witness.yaml")}
+    return capture(["survive", "witness.yaml", "--jobs", "1"], files, "#scene", width=530)
+
+
+def capture_lost_edit() -> bytes:
+    """Return the README's picture. A page opens at the first loss, so it shows both values."""
+    files = {"cluster.yaml": read_example("../../README.md", "cluster.yaml"), "edit.yaml": LOST_EDIT}
+    return capture(["run", "edit.yaml"], files, ".cluster-panel", width=800)
 
 
 def main() -> None:
     pictures = {name: draw_run(verdict) for name, verdict in run_scenarios().items()}
-    pictures |= {"layers.svg": draw_layers(), "design-review.png": capture_review()}
+    pictures |= {
+        "layers.svg": draw_layers(),
+        "design-review.png": capture_review(),
+        "lost-edit.png": capture_lost_edit(),
+    }
     PICTURES.mkdir(exist_ok=True)
     for name, data in pictures.items():
         (PICTURES / name).write_bytes(data)

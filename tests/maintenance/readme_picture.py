@@ -1,4 +1,6 @@
-"""Take the README's picture of the playground: `python -m tests.maintenance.readme_picture`. It needs Chromium.
+"""Take the lesson plan's picture of the playground: `python -m tests.maintenance.readme_picture`.
+
+It needs Chromium.
 
 Pixels depend on the installed fonts, so a test cannot compare them. It compares `playground.txt` instead, which records
 the page's text, and hashes of the picture and of the files that draw it.

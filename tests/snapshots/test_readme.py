@@ -1,4 +1,4 @@
-"""The README's links and test command. test_documents.py runs its examples."""
+"""The README's picture, links and test command. test_documents.py runs its examples."""
 
 from __future__ import annotations
 
@@ -8,9 +8,13 @@ import subprocess
 import sys
 from pathlib import Path
 
+import failsim
 from failsim.history.fates import Cause, Fate
 from failsim.registry import KeyPath, KeyTree, Value, write_hive, write_reg
+from failsim.report.picture import find_opening, picture_at
+from failsim.scenario.loader import loads
 from tests.library import ROOT
+from tests.maintenance.manual_pictures import LOST_EDIT
 
 README = (ROOT / "README.md").read_text(encoding="utf-8")
 
@@ -51,3 +55,11 @@ def test_readme_link_targets_exist() -> None:
     links = re.findall(r"\]\(([^)#]+)", README)
     assert links
     assert [link for link in links if "://" not in link and not (ROOT / link).exists()] == []
+
+
+def test_the_pictures_run_shows_the_old_and_the_lost_value(tmp_path: Path) -> None:
+    (tmp_path / "cluster.yaml").write_text(blocks("yaml")[0], encoding="utf-8")
+    verdict = failsim.run(loads(LOST_EDIT, folder=tmp_path))
+    node = picture_at(verdict, find_opening(verdict).position).nodes[0]
+    value, lost = node.registry.value, node.registry.lost
+    assert f"On {node.name}, the edit Port = {lost} is lost: the cluster has restored Port = {value} " in README
