@@ -1,9 +1,18 @@
 """A deterministic simulator and test harness for Windows failover clusters and their registry checkpoints.
 
+It simulates nodes, quorum, networks, storage and roles in virtual time. It reports whether each registry change
+survives, how long each role is down, and why. A test can drive the cluster, and run its own programs on the nodes:
+
+    sim = failsim.Simulation("cluster.yaml")
+    sim.fault("crash", node="APP1")
+    sim.advance_until(lambda: sim.role("Orders").online, within="2min")
+
+Other functions judge a whole file:
+
     failsim.run("scenario.yaml").passed                           # one run: True, False, or None for inconclusive
     failsim.check("scenario.yaml").passed                         # every timing
+    failsim.survive("cluster.yaml")                               # which failures a design survives
     failsim.check_procedure("change.ps1", "cluster.yaml").passed  # a change script
-    failsim.Simulation("cluster.yaml")                            # a cluster that your test drives
 
 The source has nine subsystems, and each imports only from those below it. Start with `checkpoint/engine.py`, which
 saves and restores checkpoints.
