@@ -161,7 +161,8 @@ def capture(arguments: list[str], files: dict[str, str], selector: str, width: i
         page = browser.new_page(viewport={"width": width, "height": 1400})
         page.goto(Path(folder, "page.html").as_uri())
         # The player would cast its shadow on the picture.
-        return page.locator(selector).screenshot(animations="disabled", style=".player { visibility: hidden }")
+        page.evaluate("for (const each of document.querySelectorAll('.player')) each.style.visibility = 'hidden'")
+        return page.locator(selector).screenshot(animations="disabled")
 
 
 def capture_review() -> bytes:
