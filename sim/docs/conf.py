@@ -30,6 +30,21 @@ def fit(_app: Any, page: str, text: list[str]) -> None:
     """Let links lead to where things are in the site, and make anchors that are HTML known to it."""
     text[0] = re.sub(r'(?m)^<a id="([\w-]+)"></a>', r"(\1)=\n", text[0])
     text[0] = re.sub(r"\]\((\.\./)+notebooks/", f"]({'../' * page.count('/')}notebooks/", text[0])
+    if page == "index":
+        text[0] = add_contents(text[0])
+
+
+def add_contents(index: str) -> str:
+    """Build the sidebar from the sections and links of the index, because GitHub would show a toctree as code."""
+    listed: set[str] = set()
+    for section in index.split("\n## ")[1:]:
+        links = re.findall(r"\]\((\w[\w/-]*)\.(?:md|ipynb)[)#]", section)
+        pages = [link for link in dict.fromkeys(links) if link not in listed]
+        listed.update(pages)
+        caption = section.partition("\n")[0]
+        index += "\n".join(["", "```{toctree}", ":hidden:", f":caption: {caption}", "", *pages, "```", ""])
+    # The READMEs of other folders are not part of the site.
+    return re.sub(r"\[([^]]+)\]\(\.\./\.\./([\w/]+/README\.md)\)", r"\1 (`\2` in the repository)", index)
 
 
 def fetch(app: Any) -> None:

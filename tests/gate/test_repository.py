@@ -146,7 +146,7 @@ def test_installed_from_git_with_real_pre_commit(tmp_path: Path) -> None:
     prepare(sys.executable, "-m", "venv", venv)
     prepare(programs / "pip", "install", *QUIET, f"git+{ROOT.as_uri()}@{commit}", "pytest", "pre-commit")
     config = shown_file(SCRIPT_PAGE, ".pre-commit-config.yaml") + "      - id: failsim-changed\n"
-    config = config.replace("REPOSITORY_URL", ROOT.as_uri()).replace("COMMIT", commit)
+    config = config.replace("https://git.example.com/tools/failsim.git", ROOT.as_uri()).replace("COMMIT", commit)
     (folder / ".pre-commit-config.yaml").write_text(config, encoding="utf-8")
     git("init")
     prepare(programs / "pre-commit", "validate-manifest", MANIFEST)

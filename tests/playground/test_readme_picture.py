@@ -1,4 +1,4 @@
-"""The README's picture shows the playground as it is."""
+"""The lesson plan's picture shows the playground as it is."""
 
 import pytest
 
@@ -8,6 +8,6 @@ from tests.maintenance.readme_picture import RECORD, describe
 
 
 @pytest.mark.slow
-def test_the_picture_in_the_readme_is_up_to_date(browser, server):
+def test_the_picture_in_the_lesson_plan_is_up_to_date(browser, server):
     recorded = RECORD.read_text(encoding="utf-8")
     assert describe(browser, server.url) == recorded, "run: python -m tests.maintenance.readme_picture"

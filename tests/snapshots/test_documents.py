@@ -30,9 +30,11 @@ from failsim.scenario.loader import loads
 from failsim.scenario.model import FaultKind
 from tests.library import ROOT
 from tests.support.code_blocks import Block, blocks
+from tests.support.readme import follow_readme
 
 DOCS = ROOT / "sim" / "docs"
-PAGES = [ROOT / "README.md", *sorted(DOCS.rglob("*.md"))]
+README = ROOT / "README.md"
+PAGES = [README, *sorted(DOCS.rglob("*.md"))]
 VERDICT = re.compile(r"(?m)^# (?:With (.+): )?(PASS|FAIL|INCONCLUSIVE)(?: \((.+)\))?\n\Z")
 
 
@@ -41,7 +43,7 @@ def of_language(language: str) -> list[Any]:
         pytest.param(page, number, id=f"{page.stem}-{number}")
         for page in PAGES
         for number, block in enumerate(blocks(page))
-        if block.language == language
+        if block.language == language and (page, language) != (README, "console")  # those run in order, below
     ]
 
 
@@ -121,6 +123,17 @@ def test_a_script_gets_the_verdict_that_the_page_shows(block: Block, tmp_path: P
 
     assert re.findall(r"(?m)^(PASS|FAIL|INCONCLUSIVE):", printed) == [result], printed
     assert not rule or f"({rule})" in printed, printed
+
+
+@pytest.mark.slow
+def test_the_readmes_suite_passes_and_then_catches_the_harmful_change(tmp_path: Path) -> None:
+    for command, shown in follow_readme(tmp_path):
+        printed = output_of(command, tmp_path)
+        if sys.platform == "win32":
+            printed = printed.replace("\\", "/")
+        # Tests run in parallel, and are numbered as they finish.
+        assert matches(*(re.sub(r"(?m)^\[\d+/", "[", text) for text in (shown, printed))), printed
+    assert (tmp_path / "failsim-reports" / "index.html").is_file()
 
 
 @pytest.mark.parametrize(("page", "number"), of_language("yaml"))

@@ -19,14 +19,22 @@ import pytest
 from failsim.cli import COMMANDS
 from tests.inventory.collected import Planted
 from tests.library import ROOT
-from tests.support.code_blocks import blocks
+from tests.support.readme import follow_readme
 
-README = list(blocks(ROOT / "README.md"))
 EDIT = "scenarios/offline-edit.yaml"
 KEY = r"HKLM:\SOFTWARE\Contoso\Spooler"
 SAFE = f"Set-ItemProperty '{KEY}' Port 8080\n"
 UNSAFE = f"Stop-ClusterResource Spooler\n{SAFE}Start-ClusterResource Spooler\n"
 FILES = {
+    "cluster.yaml": r"""cluster:
+  release: 2022
+  nodes: [NODE1, NODE2]
+  quorum: {model: NodeAndFileShareMajority, witness: '\\FILES\Witness'}
+  groups:
+    Print Group: {resources: {Spooler: {checkpoints: ['SOFTWARE\Contoso\Spooler']}}}
+registry:
+  all: {HKLM\SOFTWARE\Contoso\Spooler: {Port: 80}}
+""",
     "star.ps1": "param($Name)\nif ($Name -eq '*') { Stop-ClusterResource Spooler }\n"
     f"{SAFE}if ($Name -eq '*') {{ Start-ClusterResource Spooler }}\n",
     "port[1].ps1": UNSAFE,
@@ -93,7 +101,7 @@ class System(NamedTuple):
         self.folder.mkdir(exist_ok=True)
         copied = self.run("examples", "--copy", "scenarios")
         assert copied.code == 0, copied
-        for name, text in (FILES | {block.name: block.text for block in README if block.name}).items():
+        for name, text in FILES.items():
             (self.folder / name).parent.mkdir(parents=True, exist_ok=True)
             (self.folder / name).write_text(text, encoding="utf-8")
         Planted(1).write(self.folder / "collected")
@@ -126,18 +134,23 @@ def outline(result: Result) -> tuple[int, list[str]]:
     return result.code, words[:8] + words[-8:]
 
 
-@pytest.mark.parametrize("text", [block.text for block in README if block.language == "console"], ids=lambda t: t[2:13])
-def test_readme_command(windows: System, linux: System, text: str) -> None:
-    command, _, shown = text.partition("\n")
-    arguments = shlex.split(command)[2:]
-    result = windows.run(*arguments)
-    assert outline(result) == outline(linux.run(*arguments)), result
-    if shown.isascii() and "\n...\n" not in shown:
-        assert result.out == shown
+def test_readme_commands(windows: System) -> None:
+    system = windows._replace(folder=windows.folder / "readme")
+    system.folder.mkdir()
+    codes = []
+    for command, shown in follow_readme(system.folder):
+        result = system.run(*shlex.split(command)[1:])
+        codes.append(result.code)
+        assert shown.rpartition("...\n")[2] in result.out + result.err, result
+    assert codes == [0, 0, 1]
 
 
-def test_readme_python(windows: System, linux: System, unpacked: Path) -> None:
-    (code,) = (block.text for block in README if block.language == "python")
+def test_python_drives_a_simulation(windows: System, linux: System, unpacked: Path) -> None:
+    code = """import failsim
+sim = failsim.Simulation("cluster.yaml")
+sim.fault("crash", node="NODE1")
+sim.advance_until(lambda: sim.role("Print Group").online, within="2min")
+"""
     result = windows.start("wine", str(unpacked / "runtime" / "python.exe"), "-c", code)
     assert result[:2] == (0, linux.start(sys.executable, "-c", code).out)
 
