@@ -34,10 +34,9 @@ def count_outcomes(output: str) -> dict[str, int]:
 
 
 def caught_mutations(seed: int, count: int) -> Table:
-    """A mutation that no test catches is a result, not a failure."""
+    """A mutation that no test catches is a result, not a failure. The measurement prints each one."""
     found = mutations.measure(seed, count)
-    total = {"Mutation": f"**All {found['total']}** (seed {seed})", "Caught": f"**{found['caught']}**"}
-    return Table([total, *({"Mutation": f"`` {each} ``", "Caught": "No"} for each in found["survivors"])])
+    return Table([{"Mutations": found["total"], "Caught": found["caught"]}])
 
 
 def reached_branches(first: int) -> Table:

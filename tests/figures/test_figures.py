@@ -161,8 +161,8 @@ def test_a_failing_suite_is_a_failure(monkeypatch):
     assert (table.rows[0]["Tests"], table.failures) == ({"failed": 2}, ["pytest ended with exit code 1"])
 
 
-def test_surviving_mutations_are_listed(monkeypatch):
+def test_surviving_mutations_are_counted_and_are_no_failure(monkeypatch):
     monkeypatch.setattr(suite.mutations, "measure", lambda *_: {"caught": 2, "total": 3, "survivors": ["a.py:1"]})
     table = suite.caught_mutations(7, 3)
-    assert page.render_table(table.rows).endswith("| **All 3** (seed 7) | **2** |\n| `` a.py:1 `` | No |")
+    assert table.rows == [{"Mutations": 3, "Caught": 2}]
     assert table.failures == []
