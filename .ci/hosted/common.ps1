@@ -10,6 +10,7 @@ if ($env:GITHUB_ACTIONS -ne 'true' -or $env:RUNNER_ENVIRONMENT -ne 'github-hoste
 $repository = Split-Path -Path (Split-Path -Path $PSScriptRoot)
 $results = Join-Path $env:RUNNER_TEMP 'results'   # The workflow uploads this folder.
 $labResults = Join-Path $results 'failsim-lab.json'
+$waitsForRestart = Join-Path $env:RUNNER_TEMP 'waits-for-restart'   # Exists from Windows' request for a restart until the cluster is up.
 $null = [IO.Directory]::CreateDirectory($results)
 
 # PowerShell continues after a program fails, so call this after each one.

@@ -2,6 +2,13 @@
 # A difference is a result, so it is a warning. The step fails only if there is no complete result.
 . "$PSScriptRoot/common.ps1"
 
+if ([IO.File]::Exists($waitsForRestart)) {
+    Add-Summary '## No result: Windows needs a restart before it can run a cluster'
+    Add-Summary ('Windows asked for a restart after it installed the Failover Clustering feature, but a restart would end the job. ' +
+        'Without one, the cluster could not be created. The log of the step "Create the cluster" has the error.')
+    Add-Summary 'This run says nothing about the model. To continue, see "Create a cluster on a lab machine" in sim/docs/how-to/lab.md.'
+    throw 'The cluster could not be created without a restart.'
+}
 if (-not [IO.File]::Exists($labResults)) {
     Add-Summary '## No result: the lab did not write its results', '', 'This run says nothing about the model. See the first step that failed.'
     throw "$labResults does not exist."

@@ -19,6 +19,7 @@ FOLDER = ROOT / ".ci" / "hosted"
 SCRIPTS = sorted(FOLDER.glob("*.ps1"))
 STEPS = [each for job in WORKFLOW["jobs"].values() for each in job["steps"] if ".ci/hosted" in each.get("run", "")]
 LOG = f"{FIRST}_cluster.log"
+LAB_MACHINE = "Create a cluster on a lab machine"
 
 
 def with_cluster(folder: Path, switched: dict[str, bool] | None = None, **machine: object) -> Runner:
@@ -165,6 +166,33 @@ def test_summary_and_reports_follow_a_failed_creation(tmp_path: Path, machine, m
 def test_request_for_a_restart_is_only_a_warning(tmp_path: Path) -> None:
     runner = with_cluster(tmp_path, feature={"Success": True, "RestartNeeded": "Yes"})
     assert "Windows asks for a restart" in runner.printed
+    assert not runner.run(step("cluster", "compare"))
+    assert runner.summary.startswith("## No result: the lab did not write its results\n")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("answer", ["Yes", "Maybe", "No"])
+@pytest.mark.parametrize(
+    ("call", "command"), [(1, "Import-Module"), (2, "New-Cluster"), (3, "Get-ClusterNode"), (-1, "Get-ClusterNode")]
+)
+def test_summary_names_a_pending_restart_as_the_cause(tmp_path: Path, answer: str, call: int, command: str) -> None:
+    """Either one call fails, or the node never comes up."""
+    runner = Runner(tmp_path, feature={"Success": True, "RestartNeeded": answer}, newNode="Joining")
+    runner.faults["create-cluster"] = call
+    runner.run_job("cluster")
+    assert [each.command for each in runner.calls["create-cluster"] if each.command != "Start-Sleep"][-1] == command
+    assert "| create-cluster | failure |\n| lab | skipped |\n| collect | skipped |" in runner.summary
+    assert runner.summary.startswith("## No result: Windows needs a restart") == (answer != "No")
+    assert (f'"{LAB_MACHINE}" in sim/docs/how-to/lab.md' in runner.summary) == (answer != "No")
+
+
+def test_manual_creates_a_lab_cluster_with_the_commands_of_the_workflow() -> None:
+    section = (ROOT / "sim/docs/how-to/lab.md").read_text(encoding="utf-8").partition(f"\n## {LAB_MACHINE}\n")[2]
+    install, restart, _comment, create = section.split("```")[1].splitlines()[1:]
+    script = (FOLDER / "create-cluster.ps1").read_text(encoding="ascii")
+    assert restart == "Restart-Computer"
+    assert f"= {install}\n" in script
+    assert f"= {create}\n" in script
 
 
 @pytest.mark.long
