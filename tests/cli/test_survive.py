@@ -83,6 +83,8 @@ def test_requirement(arguments, code, last):
     ("arguments", "message"),
     [
         ("disk.yaml --require site", "no failure of the class 'site'"),
+        ("disk.yaml --require Site", "no failure of the class 'site'"),
+        ("disk.yaml --require local,single", "'local,single' is a list; repeat the option for each class"),
         ("disk.yaml --max-downtime 5s", "--max-downtime needs a class"),
         ("disk.yaml --require all --max-downtime soon", "--max-downtime 'soon'"),
         ("disk.yaml --cell witness", "--cell and --out"),

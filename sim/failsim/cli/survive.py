@@ -54,6 +54,15 @@ from failsim.report.survival.table import SurvivalTable
 from failsim.syntax.yaml_document import ScenarioError, suggest_closest
 
 
+class _SingleChoice(click.Choice[str]):
+    """Explains a list with commas, which `init --nodes` takes, but a repeatable option does not."""
+
+    def convert(self, value: str, param: click.Parameter | None, ctx: click.Context | None) -> str:
+        if "," in value:
+            self.fail(f"{value!r} is a list; repeat the option for each class", param, ctx)
+        return super().convert(value, param, ctx)
+
+
 @options.command(
     ("failsim survive a.yaml b.yaml --page review.html", "compare two designs"),
     ("failsim survive a.yaml --require one-node --max-downtime 60s", "fail in CI if a node failure takes longer"),
@@ -67,7 +76,7 @@ from failsim.syntax.yaml_document import ScenarioError, suggest_closest
     "--require",
     "classes",
     multiple=True,
-    type=click.Choice(CLASSES),
+    type=_SingleChoice(CLASSES, case_sensitive=False),
     metavar="CLASS",
     help=f"Fail unless every role survives these failures: {', '.join(CLASSES)}. Can be repeated.",
 )
