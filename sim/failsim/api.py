@@ -343,7 +343,7 @@ def stream(
 
 
 def replay(token: str, scenario: ScenarioOrPath | None = None) -> Run:
-    """Repeat the run that a replay token describes. If the run differs, `.diverged` gives the first difference.
+    """Repeat the run that a replay token describes. If the run differs, `.diverged` says why.
 
     `scenario` replaces the scenario that the token names, for example with an edited copy. Raises `failsim.TokenError`
     or `failsim.ScenarioError`.

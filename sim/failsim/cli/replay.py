@@ -46,7 +46,8 @@ def replay(
 
     'failsim check', 'failsim sweep' and the pytest plugin print a replay token for a failing run. Pass SCENARIO if the
     scenario file has moved since then. If the scenario or failsim has changed and the run no longer matches, failsim
-    reports the first difference and exits with code 3.
+    exits with code 3. It names the first timing or fault that it cannot repeat. If only the events differ, it says
+    whether the scenario or failsim has changed.
 
     --shrink removes steps, faults, nodes, resources, registry values and delays as long as the same expectation
     still fails. If none failed, it preserves the outcome of the first change that was lost or left on only one node.
