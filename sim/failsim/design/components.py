@@ -40,7 +40,8 @@ def _match_names(patterns: Iterable[str], known: Sequence[str], kind: str) -> li
     names: list[str] = []
     for pattern in patterns:
         if not (matches := list(filter(wildcard(pattern).fullmatch, known))):
-            raise ValueError(f"unknown {kind} {quoted(pattern)}{did_you_mean(pattern, known)}")
+            hint = "; repeat the option for each name" if "," in pattern else did_you_mean(pattern, known)
+            raise ValueError(f"unknown {kind} {quoted(pattern)}{hint}")
         names += matches
     return names
 
