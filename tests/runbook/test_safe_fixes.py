@@ -130,6 +130,17 @@ def test_an_implicit_delete_is_removed_and_not_saved():
     assert (refused.summary, refused.refusal.split()[:2]) == ((), ["New-Item", "-Force"])
 
 
+@pytest.mark.parametrize(
+    "command", ["reg\timport", '"reg" import', r"C:\Windows\System32\reg.exe import", "REGEDIT.EXE /s", "regedt32 /s"]
+)
+def test_a_delete_in_an_imported_file_is_not_blamed_on_new_item(tmp_path, command):
+    content = 'REGEDIT4\n\n[HKEY_LOCAL_MACHINE\\SOFTWARE\\Corvin\\Relay]\n"Port"=-\n@="new"\n'
+    (tmp_path / "change.reg").write_text(content, encoding="ascii")
+    text = f"{OFF}\n{command} change.reg\n{ON}"
+    verdict = run_scenario(failsim.runbook(tmp_path / "a.cmd", failsim.loads(MAIL), text=text)).verdict()
+    assert [verdict.rules.implicit_deletes.fix(write.id) for write in verdict.told] == ["", ""]
+
+
 def test_a_machine_wide_key_is_not_checkpointed():
     key = "SYSTEM\\CurrentControlSet\\Services\\Tcpip\\Parameters"
     cluster = MAIL.replace("SOFTWARE\\Corvin\\Relay", key)

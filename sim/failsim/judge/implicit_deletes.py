@@ -9,6 +9,7 @@ Source:   `driver.execution.edits` records a wipe as deletes of the key's conten
 Units:    events and commands are compared by their ids, which increase in the order of the history.
 """
 
+import re
 from typing import NamedTuple
 
 from failsim.history import events
@@ -17,6 +18,9 @@ from failsim.history.fates import Fate
 from failsim.judge.fate import judge
 from failsim.judge.history_index import HistoryIndex
 from failsim.registry import KeyPath, as_typed
+
+_REGISTRY_PROGRAM = re.compile(r'"?(?:\S*\\)?reg(?:edit|edt32)?(?:\.exe)?"?\s', re.IGNORECASE)
+"""The start of `reg restore KEY FILE` or `regedit /s FILE`, also with a full path. Their deletes are intended."""
 
 
 class Wipe(NamedTuple):
@@ -85,7 +89,7 @@ def _find_wipes(reading: HistoryIndex, command: int) -> list[Wipe]:
     attempts = (reading.writes[write] for write in reading.made[command])
     made = [event for _, event in attempts if not event.rejected]
     deletes = [event for event in made if event.change is Change.DELETE]
-    if not deletes or reading.commands[command].text.lower().startswith("reg"):  # `reg restore` is meant to delete
+    if not deletes or _REGISTRY_PROGRAM.match(reading.commands[command].text):
         return []
 
     wipes = []
