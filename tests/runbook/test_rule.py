@@ -258,6 +258,12 @@ def test_warning_of_any_case_fails_strict_and_names_its_condition(every):
     assert f"App is Offline at the end if `{BUSY}` on line 3 is true." in shown(result)
 
 
+def test_resource_that_only_a_rollback_leaves_offline_is_not_blamed_on_a_normal_run():
+    result = check(EDIT, f"if ({BUSY}) {{ {UNDO}; {STOP}; throw 'busy' }}")
+    assert result.passed is True
+    assert "App is Offline after the script stops with an error." in shown(result)
+
+
 def test_case_that_stops_with_an_error_adds_no_warning():
     assert check(EDIT, STOP, f"if ({BUSY}) {{ throw 'busy' }}", START, strict=True).passed is True
 

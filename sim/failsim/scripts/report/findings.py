@@ -187,6 +187,9 @@ def _find_left_offline(verdict: Verdict) -> Iterator[tuple[Location | None, str]
         ending = f"at the end.{why}"
         if location is None and not why and _are_online_until_fault(verdict, names):
             ending = "after the simulated failover. Check whether the script leaves another node paused or stopped."
+        elif verdict.monitor.stopped:
+            # A rollback's run is reported beside the normal one, which may leave everything online.
+            ending = f"after the script stops with an error.{why}"
         yield location, f"{summarize_names(names)} {inflect(len(names), 'is', 'are')} {state} {ending}"
 
 
