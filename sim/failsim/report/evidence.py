@@ -1,4 +1,4 @@
-"""What a class must know, besides the commands and faults, to predict the result of a run."""
+"""The facts that a student needs, besides the commands and faults, to predict the result of a run."""
 
 from collections.abc import Iterator
 
