@@ -38,6 +38,7 @@ from failsim.json_types import Frozen, JsonObject
 from failsim.registry import EMPTY, KeyTree, as_typed
 from failsim.scenario.ambiguities import DISK_LOSS
 from failsim.scenario.loading.source import NO_SETTINGS, alike, as_item_list, entries, get_mapping_items
+from failsim.scenario.placement_warnings import list_address_warnings, list_owner_warnings
 from failsim.sql_server.instance import find_instances
 from failsim.syntax.yaml_document import InputWarning, YamlNode
 
@@ -224,6 +225,8 @@ def list_notes(origin: Origin, plan: ClusterPlan) -> Iterator[ScenarioNote]:
             yield assumptions.ASYNCHRONOUS_COPY.note(name)
 
     yield from list_risky_settings(plan)
+    yield from list_address_warnings(plan)
+    yield from list_owner_warnings(plan, origin.cluster)
     yield from _list_group_notes(plan)
     yield from _list_ignored_settings(origin, plan)
     yield from _list_ignored_properties(plan)
