@@ -121,7 +121,11 @@ def test_a_mistake_has_a_location(load, text, table, message):
         ("Threshold: 3", "Threshold: 4294967295", "FailoverThreshold was 3, and is now 4294967295"),
         ("Period: 6", "Period: 24", "FailoverPeriod was 6, and is now 24"),
         ("Names: [A]", "Names: [B]", "AntiAffinityClassNames was A, and is now B"),
-        ("Disk}", "Disk, possible_owners: [N1, N2]}", "the possible owners were N1, N2, N3, and are now N1, N2"),
+        (
+            "Disk}",
+            "Disk, possible_owners: [N1, N2]}",
+            "the possible owners were N1, N2, N3, and are now N1, N2 (limited by the possible owners of Disk)",
+        ),
         ("Web: {", "Web: {RestartAction: 1, ", "RestartAction of Web was 2 (the default), and is now 1"),
         ("Threshold: 3", "Threshold: 5", None),
         ("FailoverPeriod: 6, ", "", None),
@@ -138,6 +142,20 @@ def test_only_a_loss_differs_from_the_records(old, new, loss):
         table.add(row)
     changed = failsim.loads(CLUSTER.replace(old, new)).cluster
     assert list(list_losses(changed, "Shop", table)) == ([loss] if loss else [])
+
+
+def test_a_dependency_that_changes_from_or_to_and_says_so():
+    text = CLUSTER.replace("        Disk:", "        Log: {}\n        Disk:")
+    table = Table("roles.csv")
+    for row in list_records(failsim.loads(text.replace("[Disk]", "[[Disk, Log]]")).cluster, "Shop"):
+        table.add(row)
+    changed = failsim.loads(text.replace("[Disk]", "[Disk, Log]")).cluster
+    assert list(list_losses(changed, "Shop", table)) == ["Web no longer depends on Disk or Log (now: Disk AND Log)"]
+
+
+def test_the_title_of_a_test_that_no_longer_applies_claims_no_result(load):
+    test = load(MOVE + "only_if: key\n", HEADER + "Bob's [EU],test,move,1s\n")["bob-s-eu"]
+    assert (test.title, failsim.run(test).passed) == ("Prerequisites of the test 'move' for Bob's [EU]", False)
 
 
 def test_a_run_can_take_the_longest_times():

@@ -110,7 +110,8 @@ class Expansion:
             problem = (
                 f"this test needs {unmet}, which {role or 'the cluster'} had when it was added to {self._table.name}"
             )
-            sections = {"scenario": f"{role or 'The cluster'} still fits the test {item}", "problems": [problem]}
+            title = f"Prerequisites of the test '{item}' for {role or 'the cluster'}"
+            sections = {"scenario": title, "problems": [problem]}
             yield Test(role, item, self._finish(to_yaml_node({}, self._document), sections))
 
     def _finish(self, document: YamlNode, added: dict[str, Any]) -> YamlNode:

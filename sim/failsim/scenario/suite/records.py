@@ -96,9 +96,12 @@ def list_losses(plan: ClusterPlan, role: str, table: Table) -> Iterator[str]:
         elif row.kind == NODES:
             before, after = row.value.split(), now.split()
             if len(after) < len(before) or any(node in plan.nodes and node not in after for node in before):
-                yield f"the {row.item} were {', '.join(before)}, and are now {', '.join(after) or 'none'}"
+                loss = f"the {row.item} were {', '.join(before)}, and are now {', '.join(after) or 'none'}"
+                yield loss + (_name_limiting(plan, role, before) if row.item == "possible owners" else "")
         elif Row(*map(str.casefold, row)) not in present:
             others = [each.value for each in current if each[:3] == row[:3] and each not in recorded]
+            if row.kind == "dependency" and others[1:]:
+                others = [" AND ".join(f"({each})" if " or " in each else each for each in others)]
             yield _LOSSES[row.kind].format(**row._asdict()) + (f" (now: {'; '.join(others)})" if others else "")
 
     # A policy without a row had its default, unless its resource or role is new.
@@ -106,6 +109,15 @@ def list_losses(plan: ClusterPlan, role: str, table: Table) -> Iterator[str]:
     for row in current if recorded else ():
         if row.kind == POLICY and row.item not in known and row.item.partition(" of ")[2] in ("", *known):
             yield from _compare_policy(plan, row.item, "", row.value)
+
+
+def _name_limiting(plan: ClusterPlan, role: str, owners: list[str]) -> str:
+    """Return a clause that names the resources which exclude one of these nodes, or an empty string."""
+    nodes = set(owners).intersection(plan.nodes)
+    # An alternative, such as the address of one site, always excludes some nodes.
+    required = (plan.resources[name] for name in plan.groups[role].resources if name not in plan.alternatives)
+    names = [each.name for each in required if not nodes.issubset(each.possible_owners or nodes)]
+    return f" (limited by the possible owners of {', '.join(names)})" if names else ""
 
 
 def _compare_policy(plan: ClusterPlan, item: str, recorded: str, current: str) -> Iterator[str]:
