@@ -105,3 +105,19 @@ def test_a_line_after_a_failed_step_has_no_remedy():
     for node, has_remedy in (("A", True), ("B", False)):
         (line,) = summarize(GROUP, f"{{expect: {{roles: {{AG: {{node: {node}}}}}}}}}, {back}", "").unresolved
         assert ("connect to the secondary replica" in line) is has_remedy
+
+
+def test_what_keeps_a_role_down_is_the_first_cause():
+    text = """cluster:
+  release: 2019
+  nodes: [N1, N2]
+  roles:
+    Shop: {service: Web, disks: [Data, Log], resources: {Log: {possible_owners: [N1]}}}
+steps:
+  - {fault: unavailable, storage: Data, node: N1}
+  - expect: {roles: {Shop: {online: true, node: N2}}}
+    within: 30min
+"""
+    first, second = failsim.run(failsim.loads(text)).diagnosis.causes
+    assert first == "Shop cannot fail over as expected: N2 is not a possible owner of Log"
+    assert second.startswith("Data had a failure")

@@ -48,6 +48,8 @@ from failsim.scenario.model import FaultKind, Scenario
 MAX_EXPLAINED = 3
 """Only this many failures are explained, because the later ones usually follow from the first."""
 
+_BLOCKED = "cannot fail over as expected"
+
 _DETECTION = ("LooksAlivePollInterval", "IsAlivePollInterval", *health.SETTINGS)
 _RESTART = ("RestartAction", "RestartThreshold", "RestartPeriod", "FailoverThreshold", "RetryPeriodOnFailure")
 _FAILBACK = ("AutoFailbackType", "FailbackWindowStart", "FailbackWindowEnd")
@@ -71,6 +73,9 @@ def diagnose(
 
     problems = list(islice(_list_problems(scenario.cluster, run), MAX_EXPLAINED))
     causes = tuple(dict.fromkeys(line for problem in problems for line in problem.explain()))
+    if _list_down(run):  # what keeps a role down matters more than what stopped it, and a page shows only one cause
+        causes = tuple(sorted(causes, key=lambda cause: _BLOCKED not in cause))
+
     # The settings that a cause names are the most likely ones.
     settings = (setting for problem in problems for setting in problem.settings)
     ranked = sorted(settings, key=lambda setting: str(setting) not in "".join(causes))
@@ -245,7 +250,7 @@ class _Problem:
             node for node in plan.nodes if node in self.unmet.expectation.removeprefix("expected on ").split(" or ")
         ]
         if obstacles := [each for node in wanted for each in snapshot.find_obstacles(self.role, node)]:
-            yield _join(f"{self.role} cannot fail over as expected", map(str, explain_obstacles(obstacles).details))
+            yield _join(f"{self.role} {_BLOCKED}", map(str, explain_obstacles(obstacles).details))
             return
 
         # The settings place a role at the start, and when the cluster moves it to a node of its own choice.
