@@ -140,7 +140,7 @@ def test_other_clusters_pass(options: str) -> None:
 @pytest.mark.slow
 def test_a_weak_design_has_expected_failures(pytester: pytest.Pytester) -> None:
     result = init("--suite --nodes A,B --witness none --service Orders --no-checkpoints")
-    assert "this cluster fails a test" in result.stderr
+    assert "fails a test, which is now recorded as an expected failure in scenarios/roles.csv." in result.stderr
     expected = len({tuple(row.split(",")[:3]) for row in read_rows() if ",fails," in row})
     assert pytester.runpytest().parseoutcomes()["xfailed"] == expected == len(list_failing()) > 0
 

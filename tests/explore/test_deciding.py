@@ -139,3 +139,11 @@ def test_an_alternative_that_cannot_run_is_reported(monkeypatch):
 @pytest.mark.parametrize("seed", range(4))
 def test_the_output_agrees_with_the_oracle(seed, tmp_path):
     check_seed(seed, tmp_path)
+
+
+def test_a_report_names_the_tests_that_depend_on_an_assumption(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    for name, limit in (("loose.yaml", "60s"), ("tight.yaml", "25s")):
+        (tmp_path / name).write_text(json.dumps(crash(limit)), encoding="utf-8")
+    log = CliRunner().invoke(main, ["report", "loose.yaml", "tight.yaml"]).stderr
+    assert "an assumed setting: 1. Their reports name the setting.\n    tight.yaml\n" in log

@@ -113,7 +113,7 @@ def report(
     else:
         click.echo("".join(f"{path}\n" for path in paths), nl=False)
 
-    passed = _log_total(results, batch.invalid)
+    passed = _log_total([scenario.file for scenario in batch.scenarios], results, batch.invalid)
     if is_interrupted:
         print_stderr(INTERRUPTED)
         return 130
@@ -143,10 +143,12 @@ def _log_tests(tests: Generator[tuple[int, Finished], None, None], total: int) -
     return finished, False
 
 
-def _log_total(tests: Sequence[Finished], invalid: Collection[str]) -> bool | None:
+def _log_total(files: Sequence[str], tests: Sequence[Finished], invalid: Collection[str]) -> bool | None:
     """Print what applies to many tests only once, and then the last line. Return the result of all tests."""
-    if count := sum(test.depends_on_assumption for test in tests):
-        print_stderr(f"Passes that depend on an assumed setting: {count:,}. Their reports name the setting.")
+    if assumed := [file for file, test in zip(files, tests, strict=True) if test.depends_on_assumption]:
+        print_stderr(f"Passes that depend on an assumed setting: {len(assumed):,}. Their reports name the setting.")
+        for file in assumed:
+            click.echo(make_log_safe(f"    {file}", sys.stderr.encoding), err=True)
     if any(test.has_untried_timings for test in tests):
         print_stderr("Only one timing was tried. Add --check to test every timing, and the faults under 'may:'.")
     results = [test.rendered.result for test in tests]

@@ -147,12 +147,18 @@ class TableWriter:
             scenario = load_suite_test(source, name, test)
             result = run(scenario).as_strict()
             is_reliable = self._measure(test, scenario, limits) if test.limited else True
+            recorded = ""
             # The losses of a record are already among the differences.
-            if not is_record or ": " in test.item:
+            if result.failures and (not is_record or ": " in test.item):
+                recorded = (
+                    f", which is now recorded as an expected failure in {path.with_name(self.table.name).as_posix()}"
+                )
                 rows = {Row(test.role, FAILS, test.item, name_failure(line)): line for line in result.failures}
                 failures = rows | failures
             if result.reasons and test.role not in self._earlier_roles:
-                self.weaknesses.append(f"this cluster fails a test. To see why, run: failsim run {scenario.file}")
+                self.weaknesses.append(
+                    f"this cluster fails a test{recorded}. To see why, run: failsim run {scenario.file}"
+                )
             elif not (result.reasons or is_reliable or test[:2] in known):
                 self.weaknesses.append(f"{scenario.file} passes, but fails with another owner or timing (--check).")
 
