@@ -7,6 +7,8 @@ from failsim.json_types import Frozen
 
 CREATE, DROP = "create", "drop"
 LOGIN, OPTION = "login", "spconfigure"
+UNKNOWN = "?"
+"""Stands for a name or a server that failsim cannot determine."""
 
 
 class InstanceChange(Frozen):

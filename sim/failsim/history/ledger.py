@@ -314,7 +314,7 @@ class Ledger:
     def excuse(self, command: int) -> None:
         """Take a rejected command that is not a failure, by its event's id. Only a ledger that judges keeps it."""
 
-    def locate(self, command: int, location: Location, callers: tuple[int, ...] = ()) -> None:
+    def locate(self, command: int, location: Location, callers: tuple[int, ...] = (), position: object = ()) -> None:
         """Take a command's location and its calling lines, by its event's id. Only a ledger that judges keeps them."""
 
     # --- one method for each kind of event that moves data ------------------------------------------------

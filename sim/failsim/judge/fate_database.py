@@ -7,7 +7,7 @@ kept if all effective copies have it, and pending if a global update has not rea
 A write is saved once the quorum disk has it, in the log or in a checkpoint. It is `unsaved` if its node went down
 first, and `checkpoint-damaged` or `checkpoint-rolled-back` if it was saved and then disappeared. A direct edit of one
 node's hive is `wrong-node`, unless that node owned the quorum disk and so would take the next checkpoint (assumed:
-the documentation only says never to do this). While its node is a member and another member lacks it, it is stranded
+the documentation only says never to do this). While its node is a member and another node lacks it, it is stranded
 by `wrong-node` in either case.
 """
 
@@ -20,6 +20,7 @@ from failsim.history.fates import Cause, Fate
 from failsim.history.ledger import Place
 from failsim.judge.write_judgment import Judgment
 from failsim.judge.write_record import QUORUM, WriteRecord, get_written_data
+from failsim.registry import KeyPath, KeyTree, upcase
 
 if TYPE_CHECKING:
     from failsim.judge.monitor import Monitor
@@ -32,8 +33,12 @@ def judge_database_write(monitor: Monitor, course: WriteRecord) -> Judgment:
     event = course.event
     node = event.node
     assert node is not None
+    copies = effective_copies(monitor)
+    if monitor.members[node] in UP and is_local(monitor, event):
+        # Being the only member left does not replicate a direct edit, so the nodes that are down count too.
+        copies = [monitor.copies[name] for name in list_nodes(monitor)]
     # The update of a failed command still takes effect if a new cluster recovers it from the quorum log.
-    if all(_has_write(monitor, event, place) for place in effective_copies(monitor)):
+    if all(_has_write(monitor, event, place) for place in copies):
         return Judgment(Fate.KEPT)
     if event.command in monitor.refused and not event.nodes:
         return Judgment(Fate.REJECTED)
@@ -90,3 +95,23 @@ def _determine_cause(monitor: Monitor, record: WriteRecord) -> Cause:
         owned_quorum_disk = record.owner == record.event.node
         return Cause.WRONG_NODE if is_local(monitor, record.event) and not owned_quorum_disk else Cause.UNSAVED
     return Cause.CHECKPOINT_ROLLED_BACK if record.damaged is None else Cause.CHECKPOINT_DAMAGED
+
+
+def list_nodes(monitor: Monitor, listed: object = None) -> tuple[str, ...]:
+    """Return the nodes that are not evicted; only those whose IDs are `listed`, if that is a list."""
+    nodes, database = monitor.begin.nodes, effective_copies(monitor)[0].tree
+    numbers = (
+        number for number in _list_subkeys(database, "Nodes") if not isinstance(listed, list) or number in listed
+    )
+    names = {upcase(str(read_property(database, ("Nodes", number), "NodeName"))) for number in numbers}
+    return tuple(node for node in nodes if upcase(node) in names) or nodes
+
+
+def _list_subkeys(database: KeyTree, name: str) -> list[str]:
+    tree = database.at(KeyPath(("Cluster", name)))
+    return [] if tree is None else [name for name, _ in tree.keys.items()]
+
+
+def read_property(database: KeyTree, path: tuple[str, ...], name: str) -> object:
+    value = database.value_at(KeyPath(("Cluster", *path)), name)
+    return None if value is None else value.plain()

@@ -101,6 +101,7 @@ class Monitor(Ledger):
         self.questions: dict[Question, None] = {}
         self.locations: dict[int, Location] = {}
         self.callers: dict[int, tuple[int, ...]] = {}
+        self.positions: dict[int, object] = {}
         self.warnings: dict[int, WriteWarning] = {}
         self.refused: dict[int, events.ErrorCode] = {}
         self.excused: frozenset[int] = frozenset()
@@ -183,10 +184,12 @@ class Monitor(Ledger):
     def ask(self, question: Question) -> None:
         self.questions[question] = None
 
-    def locate(self, command: int, location: Location, callers: tuple[int, ...] = ()) -> None:
+    def locate(self, command: int, location: Location, callers: tuple[int, ...] = (), position: object = ()) -> None:
         self.locations[command] = location
         if callers:
             self.callers[command] = callers
+        if position:
+            self.positions[command] = position
 
     def address(self, command: int, nodes: CommandNodes) -> None:
         self._command_nodes[command] = nodes

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 from failsim.history.account import Location
 from failsim.history.events import cell
+from failsim.history.instance_changes import UNKNOWN
 from failsim.history.notes import CLUSTER_SERVICE_DISABLED, MISSING_ON_REPLICA
 from failsim.history.service_values import CLUSTER_SERVICE_KEY, read_start_type
 
@@ -33,3 +34,9 @@ def list_uneven_nodes(monitor: Monitor) -> Iterator[tuple[Location | None, str, 
         if None not in reached and (missing := [node for node in monitor.nodes if node not in reached]):
             text = f"{title} does not run on {', '.join(missing)}, so its change is missing after a failover."
             yield location, f"{text} Run it on every replica.", MISSING_ON_REPLICA
+        elif UNKNOWN in (change.name, *change.action.split()):
+            # Only one statement that runs on every replica is taken to name the same object there.
+            own = {each.node for each in changes if each[:3] == (location, title, change)}
+            if None not in own and not own.issuperset(monitor.nodes):
+                text = f"{title} uses a name that failsim cannot determine, so another replica may lack its change."
+                yield location, f"{text} Write the name as a literal.", MISSING_ON_REPLICA

@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING
 from failsim.history import resource_types
 from failsim.history.events import Change, Write
 from failsim.history.ledger import Place
-from failsim.judge.fate_database import effective_copies
+from failsim.judge.fate_database import effective_copies, list_nodes, read_property
 from failsim.judge.write_record import get_written_data
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value, physical, upcase
 from failsim.registry.placeholders import contains_unknown, read_unknown, unknown_text
@@ -174,7 +174,7 @@ def _get_source(monitor: Monitor, write: Write) -> object:
     location = monitor.locations.get(write.command)
     if location is None or not (script or location.file):
         return write.command
-    return script, location, monitor.callers.get(write.command)
+    return script, location, monitor.callers.get(write.command), monitor.positions.get(write.command)
 
 
 def _names_other(text: str, node: str, other: str) -> bool:
@@ -192,7 +192,7 @@ def _folded_text(value: Value | None) -> str:
 
 def possible_owners(monitor: Monitor, event: Write) -> tuple[str, ...]:
     """Return the possible owners of the service that the key belongs to; all nodes if that is unknown."""
-    nodes = _list_nodes(monitor)
+    nodes = list_nodes(monitor)
     if owners := {node for name in _find_services(monitor, event.key) for node in list_resource_owners(monitor, name)}:
         return tuple(node for node in nodes if node in owners)
 
@@ -208,7 +208,7 @@ def _find_availability_groups(monitor: Monitor, top: KeyPath) -> Iterator[str]:
     for name, resource in monitor.resources.items():
         if resource.type == resource_types.ResourceType.SQL_SERVER_AVAILABILITY_GROUP:
             get_property = partial(
-                _read_property, effective_copies(monitor)[0].tree, ("Resources", resource.guid, "Parameters")
+                read_property, effective_copies(monitor)[0].tree, ("Resources", resource.guid, "Parameters")
             )
             services = [resource_types.service_of(kind, get_property) for kind in ("SQL Server", "SQL Server Agent")]
             # Such as SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.PROD for the instance PROD.
@@ -224,17 +224,7 @@ def _find_availability_groups(monitor: Monitor, top: KeyPath) -> Iterator[str]:
 def list_resource_owners(monitor: Monitor, resource: str) -> tuple[str, ...]:
     """Return a resource's possible owners, as the cluster database lists them now."""
     path = "Resources", monitor.resources[resource].guid
-    return _list_nodes(monitor, _read_property(effective_copies(monitor)[0].tree, path, "PossibleOwners"))
-
-
-def _list_nodes(monitor: Monitor, listed: object = None) -> tuple[str, ...]:
-    """Return the nodes that are not evicted; only those whose IDs are `listed`, if that is a list."""
-    nodes, database = monitor.begin.nodes, effective_copies(monitor)[0].tree
-    numbers = (
-        number for number in _list_subkeys(database, "Nodes") if not isinstance(listed, list) or number in listed
-    )
-    names = {upcase(str(_read_property(database, ("Nodes", number), "NodeName"))) for number in numbers}
-    return tuple(node for node in nodes if upcase(node) in names) or nodes
+    return list_nodes(monitor, read_property(effective_copies(monitor)[0].tree, path, "PossibleOwners"))
 
 
 def find_service_resource(monitor: Monitor, key: KeyPath) -> str | None:
@@ -248,7 +238,7 @@ def _find_services(monitor: Monitor, key: KeyPath) -> Iterator[str]:
         return
     database, service = effective_copies(monitor)[0].tree, key.folded[len(SERVICES)]
     for name, resource in monitor.resources.items():
-        get_property = partial(_read_property, database, ("Resources", resource.guid, "Parameters"))
+        get_property = partial(read_property, database, ("Resources", resource.guid, "Parameters"))
         named = resource_types.service_of(resource.type, get_property)
         is_service = name not in monitor.deleted and resource.type not in resource_types.WITHOUT_SETTINGS
         if is_service and upcase(named or name) == service:
@@ -258,13 +248,3 @@ def _find_services(monitor: Monitor, key: KeyPath) -> Iterator[str]:
 def is_root_of_service(key: KeyPath) -> bool:
     """Return whether the key is a service's root key or above it: never a checkpoint (facts 48, 49)."""
     return key.covers(SERVICES) or (len(key) == len(SERVICES) + 1 and SERVICES.covers(key))
-
-
-def _list_subkeys(database: KeyTree, name: str) -> list[str]:
-    tree = database.at(KeyPath(("Cluster", name)))
-    return [] if tree is None else [name for name, _ in tree.keys.items()]
-
-
-def _read_property(database: KeyTree, path: tuple[str, ...], name: str) -> object:
-    value = database.value_at(KeyPath(("Cluster", *path)), name)
-    return None if value is None else value.plain()

@@ -21,7 +21,7 @@ from failsim.cluster.profile import Profile
 from failsim.commands.arguments import find_name
 from failsim.json_types import JsonObject
 from failsim.registry import EMPTY
-from failsim.scenario.loading.cases import with_stated_cases
+from failsim.scenario.loading.cases import check_case_names, with_stated_cases
 from failsim.scenario.loading.cluster import cluster
 from failsim.scenario.loading.cluster_file import include_cluster, load_code_page
 from failsim.scenario.loading.dictionaries import locate_by_key, to_plain
@@ -247,6 +247,7 @@ def _load_sections(source: Source, document: YamlNode, digest: str, replaced: li
     loaded_steps = steps.steps(document.get("steps"), until)
     may = tuple(steps.may(item) for item in entries(document.get("may")))
     expected = expect(source, steps, document.get("expect"))
+    check_case_names(document.get("cases"))
 
     inferred = tuple(entry.value for entry in entries(cluster_item.get("inferred")))
     file = "" if source.file == NO_FILE else source.file

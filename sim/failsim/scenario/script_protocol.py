@@ -141,6 +141,7 @@ class Execute(Frozen):
     `location`: its source location; None: the current line. `callers`: the lines of the calls that lead to it.
     `parallel`: the copy of a block that it belongs to, if other nodes run that block meanwhile.
     `session`: the node on which `Invoke-Command` runs its block.
+    `position`: tells the statements of one line apart, and the calls that lead to them.
     """
 
     command: Command
@@ -152,6 +153,7 @@ class Execute(Frozen):
     callers: tuple[int, ...] = ()
     parallel: ParallelCopy | None = None
     session: str | None = None
+    position: tuple[int, ...] = ()
 
 
 class Query(Frozen):

@@ -2,11 +2,22 @@
 
 from msgspec.structs import replace
 
+from failsim.history.questions import QuestionKind
 from failsim.scenario.built_in_keys import with_built_in_keys
-from failsim.scenario.cases import with_all_cases, with_case
+from failsim.scenario.cases import CHECKPOINT, FAILOVER, OTHERS, OWNER, with_all_cases, with_case
 from failsim.scenario.loading.source import Source
 from failsim.scenario.model import Scenario
-from failsim.syntax.yaml_document import YamlNode
+from failsim.syntax.yaml_document import YamlNode, quoted, suggest_closest
+
+
+def check_case_names(item: YamlNode | None) -> None:
+    """Warn about each entry that cannot answer any question. It is ignored, so another case would be checked."""
+    known = OWNER, CHECKPOINT, FAILOVER, OTHERS, *(f"{kind}/" for kind in QuestionKind)
+    for name, answer in item.items() if item and isinstance(item.value, dict) else ():
+        kind, slash, _ = name.partition("/")
+        if kind + slash not in known:
+            hint = suggest_closest(kind + slash, known)
+            answer.warn("cases", f"{quoted(name)} under 'cases' is unknown and is ignored{hint or '; remove it'}")
 
 
 def with_stated_cases(source: Source, item: YamlNode | None, scenario: Scenario) -> Scenario:
