@@ -12,13 +12,21 @@ from itertools import takewhile
 from failsim.commands.harmless_cmdlets import ON_EACH_REPLICA
 from failsim.commands.harmless_sql import list_local_settings
 from failsim.commands.side_effects import SQL_CLIENTS, command_name, list_queries, read_parameters
-from failsim.history.instance_changes import CREATE, DROP, LOGIN, OPTION, InstanceChange, InstanceCopy, ServerChange
+from failsim.history.instance_changes import (
+    CREATE,
+    DROP,
+    LOGIN,
+    OPTION,
+    UNKNOWN,
+    InstanceChange,
+    InstanceCopy,
+    ServerChange,
+)
 from failsim.syntax.tsql import nodes
 from failsim.syntax.tsql.compiler import compile_script
 from failsim.syntax.tsql.lexer import tokenize
 from failsim.syntax.tsql.statements import split_words
 
-_UNKNOWN = "?"
 _MEMBER = "serverrolemember"
 
 _VERBS = {
@@ -51,7 +59,7 @@ def list_changes(words: Sequence[str]) -> Iterator[ServerChange]:
     servers = _get_values(given, "sqlinstance", "serverinstance", "destination") or given.get("", [])
     if name not in SQL_CLIENTS:
         changes = list(_read_cmdlet(name, given))
-        for server in servers or [_UNKNOWN]:  # it can come from a pipeline
+        for server in servers or [UNKNOWN]:  # it can come from a pipeline
             yield from (ServerChange(f"{words[0]} {shown}".strip(), change, server) for shown, change in changes)
         return
 
@@ -61,7 +69,7 @@ def list_changes(words: Sequence[str]) -> Iterator[ServerChange]:
         connection = "".join(_get_values(given, "connectionstring"))
         named = re.findall(r"(?i)(?:server|data source) *= *([^;]+)", connection)
         servers = [*_get_values(given, "serverinstance"), *named, "."][:1]
-    for server in servers or [_UNKNOWN]:
+    for server in servers or [UNKNOWN]:
         for query in list_queries(arguments):
             yield from _read_query(query, server)
 
@@ -73,22 +81,23 @@ def _get_values(given: dict[str, list[str]], *names: str) -> list[str]:
 
 
 def _read_query(query: str, server: str) -> Iterator[ServerChange]:
-    for step in compile_script([("", query)], {}).steps:
+    steps = compile_script([("", query)], {}).steps
+    for step in steps:
         server = step.action.server if isinstance(step.action, nodes.Connect) else server
-        yield from list_step_changes(step, server)
+        yield from list_step_changes(step, server, steps)
 
 
-def list_step_changes(step: nodes.Step, server: str) -> Iterator[ServerChange]:
-    """Yield the changes of one T-SQL statement."""
+def list_step_changes(step: nodes.Step, server: str, steps: Sequence[nodes.Step]) -> Iterator[ServerChange]:
+    """Yield the changes of one T-SQL statement. `steps`: its whole script."""
     action = step.action
     titles = [title for title, why in list_local_settings(action, has_replicas=True) if why == ON_EACH_REPLICA]
     if not titles:
         return
     if isinstance(action, nodes.Call) and action.procedure == nodes.DYNAMIC:
-        yield from _read_query(_get_text(action.arguments[0]), server)
+        yield from _read_query(_get_text(action.arguments[0], ()), server)
         return
 
-    changes = _read_call(action) if isinstance(action, nodes.Call) else _read_statement(titles[0], step.text)
+    changes = _read_call(action, steps) if isinstance(action, nodes.Call) else _read_statement(titles[0], step.text)
     yield from (ServerChange(f"{titles[0]} {shown}".strip(), change, server) for shown, change in changes)
 
 
@@ -115,15 +124,27 @@ def _read_statement(title: str, text: str) -> Iterator[tuple[str, InstanceChange
         yield from _make_changes("".join(kind), [name], f"alter {keyword.lower().replace('_', '')}")
 
 
-def _get_text(argument: nodes.Argument) -> str:
-    return str(argument.value.value or "") if isinstance(argument.value, nodes.Constant) else _UNKNOWN
+def _get_text(argument: nodes.Argument, steps: Sequence[nodes.Step]) -> str:
+    """Return the text of a literal, or of a variable if the script only ever assigns one literal to it."""
+    value = argument.value
+    if isinstance(value, nodes.Variable):
+        assigned = []
+        for action in (step.action for step in steps):
+            if isinstance(action, nodes.Assign) and action.name == value.name:
+                assigned.append(action.value.operand if isinstance(action.value, nodes.Cast) else action.value)
+            elif isinstance(action, nodes.Call) and any(output.name == value.name for output in action.outputs):
+                return UNKNOWN
+        value = assigned[0] if len(assigned) == 1 else value
+    if not isinstance(value, nodes.Constant) or isinstance(value.value, nodes.Unknown):
+        return UNKNOWN
+    return str(value.value or "")
 
 
-def _read_call(call: nodes.Call) -> Iterator[tuple[str, InstanceChange]]:
+def _read_call(call: nodes.Call, steps: Sequence[nodes.Step]) -> Iterator[tuple[str, InstanceChange]]:
     """Read a procedure's verb and kind from its name, as in `sp_add_job` and `sp_droplogin`."""
-    positional = [_get_text(each) for each in call.arguments if not each.name]
+    positional = [_get_text(each, steps) for each in call.arguments if not each.name]
     names = positional[_POSITIONS.get(call.procedure, slice(1))]
-    named = {each.name: _get_text(each) for each in call.arguments}
+    named = {each.name: _get_text(each, steps) for each in call.arguments}
     names += [named[parameter] for parameter in sorted(named) if parameter in _NAMING_PARAMETERS]
 
     rest = call.procedure.partition("_")[2].replace("_", "")
@@ -145,7 +166,7 @@ def _read_cmdlet(name: str, given: dict[str, list[str]]) -> Iterator[tuple[str, 
     if verb == "copy":
         copy = InstanceCopy(
             kind,
-            source=given.get("source", [_UNKNOWN])[0],
+            source=given.get("source", [UNKNOWN])[0],
             included=_normalize(kind, names or ["*"]),
             excluded=_normalize(kind, _get_values(given, f"exclude{noun}", "excludeconfigname")),
             replaces="force" in given or kind == OPTION,

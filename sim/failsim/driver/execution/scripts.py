@@ -400,7 +400,7 @@ def _enter(world: World, running: RunningOperation, effect: EnterCommand) -> Iss
     else:
         started = ask_cluster(world, effect.index, asked.command, node, location)
     running.because, script.command = (started.command,), started.command
-    world.recorder.ledger.locate(started.command, location, asked.callers)
+    world.recorder.ledger.locate(started.command, location, asked.callers, asked.position)
     return started
 
 

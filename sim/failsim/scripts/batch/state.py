@@ -797,7 +797,15 @@ class BatchState:
         self.executed()
         if not is_read_only(command):  # a change ends the effect of earlier errors
             self.failed = False
-        return Execute(command, self.label(line), self.node, location=self.location(line), callers=self._callers())
+        position = tuple(len(task.commands) for task in self.stack if isinstance(task, ChainTask))
+        return Execute(
+            command,
+            self.label(line),
+            self.node,
+            location=self.location(line),
+            callers=self._callers(),
+            position=position,
+        )
 
     def _callers(self) -> tuple[int, ...]:
         """Return the lines of the main file that have called the current frame."""

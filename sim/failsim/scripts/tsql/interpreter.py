@@ -464,7 +464,7 @@ class SqlInterpreter:
         server = self.first_server
         for step in steps:
             server = step.action.server if isinstance(step.action, nodes.Connect) else server
-            changes = tuple(list_step_changes(step, server or ".")) if has_replicas else ()
+            changes = tuple(list_step_changes(step, server or ".", steps)) if has_replicas else ()
             for title, why in list_local_settings(step.action, has_replicas=has_replicas):
                 notes.append(
                     protocol.Note(Entry(Status.ASSUMED, locate(step), title, why), changes, self.surroundings.node)

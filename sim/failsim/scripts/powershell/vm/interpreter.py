@@ -169,6 +169,8 @@ class PowerShellVM(PSState):
             callers = (frame for frame in self._call_frames() if not frame.source.called)
             if location.file and (caller := next(callers, None)) is not None:
                 location = location.within(Location(self._line_of(caller)))  # not the line that loaded the file
+            position = tuple(frame.code.offsets[frame.at - 1] for frame in self._call_frames())
+            request = replace(request, position=position)
             self.failure_asked = False
             if not is_read_only(request.command):
                 self.complained = self.has_caught = False
