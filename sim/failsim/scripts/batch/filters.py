@@ -6,12 +6,17 @@ Source: learn.microsoft.com windows-commands, the page of each.
 import re
 from collections.abc import Callable
 
+from failsim.cluster.database import COMMON, GROUP_COMMON
+from failsim.commands.arguments import find_name
 from failsim.commands.reasons import not_supplied_reason
 from failsim.scripts.batch import skipped, unknowns
 from failsim.scripts.batch.state import BatchState
 from failsim.syntax.safe_patterns import PatternLimitError, compile_bounded
 
 Filter = Callable[[BatchState, "list[str]"], "tuple[int, str]"]
+
+UNLISTED_PROPERTY = "depends on a cluster property that is not simulated"
+"""The reason for the unknown last row of `cluster resource /prop` and `cluster group /prop`."""
 
 
 def _split_switches(words: list[str]) -> tuple[str, list[str]]:
@@ -105,6 +110,13 @@ def _filter_lines(shell: BatchState, pattern: str, letters: str, files: list[str
     if unknown_mark and (not selected or unknowns.DOUBTFUL.search(pattern)):
         shell.set_unknown_status(unknown_mark)
         return shell.status, unknown_mark
+
+    # A search for one simulated property by its name has found its row, so the unlisted properties do not matter.
+    is_property = "v" not in letters and find_name(
+        re.sub(r"\W", "", pattern), (*COMMON, *GROUP_COMMON, "PersistentState")
+    )
+    if unknown_mark and is_property and unknown_mark == shell.unknown(UNLISTED_PROPERTY):
+        unknown_mark = ""
 
     exit_code = 0 if selected else 1
     if "c" in letters:

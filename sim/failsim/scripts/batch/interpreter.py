@@ -315,6 +315,8 @@ class BatchInterpreter(BatchState):
         stream = self.errors if answer.error else self.out
         if output.endswith(": 4  RUNNING"):  # `sc query | find "STOP"` finds this
             output += f"\n{'':32}(STOPPABLE, NOT_PAUSABLE, ACCEPTS_SHUTDOWN)"
+        if task.unlisted and not answer.error:
+            output += f"\n{task.unlisted}"
         if task.asked is not None and answer.error in (None, NOT_FOUND_ERROR):
             output, stream = self._query_output(task.asked, answer)
         if stream != CONSOLE and output:

@@ -181,7 +181,7 @@ class ResultTask(Frozen):
 
     `asked`: set for `reg compare`, and for `reg query`, whose output starts with an empty line (from Vista on;
     scripts skip two). `line` and `text`: the command's. `says`: replaces the simulator's output on success.
-    `always`: replaces its exit code.
+    `always`: replaces its exit code. `unlisted`: a placeholder for the rows that only the real command prints.
     """
 
     always: int | None = None
@@ -189,6 +189,7 @@ class ResultTask(Frozen):
     line: int = 0
     text: str = ""
     says: str = ""
+    unlisted: str = ""
 
 
 _LoopTask = ForEachTask | ForCountTask | ForOutputTask

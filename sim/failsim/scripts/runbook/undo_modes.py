@@ -41,9 +41,37 @@ class UndoMode(NamedTuple):
 
 
 def find_undo_modes(script: Script) -> list[UndoMode]:
+    if script.shell not in ("cmd", "powershell"):
+        return []
+    find = _find_batch_modes if script.shell == "cmd" else _find_powershell_modes
+    # A script that takes its mode as an argument uses the environment for other settings, such as `TRACE=off`.
+    return list(find(script.text, script.inputs)) or list(_find_environment_modes(script))
+
+
+# --- environment variables ---
+
+_VARIABLE_TEST = re.compile_nocase(r'[%!](\w+)[%!]\S?\s*(?:==|equ|neq)\s*["\[]?(\w+)')
+
+
+def _find_environment_modes(script: Script) -> Iterator[UndoMode]:
+    """The modes that a variable selects by its value (`MODE=undo`) or by its name (`ROLLBACK=1`)."""
+    text, inputs = script.text, script.inputs
     if script.shell == "cmd":
-        return list(_find_batch_modes(script.text, script.inputs))
-    return list(_find_powershell_modes(script.text, script.inputs)) if script.shell == "powershell" else []
+        tests = _VARIABLE_TEST.findall(text)
+    else:
+        from failsim.syntax.powershell.parser import parse_script  # noqa: PLC0415
+
+        literals = _list_compared_literals(parse_script(text))
+        names = re.findall(r"(?i)\$env:(\w+)", text)
+        tests = [(name, word) for name in names for word in literals.get(name.lower(), ())]
+
+    for name, word in dict.fromkeys(tests):
+        is_undo = _UNDO.fullmatch(name if word.lower() in ("1", "true", "yes") else word)
+        if is_undo and not re.search(rf"(?i)(?:\bset\b.*\b|env:){name}\s*=", text):  # the script does not set it
+            others = dict(inputs.environment)
+            is_given = others.pop(name.lower(), "").lower() == word.lower()
+            to_undo = replace(inputs, environment=others | {name.lower(): word})
+            yield UndoMode(f"--env {name}={word}", is_given, [to_undo], [replace(inputs, environment=others)])
 
 
 # --- batch files ---

@@ -67,6 +67,8 @@ _INFALLIBLE_TYPES = re.compile(
 )
 """Types whose constructors and static methods work in memory, only log, or are simulated."""
 _STOPS, _SILENT = ("stop", "1"), ("silentlycontinue", "ignore", "0")
+_DISCARDS_ERRORS = re.compile(r"(?i)[2*]>>?\s*\$null[^}]*$")
+"""`2>$null` or `*>$null` on the command itself. Inside its script block, that does not hide a failed connection."""
 
 
 def has_handler(shell: PSState, *, ends_block: bool = False, depth: int | None = None) -> bool:
@@ -254,8 +256,9 @@ def decide_connection(shell: PSState, stage: PipelineStage, node: str | None) ->
 
 
 def _report_silent_skip(shell: PSState, text: str, action: str = "") -> None:
-    """Skipping a node silently is like an empty `catch`, whether `-ErrorAction` or the preference hides the error."""
-    if shell.preference(action) in _SILENT:
+    """Skipping a node silently is like an empty `catch`, whichever way the error is hidden."""
+    action = shell.preference(action)
+    if action in _SILENT or (action not in _STOPS and _DISCARDS_ERRORS.search(text)):
         questions.report_handler(text)
 
 
