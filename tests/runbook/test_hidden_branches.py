@@ -1,0 +1,84 @@
+"""A loss is found behind a discarded error, an unlisted property, an environment variable or a paused node."""
+
+import pytest
+
+import failsim
+from tests.support.two_role_checks import EDIT, START, STOP, UNDO, check, cluster, shown
+
+pytestmark = pytest.mark.slow
+
+SET = r"reg add HKLM\SOFTWARE\App /v Port /t REG_DWORD /f /d"
+OFF, ON = "cluster res App /off /wait", "cluster res App /on /wait"
+UNSAFE, SAFE = f"\n{STOP}\n{UNDO}\n{START}\n", f"\n{UNDO}\n{STOP}\n{START}\n"
+UNSAFE_BATCH, SAFE_BATCH = f"{OFF}\n{SET} 80\n{ON}", f"{SET} 80\n{OFF}\n{ON}"
+
+
+def check_batch(text, **options):
+    return failsim.check_procedure("a.cmd", cluster(), text=text, **options)
+
+
+@pytest.mark.parametrize(
+    ("ending", "is_hidden"),
+    [
+        ("} 2>$null", True),
+        ("} 2> $NULL | Out-Null", True),
+        ("} *>$null", True),
+        ("}", False),
+        ("2>$null }", False),
+        ("} -ErrorAction Stop 2>$null", False),
+    ],
+)
+def test_a_discarded_error_hides_a_failed_connection(ending, is_hidden):
+    edit = r"New-Item HKLM:\SOFTWARE\Local -Force; Set-ItemProperty HKLM:\SOFTWARE\Local Mode On"
+    result = check(f"foreach ($n in (Get-ClusterNode).Name) {{ Invoke-Command $n {{ {edit} {ending} }}")
+    assert (result.passed is True) is not is_hidden, shown(result)
+    assert ("conditional-loss" in shown(result)) is is_hidden
+
+
+@pytest.mark.parametrize(
+    "query",
+    [
+        'res App /prop | find "DeadlockTimeout"',
+        'res App /prop | find "App" | findstr /i deadlocktimeout',
+        'group /prop | find "ResiliencyPeriod"',
+    ],
+)
+def test_a_property_that_is_not_simulated_may_be_found(query):
+    start = f"{SET} 8080\ncluster {query}\nif errorlevel 1 exit /b 0\n"
+    unsafe, safe = check_batch(start + UNSAFE_BATCH), check_batch(start + SAFE_BATCH, strict=True)
+    assert unsafe.passed is False, shown(unsafe)
+    assert safe.passed is True, shown(safe)
+
+
+@pytest.mark.parametrize("search", ['find "PendingTimeout"', "findstr /i pendingtimeout"])
+def test_a_simulated_property_stays_known(search):
+    read = f"for /f \"tokens=3\" %%a in ('cluster res App /prop ^| {search}') do set NAME=%%a"
+    result = check_batch(f'{SET} 8080\n{read}\nif "%NAME%"=="PendingTimeout" exit /b 0\n{UNSAFE_BATCH}')
+    assert result.passed is True, shown(result)
+
+
+@pytest.mark.parametrize(
+    ("template", "variable"),
+    [
+        ("if ($env:MODE -eq 'back') {{ {back} }} else {{ {change} }}", "MODE=back"),
+        ("$m = $env:MODE\nswitch ($m) {{ undo {{ {back} }} default {{ {change} }} }}", "MODE=undo"),
+        ("if ($env:ROLLBACK -eq '1') {{ {back} }} else {{ {change} }}", "ROLLBACK=1"),
+        ('@if /i "%MODE%"=="undo" goto back\n{change}\ngoto :eof\n:back\n{back}', "MODE=undo"),
+    ],
+)
+def test_an_environment_variable_selects_the_undo_mode(template, variable):
+    is_batch = template.startswith("@")
+    run, change, *backs = (
+        (check_batch, f"{SET} 8080", UNSAFE_BATCH, SAFE_BATCH) if is_batch else (check, EDIT, UNSAFE, SAFE)
+    )
+    unsafe, safe = (run(template.format(change=change, back=back), strict=True) for back in backs)
+    assert unsafe.passed is False, shown(unsafe)
+    assert any(f"--env {variable}: lost (offline-edit)" in finding.message for finding in unsafe.findings())
+    assert safe.passed is True, shown(safe)
+
+
+def test_the_node_that_runs_the_script_may_be_paused():
+    start = f"{EDIT}\nif ((Get-ClusterNode $env:COMPUTERNAME).State -eq 'Paused') "
+    unsafe, safe = check(f"{start}{{{UNSAFE}}}"), check(f"{start}{{{SAFE}}}", strict=True)
+    assert unsafe.passed is False, shown(unsafe)
+    assert safe.passed is True, shown(safe)
