@@ -42,7 +42,7 @@ def test_no_page_needs_sphinx():
         for page in DOCS.rglob("*.md")
         for markup in SPHINX_ONLY.findall(page.read_text(encoding="utf-8"))
     }
-    assert found == {("index.md", "```{toctree}")}
+    assert not found
 
 
 def test_special_characters_survive_in_a_table():

@@ -171,13 +171,15 @@ def ask_whether_role_has_moved(world: World, script: RunningScript, asked: Execu
 
 @contextmanager
 def ask_whether_node_is_down(world: World, script: RunningScript, asked: Execute | Query) -> Iterator[None]:
-    """Ask about each other node if a request shows the state of nodes. It is down or paused only for this request."""
+    """Ask about each node if a request shows the state of nodes. It is down or paused only for this request."""
     cluster, request = world.cluster, asked.command.request
     is_shown = isinstance(request, OnNode) and request.verb is NodeVerb.STATUS
     shown = cluster
     for kind in (QuestionKind.NODE, QuestionKind.PAUSE) if is_shown else ():
         for name in cluster.nodes:
-            if name != script.node and _has_happened(world, script, kind, f"the state of {name}"):
+            # The node that runs the script cannot have gone down, but it may have been paused.
+            is_possible = name != script.node or (kind is QuestionKind.PAUSE and cluster.is_up(name))
+            if is_possible and _has_happened(world, script, kind, f"the state of {name}"):
                 shown = _with_status(shown, name, NodeStatus.DOWN if kind is QuestionKind.NODE else NodeStatus.PAUSED)
     is_changed = shown is not cluster
     if is_changed:
