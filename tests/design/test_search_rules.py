@@ -196,3 +196,18 @@ def test_isolated_nodes_lose_quorum_without_a_complete_search():
     of = design(nodes="ABC", networks=LAN)
     (cell,) = review(of, only=lambda each: str(each) == "network LAN", at_most=10).cells
     assert (cell.survives, cell.quorum.survives) == ("no", "no")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("quorum", "name", "expected"),
+    [
+        (DISK_WITNESS, "link East-West", "yes"),
+        (DISK_WITNESS, "node A and link East-West", "inconclusive"),
+        (DISK_WITNESS, "node B and link East-West", "inconclusive"),
+        (SHARE, "node A and link East-West", "yes"),
+    ],
+)
+def test_witness_disk_without_a_site_is_tried_at_each_end_of_a_link(quorum, name, expected):
+    (cell,) = searched(name, sites=SITES, groups={}, quorum=quorum).cells
+    assert (cell.survives, cell.quorum.needs_site) == (expected, expected == "inconclusive")

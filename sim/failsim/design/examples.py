@@ -37,12 +37,12 @@ def build_scenario(design: Design, combination: Combination, part: Scenario | No
     """Return the scenario of these failures in the whole cluster, or in a part of it, without expectations."""
     base, sections = part or design.at_rest, combination.to_sections(design.plan)
     until = parse_time(sections["until"]) if "until" in sections else None
-    # A witness disk whose site is unknown is also tried in the failed site.
-    sites = design.sites | {
-        failure.names[0]: (*design.sites[failure.names[0]], WITNESS)
-        for failure in combination.failures
-        if failure.kind is Kind.SITE and WITNESS in failure.stops and design.has_unplaced_witness
-    }
+    # A witness disk whose site is unknown is also tried in the failed site, and at each end of a failed link.
+    sites = dict(design.sites)
+    for failure in combination.failures if design.has_unplaced_witness else ():
+        if (failure.kind is Kind.SITE and WITNESS in failure.stops) or (failure.kind is Kind.LINK and failure.site):
+            site = failure.site or failure.names[0]
+            sites[site] = (*design.sites[site], WITNESS)
     loader = StepLoader(Source(NO_FILE, None), base.cluster, stored=True, sites=sites)
     is_elsewhere = is_outside(base.cluster, combination.first)
     return replace(

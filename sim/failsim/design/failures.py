@@ -66,6 +66,7 @@ class Failure(Frozen):
 
     `storage`: the storage that fails, or that has a copy in the failed site.
     `node` or `site`: the only place where it fails, such as a pool's member or the site of one copy.
+    For a link, `site` is the end at which a witness disk without a site is tried.
     `is_local`: only an owner loses its path to the storage, its adapter, or the ability to start the resource.
     """
 

@@ -93,7 +93,7 @@ class Part:
         for number, failure in enumerate(combination.failures):
             phase = number if combination.order is Order.THEN else 0
             if failure.kind in (Kind.LINK, Kind.NETWORK):
-                effects.append((phase, failure.names))
+                effects.append((phase, failure.names, failure.site))
             elif failure.kind is Kind.RESOURCE:
                 effects.append(list(plan.resources).index(failure.names[0]))
             elif failure.storage:

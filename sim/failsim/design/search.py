@@ -184,13 +184,23 @@ class _Reviewer:
         return Answer(Survives.INCONCLUSIVE, reason=reason, can_fail=answer.can_fail, needs_site=True)
 
     def _needs_witness_disk(self, subject: str, combination: Combination, answer: Answer) -> bool:
-        """Return whether the witness disk could be in a failed site, and the answer would then be worse."""
+        """Return whether the answer is worse with the witness disk in a failed site, or at an end of a failed link."""
         model, failures = self.design.plan.quorum.model, combination.failures
-        if model.is_share or not self.design.has_unplaced_witness or Kind.SITE not in combination.kinds:
+        if model.is_share or not self.design.has_unplaced_witness:
             return False
-        wider = (replace(each, stops=each.stops | {WITNESS}) if each.kind is Kind.SITE else each for each in failures)
-        with_disk = replace(combination, failures=tuple(wider))
-        return model is Model.DISK_ONLY or self._answer_for(subject, with_disk).survives.rank < answer.survives.rank
+        variants = [
+            tuple(replace(each, site=site) if each is link else each for each in failures)
+            for link in failures
+            if link.kind is Kind.LINK
+            for site in link.names
+        ]
+        if Kind.SITE in combination.kinds:
+            if model is Model.DISK_ONLY:
+                return True
+            wider = (replace(one, stops=one.stops | {WITNESS}) if one.kind is Kind.SITE else one for one in failures)
+            variants.insert(0, tuple(wider))
+        answers = (self._answer_for(subject, replace(combination, failures=variant)) for variant in variants)
+        return any(other.survives.rank < answer.survives.rank for other in answers)
 
     def _answer_for(self, subject: str, combination: Combination) -> Answer:
         part, proxy = self._select(subject, combination)
