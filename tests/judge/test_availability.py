@@ -385,3 +385,22 @@ def test_quorum_is_not_confirmed_before_the_cluster_notices_a_fault(steps, later
     assert failsim.sweep(load(steps, "{quorum: kept}", more="until: 21s"), seeds=2).passed is None
     assert "has reacted to the loss of A" in early.undecided[0]
     assert run(steps, "{quorum: kept}", more="until: 2min").passed is later
+
+
+@pytest.mark.parametrize(
+    ("service", "command", "hung", "seconds"),
+    [
+        ({"depends_on": ["IP1"]}, "Get-ClusterNode", "IP1", 3),
+        ({"depends_on": ["IP1"]}, "Get-ClusterNode", "IP2", 0),
+        ({}, "Get-ClusterNode", "IP1", 0),
+        ({}, "Add-ClusterResourceDependency Svc IP1", "IP1", 3),
+        ({"depends_on": ["IP1"]}, "Remove-ClusterResourceDependency Svc IP1", "IP1", 0),
+    ],
+)
+def test_a_hung_alternative_is_an_outage_if_another_resource_needs_it(service, command, hung, seconds):
+    address, name = {"type": "IP Address"}, {"type": "Network Name", "depends_on": [["IP1", "IP2"]]}
+    resources = {"IP1": address, "IP2": address, "Name": name, "Svc": service}
+    cluster = {"release": 2022, "nodes": ["A", "B"], "groups": {"App": {"resources": resources}}}
+    steps = [{"at": "5s", "do": command}, {"at": "10s", "fault": "hang", "resource": hung, "for": "3s"}]
+    found = failsim.run({"cluster": cluster, "steps": steps})
+    assert sum(outage.length for outage in found.outages.get("App", ())) == seconds * SECOND

@@ -391,6 +391,18 @@ class ClusterPlan(Frozen, kw_only=True, dict=True):
         groups = (group for planned in self.resources.values() for group in planned.requirements)
         return frozenset(name for group in groups if len(group) > 1 for name in group)
 
+    def list_or_groups(self, resource: str) -> tuple[tuple[str, ...], ...]:
+        """Return the resource's OR dependencies, as the history records them.
+
+        What it needs, but another resource has as a mere alternative, is a group of one: the role is down without it.
+        That does not apply if the role can do without this resource too.
+        """
+        planned = self.resources[resource]
+        if planned.auxiliary or resource in self.alternatives:
+            return planned.expression
+        needed = (group for group in planned.requirements if len(group) == 1 and group[0] in self.alternatives)
+        return tuple(dict.fromkeys((*planned.expression, *needed)))
+
     def timer_of(self, resource: str, timer: str) -> Span:
         """Return the resource's own start or stop time, or else the cluster's."""
         return self.resources[resource].timing.get(timer, self.timing[timer])

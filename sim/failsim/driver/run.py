@@ -412,7 +412,7 @@ def _describe_plan(plan: ClusterPlan) -> dict[str, Any]:
                 cluster.resources[name].state,
                 cluster.owner(name),
                 planned.depends_on,
-                planned.expression,
+                plan.list_or_groups(name),
                 planned.auxiliary,
             )
             for name, planned in plan.resources.items()

@@ -93,10 +93,9 @@ def _record_new(world: World, before: ClusterState, because: tuple[int, ...]) ->
             world.emit(events.ResourceCreated, after.owner(name), because, **fields)
         elif was.group != planned.group:
             world.emit(events.ResourceMoved, after.owner(name), because, resource=name, group=planned.group)
-        if planned.expression != (() if was is None else was.expression):
-            world.emit(
-                events.AlternativesChanged, after.owner(name), because, resource=name, alternatives=planned.expression
-            )
+        or_groups = after.plan.list_or_groups(name)
+        if or_groups != (() if was is None else before.plan.list_or_groups(name)):
+            world.emit(events.AlternativesChanged, after.owner(name), because, resource=name, alternatives=or_groups)
     for group, seen in after.groups.items():
         if group not in before.groups:
             world.emit(events.GroupOwner, seen.owner, because, group=group, owner=seen.owner)
