@@ -149,10 +149,16 @@ def may_start_service(step):
 
 
 def later_steps(scenario, seed):
-    """The steps from 2 h on change no event before that time."""
-    earlier = scenario | {"steps": [step for step in scenario["steps"] if time_of(step) < 2 * HOUR_MS]}
+    """The steps from 2 h on change no event before that time.
+
+    One script anywhere makes the whole scenario a procedure for a real cluster, whose registry has more than the
+    scenario lists. So either both runs have a script, or neither has.
+    """
+    steps = [step for step in scenario["steps"] if time_of(step) < 2 * HOUR_MS]
+    if failsim.loads(json.dumps(scenario)).scripted:
+        steps.append({"at": f"{2 * HOUR_MS}ms", "do": "Get-ClusterNode | ForEach-Object { $_.Name }"})
     # A seed draws its choices in turn, and later steps draw theirs at the start.
-    histories = (simulate(each).history[1:] for each in (earlier, scenario))
+    histories = (simulate(each).history[1:] for each in (scenario | {"steps": steps}, scenario))
     without, with_them = ([each for each in history if each.at < 2 * HOUR_MS * 1_000] for history in histories)
     if without != with_them:
         yield describe_difference(without, with_them)

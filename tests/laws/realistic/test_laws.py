@@ -9,7 +9,7 @@ import failsim
 from failsim.history import events
 from tests import sizes
 from tests.laws.realistic import history_laws
-from tests.laws.realistic.laws import LAWS, ViolationError, assert_law, check_seed
+from tests.laws.realistic.laws import LAWS, assert_law, check_seed
 from tests.laws.realistic.shrink import shrink
 
 
@@ -79,9 +79,14 @@ def test_emptying_the_cluster_key_raises_no_error():
     assert_law("realistic", with_rivals({"do": r"New-Item HKLM:\Cluster -Force"}))
 
 
-@pytest.mark.xfail(strict=True, raises=ViolationError, reason="a later restart changes the reason for skipping a line")
-def test_a_later_restart_does_not_change_an_earlier_reason():
-    edit = r"Remove-ItemProperty HKLM:\SYSTEM\CurrentControlSet\Services\Tcpip\Parameters Hosts"
+@pytest.mark.parametrize(
+    "edit",
+    [
+        r"Remove-ItemProperty HKLM:\SYSTEM\CurrentControlSet\Services\Tcpip\Parameters Hosts",
+        r"Copy-ItemProperty HKLM:\SOFTWARE\Fabrikam -Destination HKLM:\SOFTWARE\Contoso -Name Mode",
+    ],
+)
+def test_a_later_restart_changes_no_earlier_event_of_a_procedure(edit):
     steps = {"at": "10000ms", "do": edit}, {"at": "7300000ms", "do": "Restart-Computer -Force"}
     assert_law("later-steps", with_rivals(*steps) | {"until": "3h"})
 
