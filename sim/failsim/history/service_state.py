@@ -192,7 +192,13 @@ class ObservedState(ServiceState):
 
     def has_alternative(self, resource: str) -> bool:
         """Whether the resource is part of OR dependencies, and each of them has a resource that serves."""
-        groups = [group for groups in self.alternatives.values() for group in groups if resource in group]
+        # A group of one is a plain dependency, which matters only if its dependent counts.
+        groups = [
+            group
+            for name, groups in self.alternatives.items()
+            for group in groups
+            if resource in group and (len(group) > 1 or name in self.counting[self.role_of[name]])
+        ]
         return bool(groups) and all(any(map(self._serves, group)) for group in groups)
 
     def key(self) -> object:
