@@ -239,10 +239,10 @@ def make_script(chance):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("seed", range(80))
-@pytest.mark.parametrize(("make", "run"), [(make_script, check), (make_repairs, check_open)], ids=["writes", "repairs"])
-def test_the_reduced_search_agrees_with_the_full_one(make, run, seed, monkeypatch):
-    lines, results = make(random.Random(seed)), []
+@pytest.mark.parametrize("seed", range(160))
+def test_the_reduced_search_agrees_with_the_full_one(seed, monkeypatch):
+    make, run = (make_repairs, check_open) if seed % 2 else (make_script, check)
+    lines, results = make(random.Random(seed // 2)), []
     for least in (1, 9999):
         monkeypatch.setattr(search, "MIN_ISOLATED", least)
         monkeypatch.setattr(search, "MIN_TRIALS", least)
