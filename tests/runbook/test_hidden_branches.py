@@ -50,7 +50,7 @@ def test_a_property_that_is_not_simulated_may_be_found(query):
     assert safe.passed is True, shown(safe)
 
 
-@pytest.mark.parametrize("search", ['find "PendingTimeout"', "findstr /i pendingtimeout"])
+@pytest.mark.parametrize("search", ['find "PendingTimeout"', "findstr /i pendingtimeout", "findstr Pending"])
 def test_a_simulated_property_stays_known(search):
     read = f"for /f \"tokens=3\" %%a in ('cluster res App /prop ^| {search}') do set NAME=%%a"
     result = check_batch(f'{SET} 8080\n{read}\nif "%NAME%"=="PendingTimeout" exit /b 0\n{UNSAFE_BATCH}')
@@ -75,6 +75,11 @@ def test_an_environment_variable_selects_the_undo_mode(template, variable):
     assert unsafe.passed is False, shown(unsafe)
     assert any(f"--env {variable}: lost (offline-edit)" in finding.message for finding in unsafe.findings())
     assert safe.passed is True, shown(safe)
+
+
+def test_an_ordinary_variable_is_no_undo_mode():
+    result = check(f"if ($env:TRACE -eq 'off') {{ $quiet = 1 }}\n{EDIT}", strict=True)
+    assert (result.passed, "--env" in shown(result)) == (True, False)
 
 
 def test_the_node_that_runs_the_script_may_be_paused():

@@ -51,6 +51,7 @@ def test_roles_of_one_class_on_one_node_get_a_warning():
         SITES + EVERYWHERE,
         MACHINES.replace("owner: n1", "owner: N2"),
         MACHINES.replace("owner: n1, ", ""),
+        MACHINES.replace("owner: n1", "owner: n1, state: Offline"),
         MACHINES.replace("[dc]", "[Web]"),
         MACHINES + "    DC3: {type: Virtual Machine, owner: N2, AntiAffinityClassNames: [DC]}\n",
     ],

@@ -48,12 +48,14 @@ def list_owner_warnings(plan: ClusterPlan, cluster: JsonObject) -> Iterator[Scen
 
     The owners come from the file's `cluster` section, because a search also puts other owners in the plan.
     """
+    stated = cluster.get("groups") or {}
     classes: dict[str, list[str]] = {}
     for role, group in plan.groups.items():
-        for name in dict.fromkeys(map(str.casefold, names_in(group.properties, "AntiAffinityClassNames"))):
+        is_started = any(plan.resources[name].online for name in group.resources)
+        names = names_in(group.properties, "AntiAffinityClassNames") if is_started else ()
+        for name in dict.fromkeys(map(str.casefold, names)):
             classes.setdefault(name, []).append(role)
 
-    stated = cluster.get("groups") or {}
     for roles in classes.values():
         for node in plan.nodes if len(roles) <= len(plan.nodes) else ():
             sharing = [role for role in roles if str(stated.get(role, {}).get("owner")).casefold() == node.casefold()]

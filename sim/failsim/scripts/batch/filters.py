@@ -7,7 +7,6 @@ import re
 from collections.abc import Callable
 
 from failsim.cluster.database import COMMON, GROUP_COMMON
-from failsim.commands.arguments import find_name
 from failsim.commands.reasons import not_supplied_reason
 from failsim.scripts.batch import skipped, unknowns
 from failsim.scripts.batch.state import BatchState
@@ -111,10 +110,9 @@ def _filter_lines(shell: BatchState, pattern: str, letters: str, files: list[str
         shell.set_unknown_status(unknown_mark)
         return shell.status, unknown_mark
 
-    # A search for one simulated property by its name has found its row, so the unlisted properties do not matter.
-    is_property = "v" not in letters and find_name(
-        re.sub(r"\W", "", pattern), (*COMMON, *GROUP_COMMON, "PersistentState")
-    )
+    # A search for one simulated property has found its row, so the unlisted properties do not matter.
+    start, names = re.sub(r"\W", "", pattern).lower(), {*COMMON, *GROUP_COMMON, "PersistentState"}
+    is_property = "v" not in letters and sum(name.lower().startswith(start) for name in names) == 1
     if unknown_mark and is_property and unknown_mark == shell.unknown(UNLISTED_PROPERTY):
         unknown_mark = ""
 

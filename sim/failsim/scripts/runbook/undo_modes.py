@@ -22,10 +22,14 @@ if TYPE_CHECKING:
     from failsim.scripts.powershell.runtime.compiler import Parameter
 
 # Most words may be part of a name, as in `RestoreBackup`. The common ones must be all of it: `-RemoveLogs` is no undo.
-_UNDO = re.compile_nocase(
+_CLEAR_WORDS = (
     r"(?![-/]*(?:no|skip|without|disable)).*?(?:undo|roll.?back|revert|restore|back.?out|uninstall|fa[li]l.?back).*"
-    r"|[-/:]*(?:back|reverse|reset|remove|delete|disable|downgrade|off|absent|old|previous|original|rb)"
 )
+_UNDO = re.compile_nocase(
+    _CLEAR_WORDS + r"|[-/:]*(?:back|reverse|reset|remove|delete|disable|downgrade|off|absent|old|previous|original|rb)"
+)
+# Most variables are settings, such as `TRACE=off`.
+_UNDO_VARIABLE = re.compile_nocase(_CLEAR_WORDS + "|back")
 
 
 class UndoMode(NamedTuple):
@@ -44,7 +48,7 @@ def find_undo_modes(script: Script) -> list[UndoMode]:
     if script.shell not in ("cmd", "powershell"):
         return []
     find = _find_batch_modes if script.shell == "cmd" else _find_powershell_modes
-    # A script that takes its mode as an argument uses the environment for other settings, such as `TRACE=off`.
+    # A script that takes its mode as an argument uses the environment for other settings.
     return list(find(script.text, script.inputs)) or list(_find_environment_modes(script))
 
 
@@ -66,7 +70,7 @@ def _find_environment_modes(script: Script) -> Iterator[UndoMode]:
         tests = [(name, word) for name in names for word in literals.get(name.lower(), ())]
 
     for name, word in dict.fromkeys(tests):
-        is_undo = _UNDO.fullmatch(name if word.lower() in ("1", "true", "yes") else word)
+        is_undo = _UNDO_VARIABLE.fullmatch(name if word.lower() in ("1", "true", "yes") else word)
         if is_undo and not re.search(rf"(?i)(?:\bset\b.*\b|env:){name}\s*=", text):  # the script does not set it
             others = dict(inputs.environment)
             is_given = others.pop(name.lower(), "").lower() == word.lower()
