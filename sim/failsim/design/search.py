@@ -10,6 +10,7 @@ from functools import partial
 from msgspec.structs import replace
 
 from failsim.cluster.network import WITNESS
+from failsim.cluster.profile import Profile
 from failsim.cluster.votes import Model
 from failsim.design.components import explain_data_share, explain_unknown_site, find_unplaced_storage
 from failsim.design.cross_check import cross_check
@@ -191,7 +192,7 @@ class _Reviewer:
         variants = [
             tuple(replace(each, site=site) if each is link else each for each in failures)
             for link in failures
-            if link.kind is Kind.LINK
+            if link.kind is Kind.LINK and self.design.plan.profile is not Profile.NT4  # its disk is never in a site
             for site in link.names
         ]
         if Kind.SITE in combination.kinds:
