@@ -19,7 +19,7 @@ SHARE = {"model": "NodeAndFileShareMajority", "witness": r"\\FS\Witness"}
 RESOURCES = ("groups", "Role", "resources")
 ALTERNATIVES = {
     ("release",): [2022],
-    ("timing", "heartbeats_missed"): [30],
+    ("timing", "heartbeats_missed"): [30, 10],
     ("timing", "node_boot"): ["30s", "10min"],
     ("isolated_vms_run",): [False],
     (*RESOURCES, "SQL", "parameters", "HealthCheckTimeout"): [30_000, 60_000],
