@@ -136,6 +136,7 @@ def check_seed(seed: int, tmp_path: Path) -> Counter[str]:
         main(["run", str(file), *([] if timing is None else ["--seed", str(timing)])])
     text = " ".join(output.getvalue().split())
 
-    shown = {key for key, _ in alternatives if f"Set '{key}' under" in text}
+    # A line about a default that a release has corrected names the setting with its former value.
+    shown = {key for key, _ in alternatives if f"Set '{key}' under" in text or f"earlier result, set '{key}:" in text}
     assert shown == deciding, f"{sorted(deciding)} decide, but {sorted(shown)} are shown: {json.dumps(document)}"
     return Counter([*sorted(deciding), *(["scenarios with a deciding assumption"] if deciding else [])])
