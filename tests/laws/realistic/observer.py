@@ -21,6 +21,8 @@ class Observer:
                 self.nodes[event.node] = str(event.state)
             case events.GroupOwner():
                 self.owners[event.group] = event.owner
+                if event.live:  # its resources move without a change of state
+                    self.hosts |= dict.fromkeys(self.list_resources(event.group), event.owner)
             case events.ResourceState():
                 self.states[event.resource], self.hosts[event.resource] = str(event.state), event.node
             case events.ResourceCreated():
