@@ -75,6 +75,17 @@ def test_either_rival_can_be_placed_first():
     assert_only_the_search_fails(document, "placed in a different order")
 
 
+@pytest.mark.parametrize("names", ["GH", "HG"])
+def test_either_rival_can_start_first_when_the_cluster_forms(names):
+    steps = [{"at": "10s", "fault": "crash", "node": "A", "for": "5min"}, {"at": "10s", "fault": "crash", "node": "B"}]
+    apart, owners = {"properties": {"AntiAffinityClassNames": ["db"]}}, {"G": "A", "H": "B"}
+    groups = {name: {"owner": owners[name], **apart, "resources": {f"{name}App": {}}} for name in names}
+    cluster = {"groups": groups, "properties": {"ClusterEnforcedAntiAffinity": 1}}
+    for role in names:
+        document = scenario("AB", steps, {"roles": {role: {"online": True}}}, quorum=CLOUD, **cluster)
+        assert failsim.check(document).passed is False
+
+
 def test_either_end_of_a_cut_link_can_be_removed():
     document = scenario("ABC", [split("A", "B")], STAYS, {"preferred_owners": list("ABC")}, quorum=MAJORITY)
     assert_only_the_search_fails({**document, "until": "1min"}, "a different one is removed")

@@ -520,13 +520,17 @@ def list_first_to_place(plan: ClusterPlan, waiting: Sequence[str]) -> tuple[str,
     return tuple(name for name in waiting if name in related and priority(plan, name) == priority(plan, waiting[0]))
 
 
-def order_groups(staying: tuple[str, ...]) -> Op[list[str]]:
-    """Return the groups in the order in which they are placed, if those on the `staying` nodes need no new owner."""
+def order_groups(staying: tuple[str, ...], contested: Sequence[str] = ()) -> Op[list[str]]:
+    """Return the groups in the order in which they are placed.
+
+    Those on the `staying` nodes do not compete for a node, unless they are `contested`.
+    """
     cluster = yield from look()
     plan, order = cluster.plan, by_priority(cluster.plan)
+    competing = {name for name in order if cluster.groups[name].owner not in staying or name in contested}
     for position, group in enumerate(order):
-        if plan.rivals.get(group) and cluster.groups[group].owner not in staying:
-            homeless = [name for name in order[position:] if cluster.groups[name].owner not in staying]
-            first = yield BreakTie(PLACED_FIRST, list_first_to_place(plan, homeless))
+        if plan.rivals.get(group) and group in competing:
+            waiting = [name for name in order[position:] if name in competing]
+            first = yield BreakTie(PLACED_FIRST, list_first_to_place(plan, waiting))
             order.insert(position, order.pop(order.index(first)))
     return order

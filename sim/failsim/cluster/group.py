@@ -110,6 +110,21 @@ def cold_start_nodes(plan: ClusterPlan, group: str) -> set[str]:
     return {node for site in site_order(plan, group, None) for node in plan.nodes_in(site)}
 
 
+def list_contested_groups(cluster: ClusterState, members: tuple[str, ...]) -> list[str]:
+    """Return the groups that may meet an anti-affined group on one node when these members form a cluster.
+
+    No group runs yet, so even one that keeps its owner can lose the node to a rival that starts first.
+    """
+
+    def may_move(group: str) -> bool:
+        return cluster.groups[group].owner not in members or bool(cold_start_nodes(cluster.plan, group))
+
+    def may_meet(group: str, rival: str) -> bool:
+        return may_move(group) or may_move(rival) or cluster.groups[group].owner == cluster.groups[rival].owner
+
+    return [group for group, rivals in cluster.plan.rivals.items() if any(may_meet(group, each) for each in rivals)]
+
+
 def start_cold(group: str) -> Op[None]:
     """Start a group whose owner has just formed the cluster: in a preferred site, if it has one (fact 216)."""
     cluster = yield from look()

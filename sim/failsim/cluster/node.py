@@ -11,6 +11,7 @@ from failsim.cluster.effects import Operation, look, spawn, wait_for
 from failsim.cluster.group import (
     FailBack,
     cold_start_nodes,
+    list_contested_groups,
     plan_move,
     prefer_connected,
     start_cold,
@@ -126,7 +127,7 @@ class StartService(Operation):
             return
         yield from install_view(left)
         cluster = yield from look()
-        for group in (yield from effects.order_groups(left)):
+        for group in (yield from effects.order_groups(left, list_contested_groups(cluster, left))):
             owner = cluster.groups[group].owner
             if owner in left:
                 yield from start_cold(group)
