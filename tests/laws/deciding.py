@@ -23,6 +23,7 @@ ALTERNATIVES = {
     ("timing", "node_boot"): ["30s", "10min"],
     ("isolated_vms_run",): [False],
     (*RESOURCES, "SQL", "parameters", "HealthCheckTimeout"): [30_000, 60_000],
+    (*RESOURCES, "SQL", "timing", "resource_online"): ["45s"],
     (*RESOURCES, "VM", "parameters", "AutomaticCriticalErrorAction"): ["None"],
     (*RESOURCES, "IP", "parameters", "Network"): ["Public", "Backup"],
 }

@@ -14,13 +14,24 @@ from failsim.cluster.profile import GENERATIONS, Profile, timing
 from failsim.cluster.properties import isolation_period, with_profile
 from failsim.cluster.votes import Model
 from failsim.history.assumptions import HEARTBEATS, SHARED_VOLUME
-from failsim.history.events import AnyEvent, ClientAccess, Command, CriticalPause, Fault, GroupOwner, NodeState, Power
+from failsim.history.events import (
+    AnyEvent,
+    ClientAccess,
+    Command,
+    CriticalPause,
+    Fault,
+    GroupOwner,
+    NodeState,
+    Power,
+    ResourceState,
+)
 from failsim.history.faults import FaultKind, Impact, kinds_with
 from failsim.history.notes import summarize_names
 from failsim.json_types import Frozen
 from failsim.registry import Value
 from failsim.scenario.model import Scenario
 
+_START = "resource_online"
 _SILENT_FAULTS = {*kinds_with(Impact.SPLITS_NODES), *kinds_with(Impact.HALTS_NODE), FaultKind.STOP_SERVICE}
 
 
@@ -79,6 +90,19 @@ def list_assumed_settings(scenario: Scenario, events: Iterable[AnyEvent]) -> Ite
 
     yield from _list_assumed_parameters(plan, seen)
     yield from _list_migration_times(plan, seen)
+    if ResourceState in seen:
+        yield from _list_start_times(plan)
+
+
+def _list_start_times(plan: ClusterPlan) -> Iterator[AssumedSetting]:
+    """A real SQL Server instance starts far more slowly than the default. 45 s gives the longest move of fact 253."""
+    instances = (each for each in plan.resources.values() if each.type is ResourceType.SQL_SERVER)
+    unstated = [each for each in instances if _START not in each.timing and _START not in plan.timing.stated]
+    if unstated:
+        slow = {each.name: replace(each, timing=each.timing | {_START: 45 * SECOND}) for each in unstated}
+        others = {"With 45 seconds": replace(plan, resources=plan.resources | slow)}
+        assumed = f"the start of {summarize_names(list(slow))} takes 1 second"
+        yield AssumedSetting(f"timing.{_START}", assumed, f"'{_START}' under the resource's 'timing:'", others)
 
 
 def _list_migration_times(plan: ClusterPlan, seen: set[object]) -> Iterator[AssumedSetting]:
