@@ -36,6 +36,13 @@ def test_an_and_dependency_across_subnets_gets_a_warning():
     assert f"Write an OR dependency: depends_on: {fixed}" in warning
 
 
+@pytest.mark.parametrize(("root", "count"), [(r"c:\Data", 1), (r"D:\Data", 0), (r"C:\ClusterStorage\Volume1", 0)])
+def test_an_instance_with_its_data_on_the_system_drive_gets_a_warning(root, count):
+    instance = {"version": 2022, "network_name": "SQL", "disks": ["Backup"], "data_root": root}
+    run = failsim.run({"cluster": {"release": 2022, "nodes": ["N1", "N2"], "sql_server": instance}})
+    assert sum("on the system drive" in note.text for note in run.scenario_notes) == count
+
+
 def test_roles_of_one_class_on_one_node_get_a_warning():
     (warning,) = list_risks(failsim.loads(MACHINES))
     assert "DC1, DC2 share a class in AntiAffinityClassNames, but N1 is the owner of each" in warning

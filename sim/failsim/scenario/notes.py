@@ -351,10 +351,18 @@ def list_disk_notes(plan: ClusterPlan, registry: KeyTree, group: str) -> Iterato
         return
     instances = (each for each in find_instances(plan, registry) if each.group == group and each.id)
     roots = [str(root.plain()) for each in instances if (root := registry.value_at(each.root / "Setup", "SQLDataRoot"))]
-    if not plan.storage_of.keys().isdisjoint(names) or any(re.match(_SHARED_PATH, root) for root in roots):
+    if any(re.match(_SHARED_PATH, root) for root in roots):
         return
 
-    if roots:
+    if not plan.storage_of.keys().isdisjoint(names):
+        # Assumed: C: is the system drive, which cannot be a cluster disk. The letters of the role's disks are unknown.
+        if local := [root for root in roots if root.upper().startswith("C:")]:
+            text = (
+                f"{group} keeps its data in {local[0]}, on the system drive, so SQL Server cannot open it on another "
+                "node. Set 'data_root' to a folder on one of the role's disks."
+            )
+            yield make_warning(RISKY_SETTING, assumptions.NO_DISK.key, text)
+    elif roots:
         text = (
             f"{group} has no disk, so SQL Server cannot open its data in {roots[0]} on another node. Add the disk to "
             "the role, or set 'data_root' to its file share or Cluster Shared Volume."
