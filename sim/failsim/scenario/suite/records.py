@@ -13,7 +13,7 @@ from failsim.cluster.profile import GENERATIONS, longest, timing
 from failsim.history.replica_modes import Failover
 from failsim.registry import Value
 from failsim.scenario.loading.node_references import list_other_owners
-from failsim.scenario.suite.table import DEFAULT, FAILS, NODES, POLICY, TEST, Row, Table
+from failsim.scenario.suite.table import DEFAULT, FAILS, NODES, POLICY, TEST, WITNESS, Row, Table
 
 # The allowed direction can at most delay a recovery, which the downtime limits cover.
 _MAY_RISE = (
@@ -34,6 +34,9 @@ POLICIES = (
 )
 _OTHER_DEFAULTS = {"Priority": properties.MEDIUM, migration.DRAIN_ON_SHUTDOWN: 1, **health.DEFAULTS}
 
+_NO_SITE = "none"
+"""The witness is in no site that has nodes. The tests cannot replace this record, since one may be expected to fail."""
+
 _LOSSES = {
     "resource": "the resource {item} is missing or not online",
     "checkpoint": "{item} no longer has the checkpoint {value}",
@@ -48,6 +51,9 @@ def list_records(plan: ClusterPlan, role: str) -> Iterator[Row]:
     """Yield the rows for what the role has now, or the cluster if `role` is empty."""
     if not role:
         yield Row(role, NODES, "voters", " ".join(node for node in plan.nodes if node not in plan.quorum.without_vote))
+        if plan.quorum.has_witness and len(sites := {plan.sites.get(node) for node in plan.nodes} - {None}) > 1:
+            site = plan.layout.witness_site
+            yield Row(role, WITNESS, "shared site", site if site and site in sites else _NO_SITE)
         yield from _list_policies(role, "", plan.properties)
         yield from (Row(role, "network", name, str(plan.networks[name])) for name in plan.declared_networks)
         for name, storage in plan.storage.items():
@@ -98,6 +104,9 @@ def list_losses(plan: ClusterPlan, role: str, table: Table) -> Iterator[str]:
             if len(after) < len(before) or any(node in plan.nodes and node not in after for node in before):
                 loss = f"the {row.item} were {', '.join(before)}, and are now {', '.join(after) or 'none'}"
                 yield loss + (_name_limiting(plan, role, before) if row.item == "possible owners" else "")
+        elif row.kind == WITNESS:
+            if now.casefold() not in ("", _NO_SITE, row.value.casefold()):
+                yield f"the witness has moved to the site {now}, and now fails together with its nodes"
         elif Row(*map(str.casefold, row)) not in present:
             others = [each.value for each in current if each[:3] == row[:3] and each not in recorded]
             if row.kind == "dependency" and others[1:]:

@@ -14,7 +14,21 @@ from failsim.scenario.times import normalize_time, parse_time
 from failsim.syntax.yaml_document import FileKind, ScenarioError, did_you_mean, quoted, read_bytes
 
 TEST, FAILS, DEFAULT, POLICY, NODES = "test", "fails", "default", "policy", "nodes"
-KINDS = (TEST, FAILS, DEFAULT, POLICY, NODES, "resource", "checkpoint", "dependency", "network", "path", "replication")
+WITNESS = "witness"
+KINDS = (
+    TEST,
+    FAILS,
+    DEFAULT,
+    POLICY,
+    NODES,
+    WITNESS,
+    "resource",
+    "checkpoint",
+    "dependency",
+    "network",
+    "path",
+    "replication",
+)
 
 SKIP = "skip"
 """A test's value instead of a limit. An empty value is a test without a limit."""
