@@ -3,7 +3,7 @@
 import pytest
 
 import failsim
-from tests.support.two_role_checks import EDIT, START, STOP, UNDO, check, cluster, shown
+from tests.support.two_role_checks import CLUSTER, EDIT, START, STOP, UNDO, check, cluster, shown
 
 pytestmark = pytest.mark.slow
 
@@ -23,6 +23,9 @@ def check_batch(text, **options):
         ("} 2>$null", True),
         ("} 2> $NULL | Out-Null", True),
         ("} *>$null", True),
+        ("} 2>&1 | Out-Null", True),
+        ("} 2>&1 >$null", True),
+        ("} 2>&1", False),
         ("}", False),
         ("2>$null }", False),
         ("} -ErrorAction Stop 2>$null", False),
@@ -36,10 +39,22 @@ def test_a_discarded_error_hides_a_failed_connection(ending, is_hidden):
 
 
 @pytest.mark.parametrize(
+    ("call", "is_hidden"), [("Set-Mode $n 2>$null", True), ("$null = Set-Mode $n 2>&1", True), ("Set-Mode $n", False)]
+)
+def test_a_caller_can_hide_a_failed_connection(call, is_hidden):
+    edit = r"New-Item HKLM:\SOFTWARE\Local -Force; Set-ItemProperty HKLM:\SOFTWARE\Local Mode On"
+    function = f"function Set-Mode($node) {{ Invoke-Command $node {{ {edit} }} }}"
+    result = check(f"{function}\nforeach ($n in (Get-ClusterNode).Name) {{ {call} }}")
+    assert (result.passed is True) is not is_hidden, shown(result)
+
+
+@pytest.mark.parametrize(
     "query",
     [
         'res App /prop | find "DeadlockTimeout"',
         'res App /prop | find "App" | findstr /i deadlocktimeout',
+        'res App /priv | find "UseNetworkName"',
+        'res App /priv | find "App" | find "UseNetworkName"',
         'group /prop | find "ResiliencyPeriod"',
     ],
 )
@@ -57,12 +72,30 @@ def test_a_simulated_property_stays_known(search):
     assert result.passed is True, shown(result)
 
 
+def test_a_listed_private_property_stays_known():
+    read = 'for /f "tokens=4" %%a in (\'cluster res App /priv ^| find "Level"\') do set LEVEL=%%a'
+    text = f'{SET} 8080\n{read}\nif "%LEVEL%"=="high" exit /b 0\n{UNSAFE_BATCH}'
+    listed = failsim.loads(CLUSTER.replace("{App: {", "{App: {parameters: {Level: high}, "))
+    result = failsim.check_procedure("a.cmd", listed, text=text)
+    assert result.passed is True, shown(result)
+
+
 @pytest.mark.parametrize(
     ("template", "variable"),
     [
         ("if ($env:MODE -eq 'back') {{ {back} }} else {{ {change} }}", "MODE=back"),
         ("$m = $env:MODE\nswitch ($m) {{ undo {{ {back} }} default {{ {change} }} }}", "MODE=undo"),
         ("if ($env:ROLLBACK -eq '1') {{ {back} }} else {{ {change} }}", "ROLLBACK=1"),
+        ("if ($env:ROLLBACK) {{ {back} }} else {{ {change} }}", "ROLLBACK=1"),
+        (
+            "if (-not $env:MODE) {{ $env:MODE = 'apply' }}\nif ($env:MODE -eq 'undo') {{ {back} }} else {{ {change} }}",
+            "MODE=undo",
+        ),
+        ("@if defined APP_UNDO goto back\n{change}\ngoto :eof\n:back\n{back}", "APP_UNDO=1"),
+        (
+            '@if "%MODE%"=="" set MODE=apply\nif "%MODE%"=="undo" goto back\n{change}\ngoto :eof\n:back\n{back}',
+            "MODE=undo",
+        ),
         ('@if /i "%MODE%"=="undo" goto back\n{change}\ngoto :eof\n:back\n{back}', "MODE=undo"),
     ],
 )

@@ -15,7 +15,8 @@ from failsim.syntax.safe_patterns import PatternLimitError, compile_bounded
 Filter = Callable[[BatchState, "list[str]"], "tuple[int, str]"]
 
 UNLISTED_PROPERTY = "depends on a cluster property that is not simulated"
-"""The reason for the unknown last row of `cluster resource /prop` and `cluster group /prop`."""
+UNLISTED_PARAMETER = "depends on a private property that the cluster file does not list"
+"""The reasons for the unknown last row of `cluster ... /prop`, and of `cluster resource /priv`."""
 
 
 def _split_switches(words: list[str]) -> tuple[str, list[str]]:
@@ -115,6 +116,8 @@ def _filter_lines(shell: BatchState, pattern: str, letters: str, files: list[str
     is_property = "v" not in letters and sum(name.lower().startswith(start) for name in names) == 1
     if unknown_mark and is_property and unknown_mark == shell.unknown(UNLISTED_PROPERTY):
         unknown_mark = ""
+    elif unknown_mark and "v" not in letters and unknown_mark == shell.unknown(UNLISTED_PARAMETER):
+        unknown_mark = ""  # a private property can have any name, so any search that has found a row counts
 
     exit_code = 0 if selected else 1
     if "c" in letters:

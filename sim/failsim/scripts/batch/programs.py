@@ -36,7 +36,7 @@ from failsim.history.account import DECLARED
 from failsim.scenario.script_protocol import Note, Pause, Query, ShellRequest
 from failsim.scripts.batch import rollbacks, skipped
 from failsim.scripts.batch.conditions import locate_endless_wait
-from failsim.scripts.batch.filters import FILTERS, UNLISTED_PROPERTY
+from failsim.scripts.batch.filters import FILTERS, UNLISTED_PARAMETER, UNLISTED_PROPERTY
 from failsim.scripts.batch.side_effects import is_allowed, make_file_readers, queries_unlisted
 from failsim.scripts.batch.state import CONSOLE, BatchState, NestedShell, ResultTask, explain_unknown_value, file_name
 from failsim.scripts.batch.unknown_writes import name_arguments, with_stand_ins, with_unknown_data
@@ -233,6 +233,9 @@ def _run_modelled(shell: BatchState, text: str, words: list[Word], line: int, da
                 | requests.OnGroup(verb=requests.GroupVerb.COMMON, name=None)
             ):
                 unlisted = shell.unknown(UNLISTED_PROPERTY)
+            case requests.OnResource(verb=requests.ResourceVerb.PRIVATE, resource=resource, name=None):
+                if not shell.surroundings.collected:  # a search for the resource's name keeps this row
+                    unlisted = f"{resource or ''} {shell.unknown(UNLISTED_PARAMETER)}"
         shell.stack.append(ResultTask(asked=registry_query, unlisted=unlisted))
         return Query(command, shell.node)
 

@@ -55,27 +55,39 @@ def find_undo_modes(script: Script) -> list[UndoMode]:
 # --- environment variables ---
 
 _VARIABLE_TEST = re.compile_nocase(r'[%!](\w+)[%!]\S?\s*(?:==|equ|neq)\s*["\[]?(\w+)')
+_VARIABLE_USE = re.compile_nocase(r"\bdefined\s+(\w+)|[%!](\w+)[%!]")
+_UNDO_FLAG = re.compile_nocase(r"(?:\w+_)?(?:undo|roll_?back|revert|back_?out)")
+"""A variable that can select a mode merely by being set. Others, such as `RESTORE_PATH`, hold a value."""
 
 
 def _find_environment_modes(script: Script) -> Iterator[UndoMode]:
-    """The modes that a variable selects by its value (`MODE=undo`) or by its name (`ROLLBACK=1`)."""
+    """The modes that a variable selects by its value (`MODE=undo`) or by its name (`ROLLBACK=1`, or any value)."""
     text, inputs = script.text, script.inputs
     if script.shell == "cmd":
         tests = _VARIABLE_TEST.findall(text)
+        names = ["".join(found) for found in _VARIABLE_USE.findall(text)]
     else:
         from failsim.syntax.powershell.parser import parse_script  # noqa: PLC0415
 
         literals = _list_compared_literals(parse_script(text))
         names = re.findall(r"(?i)\$env:(\w+)", text)
         tests = [(name, word) for name in names for word in literals.get(name.lower(), ())]
+    compared = {name.lower() for name, _ in tests}
+    tests += [(name, "1") for name in names if name.lower() not in compared and _UNDO_FLAG.fullmatch(name)]
 
     for name, word in dict.fromkeys(tests):
         is_undo = _UNDO_VARIABLE.fullmatch(name if word.lower() in ("1", "true", "yes") else word)
-        if is_undo and not re.search(rf"(?i)(?:\bset\b.*\b|env:){name}\s*=", text):  # the script does not set it
+        if is_undo and not _overwrites(text, name):
             others = dict(inputs.environment)
             is_given = others.pop(name.lower(), "").lower() == word.lower()
             to_undo = replace(inputs, environment=others | {name.lower(): word})
             yield UndoMode(f"--env {name}={word}", is_given, [to_undo], [replace(inputs, environment=others)])
+
+
+def _overwrites(text: str, variable: str) -> bool:
+    """Whether the script sets the variable itself. A default, which follows a test of that variable, does not count."""
+    lines = re.findall(rf"(?im)^(.*?)(?:\bset\b.*\b|\$env:){variable}\s*=", text)
+    return not all(re.search(rf"(?i)\bif\b.*\b{variable}\b", before) for before in lines)
 
 
 # --- batch files ---

@@ -67,8 +67,8 @@ _INFALLIBLE_TYPES = re.compile(
 )
 """Types whose constructors and static methods work in memory, only log, or are simulated."""
 _STOPS, _SILENT = ("stop", "1"), ("silentlycontinue", "ignore", "0")
-_DISCARDS_ERRORS = re.compile(r"(?i)[2*]>>?\s*\$null[^}]*$")
-"""`2>$null` or `*>$null` on the command itself. Inside its script block, that does not hide a failed connection."""
+_REDIRECTS_ERRORS = re.compile(r"(?i)[2*]>(?:>?\s*\$null|(&1))[^}]*$")
+"""`2>$null` or `2>&1` on the command itself. Inside its script block, that does not hide a failed connection."""
 
 
 def has_handler(shell: PSState, *, ends_block: bool = False, depth: int | None = None) -> bool:
@@ -258,8 +258,19 @@ def decide_connection(shell: PSState, stage: PipelineStage, node: str | None) ->
 def _report_silent_skip(shell: PSState, text: str, action: str = "") -> None:
     """Skipping a node silently is like an empty `catch`, whichever way the error is hidden."""
     action = shell.preference(action)
-    if action in _SILENT or (action not in _STOPS and _DISCARDS_ERRORS.search(text)):
+    if action in _SILENT or (action not in _STOPS and _are_errors_discarded(shell)):
         questions.report_handler(text)
+
+
+def _are_errors_discarded(shell: PSState) -> bool:
+    """Whether the running command, or a call that contains it, redirects its errors to where nobody sees them."""
+    for stage in shell.stages():
+        found = stage.call is not None and _REDIRECTS_ERRORS.search(stage.text)
+        # `2>&1` makes errors part of the output, which is not shown if it is assigned or sent to Out-Null.
+        is_unseen = type(stage.out) is list or (stage.out is not None and stage.out.command_name == "Out-Null")
+        if found and (is_unseen or not found[1]):
+            return True
+    return False
 
 
 def reject_argument(shell: PSState, stage: PipelineStage) -> None:
