@@ -1,6 +1,6 @@
 """SQLite for programs: it finds a database in a shared folder, and each commit to one is a change.
 
-SQLite makes a commit atomic and durable by itself, so its own files are not followed. `executescript` is one change.
+SQLite makes a commit atomic and durable by itself, so its own files are not tracked. `executescript` is one change.
 """
 
 import os

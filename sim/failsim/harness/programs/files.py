@@ -25,7 +25,7 @@ from failsim.harness.programs.state import Globals
 from failsim.harness.programs.windows import is_programs
 from failsim.harness.session import Session
 from failsim.harness.storage.folders import Storage
-from failsim.harness.storage.journal import DATABASE_SUFFIXES, Journal
+from failsim.harness.storage.journal import DATABASE_SUFFIXES, Journal, list_database_files
 from failsim.history.notes import LEAKED_STATE, UNSHARED_FILE
 
 _REMOVALS = {"os.remove", "os.rmdir", "shutil.rmtree"}
@@ -123,10 +123,12 @@ def audit(process: ProgramProcess | None, event: str, arguments: tuple[Any, ...]
         return
 
     targets = outside(lambda: list(_list_targets(event, arguments)))
-    for storage in open_storages if process is None and event == "sqlite3.connect" and targets else ():
-        if storage.journal.is_changed(database := targets[0][0]):
-            storage.journal.note_database(database)
-            return
+    if process is None and event == "sqlite3.connect" and targets:
+        # The test may only read the database. Its contents will show whether it does.
+        for storage in open_storages:
+            if storage.journal.is_changed(database := targets[0][0]):
+                storage.journal.note_database(database)
+                return
     for path, flags in targets:
         if process:
             _follow(process, path, flags)
@@ -159,7 +161,7 @@ def _claim(storage: Storage, path: str, *, is_read: bool) -> None:
     for other in open_storages:
         if other is not storage and other.journal.is_changed(path) and path in (paths := other.list_restorable()):
             if is_read:
-                other.journal.restore(paths & {path + suffix for suffix in ("", *DATABASE_SUFFIXES)})
+                other.journal.restore(paths & list_database_files(path))
             else:
                 storage.journal.take_over(other.journal, path)
 
@@ -215,8 +217,7 @@ def close_files(storage: Storage) -> None:
     """Call this when the programs of a simulation have ended."""
     if not storage.has_ended:
         storage.has_ended = True
-        new_and_local = (path for path in storage.journal.list_created() if not storage.is_shared(path))
-        _left.update({path: version for path in new_and_local if (version := _get_version(path))})
+        _left.update({path: version for path in storage.list_new_local() if (version := _get_version(path))})
 
 
 def restore_files(only: Storage | None = None) -> None:

@@ -149,10 +149,13 @@ class Storage:
                 Path(path).write_bytes(data)
         self.journal.note_run()
 
+    def list_new_local(self) -> list[str]:
+        """Return the paths that programs have created outside the shared folders."""
+        return [path for path in self.journal.list_created() if not self.is_shared(path)]
+
     def list_restorable(self) -> set[str]:
         """Return the user's paths that programs have changed. New local files stay, because they can be output."""
-        new_and_local = (path for path in self.journal.list_created() if not self.is_shared(path))
-        changed = {*self.journal.list_changed()} - {*new_and_local}
+        changed = {*self.journal.list_changed()} - {*self.list_new_local()}
         temporary = self._temporary and os.path.realpath(self._temporary.name)
         return {path for path in changed if not (temporary and Path(path).is_relative_to(temporary))}
 

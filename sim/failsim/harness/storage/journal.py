@@ -20,6 +20,10 @@ DATABASE_SUFFIXES = ("-journal", "-wal", "-shm")
 """SQLite keeps these files beside a database."""
 
 
+def list_database_files(database: str) -> set[str]:
+    return {database + suffix for suffix in ("", *DATABASE_SUFFIXES)}
+
+
 @dataclass
 class _Original:
     status: os.stat_result | None
@@ -118,7 +122,7 @@ class Journal:
     def _restore(self, paths: set[str]) -> None:
         only_read: set[str] = set()
         for database in paths.intersection(self._opened_databases):
-            files = {database + suffix for suffix in ("", *DATABASE_SUFFIXES)}
+            files = list_database_files(database)
             if _read_database(database) == self._opened_databases[database]:
                 only_read |= files
             else:
