@@ -36,7 +36,7 @@ class Condition(Frozen):
         raise NotImplementedError
 
     def count_now(self, before: ClusterState, after: ClusterState, batch: int) -> int:
-        """Return at most how many elapsed ticks of a batch must be counted at this change; 0 if the batch goes on."""
+        """Return at most how many elapsed ticks of a batch must be counted at this change; 0 if the batch continues."""
         return batch
 
     def only_count(self, cluster: ClusterState) -> int:

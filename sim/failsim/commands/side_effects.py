@@ -336,7 +336,7 @@ def _is_harmless_sqlcmd(arguments: Arguments) -> bool:
         if word.startswith(("-", "/")):
             switches.append((word[1:2], word[2:] or following))
 
-    # -L and -? only print. -i runs a file, and -q goes on to read standard input.
+    # -L and -? only print. -i runs a file, and -q then reads standard input.
     letters = {letter for letter, _ in switches}
     queries = (value for letter, value in switches if letter == "Q")
     return bool(letters & {"Q", "L", "?"}) and not letters & {"i", "q"} and all(map(_is_harmless_sql, queries))

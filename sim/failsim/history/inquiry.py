@@ -18,7 +18,7 @@ from failsim.history.questions import Question, QuestionKind
 MAX_OCCURRENCES = 24
 """How often a run may ask the same question again. After that the code is skipped, which rules out a pass.
 
-A trial goes on instead: all of its later occurrences are one more question, so they fail together or not at all.
+A trial continues instead: all of its later occurrences are one more question, so they fail together or not at all.
 """
 
 ROUND_LIMIT = (

@@ -104,7 +104,7 @@ class _Narrator:
         self.stops = Stops(verdict.history, verdict.monitor.initial_votes)
         self.commands = verdict.monitor.commands
         writes = (record.event for record in verdict.monitor.records.values())
-        self.writing = {write.command for write in writes if is_edit(verdict, write)}  # these are told as their edits
+        self.writing = {write.command for write in writes if is_edit(verdict, write)}  # these are shown as their edits
         self.serving = set(filter(self.follower.state.serves_clients, verdict.begin.groups))
         self.node_states = dict.fromkeys(verdict.begin.nodes, "Up")
 

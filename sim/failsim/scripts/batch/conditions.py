@@ -186,7 +186,7 @@ def _decide(
         is_stored = is_comparison and not mark and all(map(shell.has_identity, marks))
         identity = f"{test.what} {test.folded} {shell.identify(test.left)} {shell.identify(test.right)}"
 
-        # By default, take the branch with which the script goes on. If both or neither do, take the likelier one.
+        # By default, take the branch with which the script continues. If both or neither do, take the likelier one.
         default = _continues(shell, then)
         if default == _continues(shell, otherwise):
             default = _is_likely(test, mark) != test.negated

@@ -230,7 +230,7 @@ def _scan_statement(lines: Sequence[str], first: int, limit: int) -> tuple[int, 
         if block_start is None and depth > 0:
             block_start = at + 1
 
-        # The statement goes on inside brackets, after a continuation character, and at a keyword such as `else`.
+        # The statement continues inside brackets, after a continuation character, and at a keyword such as `else`.
         at = _skip_multiline_text(lines, at, limit) + 1
         if depth > 0 or lines[at - 1].rstrip().endswith(("^", " `", "|")):
             continue
