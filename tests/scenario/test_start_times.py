@@ -19,4 +19,4 @@ def test_a_slow_start_is_tried_unless_the_time_is_stated(limit, timing, is_named
     }
     checked = failsim.check(document)
     assert checked.passed
-    assert any("With 45 seconds" in note.text for note in checked.assumed_settings) is is_named
+    assert any("With 45 seconds" in note.text for note in checked.deciding) is is_named

@@ -102,7 +102,8 @@ def _list_start_times(plan: ClusterPlan) -> Iterator[AssumedSetting]:
         slow = {each.name: replace(each, timing=each.timing | {_START: 45 * SECOND}) for each in unstated}
         others = {"With 45 seconds": replace(plan, resources=plan.resources | slow)}
         assumed = f"the start of {summarize_names(list(slow))} takes 1 second"
-        yield AssumedSetting(f"timing.{_START}", assumed, f"'{_START}' under the resource's 'timing:'", others)
+        # With this key, it replaces the general note on default durations.
+        yield AssumedSetting("timing", assumed, f"'{_START}' under the resource's 'timing:'", others)
 
 
 def _list_migration_times(plan: ClusterPlan, seen: set[object]) -> Iterator[AssumedSetting]:
