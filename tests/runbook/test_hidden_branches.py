@@ -25,6 +25,7 @@ def check_batch(text, **options):
         ("} *>$null", True),
         ("} 2>&1 | Out-Null", True),
         ("} 2>&1 >$null", True),
+        ("} 2>&1 | Out-String | Out-Null", True),
         ("} 2>&1", False),
         ("}", False),
         ("2>$null }", False),
@@ -39,7 +40,14 @@ def test_a_discarded_error_hides_a_failed_connection(ending, is_hidden):
 
 
 @pytest.mark.parametrize(
-    ("call", "is_hidden"), [("Set-Mode $n 2>$null", True), ("$null = Set-Mode $n 2>&1", True), ("Set-Mode $n", False)]
+    ("call", "is_hidden"),
+    [
+        ("Set-Mode $n 2>$null", True),
+        ("Set-Mode $n 2>&1 | Out-Null", True),
+        ("Set-Mode $n 'a 2>$null'", False),
+        ("$r = @(Set-Mode $n 2>&1); $r", False),
+        ("Set-Mode $n", False),
+    ],
 )
 def test_a_caller_can_hide_a_failed_connection(call, is_hidden):
     edit = r"New-Item HKLM:\SOFTWARE\Local -Force; Set-ItemProperty HKLM:\SOFTWARE\Local Mode On"
@@ -72,8 +80,9 @@ def test_a_simulated_property_stays_known(search):
     assert result.passed is True, shown(result)
 
 
-def test_a_listed_private_property_stays_known():
-    read = 'for /f "tokens=4" %%a in (\'cluster res App /priv ^| find "Level"\') do set LEVEL=%%a'
+@pytest.mark.parametrize("search", [' ^| find "Level"', ""])
+def test_a_listed_private_property_stays_known(search):
+    read = f'for /f "tokens=3,4" %%a in (\'cluster res App /priv{search}\') do if "%%a"=="Level" set LEVEL=%%b'
     text = f'{SET} 8080\n{read}\nif "%LEVEL%"=="high" exit /b 0\n{UNSAFE_BATCH}'
     listed = failsim.loads(CLUSTER.replace("{App: {", "{App: {parameters: {Level: high}, "))
     result = failsim.check_procedure("a.cmd", listed, text=text)
@@ -113,6 +122,13 @@ def test_an_environment_variable_selects_the_undo_mode(template, variable):
 def test_an_ordinary_variable_is_no_undo_mode():
     result = check(f"if ($env:TRACE -eq 'off') {{ $quiet = 1 }}\n{EDIT}", strict=True)
     assert (result.passed, "--env" in shown(result)) == (True, False)
+
+
+def test_a_variable_with_a_default_path_is_no_undo_mode():
+    default = r"if (-not $env:ROLLBACK) { $env:ROLLBACK = 'C:\old.reg' }"
+    result = check(default, r"reg export HKLM\SOFTWARE\App $env:ROLLBACK /y", EDIT, "Move-ClusterGroup G", strict=True)
+    assert result.passed is True, shown(result)
+    assert "ROLLBACK=1" not in shown(result)
 
 
 def test_the_node_that_runs_the_script_may_be_paused():

@@ -38,7 +38,15 @@ from failsim.scripts.batch import rollbacks, skipped
 from failsim.scripts.batch.conditions import locate_endless_wait
 from failsim.scripts.batch.filters import FILTERS, UNLISTED_PARAMETER, UNLISTED_PROPERTY
 from failsim.scripts.batch.side_effects import is_allowed, make_file_readers, queries_unlisted
-from failsim.scripts.batch.state import CONSOLE, BatchState, NestedShell, ResultTask, explain_unknown_value, file_name
+from failsim.scripts.batch.state import (
+    CONSOLE,
+    BatchState,
+    NestedShell,
+    PipeTask,
+    ResultTask,
+    explain_unknown_value,
+    file_name,
+)
 from failsim.scripts.batch.unknown_writes import name_arguments, with_stand_ins, with_unknown_data
 from failsim.scripts.batch.unknowns import UNKNOWN, decode_assumed, format_with_unknowns
 from failsim.scripts.file_commands import FILE_TOOLS, forget_downloaded, run_file_command
@@ -234,7 +242,9 @@ def _run_modelled(shell: BatchState, text: str, words: list[Word], line: int, da
             ):
                 unlisted = shell.unknown(UNLISTED_PROPERTY)
             case requests.OnResource(verb=requests.ResourceVerb.PRIVATE, resource=resource, name=None):
-                if not shell.surroundings.collected:  # a search for the resource's name keeps this row
+                # Only a pipe gets this row, because a loop could take it for a listed property. A search for the
+                # resource's name keeps it.
+                if any(isinstance(task, PipeTask) for task in shell.stack) and not shell.surroundings.collected:
                     unlisted = f"{resource or ''} {shell.unknown(UNLISTED_PARAMETER)}"
         shell.stack.append(ResultTask(asked=registry_query, unlisted=unlisted))
         return Query(command, shell.node)

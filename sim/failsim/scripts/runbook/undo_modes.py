@@ -55,9 +55,11 @@ def find_undo_modes(script: Script) -> list[UndoMode]:
 # --- environment variables ---
 
 _VARIABLE_TEST = re.compile_nocase(r'[%!](\w+)[%!]\S?\s*(?:==|equ|neq)\s*["\[]?(\w+)')
-_VARIABLE_USE = re.compile_nocase(r"\bdefined\s+(\w+)|[%!](\w+)[%!]")
-_UNDO_FLAG = re.compile_nocase(r"(?:\w+_)?(?:undo|roll_?back|revert|back_?out)")
-"""A variable that can select a mode merely by being set. Others, such as `RESTORE_PATH`, hold a value."""
+_FLAG = r"(?:\w+_)?(?:undo|roll_?back|revert|back_?out)"
+_FLAG_TEST = re.compile_nocase(
+    rf'\bdefined\s+({_FLAG})\b|"%({_FLAG})%"\s*(?:==|equ|neq)\s*""|if\s*\((?:-not\s*|!)?\$env:({_FLAG})\)'
+)
+"""A test of whether a variable such as ROLLBACK is set at all."""
 
 
 def _find_environment_modes(script: Script) -> Iterator[UndoMode]:
@@ -65,29 +67,30 @@ def _find_environment_modes(script: Script) -> Iterator[UndoMode]:
     text, inputs = script.text, script.inputs
     if script.shell == "cmd":
         tests = _VARIABLE_TEST.findall(text)
-        names = ["".join(found) for found in _VARIABLE_USE.findall(text)]
     else:
         from failsim.syntax.powershell.parser import parse_script  # noqa: PLC0415
 
         literals = _list_compared_literals(parse_script(text))
         names = re.findall(r"(?i)\$env:(\w+)", text)
         tests = [(name, word) for name in names for word in literals.get(name.lower(), ())]
-    compared = {name.lower() for name, _ in tests}
-    tests += [(name, "1") for name in names if name.lower() not in compared and _UNDO_FLAG.fullmatch(name)]
+    flags = ("".join(found) for found in _FLAG_TEST.findall(text))
+    tests += [(name, "1") for name in flags if not _list_assignments(text, name)]  # one with a default holds a value
 
     for name, word in dict.fromkeys(tests):
         is_undo = _UNDO_VARIABLE.fullmatch(name if word.lower() in ("1", "true", "yes") else word)
-        if is_undo and not _overwrites(text, name):
+        # The script may give the variable a default, after a test of it. Any other assignment hides the user's value.
+        is_default = re.compile_nocase(rf"\bif\b.*\b{name}\b").search
+        if is_undo and all(map(is_default, _list_assignments(text, name))):
             others = dict(inputs.environment)
             is_given = others.pop(name.lower(), "").lower() == word.lower()
             to_undo = replace(inputs, environment=others | {name.lower(): word})
             yield UndoMode(f"--env {name}={word}", is_given, [to_undo], [replace(inputs, environment=others)])
 
 
-def _overwrites(text: str, variable: str) -> bool:
-    """Whether the script sets the variable itself. A default, which follows a test of that variable, does not count."""
-    lines = re.findall(rf"(?im)^(.*?)(?:\bset\b.*\b|\$env:){variable}\s*=", text)
-    return not all(re.search(rf"(?i)\bif\b.*\b{variable}\b", before) for before in lines)
+def _list_assignments(text: str, variable: str) -> list[str]:
+    """Return what precedes each assignment to the variable on its line."""
+    assignment = re.compile_nocase(rf'(?:\bset\s+(?:/\w\s+)?"?|\$env:){variable}\s*=')
+    return [line[: found.start()] for line in text.splitlines() for found in assignment.finditer(line)]
 
 
 # --- batch files ---

@@ -265,12 +265,16 @@ def _report_silent_skip(shell: PSState, text: str, action: str = "") -> None:
 def _are_errors_discarded(shell: PSState) -> bool:
     """Whether the running command, or a call that contains it, redirects its errors to where nobody sees them."""
     for stage in shell.stages():
-        found = stage.call is not None and _REDIRECTS_ERRORS.search(stage.text)
-        # `2>&1` makes errors part of the output, which is not shown if it is assigned or sent to Out-Null.
-        is_unseen = type(stage.out) is list or (stage.out is not None and stage.out.command_name == "Out-Null")
-        if found and (is_unseen or not found[1]):
+        found = stage.call is not None and _REDIRECTS_ERRORS.search(blank_strings(stage.text))
+        if found and (not found[1] or _ends_in_out_null(stage)):  # `2>&1` makes the errors part of the output
             return True
     return False
+
+
+def _ends_in_out_null(stage: PipelineStage) -> bool:
+    while isinstance(stage.out, PipelineStage) and stage.command_name != "Out-Null":
+        stage = stage.out
+    return stage.command_name == "Out-Null"
 
 
 def reject_argument(shell: PSState, stage: PipelineStage) -> None:
