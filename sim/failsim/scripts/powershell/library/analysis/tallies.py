@@ -7,8 +7,16 @@ For example, `foreach ($file in Get-ChildItem) { Remove-Item $file; $old += $fil
 """
 
 from collections.abc import Iterator, Sequence
+from functools import lru_cache
 
-from failsim.scripts.powershell.library.analysis.traits import QUIET, Trait, find_counters, get_traits, walk_all
+from failsim.scripts.powershell.library.analysis.traits import (
+    QUIET,
+    ScriptTraits,
+    Trait,
+    find_counters,
+    get_traits,
+    walk_all,
+)
 from failsim.scripts.powershell.runtime.command_sites import strip_scope_prefix
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.unwinding import LoopBlock
@@ -44,13 +52,17 @@ def locate_endless_wait(shell: PSState) -> str:
     Neither a count nor the clock can end such a loop, although its state differs in each round. The place lets the
     simulator recognize that it repeats (see `Pause.endless_at`).
     """
-    frame, traits = shell.run_frame(), get_traits(shell)
+    frame = shell.run_frame()
     # The body of a `trap` also has a LoopBlock, for `break` and `continue`, but no loop.
     blocks = (block for block in reversed(frame.open) if isinstance(block, LoopBlock))
     loop = next((node for block in blocks for node in block.body.loop), None)
-    if not isinstance(loop, ast.While | ast.Do | ast.For):
-        return ""
+    if isinstance(loop, ast.While | ast.Do | ast.For) and _has_no_limit(loop, get_traits(shell)):
+        return f"{shell.location()}/{frame.at}"
+    return ""
 
+
+@lru_cache(maxsize=16)  # a loop that polls asks in every round
+def _has_no_limit(loop: ast.While | ast.Do | ast.For, traits: ScriptTraits) -> bool:
     parts = list(loop.children())
     varying = set(map(strip_scope_prefix, find_counters([loop])))  # the variables that differ from round to round
     statements = (*loop.body, *loop.initializer, *loop.iterator) if isinstance(loop, ast.For) else loop.body
@@ -63,10 +75,10 @@ def locate_endless_wait(shell: PSState) -> str:
         is_varying = Trait.READS_CLOCK in summary.traits or words & varying or any(map(traits.defines, words))
         is_log = any(part is statement for statement in statements) and summary.has_only(QUIET | Trait.WAITS)
         if Trait.OTHER in summary.traits or (is_varying and not is_log):
-            return ""
+            return False
         if is_varying:
             varying |= set(map(strip_scope_prefix, summary.assigns))
-    return f"{shell.location()}/{frame.at}"
+    return True
 
 
 def _list_compared(nodes: Sequence[Node]) -> Iterator[Node]:
