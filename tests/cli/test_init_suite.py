@@ -76,18 +76,29 @@ def test_the_suite_passes_until_the_cluster_gets_worse(pytester: pytest.Pytester
         assert cause in list_failing(test.partition("::")[0])[test], new
 
 
+def with_sites(sites: str) -> str:
+    share = r"{model: NodeAndFileShareMajority, witness: \\FILES\Witness}"
+    return CLUSTER.replace("nodes: [NODE1, NODE2]", f"sites: {{{sites}}}").replace("NodeAndDiskMajority", share)
+
+
 @pytest.mark.slow
 def test_a_witness_that_moves_into_a_site_with_nodes_is_a_loss() -> None:
-    def with_sites(sites: str) -> str:
-        share = r"{model: NodeAndFileShareMajority, witness: \\FILES\Witness}"
-        return CLUSTER.replace("nodes: [NODE1, NODE2]", f"sites: {{{sites}}}").replace("NodeAndDiskMajority", share)
-
     write_cluster(with_sites("East: [NODE1], West: [NODE2], Third: [witness]"))
     assert init("--suite --role Mail").exit_code == 0
     write_cluster(with_sites("East: [NODE1], West: [NODE2], Fourth: [witness]"))
     assert not list_failing("configuration")
     write_cluster(with_sites("East: [NODE1, witness], West: [NODE2]"))
-    assert "the witness has moved to the site East" in list_failing("configuration")["configuration::cluster"]
+    assert "the witness now shares a site with NODE1" in list_failing("configuration")["configuration::cluster"]
+
+
+@pytest.mark.slow
+def test_renaming_the_site_of_the_witness_is_no_loss() -> None:
+    write_cluster(with_sites("East: [NODE1, witness], West: [NODE2]"))
+    assert init("--suite --role Mail").exit_code == 0
+    write_cluster(with_sites("London: [NODE1, witness], West: [NODE2]"))
+    assert "the witness now" not in str(list_failing("configuration"))
+    write_cluster(with_sites("West: [NODE1], East: [NODE2, witness]"))
+    assert "the witness now shares a site with NODE2" in list_failing("configuration")["configuration::cluster"]
 
 
 @pytest.mark.slow

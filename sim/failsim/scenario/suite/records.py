@@ -51,9 +51,9 @@ def list_records(plan: ClusterPlan, role: str) -> Iterator[Row]:
     """Yield the rows for what the role has now, or the cluster if `role` is empty."""
     if not role:
         yield Row(role, NODES, "voters", " ".join(node for node in plan.nodes if node not in plan.quorum.without_vote))
-        if plan.quorum.has_witness and len(sites := {plan.sites.get(node) for node in plan.nodes} - {None}) > 1:
-            site = plan.layout.witness_site
-            yield Row(role, WITNESS, "shared site", site if site and site in sites else _NO_SITE)
+        if plan.quorum.has_witness and len({plan.sites.get(node) for node in plan.nodes} - {None}) > 1:
+            site = plan.layout.witness_site  # recorded by its nodes, because a site can be renamed
+            yield Row(role, WITNESS, "shares a site with", " ".join(plan.nodes_in(site) if site else ()) or _NO_SITE)
         yield from _list_policies(role, "", plan.properties)
         yield from (Row(role, "network", name, str(plan.networks[name])) for name in plan.declared_networks)
         for name, storage in plan.storage.items():
@@ -105,8 +105,8 @@ def list_losses(plan: ClusterPlan, role: str, table: Table) -> Iterator[str]:
                 loss = f"the {row.item} were {', '.join(before)}, and are now {', '.join(after) or 'none'}"
                 yield loss + (_name_limiting(plan, role, before) if row.item == "possible owners" else "")
         elif row.kind == WITNESS:
-            if now.casefold() not in ("", _NO_SITE, row.value.casefold()):
-                yield f"the witness has moved to the site {now}, and now fails together with its nodes"
+            if now not in ("", _NO_SITE) and set(now.casefold().split()).isdisjoint(row.value.casefold().split()):
+                yield f"the witness now shares a site with {', '.join(now.split())}, so they can fail together"
         elif Row(*map(str.casefold, row)) not in present:
             others = [each.value for each in current if each[:3] == row[:3] and each not in recorded]
             if row.kind == "dependency" and others[1:]:
