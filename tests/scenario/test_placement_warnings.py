@@ -36,7 +36,10 @@ def test_an_and_dependency_across_subnets_gets_a_warning():
     assert f"Write an OR dependency: depends_on: {fixed}" in warning
 
 
-@pytest.mark.parametrize(("root", "count"), [(r"c:\Data", 1), (r"D:\Data", 0), (r"C:\ClusterStorage\Volume1", 0)])
+@pytest.mark.parametrize(
+    ("root", "count"),
+    [(r"c:\Data", 1), (r"D:\Data", 0), (r"C:\ClusterStorage\Volume1", 0), ("C:/ClusterStorage/Volume1", 0)],
+)
 def test_an_instance_with_its_data_on_the_system_drive_gets_a_warning(root, count):
     instance = {"version": 2022, "network_name": "SQL", "disks": ["Backup"], "data_root": root}
     run = failsim.run({"cluster": {"release": 2022, "nodes": ["N1", "N2"], "sql_server": instance}})

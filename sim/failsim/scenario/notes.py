@@ -51,7 +51,7 @@ _ANY_WITNESS_FAULTS = ("fault: witness-offline", "fault: witness-online")
 _SETS_QUORUM = "set-clusterquorum"
 _DISK_FAULTS = ("fault: quorum-write-error", "fault: quorum-slow", "fault: ignore-reservations")
 _QUORUM_LOG = ("timing.database_checkpoint", "timing.quorum_log_size", "file: quolog.log", "file: chk.tmp")
-_SHARED_PATH = r"(?i)\\\\|.:\\ClusterStorage"
+_SHARED_PATH = r"(?i)\\\\|.:[\\/]ClusterStorage"
 _ARBITRATION = ("timing.reservation_renewal", "timing.arbitration_wait")
 
 
