@@ -126,6 +126,15 @@ def _filter_lines(shell: BatchState, pattern: str, letters: str, files: list[str
     return exit_code, "\n".join([*lines, unknown_mark] if unknown_mark else lines)
 
 
+def drop_unlisted_parameters(shell: BatchState, output: str) -> str:
+    """Remove the row of unlisted private properties, unless it is alone. A loop could take it for a listed one."""
+    if all(origin.why != UNLISTED_PARAMETER for origin in shell.unknowns):
+        return output
+    mark = shell.unknown(UNLISTED_PARAMETER)
+    listed = "\n".join(line for line in output.split("\n") if mark not in line)
+    return listed if listed.strip() else output
+
+
 def _sort(shell: BatchState, words: list[str]) -> tuple[int, str]:
     letters, files = _split_switches(words)
     return 0, "\n".join(sorted(_read_lines(shell, files), key=str.lower, reverse="r" in letters))

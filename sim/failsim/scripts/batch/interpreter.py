@@ -51,7 +51,7 @@ from failsim.scripts.accounting import UNACCOUNTED
 from failsim.scripts.batch import builtins, conditions, expansion, loops, programs, rollbacks, skipped, unknowns
 from failsim.scripts.batch import parser as batch
 from failsim.scripts.batch.account import NO_EVIDENCE
-from failsim.scripts.batch.filters import read_or_assume
+from failsim.scripts.batch.filters import drop_unlisted_parameters, read_or_assume
 from failsim.scripts.batch.logging_only import skip_if_only_logging
 from failsim.scripts.batch.parser import CommandBlock, CommandChain, For, If, Node, SimpleCommand
 from failsim.scripts.batch.side_effects import can_program_change_state
@@ -256,7 +256,7 @@ class BatchInterpreter(BatchState):
             case ForOutputTask(loop=loop, letters=letters, before=before, status=status):
                 text, self.status = self.take_text(), status
                 self.restore(before)
-                loops.loop_over_text(self, loop, text, letters)
+                loops.loop_over_text(self, loop, drop_unlisted_parameters(self, text), letters)
             case ResultTask():
                 return self._apply_result(task, self.answer or Answer())
         return None

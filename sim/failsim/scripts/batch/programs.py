@@ -242,8 +242,7 @@ def _run_modelled(shell: BatchState, text: str, words: list[Word], line: int, da
             ):
                 unlisted = shell.unknown(UNLISTED_PROPERTY)
             case requests.OnResource(verb=requests.ResourceVerb.PRIVATE, resource=resource, name=None):
-                # Only a pipe gets this row, because a loop could take it for a listed property. A search for the
-                # resource's name keeps it.
+                # This row is for the filters of a pipe. It has the resource's name, so a search for that keeps it.
                 if any(isinstance(task, PipeTask) for task in shell.stack) and not shell.surroundings.collected:
                     unlisted = f"{resource or ''} {shell.unknown(UNLISTED_PARAMETER)}"
         shell.stack.append(ResultTask(asked=registry_query, unlisted=unlisted))
