@@ -26,6 +26,8 @@ def check_batch(text, **options):
         ("} 2>&1 | Out-Null", True),
         ("} 2>&1 >$null", True),
         ("} 2>&1 | Out-String | Out-Null", True),
+        ("# don't skip\n} 2>$null -ArgumentList 'a'", True),
+        (r"} 2>&1 | Tee-Object C:\log.txt | Out-Null", False),
         ("} 2>&1", False),
         ("}", False),
         ("2>$null }", False),
@@ -47,6 +49,13 @@ def test_a_discarded_error_hides_a_failed_connection(ending, is_hidden):
         ("Set-Mode $n 'a 2>$null'", False),
         ("$r = @(Set-Mode $n 2>&1); $r", False),
         ("Set-Mode $n", False),
+        ("$n | % { Set-Mode $_ } 2>$null | Out-String", True),
+        ("Write-Output $n | % { Set-Mode $_ } 2>$null", True),
+        ("Write-Output $n 2>$null | % { Set-Mode $_ }", False),
+        ("& { Write-Output $n 2>$null } | % { Set-Mode $_ }", False),
+        ("$n | % { Set-Mode $_ } | Out-String 2>$null", False),
+        ("& { Set-Mode $n 2>&1 | Write-Host } 2>$null", False),
+        (r"& { Set-Mode $n 2>>C:\errors.log } 2>$null", False),
     ],
 )
 def test_a_caller_can_hide_a_failed_connection(call, is_hidden):
@@ -54,6 +63,13 @@ def test_a_caller_can_hide_a_failed_connection(call, is_hidden):
     function = f"function Set-Mode($node) {{ Invoke-Command $node {{ {edit} }} }}"
     result = check(f"{function}\nforeach ($n in (Get-ClusterNode).Name) {{ {call} }}")
     assert (result.passed is True) is not is_hidden, shown(result)
+
+
+@pytest.mark.parametrize(("stream", "command"), [(2, "Write-Error"), (3, "Write-Warning")])
+def test_a_redirection_does_not_apply_to_the_next_command_of_a_pipeline(stream, command):
+    count = f"$rounds = 0; Write-Output 1 {stream}>&1 | % {{ if (++$rounds -eq 1) {{ {command} a }} }}"
+    result = check(EDIT, count, f"if ($rounds -eq 1) {{{UNSAFE}}} else {{{SAFE}}}")
+    assert "offline-edit" in shown(result)
 
 
 @pytest.mark.parametrize(
@@ -80,13 +96,19 @@ def test_a_simulated_property_stays_known(search):
     assert result.passed is True, shown(result)
 
 
-@pytest.mark.parametrize("search", [' ^| find "Level"', ""])
+@pytest.mark.parametrize("search", [' ^| find "Level"', "", ' ^| find /v "Listing"', ' ^| find "App"', " ^| sort"])
 def test_a_listed_private_property_stays_known(search):
     read = f'for /f "tokens=3,4" %%a in (\'cluster res App /priv{search}\') do if "%%a"=="Level" set LEVEL=%%b'
     text = f'{SET} 8080\n{read}\nif "%LEVEL%"=="high" exit /b 0\n{UNSAFE_BATCH}'
     listed = failsim.loads(CLUSTER.replace("{App: {", "{App: {parameters: {Level: high}, "))
     result = failsim.check_procedure("a.cmd", listed, text=text)
     assert result.passed is True, shown(result)
+
+
+def test_a_loop_gets_an_unlisted_private_property_that_it_searches_for():
+    read = """for /f "tokens=4" %%a in ('cluster res App /priv ^| find "Level"') do set LEVEL=%%a"""
+    result = check_batch(f'{SET} 8080\nset LEVEL=low\n{read}\nif "%LEVEL%"=="low" exit /b 0\n{UNSAFE_BATCH}')
+    assert "offline-edit" in shown(result)
 
 
 @pytest.mark.parametrize(

@@ -62,9 +62,10 @@ def blank_prose(text: str, shell: str) -> str:
 
 
 def blank_strings(command: str) -> str:
-    """Blank the literal words in a PowerShell command's strings, whatever they are for."""
+    """Blank a PowerShell command's comments, and the literal words in its strings, whatever they are for."""
     _, string = TOKENS["powershell"]
-    return re.sub(f"(?m){string}", lambda token: _blank(token[0], _EXPANSIONS["powershell"]), command)
+    code = blank_prose(command, "powershell")  # an apostrophe in a comment starts no string
+    return re.sub(f"(?m){string}", lambda token: _blank(token[0], _EXPANSIONS["powershell"]), code)
 
 
 def join_batch_code(lines: tuple[str, ...]) -> str:

@@ -110,9 +110,8 @@ def _merge_stream(shell: PSState, stage: PipelineStage, _: object = None) -> Non
     """Apply a redirection such as `3>&1`: the message becomes output of the innermost command that has it."""
     # `3>&1` or `*>&1` for a warning, unless a `}` follows: then it belongs to a command in a script block.
     redirection = re.compile(rf"\s[{_STREAMS[stage.command_name]}*]>&1[^}}]*\Z")
-    running = list(shell.stages())
-    for command in reversed(running):
-        if command.call is not None and redirection.search(blank_prose(command.call.text, "powershell")):
+    for command in reversed(shell.list_enclosing_stages()):
+        if redirection.search(blank_prose(command.call.text, "powershell")):
             why = f"depends on the redirected output of {stage.command_name}, which is not simulated"
             shell.write([Unknown(why)], command.out)
             return

@@ -67,8 +67,9 @@ _INFALLIBLE_TYPES = re.compile(
 )
 """Types whose constructors and static methods work in memory, only log, or are simulated."""
 _STOPS, _SILENT = ("stop", "1"), ("silentlycontinue", "ignore", "0")
-_REDIRECTS_ERRORS = re.compile(r"(?i)[2*]>(?:>?\s*\$null|(&1))[^}]*$")
-"""`2>$null` or `2>&1` on the command itself. Inside its script block, that does not hide a failed connection."""
+_REDIRECTS_ERRORS = re.compile(r"(?i)[2*]>>?\s*(\$null|&1|)[^}]*$")
+"""A redirection of the command's own errors. One inside its script block does not hide a failed connection."""
+_KEEPS_INPUT = (*_WRITES_FILE, "Write-Host", "Out-Host")
 
 
 def has_handler(shell: PSState, *, ends_block: bool = False, depth: int | None = None) -> bool:
@@ -264,15 +265,15 @@ def _report_silent_skip(shell: PSState, text: str, action: str = "") -> None:
 
 def _are_errors_discarded(shell: PSState) -> bool:
     """Whether the running command, or a call that contains it, redirects its errors to where nobody sees them."""
-    for stage in shell.stages():
-        found = stage.call is not None and _REDIRECTS_ERRORS.search(blank_strings(stage.text))
-        if found and (not found[1] or _ends_in_out_null(stage)):  # `2>&1` makes the errors part of the output
-            return True
+    for stage in reversed(shell.list_enclosing_stages()):  # the innermost redirection gets the error
+        if found := _REDIRECTS_ERRORS.search(blank_strings(stage.text)):
+            target = found[1].lower()
+            return target == "$null" or (target == "&1" and _is_output_discarded(stage))
     return False
 
 
-def _ends_in_out_null(stage: PipelineStage) -> bool:
-    while isinstance(stage.out, PipelineStage) and stage.command_name != "Out-Null":
+def _is_output_discarded(stage: PipelineStage) -> bool:
+    while isinstance(stage.out, PipelineStage) and stage.command_name not in ("Out-Null", *_KEEPS_INPUT):
         stage = stage.out
     return stage.command_name == "Out-Null"
 

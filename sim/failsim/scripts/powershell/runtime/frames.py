@@ -383,6 +383,11 @@ class PipelineFrame:
     succeeded: bool | Unknown = True
     """The value that `$?` gets when the pipeline ends."""
 
+    @property
+    def current(self) -> PipelineStage:
+        """The stage that the latest step began, fed or ended."""
+        return [*self.stages, self.stages[0], *self.stages][self.phase - 1]
+
 
 @dataclass(slots=True, eq=False)
 class FeedFrame:

@@ -310,6 +310,22 @@ class PSState:
         """Yield the commands of all running pipelines, outermost first."""
         return (stage for frame in self.frames if type(frame) is PipelineFrame for stage in frame.stages)
 
+    def list_enclosing_stages(self) -> list[PipelineStage]:
+        """Return the running command and the calls that contain it, outermost first. Their redirections apply.
+
+        In `A | B`, A is on the stack while B processes its output, but it does not contain B.
+        """
+        running: list[tuple[PipelineFrame, PipelineStage]] = []
+        for frame in self.frames:
+            if type(frame) is PipelineFrame and frame.stages and frame.phase:
+                running.append((frame, frame.current))
+            elif type(frame) is FeedFrame and frame.at:
+                for depth, (pipe, _) in enumerate(running):
+                    if frame.to in pipe.stages:
+                        running[depth:] = [(pipe, frame.to)]
+                        break
+        return [stage for _, stage in running if stage.call is not None]
+
     def called(self, scope: Scope | None) -> PipelineStage | None:
         """The innermost call of a function, block or script to which a scope belongs."""
         stages = [stage for stage in self.stages() if stage.scope is not None]
@@ -478,7 +494,7 @@ class PSState:
         if self.preference(action) in ("silentlycontinue", "ignore", "0"):
             return
 
-        merging = [stage for stage in self.stages() if stage.call and stage.text.endswith(("2>&1", "*>&1"))]
+        merging = [stage for stage in self.list_enclosing_stages() if stage.text.endswith(("2>&1", "*>&1"))]
         if merging:
             self.write([record], merging[-1].out)
         if self.find_remote() is not None:  # the caller's error action applies too
