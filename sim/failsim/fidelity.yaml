@@ -739,11 +739,12 @@ chapters:
           - tests/driver/test_clauses.py::test_restart_brings_an_offline_dependent_to_its_persistent_state
         fixed: 'to keep a dependent offline, take it offline by name'
       - id: online-time
-        statement: 'A resource takes time to come online.'
-        source: ['our default']
+        statement: 'A resource takes time to come online. Unless you state that time, SQL Server is also tried with 45 s.'
+        source: ['fact 253', 'our default']
         strength: assumed
-        code: [failsim.cluster.resource.BringOnline]
+        code: [failsim.cluster.resource.BringOnline, failsim.explore.assumed_settings.list_assumed_settings]
         pins:
+          - tests/scenario/test_start_times.py::test_a_slow_start_is_tried_unless_the_time_is_stated
           - scenarios/edit-while-coming-online.yaml
         set: 'timing: resource_online'
       - id: offline-time
