@@ -121,3 +121,30 @@ steps:
     first, second = failsim.run(failsim.loads(text)).diagnosis.causes
     assert first == "Shop cannot fail over as expected: N2 is not a possible owner of Log"
     assert second.startswith("Data had a failure")
+
+
+def test_a_missing_owner_comes_before_the_heartbeat_settings():
+    text = """cluster:
+  release: 2019
+  nodes: [N1, N2, N3]
+  roles:
+    Shop: {service: Web, disks: [Log], resources: {Log: {possible_owners: [N1]}}}
+steps: [{fault: partition, node: N1}]
+expect: {roles: {Shop: {online: true}}}
+"""
+    first, second = failsim.run(failsim.loads(text)).diagnosis.causes
+    assert first.startswith("Shop cannot fail over as expected: N2")
+    assert second.startswith("a node missed too many heartbeats")
+
+
+def test_a_loss_of_quorum_names_the_site_of_the_witness():
+    text = """cluster:
+  release: 2019
+  sites: {East: [N1, witness], West: [N2]}
+  quorum: CloudWitness
+  roles: {Shop: {service: Web}}
+steps: [{fault: crash, site: East}]
+expect: {quorum: kept}
+"""
+    (cause,) = failsim.run(failsim.loads(text)).diagnosis.causes
+    assert "the witness shares the site East with N1" in cause

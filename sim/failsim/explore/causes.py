@@ -37,7 +37,7 @@ from failsim.history.events import (
 from failsim.history.mismatches import find_mismatches
 from failsim.history.service_state import ObservedState
 from failsim.judge.expectations import Subject
-from failsim.judge.outages import Diagnosis, ObstacleKind, Outage, OutageCause
+from failsim.judge.outages import Diagnosis, Obstacle, ObstacleKind, Outage, OutageCause
 from failsim.judge.outages.obstacles import ClusterSnapshot, explain_obstacles
 from failsim.judge.outages.parts import Phrase
 from failsim.judge.outages.phases import measure_phases, select_events
@@ -237,11 +237,28 @@ class _Problem:
         """Name the limits that remove a node which is still running."""
         faults = {event.fault for event in self.past if isinstance(event, Fault)}
         if faults & {FaultKind.FREEZE, *SPLITTING} and any(isinstance(event, Regroup) for event in self.past):
+            yield from self._explain_remaining_nodes()
             networks = [f"heartbeats use {summarize_names(self.plan.internal_networks)}"]
             reasons = self._describe_heartbeats(self.past) + (networks if self.plan.declared_networks else [])
             yield _join("a node missed too many heartbeats", reasons)
         if self.run.availability.quarantines:
             yield _join("a node was quarantined", self._describe(("QuarantineThreshold", "QuarantineDuration")))
+
+    def _explain_remaining_nodes(self) -> Iterator[str]:
+        """Say if no node that is Up can run the role. No heartbeat setting would correct that."""
+        if not self.members or not self.outages or self.unmet.is_about_owner:
+            return
+        snapshot = ClusterSnapshot(self.past, self.plan.defaults)
+        by_node = [
+            list(snapshot.find_obstacles(self.role, node))
+            for node in self.plan.nodes
+            if snapshot.states.get(node) == "Up"
+        ]
+        if by_node and all(by_node):
+            yield self._describe_obstacles([each for obstacles in by_node for each in obstacles])
+
+    def _describe_obstacles(self, obstacles: list[Obstacle]) -> str:
+        return _join(f"{self.role} {_BLOCKED}", map(str, explain_obstacles(obstacles).details))
 
     def _explain_owner(self) -> Iterator[str]:
         plan, role = self.plan, self.plan.groups[self.role]
@@ -250,7 +267,7 @@ class _Problem:
             node for node in plan.nodes if node in self.unmet.expectation.removeprefix("expected on ").split(" or ")
         ]
         if obstacles := [each for node in wanted for each in snapshot.find_obstacles(self.role, node)]:
-            yield _join(f"{self.role} {_BLOCKED}", map(str, explain_obstacles(obstacles).details))
+            yield self._describe_obstacles(obstacles)
             return
 
         # The settings place a role at the start, and when the cluster moves it to a node of its own choice.
@@ -284,6 +301,8 @@ class _Problem:
     def _explain_votes(self) -> str:
         quorum = self.plan.quorum
         facts = [f"dynamic quorum is {'on' if quorum.dynamic else 'off'}"]
+        if quorum.has_witness and (site := self.plan.layout.witness_site) and (nodes := self.plan.nodes_in(site)):
+            facts.insert(0, f"the witness shares the site {site} with {summarize_names(nodes)}")
         facts += [f"{node} has no vote (NodeWeight 0)" for node in quorum.without_vote]
         facts += self._describe(("WitnessRestartInterval",)) if quorum.model.is_share else []
         return _join(f"the quorum model is {quorum.model}{'' if quorum.has_witness else ', without a witness'}", facts)
