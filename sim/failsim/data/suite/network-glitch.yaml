@@ -15,4 +15,4 @@ expect:
   quorum: kept
   roles:
     <each-role>: {online: true, max_downtime: 0s}
-  events: []    # no node is removed, even briefly
+  events: []    # no node is removed (event 1135) and no resource or witness fails (event 1069), even briefly

@@ -205,7 +205,10 @@ CONDITIONS = {
     ),
     "fails-back": Condition("failback to the first owner", _fails_back_to_first_owner),
     "failback-window": Condition("a failback window", lambda plan, role, _: _find_window_end(plan, role) is not None),
-    "anti-affinity": Condition("anti-affinity, and a node without a rival", lambda _p, _r, names: names["free-nodes"]),
+    "anti-affinity": Condition(
+        "another role with the same AntiAffinityClassNames, and a node without such a role",
+        lambda _p, _r, names: names["free-nodes"],
+    ),
     "restarts": Condition("a resource that restarts", _restarts),
     "detects-hang": Condition(
         "a resource whose hang is detected", lambda plan, _, names: plan.resources[names["resource"]].fails_when_hung
