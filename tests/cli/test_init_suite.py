@@ -256,7 +256,7 @@ def test_failback_and_anti_affinity_are_tested() -> None:
     write_cluster(tuned.replace("FailbackWindowStart: 1, FailbackWindowEnd: 4, ", ""))
     assert "FailbackWindowStart was 1, and is now not set" in list_failing("configuration")["configuration::shop"]
     write_cluster(tuned.replace("NODE2, AntiAffinityClassNames: A", "NODE2"))
-    assert "needs anti-affinity" in list_failing("anti-affinity")["anti-affinity::shop"]
+    assert "the same AntiAffinityClassNames" in list_failing("anti-affinity")["anti-affinity::shop"]
 
 
 @pytest.mark.parametrize(("roles", "is_said"), [(10, False), (11, True)])
