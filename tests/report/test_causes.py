@@ -136,6 +136,11 @@ expect: {roles: {Shop: {online: true}}}
     assert first.startswith("Shop cannot fail over as expected: N2")
     assert second.startswith("a node missed too many heartbeats")
 
+    stopped = text.replace("N1}]", "N3}, {wait: 2min}, {do: Suspend-ClusterNode N1}, {do: Stop-ClusterGroup Shop}]")
+    moved = text.replace("[N1]", "[N1, N2]").replace("N1}]", "N1}, {wait: 2min}, {fault: crash, node: N2}]")
+    for other in (stopped, moved.replace("online: true", "max_failovers: 0")):
+        assert failsim.run(failsim.loads(other)).diagnosis.causes == (second,)
+
 
 def test_a_loss_of_quorum_names_the_site_of_the_witness():
     text = """cluster:

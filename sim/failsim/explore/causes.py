@@ -108,6 +108,7 @@ class _Problem:
         self.resource = plan.resources.get(unmet.name) if unmet.subject == Subject.RESOURCES else None
         self.role = self.resource.group if self.resource else unmet.name if unmet.subject == Subject.ROLES else ""
         self.members = plan.groups[self.role].resources if self.role in plan.groups else ()
+        self.is_about_placement = unmet.is_about_owner or bool(re.search("failovers?$", unmet.expectation))
 
         # A limit on downtime is about all outages, and any other expectation about the one that is in progress.
         now, outages = past[-1].at, run.outages.get(self.role, ())
@@ -151,7 +152,7 @@ class _Problem:
                     self._describe(names, failed),
                 )
 
-        if self.members and (self.unmet.is_about_owner or re.search("failovers?$", self.unmet.expectation)):
+        if self.members and self.is_about_placement:
             yield from self._explain_owner()
         elif self.resource:
             yield from self._explain_state()
@@ -246,7 +247,8 @@ class _Problem:
 
     def _explain_remaining_nodes(self) -> Iterator[str]:
         """Say if no node that is Up can run the role. No heartbeat setting would correct that."""
-        if not self.members or not self.outages or self.unmet.is_about_owner:
+        is_stranded = any(each.cause is not OutageCause.TAKEN_OFFLINE for each in self.outages)
+        if not self.members or not is_stranded or self.is_about_placement:
             return
         snapshot = ClusterSnapshot(self.past, self.plan.defaults)
         by_node = [
