@@ -713,7 +713,7 @@ def _build_registry_request(given: _Arguments, view: int, *, answered: bool) -> 
     match name:
         case "New-Item":
             if "Name" in given:
-                target = replace(target, key=target.key / given["Name"].text)
+                target = replace(target, key=target.key / _parse_subkey(given["Name"]))
             force = "Force" in given
             return requests.CreateKey(
                 target, may_exist=force, parents=force, default=_parse_data(given) if "Value" in given else None
@@ -755,6 +755,13 @@ def _query_key(
     target: requests.Target, listing: Listing, name: str | None = None, *, recurse: bool = False
 ) -> requests.QueryKey:
     return requests.QueryKey(target, name, recurse, listing=listing, shell=requests.Shell.POWERSHELL)
+
+
+def _parse_subkey(word: Word) -> str:
+    """Raise NeedsShellError for an extra backslash, because the interpreter has the rules for joining paths."""
+    if not all(word.text.split("\\")):
+        raise _needs_script(f"the key name {show(word.text)}", word.offset)
+    return word.text
 
 
 def _parse_new_key_name(given: _Arguments) -> str:

@@ -1,0 +1,19 @@
+"""`New-Item -Name` with extra backslashes has the same effect under `do:` as in a script."""
+
+import pytest
+
+import failsim
+
+
+@pytest.mark.parametrize("name", ["Sub\\", r"\Sub", r"Sub\\Deeper"])
+def test_an_extra_backslash_is_handled_as_in_a_script(name):
+    command = rf"New-Item HKLM:\SOFTWARE\App -Name {name} -Force"
+    base = {
+        "cluster": {"nodes": ["N1", "N2"], "roles": {"Shop": {"service": "App", "checkpoints": [r"SOFTWARE\App"]}}},
+        "registry": {"all": {r"HKLM\SOFTWARE\App": {"Port": 80}}},
+    }
+    typed, scripted = (
+        failsim.run(base | {"steps": [{"do": text}]}).to_json()["registry"] for text in (command, f"& {{ {command} }}")
+    )
+    assert typed == scripted
+    assert r"HKLM\SOFTWARE\App\Sub" in typed["N1"]
