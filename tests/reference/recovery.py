@@ -25,6 +25,7 @@ class RecoveryModel(VotingModel):
         self.restarting: set[str] = set()  # stopped by themselves, and waiting for a chance to start
         self.second_cluster: set[str] = set()
         self.era = dict.fromkeys(timeline["nodes"], 0)  # how many forced starts each node's database has seen
+        self.outdated_wanted: dict[str, dict[str, bool]] = {}  # the intended states in an absent node's database
         super().__init__(timeline)
 
     # --- automatic restarts ---
@@ -101,6 +102,8 @@ class RecoveryModel(VotingModel):
             self.era[leader] = newest + 1
             version = 1 + max(votes.version for votes in self.known_votes.values())
             self.known_votes[leader] = Votes(version, self.known_votes[leader].voters)
+            self.keep_outdated_states(self.nodes)
+            self.wanted = self.outdated_wanted.pop(leader)
             self.revise([leader])
             self.take_witness(leader)
         super().form(side)
@@ -108,7 +111,14 @@ class RecoveryModel(VotingModel):
     def admit(self, nodes: list[str], others: Collection[str]) -> None:
         self.era |= dict.fromkeys(nodes, max(self.era[each] for each in others or nodes))
         self.forced.difference_update(nodes if others else ())
+        for node in nodes:
+            self.outdated_wanted.pop(node, None)
         super().admit(nodes, others)
+
+    def keep_outdated_states(self, nodes: Collection[str]) -> None:
+        """Call this before a change of the intended states that these nodes miss."""
+        for node in nodes:
+            self.outdated_wanted.setdefault(node, dict(self.wanted))
 
     def split_off(self, nodes: list[str]) -> None:
         """The nodes are Up, as a second cluster that the simulation does not follow."""
@@ -138,6 +148,14 @@ class RecoveryModel(VotingModel):
         return super().has_let_go(node) or node in self.second_cluster
 
     # --- acts ---
+
+    def do_online(self, act: dict[str, Any]) -> None:
+        self.keep_outdated_states(set(self.nodes) - set(self.members()))
+        super().do_online(act)
+
+    def do_offline(self, act: dict[str, Any]) -> None:
+        self.keep_outdated_states(set(self.nodes) - set(self.members()))
+        super().do_offline(act)
 
     def do_boot(self, act: dict[str, Any]) -> None:
         if act["node"] not in self.restarting:

@@ -91,6 +91,10 @@ def test_reference_moves_no_group_to_a_thawed_node_that_was_removed() -> None:
     assert not differences(simulated(544_203_853))
 
 
+def test_reference_forgets_a_stop_that_a_forced_node_has_missed() -> None:
+    assert not differences(simulated(308_305_245))
+
+
 def test_generator_has_the_required_mix() -> None:
     number = max(sizes.DISASTERS, 150)
     counts = Counter(name for seed in range(number) for name in features(simulated(seed)))
