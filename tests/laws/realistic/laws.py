@@ -153,12 +153,15 @@ def later_steps(scenario, seed):
 
     One script anywhere makes the whole scenario a procedure for a real cluster, whose registry has more than the
     scenario lists. So either both runs have a script, or neither has.
+
+    The history shows a handover of the witness only if a fault can make its holder matter, so both runs end with one.
     """
     steps = [step for step in scenario["steps"] if time_of(step) < 2 * HOUR_MS]
     if failsim.loads(json.dumps(scenario)).scripted:
         steps.append({"at": f"{2 * HOUR_MS}ms", "do": "Get-ClusterNode | ForEach-Object { $_.Name }"})
     # A seed draws its choices in turn, and later steps draw theirs at the start.
-    histories = (simulate(each).history[1:] for each in (scenario | {"steps": steps}, scenario))
+    crash = {"at": f"{3 * HOUR_MS - 1}ms", "fault": "crash", "node": "N1"}
+    histories = (simulate(scenario | {"steps": [*each, crash]}).history[1:] for each in (steps, scenario["steps"]))
     without, with_them = ([each for each in history if each.at < 2 * HOUR_MS * 1_000] for history in histories)
     if without != with_them:
         yield describe_difference(without, with_them)

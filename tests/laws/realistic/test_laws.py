@@ -100,3 +100,7 @@ def test_no_rival_starts_beside_a_virtual_machine_that_has_outlasted_its_cluster
     scenario["cluster"]["nodes"] = ["N1", "N2"]
     scenario["cluster"]["groups"]["A"]["properties"]["Priority"] = 0
     assert_law("crowded", scenario)
+
+
+def test_a_later_fault_changes_no_handover_of_the_witness():
+    check_seed(law="later-steps", seed=308_305_022)
