@@ -11,6 +11,7 @@ import pytest
 import yaml
 
 import failsim
+from failsim.judge.warnings import drop_advice
 from tests import sizes
 from tests.pytest_plugin.conftest import QUIET
 from tests.support.command_line import called
@@ -52,10 +53,9 @@ def write_suite(project, random):
 
 
 def list_warnings(*texts):
-    """A strict result shows a warning as a failure, with its code. Repeated advice is shown only once."""
+    """A strict result shows a warning as a failure, with its code. Its advice is not always shown."""
     messages = re.findall(r"(?:Warning|warning \(\S+\)): (.*)", "\n".join(texts))
-    shortened = (re.sub(r" If the step must .* If it may fail.*", "", message) for message in messages)
-    return sorted({each for message in shortened for each in split_errors(message)})
+    return sorted({each for message in messages for each in split_errors(drop_advice(message))})
 
 
 def split_errors(message):
