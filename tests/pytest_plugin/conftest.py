@@ -50,7 +50,8 @@ def project(pytester: pytest.Pytester, monkeypatch: pytest.MonkeyPatch) -> Proje
 
     def keep_failsim(snapshot: SysModulesSnapshot) -> None:
         """pytester unloads what a run imported, which would leave failsim's lazily imported classes defined twice."""
-        kept = {name: module for name, module in sys.modules.items() if name.startswith("failsim.")}
+        packages = "failsim.", "concurrent.", "multiprocessing"  # a process pool pickles its own functions by name
+        kept = {name: module for name, module in sys.modules.items() if name.startswith(packages)}
         restore(snapshot)
         sys.modules.update(kept)
 

@@ -87,7 +87,8 @@ def test_every_interface_gives_the_same_results(project, capsys, seed):
 
     # JUnit and pytest count an inconclusive result as a failure.
     expected = {file: (passed is True, list_warnings(*warnings)) for file, (passed, warnings) in expected.items()}
-    assert called(capsys, "report", "suite", "--out", "out", "--format", "junit", *strict, *check)[0] == code
+    reported, out, err = called(capsys, "report", "suite", "--out", "out", "--format", "junit", *strict, *check)
+    assert reported == code, out + err
     assert expected == {
         Path(suite.get("file")): (suite.get("failures") == "0", list_warnings(*suite.itertext()))
         for suite in ElementTree.parse("out/junit.xml").getroot()
