@@ -138,7 +138,8 @@ expect: {roles: {Shop: {online: true}}}
 
     stopped = text.replace("N1}]", "N3}, {wait: 2min}, {do: Suspend-ClusterNode N1}, {do: Stop-ClusterGroup Shop}]")
     moved = text.replace("[N1]", "[N1, N2]").replace("N1}]", "N1}, {wait: 2min}, {fault: crash, node: N2}]")
-    for other in (stopped, moved.replace("online: true", "max_failovers: 0")):
+    stopped_first = text.replace("steps: [", "steps: [{do: Stop-ClusterGroup Shop}, {wait: 2min}, ")
+    for other in (stopped, stopped_first, moved.replace("online: true", "max_failovers: 0")):
         assert failsim.run(failsim.loads(other)).diagnosis.causes == (second,)
 
 

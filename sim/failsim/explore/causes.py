@@ -247,7 +247,7 @@ class _Problem:
 
     def _explain_remaining_nodes(self) -> Iterator[str]:
         """Say if no node that is Up can run the role. No heartbeat setting would correct that."""
-        is_stranded = any(each.cause is not OutageCause.TAKEN_OFFLINE for each in self.outages)
+        is_stranded = any(each.parts[0].kind not in (Phrase.TAKEN_OFFLINE, Phrase.EMPTIED) for each in self.outages)
         if not self.members or not is_stranded or self.is_about_placement:
             return
         snapshot = ClusterSnapshot(self.past, self.plan.defaults)
