@@ -1,12 +1,12 @@
-"""`New-Item -Name` with extra backslashes has the same effect under `do:` as in a script."""
+"""`New-Item -Name` with extra backslashes or dots has the same effect under `do:` as in a script."""
 
 import pytest
 
 import failsim
 
 
-@pytest.mark.parametrize("name", ["Sub\\", r"\Sub", r"Sub\\Deeper"])
-def test_an_extra_backslash_is_handled_as_in_a_script(name):
+@pytest.mark.parametrize("name", ["Sub\\", r"\Sub", r"Sub\\Deeper", r".\Sub", r"Other\..\Sub"])
+def test_an_irregular_name_is_handled_as_in_a_script(name):
     command = rf"New-Item HKLM:\SOFTWARE\App -Name {name} -Force"
     base = {
         "cluster": {"nodes": ["N1", "N2"], "roles": {"Shop": {"service": "App", "checkpoints": [r"SOFTWARE\App"]}}},

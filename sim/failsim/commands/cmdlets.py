@@ -758,8 +758,8 @@ def _query_key(
 
 
 def _parse_subkey(word: Word) -> str:
-    """Raise NeedsShellError for an extra backslash, because the interpreter has the rules for joining paths."""
-    if not all(word.text.split("\\")):
+    """Raise NeedsShellError for an extra backslash, `.` or `..`, because the interpreter has the rules for paths."""
+    if {"", ".", ".."}.intersection(word.text.split("\\")):
         raise _needs_script(f"the key name {show(word.text)}", word.offset)
     return word.text
 
