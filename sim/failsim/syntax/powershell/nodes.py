@@ -267,6 +267,13 @@ class Verbatim(Node):
 Argument: TypeAlias = ValueArgument | NamedArgument | Splat | Verbatim
 
 
+class Redirection(Frozen):
+    """Where a stream goes. `stream`: its number, or `*` for all. `target`: `&1`, `&2`, `$null` or `file`."""
+
+    stream: str
+    target: str
+
+
 class Command(Node):
     """A command that ends at offset `end`. `operator`: `&`, `.` or empty."""
 
@@ -274,6 +281,7 @@ class Command(Node):
     name: Node
     arguments: tuple[Argument, ...]
     end: int
+    redirections: tuple[Redirection, ...] = ()
 
     @property
     def values(self) -> list[Node]:

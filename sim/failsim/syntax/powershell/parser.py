@@ -15,8 +15,9 @@ Errors:   `ParseError`, with the offset.
 import itertools
 from collections.abc import Callable
 from functools import lru_cache
+from typing import Any, cast
 
-from msgspec.structs import replace
+from msgspec.structs import astuple, replace
 
 from failsim.syntax import lazy_re as re
 from failsim.syntax.errors import ParseError
@@ -437,16 +438,19 @@ class Parser(DeclarationParser):
         self.blank()
         assigned = self.skip(lexer.ASSIGNS)
         if assigned is None:  # redirections may follow the expression
-            start = back
+            start, redirections = back, []
             while self.match(REDIRECTION) and not self.sees("<"):
-                self._redirection()
+                redirections.append(self._redirection())
                 back = self.at
                 self.blank()
             self.at = back
-            if re.search("[3-6*]>&1", self.text[start:back]):  # only a command can merge these streams
+            merges = [each for each in redirections if each.target == "&1"]
+            if any(each.stream in "3456*" for each in merges):  # only a command can merge these streams
                 block = ast.ScriptBlock(begin, ast.Script(begin, (), (), (), (value,), ()), self.text[begin:start])
-                return ast.Command(begin, ".", block, (), back)
-            return value
+                return ast.Command(begin, ".", block, (), back, tuple(redirections))
+            # A merged error would become an operand of the expression, so `2>&1` is not applied.
+            others = tuple(each for each in redirections if each not in merges)
+            return cast("Node", _redirect_commands(value, others))
 
         value = to_assignment_target(value)
         if not _is_assignable(value):
@@ -478,22 +482,23 @@ class Parser(DeclarationParser):
             self.blank()
         name = self.argument() if operator else self._command_name()
 
-        arguments = []
+        arguments, redirections = [], []
         while True:
             self.blank()
             if self.ends_at("\r\n;|)}#&"):
                 break
             if self.match(REDIRECTION):
-                self._redirection()
+                redirections.append(self._redirection())
             else:
                 arguments.append(self._command_argument())
-        return ast.Command(begin, operator, name, tuple(arguments), self.at)
+        return ast.Command(begin, operator, name, tuple(arguments), self.at, tuple(redirections))
 
-    def _redirection(self) -> None:
+    def _redirection(self) -> ast.Redirection:
         """Parse a redirection. Output to a file becomes a call to Out-File."""
         redirected = self.require(REDIRECTION, "expected a redirection")
+        stream = redirected[0].partition(">")[0] or "1"
         if "&" in redirected[0]:  # such as `2>&1`, which has no file
-            return
+            return ast.Redirection(stream, redirected[0][-2:])
         if redirected[0] == "<":
             problem = "PowerShell does not support '<' redirection; use 'Get-Content FILE |'"
             raise self.problem(problem, redirected.start())
@@ -501,13 +506,15 @@ class Parser(DeclarationParser):
         begin = self.at
 
         file = self.argument()
-        if redirected[0].lstrip("1*") in (">", ">>"):  # the success stream, alone or with all others
+        is_null = self.text[begin : self.at].lower() == "$null"
+        if stream in ("1", "*"):  # the success stream, alone or with all others
             append = [ast.NamedArgument(begin, "Append", None)] if ">>" in redirected[0] else []
             self.to_file = self._imply_command(begin, "Out-File", ast.ValueArgument(begin, file), *append)
-            if self.text[begin : self.at].lower() == "$null":
+            if is_null:
                 self.to_file = self._imply_command(begin, "Out-Null")
         elif has_calls(file):
             self.not_run.append(ast.Unsupported(redirected.start(), "redirection", (file,)))
+        return ast.Redirection(stream, "$null" if is_null else "file")
 
     def _command_argument(self) -> ast.Argument:
         begin = self.at
@@ -588,6 +595,17 @@ class Parser(DeclarationParser):
         if self.at == begin:
             raise self.problem(f"expected a command or an argument, found {self.describe_next()}")
         return lexer.make_string_node(begin, parts)
+
+
+def _redirect_commands(part: object, redirections: tuple[ast.Redirection, ...]) -> Any:
+    """Give an expression's redirections to its commands, as in `(Get-Item A).Name 2>$null`. Their own come last."""
+    if not redirections or isinstance(part, ast.ScriptBlock):
+        return part
+    if isinstance(part, ast.Command):
+        return replace(part, redirections=redirections + part.redirections)
+    if isinstance(part, Node):
+        return type(part)(*(_redirect_commands(each, redirections) for each in astuple(part)))
+    return tuple(_redirect_commands(each, redirections) for each in part) if type(part) is tuple else part
 
 
 def _is_assignable(value: Node) -> bool:

@@ -4,7 +4,6 @@ Sources:  the cmdlets' documentation (Microsoft.PowerShell.Utility).
 """
 
 import math
-import re
 
 from failsim.history.account import REPORTED
 from failsim.scenario.script_protocol import Pause, TimeQuery
@@ -28,7 +27,6 @@ from failsim.scripts.powershell.runtime.values import (
     to_ps_string,
 )
 from failsim.scripts.questions import report_handler, report_logged
-from failsim.syntax.code_text import blank_prose
 from failsim.syntax.reason import Reason
 
 
@@ -108,13 +106,8 @@ _STREAMS = {"Write-Warning": 3, "Write-Verbose": 4, "Write-Debug": 5, "Write-Inf
 
 def _merge_stream(shell: PSState, stage: PipelineStage, _: object = None) -> None:
     """Apply a redirection such as `3>&1`: the message becomes output of the innermost command that has it."""
-    # `3>&1` or `*>&1` for a warning, unless a `}` follows: then it belongs to a command in a script block.
-    redirection = re.compile(rf"\s[{_STREAMS[stage.command_name]}*]>&1[^}}]*\Z")
-    for command in reversed(shell.list_enclosing_stages()):
-        if redirection.search(blank_prose(command.call.text, "powershell")):
-            why = f"depends on the redirected output of {stage.command_name}, which is not simulated"
-            shell.write([Unknown(why)], command.out)
-            return
+    why = f"depends on the redirected output of {stage.command_name}, which is not simulated"
+    shell.merge_into_output(str(_STREAMS[stage.command_name]), Unknown(why))
 
 
 def _write_warning(shell: PSState, stage: PipelineStage, _: object) -> None:

@@ -67,8 +67,6 @@ _INFALLIBLE_TYPES = re.compile(
 )
 """Types whose constructors and static methods work in memory, only log, or are simulated."""
 _STOPS, _SILENT = ("stop", "1"), ("silentlycontinue", "ignore", "0")
-_REDIRECTS_ERRORS = re.compile(r"(?i)[2*]>>?\s*(\$null|&1|)(?=[^}]*$)")
-"""A redirection of the command's own errors. One inside its script block does not hide a failed connection."""
 _KEEPS_INPUT = (*_WRITES_FILE, "Write-Host", "Out-Host")
 
 
@@ -265,11 +263,10 @@ def _report_silent_skip(shell: PSState, text: str, action: str = "") -> None:
 
 def _are_errors_discarded(shell: PSState) -> bool:
     """Whether the running command, or a call that contains it, redirects its errors to where nobody sees them."""
-    for stage in reversed(shell.list_enclosing_stages()):  # the innermost redirection gets the error
-        if targets := _REDIRECTS_ERRORS.findall(blank_strings(stage.text).lower()):
-            # Of several redirections, a merge into the output wins. Otherwise, `$null` can replace a file.
-            return _is_output_discarded(stage) if "&1" in targets else "$null" in targets
-    return False
+    if (stage := shell.find_redirecting("2")) is None:
+        return False
+    target = stage.get_target("2")
+    return _is_output_discarded(stage) if target == "&1" else target == "$null"
 
 
 def _is_output_discarded(stage: PipelineStage) -> bool:

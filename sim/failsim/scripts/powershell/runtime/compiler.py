@@ -439,7 +439,7 @@ class Emitter:
                     arguments.append(ops.CompiledArgument("rest", argument.text))
 
         text = self.compiler.text[node.at : node.end].strip()
-        self.emit(node.at, ops.CommandOp(node.operator, tuple(arguments), text))
+        self.emit(node.at, ops.CommandOp(node.operator, tuple(arguments), text, node.redirections))
 
     def _chain(self, node: ast.Chain) -> None:
         self.statement(node.operands[0])

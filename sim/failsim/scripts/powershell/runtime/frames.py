@@ -35,6 +35,7 @@ from failsim.scripts.powershell.runtime import values
 from failsim.scripts.powershell.runtime.compiler import Code, Compiler, SkippedBranch
 from failsim.scripts.powershell.runtime.unwinding import Block, JumpBlock, LoopBlock, SavedVariable
 from failsim.scripts.powershell.runtime.values import Date, Hashtable, Nothing, PSValue, ScriptBlock, TimeSpan, Unknown
+from failsim.syntax.powershell.nodes import Redirection
 from failsim.windows.windows_defaults import SCRIPT_FOLDER
 
 
@@ -130,7 +131,7 @@ _keep_released_names(Scope, kinds="type_constraints")
 class Invocation:
     """A command with its evaluated arguments, before its name is resolved and the arguments are bound."""
 
-    __slots__ = ("arguments", "line", "location", "name", "operator", "point", "source", "text")
+    __slots__ = ("arguments", "line", "location", "name", "operator", "point", "redirections", "source", "text")
 
     def __init__(self, name: PSValue, operator: str, arguments: list[Any], text: str, line: int) -> None:
         self.name = name
@@ -142,6 +143,7 @@ class Invocation:
         self.text = text
         """The command's source text."""
         self.line = line
+        self.redirections: tuple[Redirection, ...] = ()
         self.location = Location(line)
         self.source = 0
         """The identity of the compiled text that contains the command. Each text has its own coverage."""
@@ -209,6 +211,15 @@ class PipelineStage:
     @property
     def what_if(self) -> bool:
         return bool(self.get("WhatIf"))
+
+    def get_target(self, stream: str) -> str:
+        """Return the target to which the command redirects a stream, or an empty string.
+
+        As observed in PowerShell 7, a merge into the output wins, and then the stream's own number before `*`.
+        """
+        targets: dict[str, str] = {each.stream: each.target for each in self.call.redirections}
+        own, shared = targets.get(stream, ""), targets.get("*", "")
+        return shared if shared == "&1" else own or shared
 
     def get(self, name: str, default: PSValue = None) -> PSValue:
         """Return the argument of a parameter."""

@@ -8,6 +8,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Literal
 
 from failsim.json_types import Frozen
+from failsim.syntax.powershell.nodes import Redirection
 
 if TYPE_CHECKING:
     from failsim.scripts.powershell.runtime.compiler import Code, Parameter, SkippedBranch
@@ -347,6 +348,7 @@ class CommandOp(Op):
     operator: str
     arguments: tuple[CompiledArgument, ...]
     text: str
+    redirections: tuple[Redirection, ...]
 
 
 class RunOp(Op):

@@ -326,6 +326,18 @@ class PSState:
                         break
         return [stage for _, stage in running if stage.call is not None]
 
+    def find_redirecting(self, stream: str) -> PipelineStage | None:
+        """Return the innermost command that redirects a stream. The commands around it never get the message."""
+        return next((stage for stage in reversed(self.list_enclosing_stages()) if stage.get_target(stream)), None)
+
+    def merge_into_output(self, stream: str, message: PSValue) -> bool:
+        """Apply a redirection such as `2>&1`, and return whether the message has become output."""
+        stage = self.find_redirecting(stream)
+        if stage is None or stage.get_target(stream) != "&1":
+            return False
+        self.write([message], stage.out)
+        return True
+
     def called(self, scope: Scope | None) -> PipelineStage | None:
         """The innermost call of a function, block or script to which a scope belongs."""
         stages = [stage for stage in self.stages() if stage.scope is not None]
@@ -494,14 +506,12 @@ class PSState:
         if self.preference(action) in ("silentlycontinue", "ignore", "0"):
             return
 
-        merging = [stage for stage in self.list_enclosing_stages() if stage.text.endswith(("2>&1", "*>&1"))]
-        if merging:
-            self.write([record], merging[-1].out)
+        is_merged = self.merge_into_output("2", record)
         if self.find_remote() is not None:  # the caller's error action applies too
             self.then(type(self).forward_remote_error, record)
         if not shown:
             text = self._current_text() or f"line {self.line()}"
-            is_redirected = merging or text.replace(" ", "").lower().endswith(("2>$null", "*>$null"))
+            is_redirected = is_merged or text.replace(" ", "").lower().endswith(("2>$null", "*>$null"))
             self.send(Print(text, record.text or "", f"line {self.line()}", 1, is_error=not is_redirected))
 
     def preference(self, action: str = "") -> str:

@@ -301,6 +301,7 @@ def _build_invocation(_: PSState, frame: CallFrame, op: ops.CommandOp) -> None:
     source, offset = frame.source, frame.offset
     call = Invocation(frame.pop(), op.operator, arguments, op.text, frame.code.lines[frame.at - 1])
     call.location, call.source = source.location(offset), source.identity
+    call.redirections = op.redirections
     call.point = source.inventory.point(COMMAND, offset)
     frame.push(call)
 
