@@ -73,6 +73,7 @@ RARE = {
     "a replaced disk drops a checkpoint": (9758, with_votes),
     "a replaced disk brings back a checkpoint": (11524, with_votes),
     "a replaced disk had the only copy of a checkpoint": (942462927, with_votes),
+    "a replaced disk forgets a stop": (727640047, with_votes),
     "a write error ends during a later one": (972, generate),
     "a short write error lies within a long one": (3896, generate),
     "overlapping write errors reject a database update": (949, with_updates),

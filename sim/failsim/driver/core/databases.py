@@ -79,6 +79,7 @@ class Databases:
 
     def __init__(self, plan: ClusterPlan, tree: KeyTree) -> None:
         self.setup = DatabaseCopy(0, EMPTY.with_key(database.ROOT, tree))
+        self.setup_plan = plan
         self.root = self.setup.root
         self.copies = dict.fromkeys(plan.nodes, self.setup)
         self.disk: KeyTree | None = None

@@ -19,7 +19,7 @@ from failsim.cluster.votes import Model
 from failsim.driver.core.assumptions import add_notes, list_for_fault, list_situations, note_situation
 from failsim.driver.core.component_state import list_networks, update_components
 from failsim.driver.core.world import World
-from failsim.driver.handlers import joining, membership, nodes, processes, replicas, stalls
+from failsim.driver.handlers import forced_quorum, joining, membership, nodes, processes, replicas, stalls
 from failsim.driver.handlers.node_registries import Flush
 from failsim.history import events
 from failsim.history.faults import FAULT_SPECS, Impact, kinds_with
@@ -211,6 +211,7 @@ def _lose_disk(world: World, node: str, because: tuple[int, ...]) -> None:
         for initial in begin.checkpoints:
             checkpoint = Checkpoint(resource=initial.resource, number=initial.number, key=initial.key)
             world.database.outdated_images[node, checkpoint] = images[initial.resource, initial.key].tree
+        forced_quorum.reset_persistent_states(world, node)
     world.changed(with_node(world.cluster, node, revision=0))
     world.emit(events.HiveReverted, node, because, to="setup")
 

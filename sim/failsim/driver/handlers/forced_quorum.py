@@ -130,6 +130,17 @@ def note_persistent_change(world: World, *, paused: Sequence[str] = (), wanted: 
         world.database.missed_states ^= {(node, *flag) for node in absent for flag in flags}
 
 
+def reset_persistent_states(world: World, node: str) -> None:
+    """Record that the node has the initial database again, so it lacks every pause, start and stop so far."""
+    cluster, initial = world.cluster, state.initial_cluster(world.database.setup_plan).resources
+    missed = {each for each in world.database.missed_states if each[0] != node}
+    missed |= {(node, "paused", name) for name, record in cluster.nodes.items() if record.paused}
+    for name, resource in cluster.resources.items():
+        if name in initial and initial[name].wanted != resource.wanted:
+            missed.add((node, "wanted", name))
+    world.database.missed_states = frozenset(missed)
+
+
 def _adopt_persistent_states(world: World, node: str) -> None:
     """Undo the pauses, resumes, starts and stops that the node has missed."""
     cluster = world.cluster

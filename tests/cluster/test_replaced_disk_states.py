@@ -1,0 +1,35 @@
+"""A node whose disk is replaced forgets the pauses, starts and stops, like the rest of its cluster database."""
+
+import pytest
+
+import failsim
+
+STOP, START = {"do": "Stop-ClusterResource Web"}, {"do": "Start-ClusterResource Web"}
+
+
+def run_forced(fault, before, after, expect, is_online=True):
+    """Force quorum on N3, which has been down since the fault."""
+    steps = [*before, {"wait": "1min"}, {"fault": fault, "node": "N3"}, {"wait": "1min"}, *after]
+    steps += [{"fault": "crash", "node": ["N1", "N2"]}, {"fault": "boot", "node": "N3"}, {"wait": "3min"}]
+    steps += [{"do": "Start-ClusterNode N3 -ForceQuorum", "on": "N3"}, {"wait": "3min"}]
+    roles = {"Shop": {"resources": {"Web": {"state": "online" if is_online else "offline"}}}}
+    cluster = {"release": 2019, "nodes": ["N1", "N2", "N3"], "quorum": {"model": "NodeMajority"}, "roles": roles}
+    return failsim.run({"cluster": cluster, "steps": steps, "expect": expect})
+
+
+@pytest.mark.parametrize(
+    ("fault", "is_online", "before", "after", "state"),
+    [
+        ("disk-loss", True, [STOP], [], "Online"),
+        ("disk-loss", True, [STOP], [START], "Online"),
+        ("disk-loss", False, [START], [], "Offline"),
+        ("crash", True, [STOP], [START], "Offline"),
+    ],
+)
+def test_only_a_replaced_disk_has_the_initial_intended_state(fault, is_online, before, after, state):
+    assert not run_forced(fault, before, after, {"resources": {"Web": state}}, is_online).failures
+
+
+@pytest.mark.parametrize(("fault", "state"), [("disk-loss", "Up"), ("crash", "Paused")])
+def test_only_a_replaced_disk_forgets_a_pause(fault, state):
+    assert not run_forced(fault, [{"do": "Suspend-ClusterNode N3"}], [], {"nodes": {"N3": state}}).failures
