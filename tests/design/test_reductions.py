@@ -119,6 +119,11 @@ def test_reductions_change_no_answer(seed):
     assert compare_seed(seed, cells=2)["seeded runs"]
 
 
+@pytest.mark.long
+def test_an_incomplete_search_is_not_blamed_on_the_site_of_the_witness():
+    assert compare_seed(727_640_014)["reference is incomplete"]
+
+
 def equal_roles(resources, **settings):
     """Return a role on N1, N2 and N4. `#` in a name stands for the node."""
     text = json.dumps({"owner": "#", "resources": resources, **settings})

@@ -177,18 +177,20 @@ class _Reviewer:
             return answer
         design = self.design
         storage = None if subject == QUORUM else find_unplaced_storage(design.plan, subject, combination)
-        if not storage and self._needs_witness_disk(subject, combination, answer):
+        if not storage and (worse := self._find_worse_witness_site(subject, combination, answer)):
+            if worse.survives is Survives.INCONCLUSIVE and not worse.can_fail:  # the site may make no difference
+                return replace(worse, can_fail=answer.can_fail)
             storage = design.plan.storage_of.get(WITNESS, WITNESS)
         reason = explain_unknown_site(design, storage) if storage else explain_data_share(design, subject, combination)
         if not reason:
             return answer
         return Answer(Survives.INCONCLUSIVE, reason=reason, can_fail=answer.can_fail, needs_site=True)
 
-    def _needs_witness_disk(self, subject: str, combination: Combination, answer: Answer) -> bool:
-        """Return whether the answer is worse with the witness disk in a failed site, or at an end of a failed link."""
+    def _find_worse_witness_site(self, subject: str, combination: Combination, answer: Answer) -> Answer | None:
+        """Return a worse answer, if any, with the witness disk in a failed site, or at an end of a failed link."""
         model, failures = self.design.plan.quorum.model, combination.failures
         if model.is_share or not self.design.has_unplaced_witness:
-            return False
+            return None
         variants = [
             tuple(replace(each, site=site) if each is link else each for each in failures)
             for link in failures
@@ -197,11 +199,11 @@ class _Reviewer:
         ]
         if Kind.SITE in combination.kinds:
             if model is Model.DISK_ONLY:
-                return True
+                return Answer(Survives.NO)
             wider = (replace(one, stops=one.stops | {WITNESS}) if one.kind is Kind.SITE else one for one in failures)
             variants.insert(0, tuple(wider))
         answers = (self._answer_for(subject, replace(combination, failures=variant)) for variant in variants)
-        return any(other.survives.rank < answer.survives.rank for other in answers)
+        return next((other for other in answers if other.survives.rank < answer.survives.rank), None)
 
     def _answer_for(self, subject: str, combination: Combination) -> Answer:
         part, proxy = self._select(subject, combination)
