@@ -23,6 +23,7 @@ OFFLINE_EDIT = f"Stop-ClusterGroup 'Billing Role'\nreg delete {KEY} /v Legacy /f
 ASSIGNMENT = {"powershell": "$idle = 1", "batch": "set IDLE=1"}
 MESSAGE = {"powershell": "Write-Host '{}'", "batch": "echo {}"}
 COMMENT = {"powershell": "# {}", "batch": "rem {}"}
+NAMED_BLOCK = re.compile(r"(?m)^(begin|process|end) \{")
 REMARKS = (
     "CHG-4711, approved by the billing team",
     "The cluster resource belongs to the billing team",
@@ -114,7 +115,7 @@ def choose_procedure(kind: str, rng: Random) -> tuple[str, str, list[str]]:
     pairs = (pair for pair in map(generate, count(rng.randrange(10**9))) if pair.shell == kind)
     scripts = (rng.choice((pair.losing, pair.twin)) for pair in pairs)
     # No statement may follow a named block such as `process`.
-    script = next(script for script in scripts if len(script.files) == 1 and "\nprocess {" not in str(script))
+    script = next(script for script in scripts if len(script.files) == 1 and not NAMED_BLOCK.search(str(script)))
     return script.main, kind, [script.files[script.main]]
 
 
