@@ -78,6 +78,7 @@ IGNORED_FIELDS: dict[type, frozenset[str]] = {
         }
     ),
     QuorumDisk: frozenset({"_plan", "_cache", "files"}),  # the same in all runs of a search; see `_disk`
+    Databases: frozenset({"setup_plan"}),  # what is read from it is the same in all runs of a search
 }  # fmt: skip
 """Fields that are omitted, or that a dedicated method handles."""
 
