@@ -203,7 +203,13 @@ class _Reviewer:
             wider = (replace(one, stops=one.stops | {WITNESS}) if one.kind is Kind.SITE else one for one in failures)
             variants.insert(0, tuple(wider))
         answers = (self._answer_for(subject, replace(combination, failures=variant)) for variant in variants)
-        return next((other for other in answers if other.survives.rank < answer.survives.rank), None)
+        incomplete = None
+        for other in answers:
+            if other.survives.rank < answer.survives.rank:
+                if other.can_fail:
+                    return other
+                incomplete = other
+        return incomplete
 
     def _answer_for(self, subject: str, combination: Combination) -> Answer:
         part, proxy = self._select(subject, combination)
