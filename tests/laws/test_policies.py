@@ -292,6 +292,10 @@ def test_a_checkpoint_that_is_removed_during_its_restore_undoes_nothing(policy, 
     assert [write.fate for write in verdict.writes["edit"]] == ["kept" if is_added_again else "unprotected"]
 
 
+def test_a_restore_uses_the_image_that_it_read_before_the_damage() -> None:
+    check_seed(468_009_564)
+
+
 def check_seed(seed: int) -> Counter[str]:
     counts: Counter[str] = Counter()
     for policy in BEYOND:

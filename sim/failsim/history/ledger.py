@@ -250,7 +250,7 @@ class Ledger:
         self.saving: dict[int, Image] = {}
         self.saving_of: dict[int, tuple[str, KeyPath]] = {}
         self.merging: dict[tuple[str, KeyPath], Image] = {}
-        self.stored: dict[tuple[str, KeyPath, bytes], Image] = {}  # replaced images by digest, for forced quorum
+        self.stored: dict[tuple[str, KeyPath, bytes], Image] = {}  # former images by digest; a node may have them
 
         self.doubted: frozenset[int] = frozenset()
         self.attempts: dict[int, tuple[events.Write, ...]] = {}  # the rejected writes by command
@@ -439,8 +439,9 @@ class Ledger:
                 self.doubted |= set(ids)
 
     def _find_image(self, resource: str, key: KeyPath, version: int) -> Image:
-        for images in (self.newest, self.previous):
-            image = images.get((resource, key))
+        # A restore that first backs up local changes still has the image that it read, even if that is damaged since.
+        former = (image for place, image in reversed(self.stored.items()) if place[:2] == (resource, key))
+        for image in chain((self.newest.get((resource, key)), self.previous.get((resource, key))), former):
             if image is not None and image.version == version:
                 return image
         raise HistoryError(f"no image of {key} for {resource!r} has version {version}")
@@ -521,7 +522,8 @@ class Ledger:
 
     def _damaged(self, event: events.ImageDamaged) -> AnyEvent:
         checkpoint = event.resource, event.key
-        self.newest.pop(checkpoint, None)
+        if damaged := self.newest.pop(checkpoint, None):
+            self.stored[*checkpoint, damaged.tree.digest] = damaged
         before = self.previous.pop(checkpoint, None)
         if event.left is not None:
             assert before is not None, f"event {event.id} leaves version {event.left}, which was never saved"
