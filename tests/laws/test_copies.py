@@ -74,6 +74,10 @@ def test_a_removed_node_does_not_fail_the_witness_of_its_successor() -> None:
     check_takeover(544_194_373)
 
 
+def test_a_frozen_member_does_not_make_up_for_an_absent_one_that_is_behind() -> None:
+    check_seed(468_009_689)
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(sizes.COPIES_CHECKED))
 def test_no_run_contradicts_check(seed: int) -> None:
