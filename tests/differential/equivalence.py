@@ -53,6 +53,8 @@ def violations(original: Trace, fixed: Trace, *, what_if: bool = False) -> Itera
         yield "writes", f"{[each.change for each in old_writes]} became {[each.change for each in new_writes]}"
         return
     pairs = list(zip(old_writes, new_writes, strict=True))
+    if what_if and not pairs and _fails_sooner(others, new_others):
+        return
     for position, (old, new) in enumerate(zip_longest(others, new_others)):
         if old != new and not _reads_moved_write(old, new, position, pairs):
             yield "other effects", f"'{old}' became '{new}'"
@@ -67,6 +69,17 @@ def violations(original: Trace, fixed: Trace, *, what_if: bool = False) -> Itera
                 yield "barrier", f"'{old.change}' moved across '{crossed}'"
             elif is_start or (crossed.action not in PASSIVE and (ends_another or new.position > old.position)):
                 yield "in force", f"'{old.change}' moved across '{crossed}'"
+
+
+def _fails_sooner(old: list[Change], new: list[Change]) -> bool:
+    """Whether both runs end alike, and the fixed one skips only passive effects.
+
+    Under -WhatIf, a write to a new key fails because the key was not created. If it is moved up, it fails sooner.
+    """
+    if not new or new[-1].action != "exit" or "Cannot find path" not in str(new[-1]):
+        return False
+    shared = len(new) - 1
+    return new == old[:shared] + old[-1:] and all(each.action in PASSIVE for each in old[shared:-1])
 
 
 def written_nodes(effects: Trace) -> list[str]:
