@@ -14,8 +14,6 @@ from failsim.history.events import STALE_COPY, Blocker
 MOST_NODES_LOST = 2
 """A three-way mirror or dual parity tolerates the loss of this many nodes (fact 225)."""
 
-_TOO_FEW_NODES = "offline (too few nodes for the pool)"
-
 
 def find_storage_blocker(cluster: ClusterState, resource: str, node: str) -> Blocker | None:
     """Return why the node cannot use the resource's storage, which has no fault of its own; None if it can."""
@@ -30,11 +28,9 @@ def find_storage_blocker(cluster: ClusterState, resource: str, node: str) -> Blo
     elif not cluster.reaches_storage(node, name, resource):
         state = f"unreachable in site {' and '.join(copies)}"
     elif storage.pool and not (node in cluster.members() and _has_pool_quorum(cluster, name, node, site)):
-        state = _TOO_FEW_NODES
+        state = "offline (too few nodes for the pool)"
     elif stale := list_stale_copies(cluster, name, node):
         state = f"offline ({' and '.join(stale)} {STALE_COPY})"
-    elif _lacks_current_members(cluster, name, node):  # those that are behind are still absent
-        state = _TOO_FEW_NODES
     else:
         return None
     return Blocker("storage", name, state=state)
@@ -101,23 +97,16 @@ def list_stale_sites(cluster: ClusterState, name: str, node: str) -> list[str]:
     return [site for site in stale if cluster.reaches_copy(node, name, site)]
 
 
-def _lacks_current_members(cluster: ClusterState, name: str, node: str) -> bool:
-    """Return whether the storage is a pool with members that are behind, and too few of the others answer the node."""
-    if not cluster.stale_copies or not cluster.plan.all_storage[name].pool:
-        return False
-    site, silent = cluster.plan.sites.get(node), cluster.nodes.keys() - cluster.touched(node)
-    stale = {each for each in _list_servers(cluster, name, site) if (name, each) in cluster.stale_copies}
-    return bool(stale) and not _has_pool_quorum(cluster, name, node, site, stale | silent)
-
-
 def list_stale_copies(cluster: ClusterState, name: str, node: str) -> list[str]:
     """Return the sites or pool members that the node needs for the storage, but that are behind."""
     stale = {place for storage, place in cluster.stale_copies if storage == name}
     if not stale:
         return []
-    if _lacks_current_members(cluster, name, node):
-        servers = (each for each in _list_servers(cluster, name, cluster.plan.sites.get(node)) if each in stale)
-        if present := [each for each in servers if reaches_drives(cluster, name, node, each)]:
+    if cluster.plan.storage[name].pool:
+        site, silent = cluster.plan.sites.get(node), cluster.nodes.keys() - cluster.touched(node)
+        servers = (each for each in _list_servers(cluster, name, site) if each in stale)
+        present = [each for each in servers if reaches_drives(cluster, name, node, each)]
+        if present and not _has_pool_quorum(cluster, name, node, site, stale | silent):
             return present
     return list_stale_sites(cluster, name, node)
 
