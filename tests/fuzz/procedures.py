@@ -74,11 +74,15 @@ def run_file(file: Path) -> tuple[int, str, str]:
     raise AssertionError("it has not ended")
 
 
+NOTICE = re.compile(r"cmd\.exe reads it in code page|^[\d,]+ cases? checked after ")
+"""Lines on stderr that are not errors. A slow check reports its progress there."""
+
+
 def wrong(file: Path, status: int, out: str, err: str) -> str:
     """What is wrong with such an answer; empty: it is a result, or one line with its place."""
     if status not in (0, 1, 2, 3):
         return f"status {status}"
-    errors = [line for line in err.splitlines() if "cmd.exe reads it in code page" not in line]  # only a notice
+    errors = [line for line in err.splitlines() if not NOTICE.search(line)]
     if len(errors) != (1 if status == 2 else 0):
         return f"status {status}, and this on stderr: {err}"
     if status == 2 and re.search(rf"{re.escape(file.name)}:\d+:\d+: ", err) is None:
