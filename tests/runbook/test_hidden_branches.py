@@ -81,6 +81,25 @@ def test_a_redirection_does_not_apply_to_the_next_command_of_a_pipeline(stream, 
     assert "offline-edit" in shown(result)
 
 
+WRONG_PASS = pytest.mark.xfail(raises=AssertionError, strict=True, reason="a redirected expression; see limits.md")
+
+
+@pytest.mark.parametrize(
+    ("expression", "first"),
+    [
+        ("@(Write-Output App *>&1)", "App"),
+        ("@(Write-Output App) 2>$null", "App"),
+        ("(@(Write-Output App)) *>&1", "A"),
+        pytest.param("@(Write-Output App) *>&1", "App", marks=WRONG_PASS),
+        pytest.param("(@(Write-Output App)) 2>$null", "A", marks=WRONG_PASS),
+    ],
+)
+def test_a_redirection_unrolls_only_an_array_in_parentheses(expression, first):
+    """The expected values come from PowerShell 7."""
+    result = check(EDIT, f"$names = {expression}", f"if ($names[0] -eq '{first}') {{{UNSAFE}}} else {{{SAFE}}}")
+    assert result.passed is False, shown(result)
+
+
 @pytest.mark.parametrize(
     "query",
     [
