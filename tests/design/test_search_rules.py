@@ -9,7 +9,7 @@ import pytest
 from failsim.design import diagram, searches
 from failsim.design.failures import Order
 from failsim.design.recovery import find_longest_recovery
-from failsim.design.search import review
+from failsim.design.search import _Reviewer, review
 from failsim.explore.checker.availability import AvailabilitySearch
 from failsim.judge.outages import Obstacle, ObstacleKind
 from tests.design.builders import (
@@ -211,3 +211,15 @@ def test_isolated_nodes_lose_quorum_without_a_complete_search():
 def test_witness_disk_without_a_site_is_tried_at_each_end_of_a_link(quorum, name, expected):
     (cell,) = searched(name, sites=SITES, groups={}, quorum=quorum).cells
     assert (cell.survives, cell.quorum.needs_site) == (expected, expected == "inconclusive")
+
+
+@pytest.mark.parametrize(
+    ("east", "west", "needs_site"), [(UNKNOWN, NO, True), (NO, UNKNOWN, True), (UNKNOWN, yes(0), False)]
+)
+def test_witness_site_that_fails_is_reported_before_an_incomplete_search(monkeypatch, east, west, needs_site):
+    def answer_for(self, subject, combination):
+        return {"East": east, "West": west}.get(combination.first.site, yes(0))
+
+    monkeypatch.setattr(_Reviewer, "_answer_for", answer_for)
+    (cell,) = searched("link East-West", sites=SITES, groups={}, quorum=DISK_WITNESS).cells
+    assert (cell.survives, cell.quorum.needs_site) == ("inconclusive", needs_site)

@@ -7,6 +7,7 @@ from decimal import Decimal
 from typing import Any
 
 import pytest
+from msgspec.structs import replace
 
 from failsim.cluster.plan import ResourcePlan
 from failsim.cluster.state import ClusterState
@@ -82,3 +83,10 @@ def test_a_resource_that_the_cluster_once_had_counts() -> None:
     assert fingerprints._walk(databases) == fingerprints._walk(other)
     other.known = other.known | {"Gone": ResourcePlan(name="Gone", group="G")}
     assert fingerprints._walk(databases) != fingerprints._walk(other)
+
+
+def test_the_initial_plan_does_not_count() -> None:
+    databases = start_run(scenario(NAMES[0])).world.database
+    fingerprints, other = Fingerprints(), databases.copy()
+    other.setup_plan = replace(other.setup_plan, resources={})
+    assert fingerprints._walk(databases) == fingerprints._walk(other)
