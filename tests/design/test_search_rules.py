@@ -216,7 +216,7 @@ def test_witness_disk_without_a_site_is_tried_at_each_end_of_a_link(quorum, name
 @pytest.mark.parametrize(
     ("east", "west", "needs_site"), [(UNKNOWN, NO, True), (NO, UNKNOWN, True), (UNKNOWN, yes(0), False)]
 )
-def test_witness_site_that_fails_is_reported_before_an_incomplete_search(monkeypatch, east, west, needs_site):
+def test_witness_site_that_fails_takes_precedence_over_an_incomplete_search(monkeypatch, east, west, needs_site):
     def answer_for(self, subject, combination):
         return {"East": east, "West": west}.get(combination.first.site, yes(0))
 

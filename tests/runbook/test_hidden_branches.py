@@ -81,23 +81,26 @@ def test_a_redirection_does_not_apply_to_the_next_command_of_a_pipeline(stream, 
     assert "offline-edit" in shown(result)
 
 
-WRONG_PASS = pytest.mark.xfail(raises=AssertionError, strict=True, reason="a redirected expression; see limits.md")
+WRONG_BRANCH = pytest.mark.xfail(raises=AssertionError, strict=True, reason="a redirected expression; see limits.md")
 
 
 @pytest.mark.parametrize(
-    ("expression", "first"),
+    ("expression", "condition"),
     [
-        ("@(Write-Output App *>&1)", "App"),
-        ("@(Write-Output App) 2>$null", "App"),
-        ("(@(Write-Output App)) *>&1", "A"),
-        pytest.param("@(Write-Output App) *>&1", "App", marks=WRONG_PASS),
-        pytest.param("(@(Write-Output App)) 2>$null", "A", marks=WRONG_PASS),
+        ("@(Write-Output App *>&1)", "$names[0] -eq 'App'"),
+        ("@(Write-Output App) 2>$null", "$names[0] -eq 'App'"),
+        ("(@(Write-Output App)) *>&1", "$names[0] -eq 'A'"),
+        pytest.param("@(Write-Output App) *>&1", "$names[0] -eq 'App'", marks=WRONG_BRANCH),
+        pytest.param("@() *>&1", "$null -ne $names", marks=WRONG_BRANCH),
+        pytest.param("(@(Write-Output App)) 2>$null", "$names[0] -eq 'A'", marks=WRONG_BRANCH),
     ],
 )
-def test_a_redirection_unrolls_only_an_array_in_parentheses(expression, first):
-    """The expected values come from PowerShell 7."""
-    result = check(EDIT, f"$names = {expression}", f"if ($names[0] -eq '{first}') {{{UNSAFE}}} else {{{SAFE}}}")
-    assert result.passed is False, shown(result)
+@pytest.mark.parametrize(("taken", "skipped"), [(UNSAFE, SAFE), (SAFE, UNSAFE)], ids=["unsafe", "safe"])
+def test_a_redirection_unrolls_only_an_array_in_extra_parentheses(expression, condition, taken, skipped):
+    """Each condition is true in PowerShell 7."""
+    result = check(EDIT, f"$names = {expression}", f"if ({condition}) {{{taken}}} else {{{skipped}}}")
+    assert result.passed is (taken == SAFE), shown(result)
+    assert ("offline-edit" in shown(result)) is (taken == UNSAFE)
 
 
 @pytest.mark.parametrize(
