@@ -299,6 +299,12 @@ def reaches_rollback(shell: PSState) -> bool:
     )
 
 
+def reaches_fallback(shell: PSState) -> bool:
+    """Whether an error that is thrown now could reach a handler that lets the script continue."""
+    handlers = [node for frame in shell.frames if type(frame) is CallFrame for node in _list_handlers(frame)]
+    return bool(handlers) and Trait.STOPS not in get_traits(shell).of(handlers).traits
+
+
 def _guards_only_reads(shell: PSState, frame: CallFrame) -> bool:
     """Whether an open `try` statement has changes in its handlers alone, so that only a failed read leads to them."""
     within, changes = frame.source.inventory.within, shell.evidence_of(frame.source).suspects

@@ -257,6 +257,8 @@ def _take_next(shell: PSState, frame: CallFrame, op: ops.NextOp) -> None:
     if op.name == "_":
         frame.scope.variables["_"] = item
     else:
+        if iteration.taken == 1:  # the statement that has read the collection is still the current one
+            timed.assign(shell, frame, op.name, item)
         shell.assign(op.name, item)
 
 

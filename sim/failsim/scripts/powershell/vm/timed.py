@@ -16,7 +16,8 @@ A loop *polls* if it waits and looks something up. Its number of rounds depends 
 from failsim.scripts import questions
 from failsim.scripts.powershell.library import outcomes
 from failsim.scripts.powershell.library.analysis.skipped import skip_branch
-from failsim.scripts.powershell.library.analysis.traits import LOOP_JUMPS, QUIET, Trait, get_traits
+from failsim.scripts.powershell.library.analysis.tallies import ADDS
+from failsim.scripts.powershell.library.analysis.traits import LOOP_JUMPS, QUIET, Summary, Trait, get_traits
 from failsim.scripts.powershell.runtime import dates
 from failsim.scripts.powershell.runtime import instructions as ops
 from failsim.scripts.powershell.runtime.command_sites import strip_scope_prefix
@@ -24,7 +25,7 @@ from failsim.scripts.powershell.runtime.compiler import SkippedBranch
 from failsim.scripts.powershell.runtime.frames import CallFrame
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.unwinding import LoopBlock
-from failsim.scripts.powershell.runtime.values import Date, PSValue, TimeSpan, Unknown
+from failsim.scripts.powershell.runtime.values import Date, Hashtable, PSObject, PSValue, TimeSpan, Unknown
 from failsim.syntax.powershell import nodes as ast
 
 
@@ -59,12 +60,35 @@ def follow(shell: PSState, frame: CallFrame, step: ops.Op, *, begins: bool) -> N
     shell.timed_depth = depth  # if a call or a capture has ended, the statement around it is now the timed one
     if type(step) is ops.WriteOp and frame.out is not None:
         shell.timed_depth -= 1  # the statement that collects this output is timed too
-    elif type(step) in (ops.SetMemberOp, ops.SetIndexOp):
-        # A timed value is stored in an object, so each variable of this scope that holds the object is timed.
-        receiver = frame.values[-2]  # below the member name or the index
-        shell.timed_variables |= {name for name, value in frame.scope.variables.items() if value is receiver}
+    elif (receiver := _find_receiver(frame, step)) is not None:
+        # A timed value is stored in an object, so each variable that holds the object is timed.
+        for scope in (call.scope for call in shell.frames if type(call) is CallFrame):
+            shell.timed_variables |= {name for name, value in scope.variables.items() if _holds(value, receiver)}
     elif begins or (type(step) is ops.RunOp and _is_message(frame)):
         shell.timed_depth = 0  # the timed statement has ended, or only passes the time to a command such as a logger
+
+
+def _find_receiver(frame: CallFrame, step: ops.Op) -> PSValue:
+    """Return the object in which an instruction stores a value, if any."""
+    receiver: PSValue = None
+    if type(step) in (ops.SetMemberOp, ops.SetIndexOp):
+        receiver = frame.values[-2]  # below the member name or the index
+    elif type(step) is ops.MethodOp and str(frame.values[-step.count - 1]).lower() in ADDS:
+        receiver = frame.values[-step.count - 2]  # below the method name and the arguments
+    elif type(step) is ops.RunOp and str(frame.top.name).lower() == "add-member":
+        given = [*(value for _, _, value, _ in frame.top.arguments), *frame.values[-2:-1]]  # or the pipeline's input
+        receiver = next((value for value in given if isinstance(value, PSObject)), None)
+    return receiver
+
+
+def _holds(value: PSValue, receiver: PSValue, depth: int = 3) -> bool:
+    """Whether a value is this object or contains it. `depth` ends a cycle."""
+    parts: list[PSValue] = []
+    if isinstance(value, Hashtable | PSObject):
+        parts = [part for _, part in (value.items if isinstance(value, Hashtable) else value.members).values()]
+    elif isinstance(value, list):
+        parts = value
+    return value is receiver or (depth > 0 and any(_holds(part, receiver, depth - 1) for part in parts))
 
 
 def _is_message(frame: CallFrame) -> bool:
@@ -80,7 +104,7 @@ def assign(shell: PSState, frame: CallFrame, name: str, value: PSValue) -> None:
     # In a poll, a number is taken for a count, and a Boolean (also an `int` for Python) or a date for a flag.
     if shell.timed_depth or (isinstance(value, int | Date) and _find_poll(frame)):
         shell.timed_variables |= names
-    else:
+    elif not (frame.scope.outer and frame.scope.outer.holder(name.lower())):  # the caller's variable stays timed
         shell.timed_variables -= names
 
 
@@ -122,6 +146,9 @@ def decide(shell: PSState, frame: CallFrame, branch: SkippedBranch, after: int, 
 
     poll = _find_poll(frame)
     if (poll and frame.at in poll.forced) or not _matters(shell, branch, holds=holds, polls=poll is not None):
+        # A statement without traits only yields a value, as in `$result = if ($slow) { 'Late' }`.
+        if not poll and frame.out is not None and Summary() in (get_traits(shell).of([node]) for node in branch.nodes):
+            shell.timed_depth = min(shell.timed_depth or _depth(shell), _depth(shell) - 1)
         return holds
     if poll:  # ask only once for each test: one round stands for all
         poll.forced += (frame.at,)
@@ -132,16 +159,24 @@ def decide(shell: PSState, frame: CallFrame, branch: SkippedBranch, after: int, 
     return answer
 
 
+def _is_successful_exit(node: ast.Node) -> bool:
+    """Whether a statement may be `exit 0`. Other exits guard the next lines against a wait that has failed."""
+    codes = (part.text for part in node.walk() if isinstance(part, ast.Number))
+    return isinstance(node, ast.Exit) and all(code == "0" for code in codes)
+
+
 def _matters(shell: PSState, branch: SkippedBranch, *, holds: bool, polls: bool) -> bool:
     """Whether the side that the simulated result rules out could lead to other changes. `polls`: it is in a poll."""
     traits = get_traits(shell)
     ruled_out = traits.of(branch.nodes[branch.first :] if holds else branch.nodes[: branch.first])
-    # A timeout that only stops the script makes no further change, unless a handler then makes one.
+    # A timeout that only stops the script makes no further change, unless a handler makes one or continues.
     if Trait.STOPS in ruled_out.traits and ruled_out.has_only(QUIET | Trait.STOPS | Trait.COMPLAINS):
-        return outcomes.reaches_rollback(shell)
+        return outcomes.reaches_rollback(shell) or outcomes.reaches_fallback(shell)
 
     both = traits.of(branch.nodes)
     if polls:
         # Jumps and flags need no question here. `open_loop` has marked what they decide, so later tests ask.
         return Trait.OTHER in both.traits
+    if any(map(_is_successful_exit, branch.nodes)):  # a rollback may follow `if ($isInTime) { exit 0 }`
+        return True
     return bool(both.traits & (Trait.OTHER | Trait.RETURNS | LOOP_JUMPS)) or any(map(traits.is_relevant, both.assigns))

@@ -10,6 +10,7 @@ from functools import lru_cache
 from failsim.scripts.powershell.library.analysis.tallies import (
     find_compared_counters,
     find_compared_sources,
+    find_compared_tallies,
     find_varying_parameters,
     has_no_limit,
 )
@@ -67,9 +68,10 @@ def is_limited_wait(shell: PSState, changed: frozenset[str]) -> bool:
 def forget_counts(shell: PSState, changed: frozenset[str]) -> None:
     """Make the counts of an unlimited wait unknown if the script tests them, because a real job may take longer."""
     trees = [evidence.source.inventory.script for evidence in shell.evidence.values()]
+    tallies = set(map(strip_scope_prefix, find_compared_tallies(shell, _list_open_loops(shell)[-1:])))
     for name in find_compared_sources(trees, get_traits(shell)):
         scope = shell.scope.holder(name)
-        if name in changed and scope and isinstance(scope.variables[name], int | float):
+        if name in changed and scope and (name in tallies or isinstance(scope.variables[name], int | float)):
             unknown = values.Unknown("depends on how long a background job runs")
             scope.variables[name] = identities.identify(unknown, name)
 

@@ -24,7 +24,7 @@ from failsim.scripts.powershell.runtime.unwinding import LoopBlock
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.nodes import Node
 
-_ADDS = ("add", "addrange", "append", "appendline", "enqueue", "insert", "push")
+ADDS = ("add", "addrange", "append", "appendline", "enqueue", "insert", "push")
 _COMPARISONS = ("eq", "ne", "gt", "ge", "lt", "le")
 _MEMBERSHIPS = ("in", "notin", "contains", "notcontains")
 _SIZES = ("count", "length")
@@ -106,7 +106,9 @@ def find_compared_counters(loop: Sequence[Node]) -> list[str]:
 
 def find_compared_sources(trees: Sequence[Node], traits: ScriptTraits) -> list[str]:
     """Return the variables that a script compares to a limit, also indirectly, as after `$minutes = $count / 60`."""
-    variables = _find_variables(list(_list_compared(trees)))
+    parts = list(_list_compared(trees))
+    called = [ast.constant_name(part.name) for part in parts if isinstance(part, ast.Command)]
+    variables = _find_variables([*parts, *(function for name in called for function in traits.get_definitions(name))])
     flows = list(_list_flows(trees, traits))
     for targets, value in [*reversed(flows), *flows]:
         if targets & variables:
@@ -174,7 +176,7 @@ def _list_grown(loop: Sequence[Node]) -> Iterator[tuple[str, str]]:
     collections = find_counters(loop)
     for node in walk_all(loop):
         match node:
-            case ast.MethodCall(receiver=ast.Variable(name=name)) if ast.constant_name(node.name) in _ADDS:
+            case ast.MethodCall(receiver=ast.Variable(name=name)) if ast.constant_name(node.name) in ADDS:
                 collections.append(name.lower())
             case ast.Increment(target=target) | ast.Assignment(target=target) if member := _split_member(target):
                 variable, _ = member

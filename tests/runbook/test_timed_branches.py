@@ -1,0 +1,33 @@
+"""A rollback that depends on a duration is checked, however the duration gets to its test."""
+
+import pytest
+
+from tests.support.two_role_checks import EDIT, START, STOP, UNDO, check, shown
+
+pytestmark = pytest.mark.slow
+
+MEASURE = "$t = Get-Date; sleep 5; $d = ((Get-Date) - $t).TotalSeconds"
+POLL = "$j = Start-Job { 1 }; while ($j.State -eq 'Running')"
+SCRIPTS = {
+    "exit 0": "if ($d -lt 60) { exit 0 }; UNDO",
+    "exit": "if ($d -lt 60) { exit }; UNDO",
+    "value of if": "$v = if ($d -gt 60) { 'slow' } else { 'ok' }; if ($v -eq 'slow') { UNDO }",
+    "flag of catch": "$ok = $true; try { if ($d -gt 60) { throw } } catch { $ok = $false }; if (!$ok) { UNDO }",
+    "local namesake": "function F { $d = 'x' }; F; if ($d -gt 60) { UNDO }",
+    "foreach": "foreach ($x in @($d)) { if ($x -gt 60) { UNDO } }",
+    "list": "$r = [Collections.ArrayList]@(); $r.Add($d); if ($r[0] -gt 60) { UNDO }",
+    "nested table": "$r = @{G = @{}}; $r.G.S = $d; if ($r.G.S -gt 60) { UNDO }",
+    "caller's table": "$r = @{}; function F { $r.S = $d }; F; if ($r.S -gt 60) { UNDO }",
+    "Add-Member": "$r = [pscustomobject]@{}; $r | Add-Member NoteProperty S $d; if ($r.S -gt 60) { UNDO }",
+    "returned count": f"function F {{ $n = 0; {POLL} {{ $n++; sleep 5 }}; $n }}; if ((F) -gt 300) {{ UNDO }}",
+    "count in a table": f"$s = @{{N = 0}}; {POLL} {{ $s.N++; sleep 5 }}; if ($s.N -gt 300) {{ UNDO }}",
+}
+
+
+@pytest.mark.parametrize("name", SCRIPTS)
+def test_the_slow_branch_is_checked(name):
+    rollbacks = f"\n{STOP}\n{UNDO}\n{START}\n", UNDO
+    unsafe, safe = (check(EDIT, MEASURE, SCRIPTS[name].replace("UNDO", each)) for each in rollbacks)
+    assert unsafe.passed is False
+    assert "(offline-edit)" in shown(unsafe)
+    assert safe.passed is True, shown(safe)
