@@ -25,6 +25,12 @@ def test_the_timeout_branch_is_checked(name):
     assert safe.passed is True, shown(safe)
 
 
+def test_a_restart_before_the_first_change_can_time_out():
+    unsafe, safe = (check(RESTART, POLLS["state"], EDIT, f"if ($s -ne 'Up') {{{each}}}") for each in (UNSAFE, SAFE))
+    assert (unsafe.passed, safe.passed) == (False, True)
+    assert "(offline-edit)" in shown(unsafe)
+
+
 def test_a_node_may_also_return_at_once():
     assert check(EDIT, f"if ({STATE} -eq 'Down') {{ sleep 60; if ({STATE} -eq 'Up') {{{UNSAFE}}} }}").passed is False
 

@@ -190,7 +190,9 @@ def _is_shown_down(world: World, script: RunningScript, node: str) -> bool:
         script.down_polls -= 1
         return True
     is_member = node in world.cluster.view.members  # so of a loop's polls, only the last needs such a long run
-    if is_member and _ask_late_event(world, script, QuestionKind.NODE, f"the long-term state of {node}"):
+    has_node_left = world.cluster.view.epoch > 1  # a restart can also fail before the first change
+    text = f"the long-term state of {node}"
+    if is_member and _ask_late_event(world, script, QuestionKind.NODE, text, is_due=has_node_left):
         script.down_node, script.down_polls = node, MAX_POLLS
         return True
     return _ask_late_event(world, script, QuestionKind.NODE, f"the state of {node}")
@@ -224,15 +226,17 @@ def _list_shown_names(world: World, asked: Execute | Query | Inspect) -> set[str
     return set()
 
 
-def _ask_late_event(world: World, script: RunningScript, kind: QuestionKind, text: str) -> bool:
-    """Ask one of the `LATE_EVENTS`, and return whether it has happened in this case."""
+def _ask_late_event(
+    world: World, script: RunningScript, kind: QuestionKind, text: str, *, is_due: bool = False
+) -> bool:
+    """Ask one of the `LATE_EVENTS`, and return whether it has happened. `is_due`: ask even before a change."""
     ledger = world.recorder.ledger
     if world.case is None or ledger.is_disturbed or list_failing_groups(world):  # one failure at a time
         return False
 
     # The number is part of the question's name, which stored tokens contain. The questions that are asked while the
     # script has only removed a checkpoint are numbered 0, -1, -2, so that they do not renumber the others: 1, 2, 3.
-    if _has_changed_something(world):
+    if is_due or _has_changed_something(world):
         number = script.inquiry.count(kind, text)
     elif _has_removed_checkpoint(world):
         number = 1 - script.inquiry.count(kind, f"early: {text}")
