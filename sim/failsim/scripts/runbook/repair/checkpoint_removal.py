@@ -39,7 +39,8 @@ _TARGET = re.compile(r"-comp|-cn|-session|@")
 """The start of a parameter of `Invoke-Command` that names a computer, or of a splat that may."""
 
 _DRY_RUN = re.compile(
-    r"\$(?:\w+:)?(?:\w*dry_?run|dry|whatif|preview|(?:test|report|check)(?:only|mode)|apply|commit|execute)"
+    r"\$(?:\w+:)?(?:\w*dry_?run\w*|dry|whatif|preview|apply|commit|execute"
+    r"|(?:test|report|check|whatif|preview)(?:only|mode))"
 )
 """The usual names of a script's own switch between a dry run and a real one."""
 
@@ -202,7 +203,7 @@ def enclose_statements(
 def _has_unusable_switch(tree: ScriptTree, statements: Sequence[ast.Node], edits: Sequence[ast.Node]) -> bool:
     """Whether statements have a dry-run switch that cannot also decide whether the checkpoint commands run."""
     nodes = [node for each in statements for node in each.walk()]
-    if any(map(_tests_dry_run, statements)) or any(_has_hidden_switch(tree, node) for node in nodes):
+    if any(_tests_dry_run(tree, each) for each in statements) or any(_has_hidden_switch(tree, node) for node in nodes):
         return True
     switches = {_get_switch(tree, node) for node in nodes} - {""}
     # An edit without that switch would run while the removal is skipped.
@@ -220,24 +221,41 @@ def _has_unusable_switch(tree: ScriptTree, statements: Sequence[ast.Node], edits
     return not list_variables(" ".join(switches)).isdisjoint(own)
 
 
-def _tests_dry_run(statement: ast.Node) -> bool:
+def _tests_dry_run(tree: ScriptTree, statement: ast.Node) -> bool:
     """Whether a statement has a test such as `if ($DryRun)`. A removal around it would also happen in a dry run."""
     tests = [test for node in statement.walk() if isinstance(node, ast.If) for test, _ in node.branches]
-    if tests:  # a remote block can test an argument under another name
-        calls = (node for node in statement.walk() if isinstance(node, ast.Command) and _is_remote_call(node))
-        tests += [value for call in calls for value in call.values if not isinstance(value, ast.ScriptBlock)]
-    return any(_names_dry_run(node) for test in tests for node in test.walk())
+    has_condition = bool(tests)
+    uses = [use for node in tree.nodes for use in tree.list_uses(node)]
+    for node in statement.walk():
+        if "whatifpreference" in list_assigned(node):
+            tests.append(node)
+        elif isinstance(node, ast.Command) and not _get_switch(tree, node):
+            # A routine or a remote block can test an argument under another name.
+            calls_routine = any(part in uses for part in node.walk())
+            if calls_routine or (has_condition and _is_remote_call(node)):
+                tests += [value for value in node.arguments if not _has_block(value)]
+
+    derived: set[str] = set()  # as in `$isReal = -not $DryRun`
+    for node in sorted(tree.nodes, key=lambda node: node.at):
+        if isinstance(node, ast.Assignment) and not _has_block(node) and _names_dry_run(node.value, derived):
+            derived.update(list_assigned(node))
+    return any(_names_dry_run(test, derived - {"whatifpreference"}) for test in tests)
 
 
-def _names_dry_run(node: ast.Node) -> bool:
-    name = f"${ast.constant_name(node.name)}" if isinstance(node, ast.Member) else get_name(node)
-    return _DRY_RUN.fullmatch(name) is not None
+def _has_block(node: ast.Node) -> bool:
+    return any(isinstance(part, ast.ScriptBlock) for part in node.walk())
+
+
+def _names_dry_run(node: ast.Node, derived: set[str]) -> bool:
+    """Whether an expression has a dry-run switch as a variable, a property or a key, or a `derived` variable."""
+    names = (get_name(part) or f"${ast.constant_name(part)}" for part in node.walk())
+    return any(_DRY_RUN.fullmatch(name) or list_variables(name) & derived for name in names)
 
 
 def _has_hidden_switch(tree: ScriptTree, node: ast.Node) -> bool:
     """Whether a command may get a `-WhatIf` whose value cannot be copied: by splatting, or as a nested expression."""
     if isinstance(node, ast.Splat):
-        return re.search(r"(?i)(?<![-$])\bwhatif\W{0,3}=", tree.text) is not None
+        return re.search(r"(?i)(?<![-$])\bwhatif(?:\s*=|['\"])", tree.text) is not None
     words = split_words(tree.text, node) if isinstance(node, ast.Command) else ()
     return any(word.lower().startswith("-whatif:") and not rewrites.WHAT_IF.match(word) for word in words)
 
@@ -248,7 +266,7 @@ def _calls_dry_run(barriers: FixBarriers, statement: ast.Node) -> bool:
     own = tree.lines_of(statement)
     called = barriers.with_routines(own).difference(own)
     for routine in (node for line in sorted(called) for node in tree.on_line(line) if tree.list_uses(node)):
-        has_switch = _tests_dry_run(routine) or any(_get_switch(tree, node) for node in routine.walk())
+        has_switch = _tests_dry_run(tree, routine) or any(_get_switch(tree, node) for node in routine.walk())
         uses = (use for use in tree.list_uses(routine) if use in statement.walk())
         blocks = [node for use in uses for node in use.walk() if isinstance(node, ast.ScriptBlock)]  # it may run them
         lines = [line for node in (routine, *blocks) for line in tree.lines_of(node)]
@@ -326,7 +344,7 @@ def _find_whole_loops(barriers: FixBarriers, site: ast.Node, depth: int = 4) -> 
     loops = tree.find_around(site, lambda node: node is not site and _is_loop(node)) if depth else []
     statements = (statement for loop in loops for statement in tree.find_statements([loop])[0])
     if not loops or any(
-        _tests_dry_run(each) or _calls_dry_run(barriers, each) or barriers.may_change_cluster(tree.lines_of(each))
+        _tests_dry_run(tree, each) or _calls_dry_run(barriers, each) or barriers.may_change_cluster(tree.lines_of(each))
         for each in statements
     ):
         return [site]
