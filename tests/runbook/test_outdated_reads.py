@@ -315,3 +315,17 @@ def test_a_check_of_one_value_does_not_hide_the_use_of_another(data, rules):
     guard = f"$p = Invoke-Command B {{ gp {PATH} }}; if ($p.Data -ne 5) {{ throw 'no' }}"
     lines = f"sp {PATH} Data 7; sp {PATH} Port 81", guard, LATER_EDIT, f"sp {PATH} Listen {data}"
     assert list_rules(check(*lines, passive=5)) == rules
+
+
+LATER_USES = {
+    "a skipped change": f"if ($port -eq 81) {{ sp {PATH} Listen 1 }}",
+    "after a verified move": f"{IF_NOT_MOVED} {{ throw 'no' }}; Invoke-Command B {{ sp {PATH} Listen $using:port }}",
+}
+
+
+@pytest.mark.parametrize("use", LATER_USES.values(), ids=LATER_USES)
+@pytest.mark.parametrize(("port", "rules"), [("$p.Port", ["unverified-copy"]), ("81", [])])
+def test_an_unchecked_value_is_followed_although_no_change_is_predicted(use, port, rules):
+    guard = f"$p = Invoke-Command B {{ gp {PATH} }}; if ($p.Data -ne 5) {{ throw 'no' }}"
+    lines = f"sp {PATH} Data 7; sp {PATH} Port 81", guard, LATER_EDIT, f"$port = {port}", use
+    assert list_rules(check(*lines, passive=5)) == rules

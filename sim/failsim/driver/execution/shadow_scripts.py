@@ -9,6 +9,8 @@ write counts as derived unless that shadow was going to make it, or it restores 
 Never:    an effect of the shadow on the cluster. Its files and values exist only in `Ledger.shadow_data`.
 """
 
+from collections import Counter
+
 from msgspec.structs import replace
 
 from failsim.commands.requests import Command, QueryKey, RegistryRequest, Target
@@ -263,9 +265,10 @@ def _answer_read(world: World, script: RunningScript, shadow: RunningScript) -> 
     if not repeats_edit or _list_cells(others) == _list_cells(writes):
         return current
 
-    for cell in cells if _has_change(world, others) else ():  # keep following the values that are not checked
+    # Keep following the values that are not checked. Trying each one is slow, so repeat that only before a change.
+    for cell in cells if _has_change(world, others) else [each for each in cells if each not in script.untraced_cells]:
         rest = tuple(each for each in cells if each != cell)
-        if rest and _list_cells(look_ahead(rest)[0]) == _list_cells(others):
+        if rest and Counter(_list_cells(look_ahead(rest)[0])) >= Counter(_list_cells(others)):
             cells = rest
     script.untraced_cells |= set(cells)
     return _answer(world, shadow, original=cells)
