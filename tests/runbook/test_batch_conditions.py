@@ -21,6 +21,11 @@ def judge(text):
         'if "%USERNAME:~3%"==""',
         'if "%USERNAME:Administrator=%" neq ""',
         'if "%TEMP:~0,1%"=="D"',
+        'set here=%~dp0\nif not "%here:prod=%"=="%here%"',
+        'set here=%~dp0\nif "%here:\\=/%"=="D:/prod/"',
+        'set here=%~p0\nif "%here:~10,4%"=="prod"',
+        'for %%f in ("%CD%") do set name=%%~nxf\nif "%name:~7,4%"=="prod"',
+        'for %%a in (-c:"x") do set v=%%~a\nif "%v:"=Q%"=="-c:QxQ"',
         'if "%DATE:~10,4%"==""',
         "set y=%DATE:~10,4%\nif not defined y",
         r'for %%f in (D:\a\b\..) do if "%%~ff %%~nxf"=="D:\a a"',
@@ -86,3 +91,10 @@ def test_eof_without_a_colon_needs_its_label():
     assert judge("goto eof") == (None, {"nothing-checked"})
     assert judge("call :a\nexit /b 0\n:a\ngoto eof") == (None, {"unsupported-command"})
     assert judge(f"call :a\nif errorlevel 1 {LOSS}\nexit /b\n:a\ngoto eof")[0] is False
+
+
+@pytest.mark.parametrize("start", ["echo y|", "echo Setting %1 &"])
+def test_a_command_after_echo_needs_its_argument(start):
+    write = r"reg add HKLM\SOFTWARE\App /v Name /f /d"
+    assert judge(f'{start} {write} "%1"') == (None, {"missing-input"})
+    assert judge(f'{start} {write} "a"') == (True, set())

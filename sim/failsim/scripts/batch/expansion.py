@@ -37,7 +37,8 @@ _VARIABLE = re.compile(r"%(?P<name>[^%:]+)(?::(?P<change>[^%]*))?%")
 _DELAYED = re.compile(r"\^(?P<escaped>.?)|!(?:(?P<name>[^!:]+)(?::(?P<change>[^!]*))?!)?", re.DOTALL)
 _SUBSTRING = re.compile(r"~\s*([-+]?\d+|)\s*(?:,\s*([-+]?\d+|)\s*)?\Z")  # an empty number is 0
 
-_PRINTS = re.compile_nocase(r"[\s@]*(?:echo|rem|title|::)")
+# The commands at the start of a line that only print. Unlike a comment, they end at `&` or `|`.
+_PRINTS = re.compile_nocase(r"""^(?:[\s@&|]*(?:(?:rem\b|::).*|(?:echo|title)\b(?:\^.|"[^"]*"|>&|[^&|])*))+""")
 # `%%` and `%name%`, whose last `%` must not be read as the start of an argument: `%name%1`
 _NO_ARGUMENT = re.compile(r"%%|%[^%:\d*~\s][^%]*%")
 # `if /i "%~1"=="undo"`
@@ -92,7 +93,7 @@ def expand_percent(
 
 def needs_arguments(line: str) -> bool:
     """Return whether a line uses `%1` or `%*` for more than printing or comparing it."""
-    return _PRINTS.match(line) is None and _USES_ARGUMENT.search(_TEST.sub("", _NO_ARGUMENT.sub("", line))) is not None
+    return _USES_ARGUMENT.search(_TEST.sub("", _NO_ARGUMENT.sub("", _PRINTS.sub("", line)))) is not None
 
 
 def has_default(line: str, lines: tuple[str, ...]) -> bool:
@@ -128,10 +129,12 @@ def _expand_argument(reference: re.Match[str], arguments: tuple[str, ...]) -> st
 
 
 def apply_path_modifiers(text: str, wanted: str) -> str:
-    """Apply path modifiers, as in `%~dpnx1`. With none, only strip the quotes."""
+    """Apply path modifiers, as in `%~dpnx1`. With none, only strip the surrounding quotes."""
+    if not wanted:
+        return text[1:].removesuffix('"') if text.startswith('"') else text
     text = text.strip('"')
     wanted = wanted.lower()
-    if not wanted or not text:
+    if not text:
         return text
     if mark := UNKNOWN.search(text):
         return without_identity(mark[0])
@@ -176,6 +179,8 @@ def apply_modifier(value: str, change: str) -> str:
     old, equals, new = change.partition("=")
     if not equals or not old.removeprefix("*"):
         return value
+    if '"' not in old:  # the real folder may contain any other text
+        value = mark_folders(value)
     matches = re.finditer(re.escape(old.removeprefix("*")), decode_assumed(value), re.IGNORECASE)
     result, position = "", 0
     for match in matches:
@@ -198,9 +203,10 @@ def _cut(value: str, offset: int, length: int) -> str:
 
     value = mark_folders(value)  # a piece of such a folder could not be recognized later
     for found in re.finditer(f"{DOUBTFUL.pattern}+", value):
-        # Unlike a date, a name or a folder may have any length.
+        # Unlike a date, which has digits, a name or a folder may have any length. So may a piece of one.
         text = decode_assumed(found[0])
-        has_any_length = text in SERVER_SPECIFIC.values() or STAND_IN_FOLDER.match(text)
+        is_stand_in = text in SERVER_SPECIFIC.values() or STAND_IN_FOLDER.match(text)
+        has_any_length = is_stand_in or not re.search(r"\d", text)
         if has_any_length and (offset > found.start() or not value[part]):
             return without_identity(found[0][0])
     return value[part]
