@@ -143,6 +143,7 @@ SYNC = WRITE + "; file.flush(); os.fsync(file.fileno())"
         (WRITE + "\nos.replace(Q / 'b', Q / 'a')", {"a": ""}),
         (SYNC + "\nos.replace(Q / 'b', Q / 'a')", {"a": "2"}),
         ("os.remove(Q / 'a')", {}),
+        (WRITE + "\nos.replace(Q / 'b', Q / 'b')", {"a": "1", "b": ""}),
     ],
 )
 def test_a_power_loss_can_take_only_data_that_was_not_synced(start, text, expected):
@@ -673,7 +674,7 @@ def test_a_copy_by_pathlib_is_not_synced(start):
 def test_a_folder_that_is_moved_in_has_unsynced_data(start, data):
     text = f"data = Path({str(data)!r})\nif data.exists(): (data / 'new').write_text('2'); shutil.move(data, Q / 'in')"
     (sim := start(text)).fault("crash", node="NODE1", lose_unsynced=True)
-    assert [sim.path(f"S:/Queue/in/{name}").read_text() for name in ("new", "changed")] == ["", "1"]
+    assert [sim.path(f"S:/Queue/in/{name}").read_text() for name in ("new", "changed")] == ["", ""]  # both are copies
 
 
 def test_a_power_loss_does_not_follow_a_file_out_of_the_shared_folder(start, data, monkeypatch):
@@ -863,8 +864,10 @@ def test_a_file_that_is_renamed_to_another_letter_case_is_kept(points, data):
         "assert [e.stat().st_size for e in os.scandir(a.parent) if e.name == a.name] == [1]; a.write_text('22')",
         "sqlite3.connect('').execute('attach ? as other', [str(a.parent / 'db')]).execute('drop table t')",
         "sqlite3.connect('').executescript(f\"ATTACH DATABASE '{a.parent / 'db'}' AS other; drop table t\")",
+        "sqlite3.connect('').execute('attach ? as ?', [str(a.parent / 'db'), 'other']).execute('drop table t')",
+        "sqlite3.connect('').executescript(f\"-- a; attach it\\nattach '{a.parent / 'db'}' as o; drop table t\")",
     ],
-    ids=["file-to-folder", "scandir", "attach", "attach-in-script"],
+    ids=["file-to-folder", "scandir", "attach", "attach-in-script", "attach-as-parameter", "attach-after-comment"],
 )
 def test_local_files_are_restored_for_the_next_simulation_and_for_the_user(start, data, text):
     before, tracebacks = read_all(data), []
@@ -922,3 +925,19 @@ def test_a_local_folder_that_a_file_has_replaced_is_restored(start, data):
         start(f"a = Path({str(file)!r}); a.read_text(); shutil.rmtree(a.parent); a.parent.write_text('2')").close()
     restore_files()
     assert file.read_text() == "1"
+
+
+@pytest.mark.parametrize("script", ["select 'a; attach it as b'", "/*\nAttach it */", "create table t (\nattach blob)"])
+def test_the_word_attach_is_not_always_a_statement(start, script):
+    assert not start(f"os.chdir(Q); sqlite3.connect('db').executescript({script!r})").result().tracebacks
+
+
+@pytest.mark.parametrize("disk", ["Disk", None])
+def test_a_local_file_reaches_a_shared_disk_only_as_a_copy(start, data, disk):
+    shared, paths = [failsim.SharedFolder(r"S:\Queue", disk=disk)], f"({str(data / 'changed')!r}, Q / 'b')"
+    with closing(start(f"os.replace{paths}", shared)) as sim:
+        assert "different disk drive" in str(sim.result().tracebacks)
+    sim = start(f"shutil.move{paths}", shared)
+    assert sim.path(r"S:\Queue\b").read_text() == "1"
+    sim.fault("crash", node="NODE1", lose_unsynced=True)
+    assert sim.path(r"S:\Queue\b").read_text() == ""

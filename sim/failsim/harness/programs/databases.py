@@ -27,17 +27,22 @@ from failsim.harness.storage.journal import Journal, list_database_files
 _connect = sqlite3.connect
 _CHANGES_SCHEMA = re.compile(r"(?im)(^|;|\*/)\s*((create|drop|alter)\b|pragma\s+(\w+\.)?user_version\s*[=(])")
 """These statements do not count in `total_changes`. One can follow a comment."""
+_QUOTED = r"""'[^']*'|"[^"]*"|`[^`]*`|\[[^]]*]"""
+_QUOTED_OR_COMMENT = re.compile(rf"(?s)({_QUOTED})|--[^\n]*|/\*.*?(?:\*/|\Z)")
+_STATEMENT = re.compile(rf"(?:{_QUOTED}|[^;])+")
 _OPENS_FILE = re.compile(
-    r"""(?imx) (?: ^ | ; | \*/ ) \s* (?: attach (?: \s+ database )? | vacuum \s+ (?: \S+ \s+ )? into ) \b \s*
-    (?P<name> (?: '[^']*' | "[^"]*" | [^;'"] )+? ) (?: \bas\b | ; | \Z )"""
+    r"""(?ix) \s* (?: attach (?: \s+ database )? | vacuum \s+ (?: \S+ \s+ )? into ) \b \s*
+    (?P<name> (?: '[^']*' | "[^"]*" | [^;'"] )+? ) (?: \bas\b | \Z )"""
 )
 
 
 def _follow_other_files(process: ProgramProcess, connection: Any, text: str, *parameters: Any) -> None:
     """ATTACH and VACUUM INTO open a database without an audit event. Its name can be any expression."""
-    for match in _OPENS_FILE.finditer(text):
+    statements = _STATEMENT.findall(_QUOTED_OR_COMMENT.sub(lambda found: found[1] or " ", text))
+    for match in filter(None, map(_OPENS_FILE.match, statements)):
+        unused = ", ?" * match.string.count("?", match.end())  # the schema's name can be a parameter too
         try:
-            name = Cursor(connection).execute(f"select {match['name']}", *parameters).fetchall()[0][0]
+            name = Cursor(connection).execute(f"select {match['name']}{unused}", *parameters).fetchall()[0][0]
         except sqlite3.Error:  # ATTACH also takes an identifier
             name = match["name"].strip().strip('"[]`')
         audit(process, "sqlite3.connect", (name,))

@@ -152,6 +152,11 @@ def _rename(function: Callable[..., None], process: ProgramProcess, src: Any, ds
         process.check_alive()
     if kind != "link" and (code := find_refusal(process, source.path, target.path, replaces=kind == "replace")):
         raise make_error(code, os.fspath(src), os.fspath(dst))
+    # Only a copy reaches another volume (Microsoft, "MoveFileExW"). `shutil.move` makes one after this error.
+    if outside(process.session.storage.are_on_different_disks, source.mount, target.mount):
+        with _naming(source):
+            os.lstat(source.path)  # a missing file has its own error
+        raise make_error(17, os.fspath(src), os.fspath(dst))
     with _naming(source, target):
         function(source.path, target.path, **keywords)
     cache = process.session.storage.cache

@@ -27,6 +27,7 @@ IS_SIMULATED = sys.platform != "win32"
 _ERRORS = {
     3: (errno.ENOENT, "The system cannot find the path specified"),
     5: (errno.EACCES, "Access is denied"),
+    17: (errno.EXDEV, "The system cannot move the file to a different disk drive"),
     21: (errno.EACCES, "The device is not ready"),
     32: (errno.EACCES, "The process cannot access the file because it is being used by another process"),
     183: (errno.EEXIST, "Cannot create a file when that file already exists"),

@@ -50,7 +50,8 @@ class WriteCache:
 
     def rename(self, source: str, target: str, *, is_link: bool = False) -> None:
         """Unsynced data stays unsynced under its new name, also if its folder is renamed."""
-        self.forget(target)
+        if source != target:  # they are equal if only the letter case changes
+            self.forget(target)
         for path in self._list_tree(source):
             self._synced[target + path.removeprefix(source)] = self._synced[path] if is_link else self._synced.pop(path)
 

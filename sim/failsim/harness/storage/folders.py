@@ -161,6 +161,16 @@ class Storage:
     def is_shared(self, name: str) -> bool:
         return self.locate(name)[1] is not None
 
+    def are_on_different_disks(self, one: Mount | None, other: Mount | None) -> bool:
+        """None stands for a local path. One beside a shared file, or a folder in place, may just not be listed."""
+        if one and other:
+            return bool(one.disk and other.disk) and one.disk != other.disk
+        mount = one or other
+        return bool(mount and os.path.isdir(mount.root) and (mount.disk or self._is_temporary(mount.root)))
+
+    def _is_temporary(self, path: str) -> bool:
+        return bool(self._temporary) and Path(path).is_relative_to(self._temporary)
+
     def overlaps(self, other: "Storage") -> bool:
         """Return whether the other simulation has changed a file in one of these folders."""
         return any(map(self.is_shared, other.list_restorable()))
@@ -183,7 +193,7 @@ class Storage:
     def list_restorable(self) -> set[str]:
         """Return the user's paths that programs have changed. New local files stay, because they can be output."""
         changed = {*self.journal.list_changed()} - {*self.list_new_local()}
-        return {path for path in changed if not (self._temporary and Path(path).is_relative_to(self._temporary))}
+        return {path for path in changed if not self._is_temporary(path)}
 
     def reset(self) -> None:
         self.journal.restore(self.list_restorable())
