@@ -21,8 +21,8 @@ from failsim.cluster.profile import GENERATIONS
 from failsim.commands import catalog, cluster_exe, reg_exe, side_effects
 from failsim.commands.cmdlet_specs import PLAIN_ALIASES, SUPPORTED_CMDLETS
 from failsim.commands.hints import ALTERNATIVES
+from failsim.declarations.faults import FAULT_SPECS, FaultKind
 from failsim.history import events
-from failsim.history.faults import FAULT_SPECS, FaultKind
 from failsim.judge import rule_ids
 from failsim.report import fidelity
 from failsim.report.console import profile

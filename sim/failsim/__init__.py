@@ -24,7 +24,7 @@ saves and restores checkpoints.
     Search           limits, explore
     Running          simulated, live, driver
     Input            scenario, windows, commands, inventory, sql_server
-    Core             cluster, judge, history, checkpoint, registry
+    Core             cluster, judge, declarations, history, checkpoint, registry
     Base             syntax, files, log_text, rules, json_types
 
 Names are imported on first use, so `import failsim` is fast.

@@ -891,7 +891,7 @@ chapters:
         statement: 'From Windows Server 2022 on, RestartPeriod and RetryPeriodOnFailure are 10 minutes by default.'
         source: ['fact 211']
         strength: assumed
-        code: [failsim.history.defaults.TEN_MINUTES]
+        code: [failsim.declarations.defaults.TEN_MINUTES]
         pins:
           - tests/cluster/test_failure_handling.py::test_restart_period_is_ten_minutes_from_server_2022
         set: 'scenario: defaults'
@@ -954,7 +954,7 @@ chapters:
         statement: 'In Windows Server 2008 and later, a resource is restarted once within RestartPeriod.'
         source: ['KB 947712', 'KB 228923']
         strength: documented
-        code: [failsim.history.defaults.RESOURCE_DEFAULTS]
+        code: [failsim.declarations.defaults.RESOURCE_DEFAULTS]
         pins:
           - tests/driver/test_clauses.py::test_from_2008_on_the_second_failure_moves_the_group
       - id: threshold-before-group
@@ -1071,9 +1071,9 @@ chapters:
         statement: 'A SQL Server instance runs as MSSQLSERVER or MSSQL$INSTANCE, and its agent runs as SQLSERVERAGENT or SQLAgent$INSTANCE.'
         source: ['fact 188']
         strength: documented
-        code: [failsim.history.resource_types.service_of]
+        code: [failsim.declarations.resource_types.service_of]
         pins:
-          - tests/cluster/test_resource_types.py::test_externally_stopped_service_is_detected_and_restarted
+          - tests/declarations/test_resource_types.py::test_externally_stopped_service_is_detected_and_restarted
       - id: agent-depends-on-engine
         statement: 'The service of a clustered SQL Server Agent depends on the engine, which stops only after it or with force.'
         source: ['fact 188', 'our default']
@@ -1110,9 +1110,9 @@ chapters:
         statement: 'Resource types other than disks and Generic Application start and stop like a Generic Service.'
         source: ['fact 187', 'our default']
         strength: assumed
-        code: [failsim.history.resource_types.ResourceType]
+        code: [failsim.declarations.resource_types.ResourceType]
         pins:
-          - tests/cluster/test_resource_types.py::test_every_resource_type_moves_stops_and_starts
+          - tests/declarations/test_resource_types.py::test_every_resource_type_moves_stops_and_starts
         set: 'scenario: type'
       - id: started-by-hand
         statement: 'A service started from the Services console uses the node''s local values, and the cluster does not know that it is running.'
@@ -3508,7 +3508,7 @@ chapters:
         statement: 'A Message Queuing, DHCP or WINS resource, or a DTC before Windows Server 2008, may checkpoint the keys of its service.'
         source: ['fact 196', 'KB 310327', 'KB 816913', 'our default']
         strength: assumed
-        code: [failsim.history.resource_types.MANAGED_KEYS]
+        code: [failsim.declarations.resource_types.MANAGED_KEYS]
         pins:
           - tests/driver/test_unstated_facts.py::test_built_in_type_may_checkpoint_its_keys
         set: 'scenario: cluster.groups.resources.checkpoints'

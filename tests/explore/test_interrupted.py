@@ -34,7 +34,7 @@ def drawn(what, logs=False):
     yield draw
 
 @contextmanager
-def searching():
+def searching(_position):
     with drawn("schedules") as draw:
         yield (lambda fates: None), draw
 

@@ -3,7 +3,7 @@
 import pytest
 
 import failsim
-from failsim.history.upgrade_notes import UPGRADE
+from failsim.judge.upgrade_notes import UPGRADE
 from failsim.report.result_summary import summarize_run
 
 BASE = {"release": 2022, "nodes": ["N1", "N2"], "quorum": {"model": "CloudWitness", "witness": "account"}}

@@ -7,7 +7,7 @@ import pytest
 import failsim
 from failsim.cluster.components.health import read_settings
 from failsim.cluster.network import WITNESS
-from failsim.history.settings import effective_value
+from failsim.declarations.settings import effective_value
 from failsim.simulated.run import start_run
 from tests.inventory.standins import Collector
 

@@ -11,10 +11,10 @@ from typing import Any
 import pytest
 
 from failsim.api import as_scenario
+from failsim.declarations.faults import FAULT_SPECS, FaultKind, Impact
 from failsim.driver.core.world import World
 from failsim.explore.check import Check, check
 from failsim.history import events
-from failsim.history.faults import FAULT_SPECS, FaultKind, Impact
 from failsim.history.notes import IGNORED_SETTING
 from failsim.scenario.model import Scenario
 from failsim.simulated.run import start_run

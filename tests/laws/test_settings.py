@@ -10,9 +10,9 @@ import pytest
 
 import failsim
 from failsim.cluster.profile import GENERATIONS, Profile
-from failsim.history.defaults import NEVER
-from failsim.history.properties import ObjectKind
-from failsim.history.settings import SETTINGS, default_value, effective_value, has_setting, stored_default
+from failsim.declarations.defaults import NEVER
+from failsim.declarations.properties import ObjectKind
+from failsim.declarations.settings import SETTINGS, default_value, effective_value, has_setting, stored_default
 from failsim.judge.outages.obstacles import ClusterSnapshot
 from failsim.scenario.loader import loads
 

@@ -8,8 +8,8 @@ import failsim
 from failsim.cluster import database
 from failsim.cluster.migration import MIGRATION_SETTINGS
 from failsim.cluster.network import WITNESS, Role
-from failsim.history.properties import ObjectKind, Situation, list_properties
-from failsim.history.resource_types import ResourceType, find_type_name
+from failsim.declarations.properties import ObjectKind, Situation, list_properties
+from failsim.declarations.resource_types import ResourceType, find_type_name
 from failsim.scenario.property_spelling import KEYS, SIMULATED
 from failsim.syntax.dependency_expression import parse_dependency_expression
 

@@ -9,9 +9,9 @@ import pytest
 
 import failsim
 from failsim.cluster.state import initial_cluster
+from failsim.declarations.replica_modes import Failover
 from failsim.history import events
 from failsim.history.notes import list_replica_notes
-from failsim.history.replica_modes import Failover
 
 MODES = {"C": {"failover": "manual"}, "D": {"commit": "asynchronous"}}
 PLANNED, FORCED = (f"ALTER AVAILABILITY GROUP Pay {how}" for how in ("FAILOVER", "FORCE_FAILOVER_ALLOW_DATA_LOSS"))

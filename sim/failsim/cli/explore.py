@@ -18,6 +18,7 @@ from failsim.cli.variants import SWEEPS, each_variant, is_one_of_several, print_
 from failsim.explore.blame import SCHEDULES
 from failsim.explore.check import Check
 from failsim.explore.checker.search import AT_MOST, DEFAULT_REDUCTIONS, HISTORIES, Reduction
+from failsim.explore.checker.search_position import describe_position
 from failsim.explore.checker.strategy import StartMerging
 from failsim.explore.danger.failing_times import MAX_BRANCHES
 from failsim.explore.lossmap import LossMap, MapError, loss_map
@@ -297,7 +298,7 @@ def search_all(
     merge: StartMerging | None = None,
 ) -> Check:
     """Run `check_within` on each case, showing progress."""
-    with search_progress() as (report_fates, draw):
+    with search_progress(describe_position) as (report_fates, draw):
 
         def notify(outcome: Outcome) -> None:
             report_fates((label, "+".join(fates)) for label, fates, _ in outcome.writes)

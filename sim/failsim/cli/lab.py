@@ -11,8 +11,8 @@ from failsim.cli.exit_codes import exit_on
 from failsim.cli.options import as_json, examples, expand_path
 from failsim.cli.output import print_json, print_line, print_script
 from failsim.cli.output_paths import output_file
+from failsim.declarations.resource_types import ResourceType
 from failsim.gate.clusters import load_cluster
-from failsim.history.resource_types import ResourceType
 from failsim.inventory.model import ClusterError
 from failsim.judge.result import exit_code
 from failsim.lab.comparison import Comparison

@@ -20,8 +20,8 @@ from failsim.checkpoint.effects import Checkpoint
 from failsim.cluster.plan import ClusterPlan, GroupPlan, QuorumPlan, ResourcePlan, ResourceType, guid
 from failsim.cluster.properties import with_cluster_properties
 from failsim.cluster.votes import Model
-from failsim.history.defaults import NEVER
-from failsim.history.settings import SETTINGS, find_setting
+from failsim.declarations.defaults import NEVER
+from failsim.declarations.settings import SETTINGS, find_setting
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value
 from failsim.registry.tree import NameMap
 

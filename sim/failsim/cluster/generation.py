@@ -9,7 +9,7 @@ Assumed:  numbers marked `assumed` are undocumented, at least for this generatio
 from enum import StrEnum
 
 from failsim.checkpoint.obligations import Obligations
-from failsim.history.defaults import NEVER, Number, Since
+from failsim.declarations.defaults import NEVER, Number, Since
 from failsim.json_types import Frozen
 
 __all__ = [

@@ -31,7 +31,7 @@ from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.properties import failback_window, group_property, site_order
 from failsim.cluster.resource import BringOnline, TakeOffline
 from failsim.cluster.state import ClusterState, Mode, State
-from failsim.history.obstacles import ObstacleKind
+from failsim.declarations.obstacles import ObstacleKind
 
 
 def can_hand_over(cluster: ClusterState, group: str, owner: str, target: str) -> bool:

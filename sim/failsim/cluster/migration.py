@@ -9,7 +9,7 @@ from failsim.cluster.generation import NEVER
 from failsim.cluster.plan import ClusterPlan, ResourcePlan, ResourceType
 from failsim.cluster.properties import MEDIUM, priority
 from failsim.cluster.state import ClusterState, State, with_resources
-from failsim.history.settings import effective_value, has_setting
+from failsim.declarations.settings import effective_value, has_setting
 
 MOVE_TYPE, UNPROTECTED = MIGRATION_SETTINGS = "DefaultMoveType", "NotMonitoredInCluster"
 THRESHOLD, DRAIN_ON_SHUTDOWN = "MoveTypeThreshold", "DrainOnShutdown"

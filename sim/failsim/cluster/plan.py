@@ -21,12 +21,12 @@ from failsim.cluster.clocks import EXACT_CLOCK, NodeClock
 from failsim.cluster.network import DEFAULT, UNNAMED, WITNESS, Role
 from failsim.cluster.profile import GENERATIONS, Profile, Span, Timing, longest, resolve_release, timing
 from failsim.cluster.votes import DISK, Model, QuorumConfiguration
+from failsim.declarations.possible_owners import Requirements, ResourceLimits, RoleLimits, combine_requirements
+from failsim.declarations.properties import ObjectKind, Unsimulated
+from failsim.declarations.replica_modes import Failover, read_mode
+from failsim.declarations.resource_types import ResourceType, service_of
+from failsim.declarations.settings import SETTINGS, Setting
 from failsim.history.layout import Layout
-from failsim.history.possible_owners import Requirements, ResourceLimits, RoleLimits, combine_requirements
-from failsim.history.properties import ObjectKind, Unsimulated
-from failsim.history.replica_modes import Failover, read_mode
-from failsim.history.resource_types import ResourceType, service_of
-from failsim.history.settings import SETTINGS, Setting
 from failsim.json_types import Frozen
 from failsim.registry import KeyPath, Value
 
@@ -361,7 +361,7 @@ class ClusterPlan(Frozen, kw_only=True, dict=True):
         return release in order and order.index(release) <= order.index(self.release)
 
     def read_stated(self, name: str, holder: str) -> object:
-        """With `since` and the next two methods, this makes a plan a `failsim.history.settings.Configuration`."""
+        """With `since` and the next two methods, this makes a plan a `failsim.declarations.settings.Configuration`."""
         is_of_role = SETTINGS[name].holder is ObjectKind.ROLE
         stated = ((self.groups if is_of_role else self.resources)[holder] if holder else self).properties.get(name)
         return None if stated is None else stated.plain()

@@ -1,7 +1,7 @@
 """What the properties of a plan mean for restart, failover, placement and heartbeats.
 
-`failsim.history.settings` has each setting's default, and its effective value. A property can be set on a resource or
-group by its documented name, or for all of them under `defaults:` in a scenario's cluster.
+`failsim.declarations.settings` has each setting's default, and its effective value. A property can be set on a resource
+or group by its documented name, or for all of them under `defaults:` in a scenario's cluster.
 """
 
 from collections.abc import Mapping
@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from failsim.cluster.generation import MILLISECOND, SECOND
 from failsim.cluster.plan import ClusterPlan, ResourceType, names_in, per_plan, under
 from failsim.cluster.profile import Profile, Span, longest, timing
-from failsim.history.settings import (
+from failsim.declarations.settings import (
     CLUSTER,
     MICROSECONDS,
     SETTINGS,

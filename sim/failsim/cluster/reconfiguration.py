@@ -26,7 +26,7 @@ from failsim.cluster.state import (
     with_votes,
 )
 from failsim.cluster.votes import Model, configured_votes
-from failsim.history.settings import SETTINGS, has_setting
+from failsim.declarations.settings import SETTINGS, has_setting
 from failsim.json_types import Frozen
 from failsim.registry import Value, Win32
 

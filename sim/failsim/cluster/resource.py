@@ -25,7 +25,7 @@ from failsim.cluster.effects import Operation, look, wait_for
 from failsim.cluster.generation import NEVER
 from failsim.cluster.properties import failover_threshold, group_property, resource_property
 from failsim.cluster.state import ClusterState, NodeStatus, Process, State
-from failsim.history.obstacles import Obstacle, ObstacleKind
+from failsim.declarations.obstacles import Obstacle, ObstacleKind
 
 RESOURCE_FAILED = 1069
 ROLE_FAILED = 1205

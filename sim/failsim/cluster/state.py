@@ -18,14 +18,14 @@ from failsim.cluster.profile import Profile
 from failsim.cluster.properties import enforces_anti_affinity, site_order
 from failsim.cluster.reservation import DiskReservation
 from failsim.cluster.votes import Model, VoteAssignment, adjust_votes, configured_votes, newest_votes
-from failsim.history.obstacles import (
+from failsim.declarations.obstacles import (
     OWNER_RULES,
     Obstacle,
     ObstacleKind,
     list_obstacles,
     list_owner_obstacles,
 )
-from failsim.history.replica_modes import Failover
+from failsim.declarations.replica_modes import Failover
 from failsim.json_types import Frozen
 
 
@@ -559,7 +559,7 @@ class ClusterState(Frozen):
         """Return whether the node is a possible owner of the resource, and of enough of its dependencies."""
         return not self.list_excluding(node, self.plan.resources[resource].group, resource)
 
-    # --- `history.obstacles.ClusterFacts` ---
+    # --- `declarations.obstacles.ClusterFacts` ---
 
     def list_node_obstacles(self, node: str, role: str) -> Iterator[Obstacle]:
         record = self.nodes[node]

@@ -42,7 +42,7 @@ from failsim.commands.cluster_exe import (
 from failsim.commands.cmdlet_specs import PLAIN_ALIASES, SUPPORTED_CMDLETS
 from failsim.commands.net_exe import build_service_request, parse_start_mode
 from failsim.commands.requests import GroupVerb, Listing, NodeVerb, OnResource, Reconfigure, Request, ResourceVerb
-from failsim.history.settings import SWITCH
+from failsim.declarations.settings import SWITCH
 from failsim.json_types import Frozen
 from failsim.registry import Value
 from failsim.registry.values import Type

@@ -9,14 +9,14 @@ from collections.abc import Hashable, Iterator
 
 from failsim.cluster.generation import SECOND
 from failsim.cluster.plan import ClusterPlan
+from failsim.declarations.assumptions import WITH_ALTERNATIVES
+from failsim.declarations.replica_modes import Failover
 from failsim.design.counterparts import Counterparts
 from failsim.design.failures import Combination, Kind, Order, find_untried_adapter
 from failsim.design.model import Design
 from failsim.design.requirements import is_in_class
 from failsim.design.results import Answer, Cell, Survival, Survives, format_bound
 from failsim.design.targets import find_targets, list_lossless_targets
-from failsim.history.assumptions import WITH_ALTERNATIVES
-from failsim.history.replica_modes import Failover
 from failsim.registry import KeyPath, as_typed, physical
 from failsim.report.survival.comparison import Change, Comparison, Difference
 

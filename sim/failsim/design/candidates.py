@@ -10,9 +10,9 @@ from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import Profile
 from failsim.cluster.votes import Model
 from failsim.commands.arguments import find_name
+from failsim.declarations.replica_modes import Failover
 from failsim.design.model import Design
 from failsim.design.targets import find_targets
-from failsim.history.replica_modes import Failover
 
 Candidate = tuple[str, dict[str, object]]
 """A change in words, and the keys of `cluster:` that it replaces."""

@@ -7,11 +7,11 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from failsim.cluster.network import WITNESS
+from failsim.declarations.assumptions import HEARTBEATS
 from failsim.design.failures import Combination, Kind, is_outside
 from failsim.design.model import Design
 from failsim.explore.deciding import find_deciding
 from failsim.explore.runs.rerun import RunResult, run_scenario
-from failsim.history.assumptions import HEARTBEATS
 from failsim.history.notes import ScenarioNote
 from failsim.judge.verdict import Verdict
 from failsim.scenario.loader import NO_FILE

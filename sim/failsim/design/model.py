@@ -14,8 +14,8 @@ from msgspec.structs import replace
 from failsim.cluster.network import WITNESS
 from failsim.cluster.plan import ClusterPlan, ResourceType
 from failsim.cluster.profile import Profile
+from failsim.declarations.assumptions import WITNESS_SERVER
 from failsim.explore.shrink import read_document
-from failsim.history.assumptions import WITNESS_SERVER
 from failsim.history.notes import DEFAULT_RELEASE, ScenarioNote
 from failsim.json_types import Frozen
 from failsim.scenario.loader import NO_FILE, of_document

@@ -5,11 +5,11 @@ from collections.abc import Iterator
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.properties import failover_threshold, resource_property
 from failsim.cluster.votes import Model
+from failsim.declarations.replica_modes import Failover
 from failsim.design.failures import Failure, Kind, Order
 from failsim.design.results import Answer, Survival
 from failsim.design.targets import find_storage, find_targets, list_lossless_targets
 from failsim.history.notes import summarize_names
-from failsim.history.replica_modes import Failover
 from failsim.judge.outages import ObstacleKind
 from failsim.judge.outages.parts import Phrase, list_kinds
 

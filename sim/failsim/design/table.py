@@ -3,6 +3,7 @@
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 
 from failsim.cluster.profile import Profile
+from failsim.declarations.replica_modes import Failover
 from failsim.design.components import list_hints
 from failsim.design.conclusion import Conclusion, conclude
 from failsim.design.failures import Combination, Kind, find_untried_adapter
@@ -13,7 +14,6 @@ from failsim.design.results import Cell, Survival, Survives, format_bound, worst
 from failsim.design.settings import describe_setting_changes
 from failsim.design.suggestions import Suggestion
 from failsim.history.notes import ASSUMED_SETTING, ScenarioNote
-from failsim.history.replica_modes import Failover
 from failsim.judge.outages.parts import describe_parts
 from failsim.judge.wording import format_count, join_with_and, summarize_names
 from failsim.report import csv_text

@@ -1,7 +1,7 @@
 """The kind of failover that each node needs to take over a role."""
 
 from failsim.cluster.plan import ClusterPlan, StoragePlan
-from failsim.history.replica_modes import Failover
+from failsim.declarations.replica_modes import Failover
 from failsim.scenario.cases import list_possible_owners
 
 

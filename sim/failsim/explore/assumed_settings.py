@@ -13,7 +13,9 @@ from failsim.cluster.plan import ClusterPlan, ResourceType
 from failsim.cluster.profile import GENERATIONS, Profile, timing
 from failsim.cluster.properties import isolation_period, with_profile
 from failsim.cluster.votes import Model
-from failsim.history.assumptions import HEARTBEATS, SHARED_VOLUME
+from failsim.declarations.assumptions import HEARTBEATS, SHARED_VOLUME
+from failsim.declarations.faults import FaultKind, Impact, kinds_with
+from failsim.declarations.settings import default_value
 from failsim.history.events import (
     AnyEvent,
     ClientAccess,
@@ -25,9 +27,7 @@ from failsim.history.events import (
     Power,
     ResourceState,
 )
-from failsim.history.faults import FaultKind, Impact, kinds_with
 from failsim.history.notes import summarize_names
-from failsim.history.settings import default_value
 from failsim.json_types import Frozen
 from failsim.registry import Value
 from failsim.scenario.model import Scenario

@@ -25,6 +25,7 @@ from msgspec.structs import replace
 from failsim.checkpoint.policy import Policy
 from failsim.commands.requests import OnGroup, OnNode, OnResource
 from failsim.driver.core.choices import PinnedSource, default_choice
+from failsim.driver.core.moves import Move, record_moves
 from failsim.driver.run import RunError, make_choice_source
 from failsim.explore.checker import strategy
 from failsim.explore.checker.assumptions import initial_assumptions
@@ -74,7 +75,6 @@ from failsim.explore.runs.token import decode_token
 from failsim.explore.samples import Samples
 from failsim.history.account import RATES_NOT_COVERED, Entry
 from failsim.history.fates import Fate
-from failsim.history.moves import Move, record_moves
 from failsim.history.notes import (
     INEFFECTIVE_FAULT,
     ScenarioNote,

@@ -14,6 +14,7 @@ from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.plan import ClusterPlan
+from failsim.declarations.assumptions import ISOLATED_VM, WITH_ALTERNATIVES
 from failsim.driver.core.choices import ChoiceSource, PinnedSource
 from failsim.driver.run import RunError
 from failsim.explore.assumed_settings import AssumedSetting, list_assumed_settings
@@ -22,7 +23,6 @@ from failsim.explore.runs.deadline import OutOfTimeError, require_time
 from failsim.explore.runs.rerun import RunResult, run_scenario
 from failsim.explore.runs.token import decode_token
 from failsim.explore.upgrade import explain_upgrade
-from failsim.history.assumptions import ISOLATED_VM, WITH_ALTERNATIVES
 from failsim.history.notes import ASSUMED_SETTING, ScenarioNote
 from failsim.judge.expectations import Subject
 from failsim.judge.failure_wording import word_failure

@@ -14,12 +14,12 @@ from failsim.cluster.components.volumes import find_volume_users, without_volume
 from failsim.cluster.generation import MINUTE
 from failsim.cluster.migration import THRESHOLD, UNPROTECTED, find_machine
 from failsim.cluster.plan import ClusterPlan
+from failsim.declarations.assumptions import HEARTBEATS, SHARED_VOLUME
 from failsim.driver.run import RunError
 from failsim.explore.assumed_settings import with_parameter, with_timing
 from failsim.explore.runs.deadline import OutOfTimeError, require_time
-from failsim.history.assumptions import HEARTBEATS, SHARED_VOLUME
 from failsim.history.notes import ScenarioNote, summarize_names
-from failsim.history.upgrade_notes import make_upgrade_note
+from failsim.judge.upgrade_notes import make_upgrade_note
 from failsim.registry import Value
 from failsim.scenario.model import Act, Fault, FaultKind, Scenario
 

@@ -16,6 +16,7 @@ from msgspec.structs import replace
 from failsim.api import ScenarioOrPath, as_scenario, run
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.profile import Profile
+from failsim.declarations.faults import FaultKind
 from failsim.driver.run import list_unfinished
 from failsim.explore.repair.adviser import Adviser
 from failsim.explore.runs.alternatives import judge_run
@@ -36,7 +37,6 @@ from failsim.harness.storage.folders import SharedFolder, Storage
 from failsim.harness.views import CommandResult, Node, RegistryView, Role
 from failsim.history import events
 from failsim.history.expect import Expect, Invariant
-from failsim.history.faults import FaultKind
 from failsim.history.service_state import ObservedState, ServiceState
 from failsim.json_types import JsonObject
 from failsim.registry import EMPTY, physical

@@ -18,8 +18,8 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
+from failsim.declarations.resource_types import service_of
 from failsim.history import events
-from failsim.history.resource_types import service_of
 from failsim.inventory.archive import COLLECT_HINT
 from failsim.inventory.model import (
     Cluster,

@@ -2,7 +2,7 @@
 
 from pathlib import PureWindowsPath
 
-from failsim.history.resource_types import ResourceType
+from failsim.declarations.resource_types import ResourceType
 from failsim.inventory import settings
 from failsim.inventory.json_values import as_number, as_text
 from failsim.inventory.model import Cluster, Resource

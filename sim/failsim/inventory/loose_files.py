@@ -16,7 +16,7 @@ from contextlib import contextmanager
 from pathlib import PurePosixPath
 from typing import Any
 
-from failsim.history.properties import ObjectKind, list_relevant
+from failsim.declarations.properties import ObjectKind, list_relevant
 from failsim.inventory.archive import COLLECT_HINT, Files
 from failsim.inventory.cmdlet_output import Row, is_truncated, parse_rows
 from failsim.inventory.json_values import NODE_STATES, as_dict, as_list, as_text

@@ -11,8 +11,8 @@ from pathlib import Path
 
 import msgspec
 
-from failsim.history.possible_owners import ResourceLimits, RoleLimits, combine_requirements
-from failsim.history.resource_types import ResourceType
+from failsim.declarations.possible_owners import ResourceLimits, RoleLimits, combine_requirements
+from failsim.declarations.resource_types import ResourceType
 from failsim.json_types import Frozen
 from failsim.registry import EMPTY, KeyPath, KeyTree, Type, Value, as_typed, physical, upcase
 from failsim.registry.files import with_end

@@ -14,8 +14,8 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
+from failsim.declarations.resource_types import find_type_name
 from failsim.files.text import TextError, read_text
-from failsim.history.resource_types import find_type_name
 from failsim.inventory import json_values, loose_files, model
 from failsim.inventory.archive import COLLECT_HINT, list_files
 from failsim.inventory.cmdlet_output import is_truncated

@@ -9,8 +9,8 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from failsim.history.replica_modes import FAILOVER_MODE, mode_property
-from failsim.history.resource_types import ResourceType
+from failsim.declarations.replica_modes import FAILOVER_MODE, mode_property
+from failsim.declarations.resource_types import ResourceType
 from failsim.inventory.model import Cluster, Resource, is_same_name
 from failsim.inventory.sql_instances import engines, instance_roots
 from failsim.registry import EMPTY, KeyPath

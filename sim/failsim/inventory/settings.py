@@ -5,9 +5,9 @@ Unknown: a setting that was not collected gets the release's default. Every resu
 
 from collections.abc import Iterable, Iterator, Mapping
 
+from failsim.declarations.properties import ObjectKind, list_properties
+from failsim.declarations.resource_types import ResourceType
 from failsim.history.notes import NODES_NOT_UP
-from failsim.history.properties import ObjectKind, list_properties
-from failsim.history.resource_types import ResourceType
 from failsim.inventory import model
 from failsim.inventory.json_values import as_number, as_text, as_texts
 from failsim.inventory.model import Cluster, Group, Resource, canonical_name, is_same_name

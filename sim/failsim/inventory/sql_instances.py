@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from failsim.history.resource_types import ResourceType, service_of
+from failsim.declarations.resource_types import ResourceType, service_of
 from failsim.inventory.model import Cluster, Resource, is_same_name
 from failsim.registry import EMPTY, KeyPath
 from failsim.sql_server.instance import PRODUCT_KEY, SERVICES_KEY, instance_id

@@ -15,8 +15,8 @@ from collections.abc import Iterable, Iterator
 
 from msgspec.structs import replace
 
-from failsim.history.properties import ObjectKind
-from failsim.history.resource_types import MANAGED_KEYS, ResourceType, service_of
+from failsim.declarations.properties import ObjectKind
+from failsim.declarations.resource_types import MANAGED_KEYS, ResourceType, service_of
 from failsim.inventory import settings
 from failsim.inventory.audit import NO_CHECKPOINTS, strip_checkpointed_keys, uncheckpointed_keys
 from failsim.inventory.cmdlet_output import is_truncated

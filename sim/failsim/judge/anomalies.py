@@ -17,10 +17,10 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
+from failsim.declarations.resource_types import WITHOUT_SETTINGS
 from failsim.history import events
 from failsim.history.events import Cell, Change
 from failsim.history.fates import AnomalyKind
-from failsim.history.resource_types import WITHOUT_SETTINGS
 from failsim.json_types import Frozen
 from failsim.judge.key_owners import possible_owners
 from failsim.judge.wording import format_target, summarize_names

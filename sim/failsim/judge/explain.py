@@ -5,6 +5,7 @@ The events come from `failsim.judge.write_record`. There is no fallback: an even
 
 from collections.abc import Iterator, Sequence
 
+from failsim.declarations.faults import DISK, kinds_of
 from failsim.history.events import (
     OPERATOR,
     Begin,
@@ -23,7 +24,6 @@ from failsim.history.events import (
     Write,
 )
 from failsim.history.fates import Cause, Fate
-from failsim.history.faults import DISK, kinds_of
 from failsim.judge import explain_database
 from failsim.judge.fate import find_running_unrestored
 from failsim.judge.history_index import HistoryIndex

@@ -15,9 +15,9 @@ from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from typing import TYPE_CHECKING
 
+from failsim.declarations.resource_types import WITHOUT_SETTINGS, ResourceType, service_of
+from failsim.declarations.service_values import SERVICES
 from failsim.history.events import Write
-from failsim.history.resource_types import WITHOUT_SETTINGS, ResourceType, service_of
-from failsim.history.service_values import SERVICES
 from failsim.judge.fate_database import effective_copies, list_nodes, read_property
 from failsim.judge.role_owners import list_hosts
 from failsim.registry import KeyPath, upcase

@@ -24,6 +24,7 @@ from typing import Any, Self
 from msgspec import structs
 from msgspec.structs import replace
 
+from failsim.declarations.faults import FaultKind
 from failsim.history import events
 from failsim.history.account import (
     SECOND_CLUSTER_REMAINS,
@@ -36,7 +37,6 @@ from failsim.history.account import (
     find_suppression,
 )
 from failsim.history.events import AnyEvent, Trigger
-from failsim.history.faults import FaultKind
 from failsim.history.key_copies import list_differences
 from failsim.history.ledger import DATABASE, CommandNodes, HistoryError, Ledger, Place
 from failsim.history.questions import Question

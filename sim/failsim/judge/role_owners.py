@@ -1,6 +1,6 @@
 """Reads the limits on a role's owners from the cluster database, as a history shows it.
 
-`failsim.cluster.database` describes the layout, and `failsim.history.possible_owners` has the rule.
+`failsim.cluster.database` describes the layout, and `failsim.declarations.possible_owners` has the rule.
 """
 
 from __future__ import annotations
@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING
 
+from failsim.declarations.possible_owners import ResourceLimits, RoleLimits, combine_requirements
+from failsim.declarations.resource_types import ResourceType
 from failsim.history.events import Begin
-from failsim.history.possible_owners import ResourceLimits, RoleLimits, combine_requirements
-from failsim.history.resource_types import ResourceType
 from failsim.judge.fate_database import effective_copies, list_nodes, read_property
 from failsim.judge.write_record import ONLINE
 

@@ -8,11 +8,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
+from failsim.declarations.service_values import CLUSTER_SERVICE_KEY, read_start_type
 from failsim.history.account import Location
 from failsim.history.events import cell
 from failsim.history.instance_changes import UNKNOWN
 from failsim.history.notes import CLUSTER_SERVICE_DISABLED, MISSING_ON_REPLICA
-from failsim.history.service_values import CLUSTER_SERVICE_KEY, read_start_type
 from failsim.judge.fate_database import list_nodes
 
 if TYPE_CHECKING:

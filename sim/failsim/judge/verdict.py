@@ -13,6 +13,7 @@ from typing import Any, Self
 
 from msgspec import structs
 
+from failsim.declarations.resource_types import ResourceType
 from failsim.history import events
 from failsim.history.account import SECOND_CLUSTER_REMAINS, Entry, Location, Status, make_unnoticed_entry
 from failsim.history.events import AnyEvent
@@ -26,7 +27,6 @@ from failsim.history.notes import (
     notes_to_json,
     select_warnings,
 )
-from failsim.history.resource_types import ResourceType
 from failsim.json_types import JsonObject
 from failsim.judge.anomalies import Anomaly, anomalies
 from failsim.judge.application_writes import Overwrite, find_overwrites

@@ -8,9 +8,9 @@ from pathlib import Path
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import Profile
+from failsim.declarations.faults import FAULT_SPECS
 from failsim.driver.run import ActiveRun, RunError
 from failsim.history.events import AnyEvent
-from failsim.history.faults import FAULT_SPECS
 from failsim.json_types import Frozen
 from failsim.live import wine
 from failsim.live.backend import LiveBackend

@@ -4,9 +4,9 @@ from enum import StrEnum
 
 from msgspec.structs import asdict
 
+from failsim.declarations.faults import describe_fault
 from failsim.history import events
 from failsim.history.events import AnyEvent, Change
-from failsim.history.faults import describe_fault
 from failsim.judge.explain import describe_bad_value
 from failsim.judge.wording import inflect
 from failsim.registry import as_typed

@@ -3,9 +3,9 @@
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
+from failsim.declarations.faults import TARGETS, Impact, kinds_with
+from failsim.declarations.resource_types import ResourceType
 from failsim.history import events
-from failsim.history.faults import TARGETS, Impact, kinds_with
-from failsim.history.resource_types import ResourceType
 from failsim.history.service_state import ServiceState
 from failsim.judge.history_index import HistoryIndex
 from failsim.judge.outages.stops import QUORUM_LOST, WITNESS, Stops, initial_voters

@@ -23,9 +23,9 @@ from failsim.history.account import (
 )
 from failsim.history.expect import Expect
 from failsim.history.notes import ASSUMED_SETTING, SCRIPT_ERROR, ScenarioNote, select_assumptions, select_warnings
-from failsim.history.upgrade_notes import explain_new_warnings
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.result import fail_warnings
+from failsim.judge.upgrade_notes import explain_new_warnings
 from failsim.judge.verdict import Verdict
 from failsim.judge.warnings import describe_losses, drop_advice, drop_repeated_advice
 from failsim.judge.wording import RESULT_WORDS, format_count, inflect, summarize_names

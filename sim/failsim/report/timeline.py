@@ -13,9 +13,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from itertools import groupby, islice, pairwise
 from typing import NamedTuple
 
+from failsim.declarations.faults import TARGETS
 from failsim.history import events
 from failsim.history.events import AnyEvent
-from failsim.history.faults import TARGETS
 from failsim.history.ledger import Ledger, Place
 from failsim.json_types import Frozen
 from failsim.judge.history_index import HistoryIndex

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import Profile
-from failsim.history.resource_types import MANAGED_KEYS, ResourceType
+from failsim.declarations.resource_types import MANAGED_KEYS, ResourceType
 from failsim.registry import EMPTY, KeyPath, Value, physical
 from failsim.scenario.model import AssumedCheckpoint, Scenario
 

@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from failsim.cluster.plan import ClusterPlan, ResourceType
 from failsim.cluster.state import find_reachable
-from failsim.history.assumptions import NO_DISK
+from failsim.declarations.assumptions import NO_DISK
 from failsim.history.notes import RISKY_SETTING, ScenarioNote, make_warning, summarize_names
 from failsim.json_types import JsonObject
 from failsim.registry import KeyTree

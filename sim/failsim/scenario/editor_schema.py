@@ -7,8 +7,8 @@ Editors complete only the standard spellings. JSON Schema has no flag to ignore 
 import re
 from collections.abc import Iterable, Iterator
 
-from failsim.history.faults import FAULT_SPECS, TARGETS
-from failsim.history.properties import ObjectKind
+from failsim.declarations.faults import FAULT_SPECS, TARGETS
+from failsim.declarations.properties import ObjectKind
 from failsim.scenario.property_spelling import HOLDERS, list_names
 from failsim.scenario.schema import (
     AFTER,

@@ -20,11 +20,11 @@ from failsim.cluster.properties import with_profile
 from failsim.cluster.reconfiguration import SetQuorum
 from failsim.cluster.votes import Model
 from failsim.commands.requests import Command, Reconfigure
+from failsim.declarations.faults import FAULT_SPECS, Component
+from failsim.declarations.faults import FaultKind as FaultKind  # noqa: PLC0414 (part of this public module)
 from failsim.files.text import WESTERN_CODE_PAGE
 from failsim.history.account import Suppression
 from failsim.history.expect import Expect
-from failsim.history.faults import FAULT_SPECS, Component
-from failsim.history.faults import FaultKind as FaultKind  # noqa: PLC0414 (part of this public module)
 from failsim.history.key_copies import KeySource, ShadowData
 from failsim.history.notes import FORCED_FAILOVER_NOTE, IGNORED_SETTING, ScenarioNote, make_warning
 from failsim.json_types import Frozen

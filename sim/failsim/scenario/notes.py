@@ -14,7 +14,10 @@ from failsim.cluster.components.ignored import is_unknown_failover_setting
 from failsim.cluster.plan import ClusterPlan, QuorumPlan, ResourceType
 from failsim.cluster.profile import Profile, shortest, timing
 from failsim.cluster.votes import Model
-from failsim.history import assumptions
+from failsim.declarations import assumptions
+from failsim.declarations.properties import Situation
+from failsim.declarations.service_values import SERVICE_VALUES, is_unsimulated_block
+from failsim.declarations.settings import SINCE, check_private_value, default_value, effective_value, has_setting
 from failsim.history.notes import (
     AMBIGUOUS_INPUT,
     ASSUMED_SETTING,
@@ -28,9 +31,6 @@ from failsim.history.notes import (
     make_warning,
     summarize_names,
 )
-from failsim.history.properties import Situation
-from failsim.history.service_values import SERVICE_VALUES, is_unsimulated_block
-from failsim.history.settings import SINCE, check_private_value, default_value, effective_value, has_setting
 from failsim.json_types import Frozen, JsonObject
 from failsim.registry import EMPTY, KeyTree, as_typed
 from failsim.scenario.ambiguities import DISK_LOSS

@@ -8,8 +8,8 @@ Assumed:  the NFS report applies to every setting of Server for NFS, and to each
 """
 
 from failsim.cluster.plan import ClusterPlan, ResourcePlan
-from failsim.history.resource_types import MANAGED_KEYS, WITHOUT_SETTINGS, ResourceType
-from failsim.history.service_values import SERVICES
+from failsim.declarations.resource_types import MANAGED_KEYS, WITHOUT_SETTINGS, ResourceType
+from failsim.declarations.service_values import SERVICES
 from failsim.registry import KeyPath, physical, upcase
 from failsim.syntax import lazy_re as re
 

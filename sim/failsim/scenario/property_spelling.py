@@ -14,9 +14,9 @@ The functions change their mappings in place: `spelling.normalize` has copied th
 from copy import copy
 
 from failsim.cluster import database
-from failsim.history.defaults import NEVER
-from failsim.history.properties import ObjectKind, find_property, list_properties
-from failsim.history.resource_types import find_type_name
+from failsim.declarations.defaults import NEVER
+from failsim.declarations.properties import ObjectKind, find_property, list_properties
+from failsim.declarations.resource_types import find_type_name
 from failsim.scenario import ambiguities
 from failsim.scenario.property_values import read_parameter, read_property
 from failsim.scenario.schema import (

@@ -7,7 +7,7 @@ from contextlib import suppress
 from copy import copy
 
 from failsim.cluster import database
-from failsim.history.settings import SETTINGS
+from failsim.declarations.settings import SETTINGS
 from failsim.scenario import ambiguities
 from failsim.scenario.synonyms import BOOLEANS, fold
 from failsim.scenario.times import UNITS, normalize_time, parse_time

@@ -13,11 +13,11 @@ from failsim.cluster.plan import Obligations, Policy, ResourceType
 from failsim.cluster.profile import COUNTS, GENERATIONS, TIMERS, Profile
 from failsim.cluster.state import State
 from failsim.cluster.votes import Model
+from failsim.declarations.faults import WITNESS_FAULTS
+from failsim.declarations.resource_types import SHARED_VOLUME
 from failsim.history.expect import Invariant
 from failsim.history.fates import AnomalyKind, Cause, Fate
-from failsim.history.faults import WITNESS_FAULTS
 from failsim.history.notes import WARNING_CODES
-from failsim.history.resource_types import SHARED_VOLUME
 from failsim.json_types import JsonObject
 from failsim.scenario.model import FaultKind
 from failsim.scenario.times import TIME_PATTERN

@@ -9,7 +9,7 @@ from functools import lru_cache
 from typing import Any
 
 from failsim.cluster.votes import Model
-from failsim.history.resource_types import find_type_name
+from failsim.declarations.resource_types import find_type_name
 from failsim.scenario import ambiguities
 from failsim.scenario.property_spelling import normalize_properties
 from failsim.scenario.schema import (

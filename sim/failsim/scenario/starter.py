@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 
 from failsim.cluster.profile import Profile
-from failsim.history.resource_types import ResourceType
+from failsim.declarations.resource_types import ResourceType
 from failsim.json_types import Frozen, JsonObject
 from failsim.scenario.model import Scenario
 from failsim.syntax.yaml_writer import write

@@ -5,8 +5,8 @@ from collections.abc import Iterator
 from failsim.cluster.migration import DRAIN_ON_SHUTDOWN, find_machine
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.properties import heartbeat_thresholds
-from failsim.history.properties import Situation, Unsimulated
-from failsim.history.settings import default_value, effective_value
+from failsim.declarations.properties import Situation, Unsimulated
+from failsim.declarations.settings import default_value, effective_value
 
 _BETWEEN_SITES = (Situation.NETWORK, Situation.NODE_STOP)
 

@@ -15,8 +15,8 @@ from failsim.commands.requests import (
     SetParameters,
     Shell,
 )
+from failsim.declarations.replica_modes import MODES, Failover, mode_property, spell_mode
 from failsim.history.account import REJECTED
-from failsim.history.replica_modes import MODES, Failover, mode_property, spell_mode
 from failsim.registry import Value
 from failsim.scenario.script_protocol import ClusterView
 from failsim.scripts.sql_routes import ConnectError, Connection

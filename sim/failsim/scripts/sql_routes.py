@@ -14,8 +14,8 @@ from failsim.commands.arguments import show
 from failsim.commands.lookups import note_lookup
 from failsim.commands.reasons import CORRECT_NAME
 from failsim.commands.requests import Command, DeleteValue, Request, SetValue, Shell, Target
+from failsim.declarations.resource_types import ResourceType
 from failsim.history.account import REJECTED, UNKNOWN_VALUE
-from failsim.history.resource_types import ResourceType
 from failsim.json_types import Frozen
 from failsim.registry import EMPTY, KeyPath, KeyTree, Value, as_typed
 from failsim.registry.placeholders import is_placeholder

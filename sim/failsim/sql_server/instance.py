@@ -9,8 +9,8 @@ from collections.abc import Iterable
 from msgspec.structs import replace
 
 from failsim.cluster.plan import ClusterPlan, ResourcePlan
-from failsim.history.replica_modes import Failover
-from failsim.history.resource_types import ResourceType, service_of
+from failsim.declarations.replica_modes import Failover
+from failsim.declarations.resource_types import ResourceType, service_of
 from failsim.json_types import Frozen
 from failsim.registry import KeyPath, KeyTree, Value
 from failsim.registry.placeholders import is_placeholder

@@ -6,10 +6,10 @@ import pytest
 
 from failsim.cluster.reconfiguration import AnyChange
 from failsim.commands.requests import Reconfigure, Request
+from failsim.declarations.faults import TARGETS, FaultKind
 from failsim.driver.execution import cluster_commands, registry_commands
 from failsim.driver.execution.results import record_command
 from failsim.history import events
-from failsim.history.faults import TARGETS, FaultKind
 from tests.laws.commands.cells import Cell, list_clusters, simulate
 from tests.laws.commands.commands import COMMANDS
 from tests.laws.commands.faults import FAULTS

@@ -5,7 +5,7 @@ Assumed:  a virtual machine whose role has no disk is on a Cluster Shared Volume
 """
 
 from failsim.cluster.plan import ClusterPlan, ResourceType, per_plan
-from failsim.history.settings import effective_value
+from failsim.declarations.settings import effective_value
 
 ACTION, TIMEOUT = PAUSE_SETTINGS = "AutomaticCriticalErrorAction", "AutomaticCriticalErrorActionTimeout"
 

@@ -4,7 +4,7 @@ Units:   milliseconds.
 """
 
 from failsim.cluster.plan import ClusterPlan, ResourceType
-from failsim.history import settings
+from failsim.declarations import settings
 
 HEALTH_CHECK, LEASE, LEVEL = SETTINGS = "HealthCheckTimeout", "LeaseTimeout", "FailureConditionLevel"
 OTHER_INSTANCE_DEFAULT = 60_000

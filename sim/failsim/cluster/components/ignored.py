@@ -1,7 +1,7 @@
 """The settings that affect failover in Windows but not in failsim. Results name them, except for defaults."""
 
 from failsim.cluster import database
-from failsim.history.properties import ObjectKind, find_property, suggests_failover
+from failsim.declarations.properties import ObjectKind, find_property, suggests_failover
 
 _SIMULATED = {name.lower() for name in (*database.COMMON, *database.MORE_PRIVATE, "FailoverMode")}
 

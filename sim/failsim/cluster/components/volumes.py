@@ -20,7 +20,7 @@ from failsim.cluster.generation import MINUTE
 from failsim.cluster.plan import ClusterPlan, ResourceType, names_in, per_plan
 from failsim.cluster.properties import isolation_period
 from failsim.cluster.state import ClusterState, State, with_resource
-from failsim.history.obstacles import ObstacleKind
+from failsim.declarations.obstacles import ObstacleKind
 
 FIRST_RELEASE = "2008 R2"
 VOLUME_PATH = r"(?i).:\\ClusterStorage\\([^\\]+)"

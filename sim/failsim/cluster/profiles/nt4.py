@@ -4,7 +4,7 @@ from failsim.checkpoint.obligations import MSCS
 from failsim.cluster import generation
 from failsim.cluster.generation import MILLISECOND, SECOND, Number, Since
 from failsim.cluster.profiles.common import ALIKE
-from failsim.history.defaults import GROUP_DEFAULTS, RESOURCE_DEFAULTS
+from failsim.declarations.defaults import GROUP_DEFAULTS, RESOURCE_DEFAULTS
 
 NT4 = generation.Generation(
     name=generation.Profile.NT4,

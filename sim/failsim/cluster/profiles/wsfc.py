@@ -8,7 +8,7 @@ from failsim.checkpoint.obligations import MONITORING
 from failsim.cluster import generation
 from failsim.cluster.generation import MINUTE, SECOND, Number, Since
 from failsim.cluster.profiles.common import ALIKE
-from failsim.history.defaults import GROUP_DEFAULTS, RESOURCE_DEFAULTS
+from failsim.declarations.defaults import GROUP_DEFAULTS, RESOURCE_DEFAULTS
 
 WSFC = generation.Generation(
     name=generation.Profile.WSFC,

@@ -13,11 +13,11 @@ from failsim.cluster.components.interfaces import has_lost_paths
 from failsim.cluster.components.volumes import find_volume_users, is_isolated
 from failsim.cluster.plan import ClusterPlan, ResourceType, per_plan
 from failsim.cluster.state import ClusterState, NodeStatus
+from failsim.declarations import assumptions
+from failsim.declarations.faults import DISK, LINKS, SHARE, Impact, kinds_of, kinds_with
+from failsim.declarations.properties import Situation
 from failsim.driver.core.world import World
-from failsim.history import assumptions
-from failsim.history.faults import DISK, LINKS, SHARE, Impact, kinds_of, kinds_with
 from failsim.history.notes import ScenarioNote
-from failsim.history.properties import Situation
 from failsim.scenario.data_disks import list_disk_notes
 from failsim.scenario.model import Fault, FaultKind
 from failsim.scenario.notes import (

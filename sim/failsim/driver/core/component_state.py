@@ -12,8 +12,8 @@ from msgspec.structs import replace
 
 from failsim.cluster.components.interfaces import has_lost_paths, list_lost_links
 from failsim.cluster.network import WITNESS, NetworkLink
+from failsim.declarations.faults import TARGETS
 from failsim.driver.core.world import ActiveFault, World
-from failsim.history.faults import TARGETS
 from failsim.scenario.model import Fault, FaultKind
 
 

@@ -26,10 +26,11 @@ from failsim.cluster.components.copies import (
 from failsim.cluster.effects import Operation, Sleep
 from failsim.cluster.generation import SECOND
 from failsim.cluster.state import with_group
+from failsim.declarations import assumptions
 from failsim.driver.core.assumptions import add_notes
 from failsim.driver.core.pending_effects import PendingEffect, RunningOperation
 from failsim.driver.core.world import CompletionHandlers, CopiesAffected, EffectHandlers, Listeners, World
-from failsim.history import assumptions, events, notes
+from failsim.history import events, notes
 from failsim.json_types import Frozen
 
 SESSION_TIMEOUT = 10 * SECOND

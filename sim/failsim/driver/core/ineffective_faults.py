@@ -6,9 +6,9 @@ Holds:    the warning is a note beside the history, and never changes a result.
 from collections.abc import Iterator
 from contextlib import contextmanager
 
+from failsim.declarations.faults import WITNESS_FAULTS
 from failsim.driver.core.world import World
 from failsim.history import events
-from failsim.history.faults import WITNESS_FAULTS
 from failsim.history.notes import INEFFECTIVE_FAULT, ScenarioNote
 from failsim.scenario.model import Fault
 

@@ -19,8 +19,8 @@ from failsim.cluster.conditions import Hosted
 from failsim.cluster.state import State
 from failsim.commands import requests
 from failsim.commands.side_effects import is_read_only
+from failsim.declarations.service_values import SERVICES
 from failsim.driver.core.world import World
-from failsim.history.service_values import SERVICES
 from failsim.history.trail import (
     CHECKPOINT_RESTORES,
     CLUSTER_AND_ERRORS,

@@ -15,10 +15,10 @@ from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.reservation import DiskReservation
 from failsim.cluster.state import ClusterState, with_nodes
 from failsim.commands.requests import OnGroup, OnResource, RegistryRequest
+from failsim.declarations.faults import Impact, kinds_with
 from failsim.driver.core.choices import Choices
 from failsim.driver.core.world import World
 from failsim.history.expect import Expect
-from failsim.history.faults import Impact, kinds_with
 from failsim.scenario.model import Act, App, Do, Fault, FaultKind, Scenario, may_have_witness
 
 CORE_GROUP = "cluster group"

@@ -73,6 +73,8 @@ from failsim.commands.requests import (
     Shell,
     Shutdown,
 )
+from failsim.declarations.obstacles import OWNER_RULES, ObstacleKind
+from failsim.declarations.replica_modes import Failover
 from failsim.driver.core.copies import force_storage
 from failsim.driver.core.databases import UpdatePurpose
 from failsim.driver.core.outcomes import Edit
@@ -103,8 +105,6 @@ from failsim.driver.handlers.varied_times import delay_moves
 from failsim.driver.handlers.witness_retry import set_witness_stopped
 from failsim.history import events
 from failsim.history.account import Location
-from failsim.history.obstacles import OWNER_RULES, ObstacleKind
-from failsim.history.replica_modes import Failover
 from failsim.registry import KeyPath, Win32, physical
 
 _ALREADY_IN_STATE = (Win32.SERVICE_ALREADY_RUNNING, Win32.SERVICE_NOT_ACTIVE)

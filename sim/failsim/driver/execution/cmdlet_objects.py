@@ -23,6 +23,7 @@ from failsim.commands.requests import (
     Request,
     ResourceVerb,
 )
+from failsim.declarations.resource_types import SHARED_VOLUME
 from failsim.driver.core.world import World
 from failsim.driver.execution import listings
 from failsim.driver.execution.cluster_commands import compute_response
@@ -30,7 +31,6 @@ from failsim.driver.execution.name_resolution import resolve_network_names
 from failsim.driver.execution.registry_commands import resolve_outcome
 from failsim.driver.execution.results import exit_code_for, format_error_output
 from failsim.driver.handlers.node_registries import select_registry
-from failsim.history.resource_types import SHARED_VOLUME
 from failsim.registry import KeyPath, KeyTree, Win32, upcase
 from failsim.scenario.model import Do
 from failsim.scenario.script_protocol import NOT_A_MACHINE, Answer, CmdletObject

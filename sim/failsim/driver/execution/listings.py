@@ -24,8 +24,8 @@ from failsim.commands.requests import (
     ResourceVerb,
     Shell,
 )
+from failsim.declarations.settings import stored_default
 from failsim.history import events
-from failsim.history.settings import stored_default
 from failsim.registry import KeyTree, Type, Value
 from failsim.syntax.safe_patterns import simple_wildcard_to_regex
 

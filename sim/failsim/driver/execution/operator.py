@@ -15,14 +15,14 @@ from failsim.cluster.effects import HandOver, Operation, wait_for
 from failsim.cluster.profile import Span
 from failsim.cluster.state import ClusterState, Mode, State, with_group
 from failsim.commands.requests import ALLOW_DATA_LOSS, Command, GroupVerb, NodeVerb, OnGroup, OnNode, Shell
+from failsim.declarations.replica_modes import Failover
+from failsim.declarations.service_values import read_start_type
 from failsim.driver.core.pending_effects import IN_FLIGHT, PendingEffect, RunningOperation
 from failsim.driver.core.world import EffectHandlers, World
 from failsim.driver.execution.cluster_commands import compute_response, switch_storage
 from failsim.driver.handlers.failed_starts import refuse_start
 from failsim.driver.handlers.nodes import stop_service
 from failsim.history import events
-from failsim.history.replica_modes import Failover
-from failsim.history.service_values import read_start_type
 from failsim.json_types import Frozen
 from failsim.scenario.operator import Operator, list_attended_roles
 

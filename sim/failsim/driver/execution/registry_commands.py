@@ -27,6 +27,8 @@ from failsim.commands.requests import (
     SetParameters,
     Target,
 )
+from failsim.declarations.service_values import is_unsimulated_block
+from failsim.declarations.settings import SINCE, check_private_value
 from failsim.driver.core.databases import UpdatePurpose
 from failsim.driver.core.outcomes import Edit, RegistryOutcome, group_by_call
 from failsim.driver.core.world import World
@@ -57,8 +59,6 @@ from failsim.history.account import WRONG_KEY, Entry, Location, Status
 from failsim.history.events import OPERATOR
 from failsim.history.key_copies import DerivedWrite
 from failsim.history.notes import IGNORED_SETTING
-from failsim.history.service_values import is_unsimulated_block
-from failsim.history.settings import SINCE, check_private_value
 from failsim.registry import KeyPath, KeyTree, Registry, Win32, Win32Error, physical
 from failsim.registry.registry import check_value
 from failsim.registry.unknown_text import show_unknown

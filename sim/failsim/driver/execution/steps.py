@@ -28,6 +28,7 @@ from failsim.commands.requests import (
     SetParameters,
     Shell,
 )
+from failsim.declarations.faults import WITNESS_FAULTS, FaultKind, Impact, kinds_with
 from failsim.driver.core.component_state import update_components
 from failsim.driver.core.ineffective_faults import warn_if_unchanged, warn_of_no_effect
 from failsim.driver.core.pending_effects import PendingEffect, RunningOperation, StepStart
@@ -44,7 +45,6 @@ from failsim.driver.handlers import faults
 from failsim.driver.handlers.overlapping_faults import note_fault, release_fault
 from failsim.history import events
 from failsim.history.account import UNKNOWN_NAME, Entry, Location, Status
-from failsim.history.faults import WITNESS_FAULTS, FaultKind, Impact, kinds_with
 from failsim.scenario.model import After, App, At, Do, Fault, Period, Script, Step
 from failsim.syntax.reason import Reason
 

@@ -10,8 +10,10 @@ from failsim.cluster.group import MoveGroup
 from failsim.cluster.node import LeaveCluster
 from failsim.cluster.resource import TakeOffline
 from failsim.cluster.state import ClusterState, State, with_group, with_node, with_resources
+from failsim.declarations.properties import Situation
 from failsim.driver.core.assumptions import add_notes, list_for_move, note_situation
 from failsim.driver.core.copies import force_storage
+from failsim.driver.core.moves import note_move
 from failsim.driver.core.pending_effects import IN_FLIGHT, PendingEffect, RunningOperation
 from failsim.driver.core.witness_holder import CORE_GROUP, choose_next_holder
 from failsim.driver.core.world import CompletionHandlers, EffectHandlers, World
@@ -22,8 +24,6 @@ from failsim.driver.handlers.replicas import change_primary
 from failsim.driver.handlers.timers import timer_span
 from failsim.driver.handlers.varied_times import track_open_destination
 from failsim.history import events
-from failsim.history.moves import note_move
-from failsim.history.properties import Situation
 
 HOUR = 3_600_000_000
 DAY = 24 * HOUR

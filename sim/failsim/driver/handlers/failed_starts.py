@@ -12,8 +12,8 @@ from failsim.cluster.conditions import MEMBERSHIP, Condition, MembershipConditio
 from failsim.cluster.node import WITNESS_NOT_ACCESSIBLE, WITNESS_NOT_ACCESSIBLE_TEXT, Boot
 from failsim.cluster.quorum import MayStart, is_witness_taken
 from failsim.cluster.state import ClusterState, NodeStatus
+from failsim.declarations.service_values import read_start_type
 from failsim.driver.core.world import World
-from failsim.history.service_values import read_start_type
 
 NOT_STARTED = 5
 """Our own event, because no event is documented for a service that Windows does not try to start."""

@@ -16,15 +16,15 @@ from failsim.cluster.plan import StoragePlan
 from failsim.cluster.profile import Span, Window
 from failsim.cluster.state import Mode, NodeStatus, with_group, with_node
 from failsim.cluster.votes import Model
+from failsim.declarations.faults import FAULT_SPECS, Impact, kinds_with
+from failsim.declarations.properties import Situation
 from failsim.driver.core.assumptions import add_notes, list_for_fault, list_situations, note_situation
 from failsim.driver.core.component_state import list_networks, update_components
 from failsim.driver.core.world import World
 from failsim.driver.handlers import forced_quorum, joining, membership, nodes, processes, replicas, stalls
 from failsim.driver.handlers.node_registries import Flush
 from failsim.history import events
-from failsim.history.faults import FAULT_SPECS, Impact, kinds_with
 from failsim.history.ledger import Ledger
-from failsim.history.properties import Situation
 from failsim.registry import KeyPath, Win32Error
 from failsim.scenario.model import Fault, FaultKind
 from failsim.scenario.times import format_time

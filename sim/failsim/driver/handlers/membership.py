@@ -19,6 +19,7 @@ from failsim.cluster.node import Boot
 from failsim.cluster.quorum import QuorumStatus, has_running_holder, is_arbitration_sound, quorum_status
 from failsim.cluster.reservation import DiskReservation, defend, preempt, register
 from failsim.cluster.state import ClusterState, Mode, NodeStatus, Stage, with_node
+from failsim.declarations.properties import Situation
 from failsim.driver.core.assumptions import add_notes, list_for_view, list_for_witness, note_situation
 from failsim.driver.core.pending_effects import RunningOperation
 from failsim.driver.core.witness_holder import ANY_FAULT, may_holder_matter, with_core_group_on
@@ -29,7 +30,6 @@ from failsim.driver.handlers.node_registries import Flush
 from failsim.driver.handlers.replicas import disconnect_replica
 from failsim.driver.handlers.witness_retry import retry_failed_witness
 from failsim.history import events
-from failsim.history.properties import Situation
 from failsim.json_types import Frozen
 from failsim.registry import Win32
 from failsim.scenario.model import FaultKind

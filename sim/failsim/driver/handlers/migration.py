@@ -7,12 +7,12 @@ Assumed:  the switch takes no time. A real one pauses the machine, normally for 
 from failsim.cluster import effects
 from failsim.cluster.migration import rests_on_assumed_threshold
 from failsim.cluster.state import State
+from failsim.declarations import assumptions
 from failsim.driver.core.assumptions import add_notes
 from failsim.driver.core.pending_effects import IN_FLIGHT, PendingEffect, RunningOperation, require_host
 from failsim.driver.core.world import EffectHandlers, World
 from failsim.driver.handlers import polls
 from failsim.driver.handlers.cluster import set_owner
-from failsim.history import assumptions
 
 
 def _copy_memory(world: World, running: RunningOperation, effect: effects.CopyMemory) -> object:

@@ -62,6 +62,9 @@ from failsim.cluster.state import (
     with_resources_reset,
 )
 from failsim.commands.requests import NodeVerb, OnNode, Shutdown
+from failsim.declarations.faults import FAULT_SPECS
+from failsim.declarations.properties import Situation
+from failsim.declarations.service_values import read_start_type
 from failsim.driver.core.assumptions import add_notes, list_for_stop, note_situation
 from failsim.driver.core.backend import UnreachableError
 from failsim.driver.core.pending_effects import RunningOperation
@@ -74,9 +77,6 @@ from failsim.driver.handlers.replicas import disconnect_replica, set_engine
 from failsim.history import events
 from failsim.history.account import Entry, Location, Status
 from failsim.history.events import Trigger
-from failsim.history.faults import FAULT_SPECS
-from failsim.history.properties import Situation
-from failsim.history.service_values import read_start_type
 from failsim.registry import KeyTree
 from failsim.scenario.model import At, Do, Fault, FaultKind, Step
 

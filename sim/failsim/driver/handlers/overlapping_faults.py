@@ -7,10 +7,10 @@ Holds:    a component returns when its last fault ends, or when a recovery step 
 from msgspec.structs import replace
 
 from failsim.cluster.state import NodeStatus
+from failsim.declarations.faults import DISK, FAULT_SPECS, NODE, kinds_of
 from failsim.driver.core.component_state import WitnessOutage
 from failsim.driver.core.world import ActiveFault, World
 from failsim.driver.handlers import faults, stalls
-from failsim.history.faults import DISK, FAULT_SPECS, NODE, kinds_of
 from failsim.scenario.loading.faults import LASTING
 from failsim.scenario.model import Fault, FaultKind
 

@@ -21,13 +21,14 @@ from failsim.cluster.migration import is_protected
 from failsim.cluster.plan import ResourceType
 from failsim.cluster.properties import pending_timeout
 from failsim.cluster.state import Process, State
+from failsim.declarations import assumptions
+from failsim.declarations.resource_types import service_of
 from failsim.driver.core.assumptions import add_notes, list_for_volumes
 from failsim.driver.core.pending_effects import PendingEffect, RunningOperation, require_host
 from failsim.driver.core.world import BlockersPossible, CompletionHandlers, EffectHandlers, Listeners, World
 from failsim.driver.handlers.start_failures import ask_whether_start_fails, is_assumed_to_fail, stop_saving
 from failsim.driver.handlers.varied_times import draw_pending_time, extend_pending_time
-from failsim.history import assumptions, events
-from failsim.history.resource_types import service_of
+from failsim.history import events
 from failsim.json_types import Frozen
 from failsim.scenario.times import MAX_TIME
 

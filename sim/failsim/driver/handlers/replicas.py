@@ -11,13 +11,13 @@ from failsim.cluster import state
 from failsim.cluster.application import check_service_disabled
 from failsim.cluster.availability_group import RestartPrimary
 from failsim.cluster.components.copies import Replica, Resynchronize
+from failsim.declarations.replica_modes import Failover
 from failsim.driver.core.assumptions import add_notes
 from failsim.driver.core.copies import mark, warn_if_recent
 from failsim.driver.core.world import World
 from failsim.driver.handlers import processes
 from failsim.history import events
 from failsim.history.notes import warn_of_forced_failover
-from failsim.history.replica_modes import Failover
 from failsim.scenario.model import Fault
 
 

@@ -20,13 +20,14 @@ from failsim.cluster.generation import MILLISECOND
 from failsim.cluster.profile import Window
 from failsim.cluster.resource import PollResource, Recover
 from failsim.cluster.state import State
+from failsim.declarations import assumptions
+from failsim.declarations.settings import default_value, effective_value
 from failsim.driver.core.assumptions import add_notes
 from failsim.driver.core.copies import SESSION_TIMEOUT
 from failsim.driver.core.pending_effects import PendingEffect, RunningOperation, require_host
 from failsim.driver.core.world import CompletionHandlers, EffectHandlers, World
 from failsim.driver.handlers import processes, replicas
-from failsim.history import assumptions, events
-from failsim.history.settings import default_value, effective_value
+from failsim.history import events
 from failsim.scenario.model import Fault
 
 

@@ -13,12 +13,12 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from failsim.cluster.application import AnyBut, Need
+from failsim.declarations.resource_types import WITHOUT_SETTINGS, ResourceType
 from failsim.driver.core.world import World
 from failsim.history.account import Location
 from failsim.history.events import cell
 from failsim.history.inquiry import MAX_OCCURRENCES
 from failsim.history.questions import FAILS, SUCCEEDS, Question, QuestionKind
-from failsim.history.resource_types import WITHOUT_SETTINGS, ResourceType
 from failsim.registry import EMPTY, KeyPath, diff, physical
 
 NEVER_ASKED = WITHOUT_SETTINGS | {ResourceType.SQL_SERVER_AGENT}

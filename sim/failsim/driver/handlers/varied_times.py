@@ -49,11 +49,11 @@ from failsim.commands.requests import (
     ServiceVerb,
 )
 from failsim.commands.side_effects import is_read_only
+from failsim.declarations.resource_types import WITHOUT_SETTINGS
 from failsim.driver.core.pending_effects import PendingEffect
 from failsim.driver.core.running_script import RunningScript
 from failsim.driver.core.world import World
 from failsim.history.account import Entry, Location, Status
-from failsim.history.resource_types import WITHOUT_SETTINGS
 from failsim.registry import physical
 from failsim.scenario.script_protocol import Execute, Pause, Query, ScriptEnd, ShellRequest, TimeQuery
 

@@ -34,10 +34,10 @@ from failsim.commands.requests import (
     RestoreKey,
     SetValue,
 )
+from failsim.declarations.faults import Impact, kinds_with
 from failsim.driver.core.world import World
 from failsim.driver.handlers.node_registries import Flush
 from failsim.driver.handlers.processes import needs_reboot
-from failsim.history.faults import Impact, kinds_with
 from failsim.registry import KeyTree, physical
 from failsim.scenario.model import App, Do, Fault, FaultKind, Step
 

@@ -9,8 +9,8 @@ from failsim.cluster.plan import ClusterPlan, ResourcePlan
 from failsim.cluster.profile import longest, shortest
 from failsim.cluster.properties import group_property, isolation_period, pending_timeout, priority
 from failsim.cluster.state import initial_cluster
+from failsim.declarations.service_values import SERVICES
 from failsim.driver.core.witness_holder import CORE_GROUP, list_acts, may_holder_matter
-from failsim.history.service_values import SERVICES
 from failsim.json_types import Frozen
 from failsim.registry import KeyPath, KeyTree, overlap, physical
 from failsim.scenario.model import App, Do, Fault, FaultKind, Scenario, Script

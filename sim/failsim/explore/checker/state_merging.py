@@ -25,10 +25,10 @@ from failsim.explore.checker.failure_reduction import forget_failures, forget_fl
 from failsim.explore.checker.fingerprint import Bounds, Fingerprint, Times
 from failsim.explore.checker.region import PathRegion
 from failsim.explore.checker.search import OpenBranch, PathSearch, ResumePoint
+from failsim.explore.checker.search_position import STEP
 from failsim.explore.runs.accounts import MergedAccounts
 from failsim.explore.runs.outcome import Outcome, summarize_outcome
 from failsim.explore.runs.rerun import get_run_monitor
-from failsim.history.search_position import STEP
 from failsim.judge.expectations import format_failure_briefly
 from failsim.judge.verdict import Verdict
 

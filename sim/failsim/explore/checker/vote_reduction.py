@@ -11,10 +11,10 @@ from failsim.cluster.profile import Profile
 from failsim.cluster.state import ClusterState, Mode
 from failsim.cluster.votes import Model
 from failsim.commands.requests import OnGroup, OnNode, OnResource, Reconfigure, RegistryRequest
+from failsim.declarations.faults import Impact, kinds_with
 from failsim.driver.core.witness_holder import HARMLESS, list_acts
 from failsim.driver.core.world import World
 from failsim.driver.execution.operator import Attend
-from failsim.history.faults import Impact, kinds_with
 from failsim.scenario.model import Act, App, Do, Fault, Scenario, Step
 
 ORDERLY = OnGroup | OnNode | OnResource | RegistryRequest

@@ -16,9 +16,9 @@ from failsim.cluster.generation import NEVER
 from failsim.cluster.migration import MOVE_TYPE, find_machine
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import GENERATIONS, timing
+from failsim.declarations.settings import SETTINGS, default_value, effective_value, has_setting
 from failsim.explore.assumed_settings import with_parameter
 from failsim.history.events import AnyEvent
-from failsim.history.settings import SETTINGS, default_value, effective_value, has_setting
 from failsim.judge.outages.obstacles import ClusterSnapshot
 from failsim.judge.wording import summarize_names
 from failsim.registry import Value

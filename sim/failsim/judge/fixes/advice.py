@@ -23,13 +23,13 @@ from collections.abc import Callable, Sequence
 from functools import cached_property
 from typing import Any
 
+from failsim.declarations.faults import Impact, kinds_with
+from failsim.declarations.resource_types import WITHOUT_SETTINGS
+from failsim.declarations.service_values import SERVICES, UNDO_BLOCKING_WRITE, is_blocking_write
 from failsim.history import events
 from failsim.history.events import Change
 from failsim.history.fates import Cause, Fate
-from failsim.history.faults import Impact, kinds_with
 from failsim.history.ledger import Ledger
-from failsim.history.resource_types import WITHOUT_SETTINGS
-from failsim.history.service_values import SERVICES, UNDO_BLOCKING_WRITE, is_blocking_write
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.fate import judge
 from failsim.judge.fate_database import is_local

@@ -7,7 +7,7 @@ Assumed:  rows marked `ASSUMED` are settings of the whole operating system. No d
           but setting a value on each node overwrites no other value, so the table errs on that side.
 """
 
-from failsim.history.service_values import SERVICES
+from failsim.declarations.service_values import SERVICES
 from failsim.judge.key_owners import is_root_of_service
 from failsim.registry import KeyPath, overlap, physical
 

@@ -6,9 +6,9 @@ add it right after the change, or at any later time. It also copies the owner's 
 
 from itertools import islice, pairwise
 
+from failsim.declarations.resource_types import ResourceType
 from failsim.history import events
 from failsim.history.fates import Fate
-from failsim.history.resource_types import ResourceType
 from failsim.judge.fate import judge
 from failsim.judge.fixes.node_identity import classify_value, classify_write
 from failsim.judge.history_index import HistoryIndex

@@ -2,7 +2,7 @@
 
 from enum import StrEnum
 
-from failsim.history.obstacles import Obstacle, ObstacleKind
+from failsim.declarations.obstacles import Obstacle, ObstacleKind
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.outages.parts import Part
 

@@ -5,13 +5,13 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import partial
 from typing import Self
 
+from failsim.declarations.obstacles import list_obstacles
+from failsim.declarations.properties import ObjectKind
+from failsim.declarations.replica_modes import Failover, read_mode
+from failsim.declarations.resource_types import ResourceType
+from failsim.declarations.settings import SETTINGS, Setting, effective_value
 from failsim.history import events
 from failsim.history.events import AnyEvent
-from failsim.history.obstacles import list_obstacles
-from failsim.history.properties import ObjectKind
-from failsim.history.replica_modes import Failover, read_mode
-from failsim.history.resource_types import ResourceType
-from failsim.history.settings import SETTINGS, Setting, effective_value
 from failsim.judge.outages import Obstacle, ObstacleKind, Quarantine
 from failsim.judge.outages.parts import Part, Phrase
 from failsim.judge.role_owners import read_limits
@@ -172,7 +172,7 @@ class ClusterSnapshot:
         """The reasons why a surviving node cannot take the role by an automatic failover."""
         return list_obstacles(self, node, role)
 
-    # --- `history.settings.Configuration` ---
+    # --- `declarations.settings.Configuration` ---
 
     def since(self, release: str) -> bool:
         """Whether the cluster runs this release or a later one. From Server 2008 on, the names sort by age."""
@@ -197,7 +197,7 @@ class ClusterSnapshot:
         names = (self._read_database("Nodes", str(number), "NodeName") for number, _ in enumerate(self.begin.nodes, 1))
         return sum(map(bool, names))  # an evicted node has no name
 
-    # --- `history.obstacles.ClusterFacts` ---
+    # --- `declarations.obstacles.ClusterFacts` ---
 
     def list_node_obstacles(self, node: str, role: str) -> Iterator[Obstacle]:
         if self.is_paused(node):

@@ -7,7 +7,7 @@ from enum import StrEnum, unique
 
 from msgspec.structs import replace
 
-from failsim.history.faults import FAULT_SPECS
+from failsim.declarations.faults import FAULT_SPECS
 from failsim.json_types import Frozen
 from failsim.judge.wording import format_clock, join_with_and
 

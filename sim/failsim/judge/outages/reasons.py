@@ -12,7 +12,9 @@ from typing import TypeVar
 
 from msgspec.structs import replace
 
-from failsim.history.defaults import NEVER
+from failsim.declarations.defaults import NEVER
+from failsim.declarations.resource_types import ResourceType
+from failsim.declarations.settings import effective_value
 from failsim.history.events import (
     AnyEvent,
     Begin,
@@ -33,8 +35,6 @@ from failsim.history.events import (
     TimeoutExpired,
     View,
 )
-from failsim.history.resource_types import ResourceType
-from failsim.history.settings import effective_value
 from failsim.judge.explain import describe_bad_value
 from failsim.judge.outages import Obstacle, ObstacleKind, Outage, OutageCause
 from failsim.judge.outages.obstacles import ClusterSnapshot, explain_obstacles

@@ -5,8 +5,8 @@ from collections.abc import Collection, Sequence
 from functools import cached_property
 from operator import attrgetter
 
+from failsim.declarations.faults import FAULT_SPECS
 from failsim.history.events import AnyEvent, Begin, Command, End, Event, EventLog, Fault, NodeState, View, Votes
-from failsim.history.faults import FAULT_SPECS
 from failsim.judge.outages.obstacles import ClusterSnapshot
 from failsim.judge.outages.parts import Part, Phrase
 

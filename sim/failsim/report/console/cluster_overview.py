@@ -20,10 +20,10 @@ from failsim.cluster.plan import GroupPlan, Policy, ResourcePlan, ResourceType, 
 from failsim.cluster.profile import GENERATIONS, Span, longest, shortest
 from failsim.cluster.state import initial_cluster
 from failsim.commands.arguments import find_name
+from failsim.declarations.replica_modes import FAILOVER_MODE
+from failsim.declarations.resource_types import SHARED_VOLUME
+from failsim.declarations.settings import SETTINGS, SINCE, effective_value, has_setting
 from failsim.history.notes import summarize_names
-from failsim.history.replica_modes import FAILOVER_MODE
-from failsim.history.resource_types import SHARED_VOLUME
-from failsim.history.settings import SETTINGS, SINCE, effective_value, has_setting
 from failsim.judge.wording import format_count, format_elapsed
 from failsim.report.console.fact_lists import (
     BREAK,

@@ -18,7 +18,6 @@ from rich.progress import (
 )
 from rich.text import Text
 
-from failsim.history.search_position import describe_position
 from failsim.judge.wording import format_count
 from failsim.log_text import make_log_safe
 from failsim.report.console.terminal import console
@@ -76,7 +75,9 @@ def log_long_check(name: str) -> Callable[[int, int], None]:
 
 
 @contextmanager
-def search_progress() -> Iterator[tuple[Callable[[Iterable[tuple[str, str]]], None], Callable[[int, int], None]]]:
+def search_progress(
+    describe_position: Callable[[], str] = str,
+) -> Iterator[tuple[Callable[[Iterable[tuple[str, str]]], None], Callable[[int, int], None]]]:
     """Yield two callbacks for a search: one for the (label, fate) pairs found, one for (schedules done, remaining).
 
     A terminal gets one updating line. A log gets a line every 30 seconds, so a quick search prints nothing.

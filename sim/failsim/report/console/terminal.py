@@ -15,10 +15,10 @@ from typing import IO, Any
 from rich.console import Console
 from rich.text import Text
 
+from failsim.declarations.faults import describe_fault
 from failsim.history import events
 from failsim.history.events import AnyEvent, Change
 from failsim.history.fates import Fate
-from failsim.history.faults import describe_fault
 from failsim.history.service_state import ObservedState
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.explain import describe_bad_value

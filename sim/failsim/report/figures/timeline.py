@@ -20,8 +20,8 @@ from matplotlib.lines import Line2D
 from matplotlib.patches import Patch, Rectangle
 from matplotlib.transforms import ScaledTranslation
 
+from failsim.declarations.faults import describe_fault
 from failsim.history.fates import Fate
-from failsim.history.faults import describe_fault
 from failsim.judge.verdict import Verdict, WriteVerdict
 from failsim.judge.wording import format_elapsed
 from failsim.report.colors import AMBER, BLUE, COLOURS, FAINT, GREEN, PALE, SKY, VERMILLION

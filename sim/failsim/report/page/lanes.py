@@ -12,9 +12,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from enum import StrEnum
 from itertools import groupby, pairwise
 
+from failsim.declarations.faults import DISK, LINKS, SHARE, kinds_of
 from failsim.history import events
 from failsim.history.events import AnyEvent
-from failsim.history.faults import DISK, LINKS, SHARE, kinds_of
 from failsim.json_types import JsonObject
 from failsim.judge.history_index import HistoryIndex
 from failsim.registry import KeyPath

@@ -8,9 +8,9 @@ from collections.abc import Collection, Iterator
 
 from msgspec.structs import replace
 
+from failsim.declarations.faults import TARGETS
 from failsim.history import events
 from failsim.history.events import AnyEvent
-from failsim.history.faults import TARGETS
 from failsim.history.service_state import AVAILABLE_STORAGE, ObservedState
 from failsim.judge.outages.stops import QUORUM_LOST, WITNESS
 from failsim.judge.verdict import Verdict

@@ -3,9 +3,9 @@
 from collections.abc import Iterator
 from typing import Literal, NamedTuple
 
+from failsim.declarations.faults import FAULT_SPECS, describe_fault
 from failsim.history import events
 from failsim.history.events import AnyEvent
-from failsim.history.faults import FAULT_SPECS, describe_fault
 from failsim.json_types import Frozen
 from failsim.judge.outages.stops import Stops, explain_faults
 from failsim.judge.verdict import Verdict

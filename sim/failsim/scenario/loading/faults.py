@@ -12,7 +12,7 @@ from failsim.cluster.network import Loss
 from failsim.cluster.plan import ClusterPlan, guid
 from failsim.cluster.profile import Profile
 from failsim.commands.arguments import find_name
-from failsim.history.faults import FAULT_SPECS, TARGETS, WITNESS_FAULTS
+from failsim.declarations.faults import FAULT_SPECS, TARGETS, WITNESS_FAULTS
 from failsim.scenario.fault_hints import CANNOT_START, NETWORK_CABLE, SHARED_DISK
 from failsim.scenario.loading.sites import Sites, load_sides
 from failsim.scenario.loading.source import Source, as_item_list, get_value

@@ -6,7 +6,7 @@ Holds:   only a scenario with `role:` has references. In any other, the same tex
 from copy import copy
 
 from failsim.cluster.plan import ClusterPlan
-from failsim.history.replica_modes import Failover
+from failsim.declarations.replica_modes import Failover
 from failsim.scenario.cases import list_possible_owners
 from failsim.scenario.loading.source import Source
 from failsim.syntax import lazy_re as re

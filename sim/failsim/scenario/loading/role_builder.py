@@ -17,7 +17,7 @@ from itertools import chain, filterfalse
 
 from failsim.cluster.profile import Profile
 from failsim.commands.arguments import find_name
-from failsim.history.resource_types import SHARED_VOLUME, ResourceType, find_type_name
+from failsim.declarations.resource_types import SHARED_VOLUME, ResourceType, find_type_name
 from failsim.json_types import JsonObject
 from failsim.scenario.loading.cluster import split_dependency
 from failsim.scenario.loading.properties import is_own_name

@@ -11,8 +11,8 @@ from msgspec.structs import replace
 
 from failsim.cluster.profile import Profile
 from failsim.commands.arguments import find_name
-from failsim.history.replica_modes import COMMIT_MODE, FAILOVER_MODE, mode_property
-from failsim.history.resource_types import ResourceType
+from failsim.declarations.replica_modes import COMMIT_MODE, FAILOVER_MODE, mode_property
+from failsim.declarations.resource_types import ResourceType
 from failsim.scenario.loading.role_builder import RoleBuilder, get_section
 from failsim.scenario.loading.roles import find_storage, list_named_resources, with_held
 from failsim.scenario.loading.source import (

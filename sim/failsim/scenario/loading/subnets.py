@@ -8,7 +8,7 @@ from itertools import combinations
 from msgspec.structs import replace
 
 from failsim.cluster.plan import ClusterPlan, ResourcePlan, ResourceType
-from failsim.history.properties import Situation, Unsimulated
+from failsim.declarations.properties import Situation, Unsimulated
 from failsim.registry import Value
 from failsim.scenario.loading.source import NO_SETTINGS, Source, get_mapping_items, get_value
 from failsim.scenario.loading.unsimulated import list_resources

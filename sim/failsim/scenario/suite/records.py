@@ -12,8 +12,8 @@ from failsim.cluster.components import health
 from failsim.cluster.generation import NEVER
 from failsim.cluster.plan import ClusterPlan, names_in
 from failsim.cluster.profile import timing
-from failsim.history.replica_modes import Failover
-from failsim.history.settings import SETTINGS, default_value, has_setting
+from failsim.declarations.replica_modes import Failover
+from failsim.declarations.settings import SETTINGS, default_value, has_setting
 from failsim.registry import Value
 from failsim.scenario.loading.node_references import list_other_owners
 from failsim.scenario.suite.table import DEFAULT, FAILS, NODES, POLICY, TEST, WITNESS, Row, Table

@@ -13,8 +13,8 @@ from failsim.cluster.generation import MINUTE, NEVER
 from failsim.cluster.plan import ClusterPlan, ResourcePlan
 from failsim.cluster.profile import Profile, longest
 from failsim.cluster.properties import failover_threshold, group_property, priority, resource_property
-from failsim.history.replica_modes import Failover
-from failsim.history.resource_types import WITHOUT_SETTINGS, ResourceType
+from failsim.declarations.replica_modes import Failover
+from failsim.declarations.resource_types import WITHOUT_SETTINGS, ResourceType
 from failsim.history.service_state import AVAILABLE_STORAGE
 from failsim.scenario.cases import with_holders
 from failsim.scenario.loading.node_references import list_other_owners

@@ -8,11 +8,11 @@ from collections import defaultdict
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from failsim.declarations.service_values import SERVICES
 from failsim.history.account import Location
 from failsim.history.events import Change, Write
 from failsim.history.fates import Fate
 from failsim.history.ledger import Ledger
-from failsim.history.service_values import SERVICES
 from failsim.judge.fate import find_unedited_nodes
 from failsim.judge.uniform_values import find_nodes_lacking_write
 from failsim.judge.verdict import Verdict, WriteVerdict

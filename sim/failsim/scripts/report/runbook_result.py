@@ -29,13 +29,13 @@ from failsim.history.account import (
 )
 from failsim.history.fates import Cause
 from failsim.history.notes import ASSUMED_SETTING, ScenarioNote
-from failsim.history.upgrade_notes import explain_new_findings
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.fixes.advice import Advice
 from failsim.judge.loss_window import LossWindow, WindowKind, suggest_tolerance
 from failsim.judge.result import combine_results
 from failsim.judge.rule_ids import UNCHECKED_BACKOUT, entry_rule_id
 from failsim.judge.uncertainty import Uncertainty
+from failsim.judge.upgrade_notes import explain_new_findings
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import (
     describe_disturbance,

@@ -28,6 +28,7 @@ from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
 from failsim.commands.requests import RemoveCheckpoints
+from failsim.declarations.service_values import UNDO_BLOCKING_WRITE, is_blocking_write
 from failsim.driver.core.tracing import RequestFilter, fail_request
 from failsim.explore.repair.outdated_copies import list_outdating_lines, with_outdated_copies
 from failsim.explore.repair.trial import Baseline, Trial, place
@@ -36,7 +37,6 @@ from failsim.history.account import UNCLEAR_SENTENCE, WRONG_KEY
 from failsim.history.events import Change, ResourceCreated
 from failsim.history.fates import Cause, Fate
 from failsim.history.questions import QuestionKind
-from failsim.history.service_values import UNDO_BLOCKING_WRITE, is_blocking_write
 from failsim.json_types import Frozen
 from failsim.judge.fixes.machine_keys import is_machine_wide
 from failsim.judge.fixes.node_identity import Identity, classify_write

@@ -4,9 +4,9 @@ from collections.abc import Callable
 
 from failsim.commands.arguments import LOCALHOST_NAMES, find_name
 from failsim.commands.cluster_names import collect_cluster_names
+from failsim.declarations.service_values import is_blocking_write
 from failsim.explore.runs.rerun import run_scenario
 from failsim.history.fates import Fate
-from failsim.history.service_values import is_blocking_write
 from failsim.judge.fixes.node_identity import Identity, classify_write, contains_node_name
 from failsim.judge.verdict import Verdict
 from failsim.registry.typos import guess_intended_name

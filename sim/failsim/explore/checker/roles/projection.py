@@ -12,9 +12,9 @@ from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import longest
 from failsim.cluster.properties import enforces_anti_affinity
 from failsim.cluster.state import find_reachable
+from failsim.declarations.service_values import read_start_type
 from failsim.driver.core.witness_holder import CORE_GROUP
 from failsim.explore.checker.slicing_plan import saves_when_disturbed
-from failsim.history.service_values import read_start_type
 from failsim.registry import KeyPath, overlap, physical
 from failsim.scenario.model import Scenario
 

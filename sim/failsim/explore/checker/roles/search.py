@@ -26,12 +26,12 @@ from failsim.explore.checker.roles.routes import follow_longest, repeat_example
 from failsim.explore.checker.roles.split import RolePart, split_job
 from failsim.explore.checker.roles.stand_in import StandIn, find_stand_ins
 from failsim.explore.checker.search import Reduction, StopSearch
+from failsim.explore.checker.search_position import naming_roles
 from failsim.explore.checker.slicing import GroupsNeeded
 from failsim.explore.checker.state_merging import Aspect
 from failsim.explore.runs.endings import Endings
 from failsim.explore.runs.outcome import QUORUM
 from failsim.history.expect import ExpectedRole
-from failsim.history.search_position import naming_roles
 from failsim.json_types import Frozen
 
 JOINT_BRANCHES = 1_000

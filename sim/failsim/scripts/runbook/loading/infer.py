@@ -13,7 +13,7 @@ from msgspec import Struct
 from failsim.cluster import database
 from failsim.commands.arguments import find_name
 from failsim.commands.services import LOCAL_SERVICES, normalize_service_name
-from failsim.history.resource_types import ResourceType
+from failsim.declarations.resource_types import ResourceType
 from failsim.json_types import JsonObject
 from failsim.registry import KeyPath, as_typed, overlap
 from failsim.scripts.runbook.loading.infer_clues import Clue, Kind

@@ -8,7 +8,7 @@ result says what was guessed.
 from collections.abc import Iterator
 from fnmatch import fnmatchcase
 
-from failsim.history.resource_types import ResourceType
+from failsim.declarations.resource_types import ResourceType
 from failsim.scripts.runbook.loading.infer_clues import (
     Clue,
     Kind,

@@ -12,9 +12,9 @@ from collections.abc import Iterable, Sequence
 
 from failsim.cluster import database
 from failsim.commands.requests import OnNode, OnService, SetValue
+from failsim.declarations.resource_types import ResourceType
 from failsim.history.events import ResourceState
 from failsim.history.fates import Fate
-from failsim.history.resource_types import ResourceType
 from failsim.judge.fixes.advice import UNCOVER_IDENTITY
 from failsim.judge.fixes.node_identity import Identity, classify_write, contains_node_name, is_misplaced_identity
 from failsim.registry import KeyPath, physical

@@ -4,7 +4,7 @@ Sources:  facts 194, 195 and 227 to 230, and the source of `Invoke-DbaAgFailover
 """
 
 from failsim.commands.requests import Command
-from failsim.history.replica_modes import COMMIT_MODE, FAILOVER_MODE
+from failsim.declarations.replica_modes import COMMIT_MODE, FAILOVER_MODE
 from failsim.scenario.script_protocol import ClusterView
 from failsim.scripts.availability_groups import fail_over, find_groups, list_roles, set_data_movement, set_modes
 from failsim.scripts.powershell.library.declared import declare

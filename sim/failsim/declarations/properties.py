@@ -96,7 +96,7 @@ def read_data_file(name: str, shape: type) -> Any:
     """Read a TOML file of this package. The result is shared: do not change it."""
     from importlib.resources import files  # noqa: PLC0415 - only for a cluster that needs the file
 
-    return msgspec.toml.decode(files("failsim.history").joinpath(name).read_bytes(), type=shape)
+    return msgspec.toml.decode(files("failsim.declarations").joinpath(name).read_bytes(), type=shape)
 
 
 def _read_tables() -> dict[ObjectKind, _Section]:

@@ -5,7 +5,8 @@ needs is a limit on the role. Of an OR dependency, it needs only one resource (f
 
 Each layer describes its own data as `RoleLimits`: a plan in `cluster.plan.ClusterPlan.get_limits`, a history in
 `judge.role_owners.read_limits`, and a collected cluster in `inventory.model.Cluster.owners`. A new kind of limit
-belongs in `ResourceLimits.admits`. Obstacles that come and go, such as a pause, are in `failsim.history.obstacles`.
+belongs in `ResourceLimits.admits`. Obstacles that come and go, such as a pause, are in
+`failsim.declarations.obstacles`.
 """
 
 from collections.abc import Iterable, Sequence

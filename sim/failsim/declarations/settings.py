@@ -8,8 +8,8 @@ A value is in the unit of its property, as Windows stores it.
 from collections.abc import Mapping
 from typing import Protocol
 
-from failsim.history.defaults import GROUP_DEFAULTS, NEVER, RESOURCE_DEFAULTS, Number, Since
-from failsim.history.properties import ObjectKind
+from failsim.declarations.defaults import GROUP_DEFAULTS, NEVER, RESOURCE_DEFAULTS, Number, Since
+from failsim.declarations.properties import ObjectKind
 from failsim.json_types import Frozen
 
 CLUSTER, ROLE, RESOURCE, PRIVATE = ObjectKind.CLUSTER, ObjectKind.ROLE, ObjectKind.RESOURCE, ObjectKind.PRIVATE
@@ -24,7 +24,7 @@ class Setting(Frozen):
     holder: ObjectKind
 
     default: int | Number = NEVER
-    """Unless `failsim.history.defaults` has one for each profile."""
+    """Unless `failsim.declarations.defaults` has one for each profile."""
 
     since: str = ""
     """The first simulated release that has the property. Earlier ones ignore it."""

@@ -7,7 +7,7 @@ Assumed:  all other types behave like a Generic Service, and a vendor's type is 
 from collections.abc import Callable
 from enum import StrEnum
 
-from failsim.history.properties import read_data_file
+from failsim.declarations.properties import read_data_file
 
 
 class ResourceType(StrEnum):

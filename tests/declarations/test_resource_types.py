@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 import failsim
+from failsim.declarations.resource_types import ResourceType
 from failsim.history.events import ResourceState
-from failsim.history.resource_types import ResourceType
 
 SERVER = "SQL Server (SALES)"
 

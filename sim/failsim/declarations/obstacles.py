@@ -63,7 +63,7 @@ class ClusterFacts(Protocol):
         """Return those to an automatic failover, if the role is an availability group."""
 
     def list_excluding(self, node: str, role: str, resource: str | None = None) -> Iterable[str]:
-        """Return the resources for which the node is not a possible owner (`failsim.history.possible_owners`)."""
+        """Return the resources for which the node is not a possible owner (`failsim.declarations.possible_owners`)."""
 
     def find_barring_rival(self, node: str, role: str) -> str | None:
         """Return a resource on the node that keeps the role away by enforced anti-affinity (fact 217)."""

@@ -2,8 +2,8 @@
 
 from collections.abc import Collection, Iterator
 
+from failsim.declarations.assumptions import NO_DISK
 from failsim.history.account import Location
-from failsim.history.assumptions import NO_DISK
 from failsim.history.notes import CLUSTER_SERVICE_DISABLED, MISSING_ON_REPLICA, ScenarioNote
 
 UPGRADE = "upgrade"
